@@ -3,7 +3,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 
-string root = FindRoot();
+string root = FindRoot(), calledIn = Directory.GetCurrentDirectory();
 Directory.SetCurrentDirectory(root);
 string verb = args.FirstOrDefault() ?? "help";
 string[] rest = args.Skip(1).ToArray();
@@ -13,6 +13,7 @@ return verb switch
     "build" => Run("dotnet", "build", "Picodata.slnx", "-c", "Release", "-v", "quiet", "--nologo"),
     "test" => Test(rest),
     "golden" => Golden(rest),
+    "compare" => Compare(rest),
     "bench" => Run("dotnet", ["run", "--project", "bench", "-c", "Release", "--", .. rest]),
     "cluster" => Cluster(rest),
     "sql" => Run("psql", ["-h", "127.0.0.1", "-p", "4327", "-U", "admin", .. rest]),
@@ -25,9 +26,12 @@ int Help()
     Console.WriteLine("""
         dotnet dev.cs <verb>
           build              build everything (Release)
-          test [NAME]        the everyday tests (under 5 minutes on 2 cores); NAME runs only classes whose name contains it
-          test all           the everyday tests and the long ones (kill -9 loops, hot copies, fuzzing, damage)
+          test               the everyday tests that need nothing but the SDK (under 6 minutes on 2 cores)
+          test ci            those that take their time, and those that need more: PostgreSQL, tarantool, Swift, network namespaces; .ci/run installs them, and what is missing fails
+          test all           all of these and the long ones (kill -9 loops, hot copies, fuzzing, damage); what is missing is skipped
+          test NAME          everyday tests of both kinds in classes whose name contains it
           golden [--rewrite] the golden scripts; --rewrite accepts what the product prints now
+          compare FILE.sql   puts each statement to the product and to PostgreSQL 15, and prints what differs
           bench [WHAT]       benchmarks side by side with PostgreSQL and Tarantool, as ratios
           cluster [N]        N instances (3) in artifacts/dev, each in a zone of its own, replication factor 2; Ctrl+C stops them
           sql [ARGS]         psql as admin to a local instance
@@ -65,6 +69,17 @@ int Cluster(string[] options)
     return instances.Max(instance => instance.ExitCode);
 }
 
+int Compare(string[] options)
+{
+    if (Run("./picodata", "--version") != 0)
+    {
+        return 2;
+    }
+
+    Directory.SetCurrentDirectory(calledIn);
+    return Run("dotnet", ["run", "--project", Path.Combine(root, "tests", "Compare"), "-c", "Release", "--", .. options]);
+}
+
 int Golden(string[] options)
 {
     if (options.Contains("--rewrite"))
@@ -77,8 +92,8 @@ int Golden(string[] options)
 
 int Test(string[] options)
 {
-    bool all = options.Contains("all");
-    string? name = options.FirstOrDefault(option => option != "all");
+    bool all = options.Contains("all"), peers = options.Contains("ci");
+    string? name = options.FirstOrDefault(option => option is not ("all" or "ci"));
     if (Run("dotnet", "build", "Picodata.slnx", "-c", "Release", "-v", "quiet", "--nologo") != 0)
     {
         return 1;
@@ -88,6 +103,16 @@ int Test(string[] options)
     if (!all)
     {
         filter.AddRange(["-trait-", "speed=long"]);
+    }
+
+    if (peers)
+    {
+        filter.AddRange(["-trait", "peer=*", "-trait", "speed=slow"]);
+        Environment.SetEnvironmentVariable("PICODATA_TEST_REQUIRE_PEERS", "1");
+    }
+    else if (!all && name is null)
+    {
+        filter.AddRange(["-trait-", "peer=*", "-trait-", "speed=slow"]);
     }
 
     if (name is not null)
@@ -127,11 +152,11 @@ Outcome TestRun(string project, string assembly, List<string> filter)
     while (process.StandardOutput.ReadLine() is { } line)
     {
         Console.WriteLine(line);
-        Match match = Regex.Match(line, @"Total: (\d+),.*Errors: (\d+), Failed: (\d+), Skipped: (\d+)");
+        Match match = Regex.Match(line, @"Total: (\d+),.*Errors: (\d+), Failed: (\d+), Skipped: (\d+), Not Run: (\d+)");
         if (match.Success)
         {
             int Group(int index) => int.Parse(match.Groups[index].Value);
-            outcome = new Outcome(Group(1), Group(2) + Group(3), Group(4));
+            outcome = new Outcome(Group(1) - Group(5), Group(2) + Group(3), Group(4)); // not run are those that only somebody who names them wants
         }
         else if (filter.Contains("-class") && line.EndsWith("Total: 0", StringComparison.Ordinal))
         {

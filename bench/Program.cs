@@ -4,7 +4,7 @@ using Npgsql;
 using Picodata.Bench;
 
 // Benchmarks side by side in one run, printed as ratios: this class of machine is too noisy for absolute figures.
-// usage: dev.cs bench [pgbench] [latency] [copy] [durable] [restart] [failover] [standby] [catchup] [shards] [backup] [archive] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N]
+// usage: dev.cs bench [pgbench] [analysis] [latency] [copy] [durable] [restart] [failover] [standby] [catchup] [shards] [backup] [archive] [growth] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N]
 CultureInfo.DefaultThreadCurrentCulture = CultureInfo.InvariantCulture;
 CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 var chosen = args.TakeWhile(argument => !argument.StartsWith("--", StringComparison.Ordinal)).ToHashSet();
@@ -18,6 +18,7 @@ try
 {
     Shell.Run(Path.Combine(Shell.FindRoot(), "picodata"), "--version");
     Section("pgbench", () => new PgBenchRuns(root, seconds).Run());
+    Section("analysis", () => new AnalysisRun(root).Run());
     Section("standby", () => new StandbyRun(root, seconds).Run());
     Section("catchup", () => new CatchUpRun(root, missed).Run());
     Section("shards", () => new ShardsRun(root, seconds, scale).Run());
@@ -27,6 +28,7 @@ try
     Section("restart", () => new RestartRun(root, rows).Run());
     Section("backup", () => new BackupRun(root, rows, seconds).Run());
     Section("archive", () => new ArchiveExposure(root, seconds).Run());
+    Section("growth", () => new GrowthRun(root).Run());
     Section("failover", () => new FailoverRun(root, kills).Run());
 }
 finally

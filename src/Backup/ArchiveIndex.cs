@@ -18,35 +18,65 @@ public readonly record struct LogPlace(long Term, long TermStart, long Lsn);
 /// </summary>
 public sealed class ArchiveIndex
 {
-    private const int ReadAtOnce = 16, Attempts = 10;
+    private const int ReadAtOnce = 16, Attempts = 10, NotesRead = 4;
 
     private readonly IFileSystem files;
-    private readonly Func<IEnumerable<(string Directory, bool MustBeSigned)>> runs;
+    private readonly Func<IEnumerable<Run>> runs;
     private readonly IReadOnlyList<ReignRow>? history;
     private readonly long from;
 
     /// <summary>By paths: headers do not change.</summary>
     private readonly ConcurrentDictionary<string, ArchivedLog> headers = new(StringComparer.Ordinal);
     private readonly List<ArchivedLog> logs = [];
-    private readonly List<string> damage = [];
+    private readonly List<Finding> damage = [];
     private readonly SortedDictionary<long, long> terms = [];
     private ILookup<long, ArchivedLog> byStart = Array.Empty<ArchivedLog>().ToLookup(log => log.StartLsn);
 
-    private ArchiveIndex(IFileSystem files, Func<IEnumerable<(string Directory, bool MustBeSigned)>> runs, IReadOnlyList<ReignRow>? history, long from)
+    /// <param name="IsArchived">False for an incremental backup.</param>
+    private readonly record struct Run(string Directory, bool IsArchived, bool MustBeSigned);
+
+    /// <summary>Something that cannot be read, and what may be lost by it: rows of a term behind an LSN.</summary>
+    private readonly record struct Finding(string Text, long Term, long BehindLsn);
+
+    private ArchiveIndex(IFileSystem files, Guid cluster, Func<IEnumerable<Run>> runs, IReadOnlyList<ReignRow>? history, long from)
     {
+        Cluster = cluster;
         this.files = files;
         this.runs = runs;
         this.history = history;
         this.from = from;
     }
 
+    /// <summary>Whose log it is.</summary>
+    public Guid Cluster { get; }
+
     public IReadOnlyList<ArchivedLog> Logs => logs;
 
     /// <summary>What could not be read, one finding a line.</summary>
-    public IReadOnlyList<string> Damage => damage;
+    public IReadOnlyList<string> Damage => [.. damage.Select(finding => finding.Text)];
 
     /// <summary>The highest LSN that is held and counts; 0 when there is none.</summary>
     public long End => logs.Select(LastOf).DefaultIfEmpty(0).Max();
+
+    /// <summary>The same, without incremental backups; null when there is no archived log.</summary>
+    internal long? ArchivedEnd => logs.Where(log => log.IsArchived).Select(LastOf).Cast<long?>().Max();
+
+    /// <summary>Until when nothing was committed behind <see cref="End"/>, as the archive's newest run tells; null when it does not.</summary>
+    internal DateTimeOffset? CompleteUntil
+    {
+        get
+        {
+            ArchivedLog? last = logs.Where(log => log.IsArchived && log.Term == terms.Keys.Last()).MaxBy(log => log.StartLsn);
+            if (last is null || damage.Count > 0)
+                return null;
+            // a log without rows is the last one of a primary that has stopped in order
+            return EndOf(last).Lsn == last.StartLsn ? DateTimeOffset.MaxValue
+                : files is not UnsealedFiles { AsksForSignatures: true } && ArchiveRun.ReadIdle(files, BackupPath.Parent(last.Path)) is var (lsn, until) && lsn >= End ? until : null;
+        }
+    }
+
+    /// <summary>How far the archive reached when its newest runs noted that they were idle; 0 when they did not. More than <see cref="End"/> when logs have gone since.</summary>
+    internal long NotedEnd => runs().Where(run => run.IsArchived).OrderBy(run => Path.GetFileName(run.Directory), StringComparer.Ordinal).TakeLast(NotesRead).Select(run => NotedIn(run.Directory)).DefaultIfEmpty(0).Max();
 
     /// <param name="roots">Directories of archives; those that do not exist hold nothing.</param>
     /// <param name="history">Reigns of the log that counts; null: the archive's newest.</param>
@@ -59,9 +89,15 @@ public sealed class ArchiveIndex
         bool mustBeSigned = files is UnsealedFiles { AsksForSignatures: true };
         IEnumerable<string> own = roots.Select(root => ArchiveRun.DirectoryOf(root, cluster)).Where(files.DirectoryExists)
             .SelectMany(directory => files.List(directory).Where(entry => entry.IsDirectory).Select(run => Path.Combine(directory, run.Name)));
-        var index = new ArchiveIndex(files, () => [.. others.Select(run => (run, false)), .. own.Select(run => (run, mustBeSigned))], history, from);
+        var index = new ArchiveIndex(files, cluster, () => [.. others.Select(run => new Run(run, false, false)), .. own.Select(run => new Run(run, true, mustBeSigned))], history, from);
         index.Renew();
         return index;
+    }
+
+    private long NotedIn(string run)
+    {
+        long term = ArchiveRun.TermOf(Path.GetFileName(run));
+        return Math.Min(ArchiveRun.ReadIdle(files, run)?.Lsn ?? 0, terms.Where(later => later.Key > term).Select(later => later.Value - 1).DefaultIfEmpty(long.MaxValue).Min());
     }
 
     /// <summary>X3.</summary>
@@ -83,6 +119,12 @@ public sealed class ArchiveIndex
 
     /// <summary>False when a later term began at or before a place (X1).</summary>
     public bool Keeps(LogPlace place) => !terms.Any(later => later.Key > place.Term && later.Value <= place.Lsn);
+
+    /// <summary>True for a place of this very log, also when a cluster has noted it that this one goes on from.</summary>
+    internal bool Holds(LogPlace place) => Keeps(place) && terms.TryGetValue(place.Term, out long start) && start == place.TermStart;
+
+    /// <summary>The log with the last row of the newest term; null when there is none.</summary>
+    internal ArchivedLog? Newest() => logs.Where(log => log.Term == terms.Keys.Last()).MaxBy(LastOf);
 
     /// <summary>A log that holds the row behind a place; null where the archive ends, or has a gap.</summary>
     public ArchivedLog? After(LogPlace place)
@@ -124,14 +166,18 @@ public sealed class ArchiveIndex
     internal void EndAt(ArchivedLog log, long lsn, string reason)
     {
         log.End = (lsn, EndOf(log).Time);
-        Report(reason);
+        Report(new Finding(reason, log.Term, lsn));
     }
+
+    /// <summary>What cannot be read, and may have held rows behind a place that no other log holds.</summary>
+    internal IEnumerable<string> DamageBehind(LogPlace place) =>
+        damage.Where(finding => finding.BehindLsn >= place.Lsn && !terms.Any(later => later.Key > finding.Term && later.Value <= finding.BehindLsn + 1)).Select(finding => finding.Text);
 
     private void ReadLogs()
     {
         logs.Clear();
-        foreach ((string directory, bool mustBeSigned) in runs())
-            AddRun(directory, mustBeSigned);
+        foreach (Run run in runs())
+            AddRun(run);
         terms.Clear();
         foreach ((long term, long start) in history?.Select(reign => (reign.Term, reign.StartLsn)) ?? logs.Select(log => (log.Term, log.TermStart)))
             terms[term] = start;
@@ -142,9 +188,9 @@ public sealed class ArchiveIndex
             EndOf(last);
     }
 
-    private void Report(string finding)
+    private void Report(Finding finding)
     {
-        if (!damage.Contains(finding))
+        if (!damage.Any(known => known.Text == finding.Text))
             damage.Add(finding);
     }
 
@@ -157,8 +203,9 @@ public sealed class ArchiveIndex
             .Select(entry => (entry.Name, long.Parse(entry.Name.AsSpan(0, 20), System.Globalization.CultureInfo.InvariantCulture))),
     ];
 
-    private void AddRun(string directory, bool mustBeSigned)
+    private void AddRun(Run run)
     {
+        (string directory, bool mustBeSigned) = (run.Directory, run.MustBeSigned);
         IReadOnlyList<(string Name, long StartLsn)> names = LogsOf(files, directory);
         // all that begin behind the place, and the one in which it is
         names = [.. names.Skip(names.Count(log => log.StartLsn <= from) - 1)];
@@ -170,12 +217,12 @@ public sealed class ArchiveIndex
             try
             {
                 ArchivedLog log = ReadHeader(Path.Combine(directory, names[i].Name), mustBeSigned);
-                logs.Add(log with { NextStart = i + 1 < names.Count ? names[i + 1].StartLsn : null, NextTime = next });
+                logs.Add(log with { IsArchived = run.IsArchived, NextStart = i + 1 < names.Count ? names[i + 1].StartLsn : null, NextTime = next });
                 next = log.Time;
             }
             catch (CorruptionException unreadable)
             {
-                Report(unreadable.Message);
+                Report(new Finding(ArchivedLog.Describe(unreadable), ArchiveRun.TermOf(Path.GetFileName(directory)), names[i].StartLsn));
             }
         }
     }
@@ -218,11 +265,12 @@ public sealed class ArchiveIndex
     {
         using IFile file = files.OpenRead(log.Path);
         if (file is not SealedLog signed)
-            throw new CorruptionException("NOT_SIGNED", log.Path, 0, "a log that is signed by the key that is asked for", "one in clear", "it was archived without a backup_signing_key; without --signed-by it counts");
+            throw new CorruptionException(ArchivedLog.NotSigned, log.Path, 0, "a log that is signed by the key that is asked for", "one in clear", "it was archived without a backup_signing_key; without --signed-by it counts");
         signed.RequireSignedHeader();
     }
 
-    private (long Lsn, DateTimeOffset Time) EndOf(ArchivedLog log) => log.End ??= log.NextStart is { } next ? (next, log.NextTime ?? log.Time) : ReadEnd(log);
+    /// <summary>Its last row, whether it counts or not, and when that was made (about, when another log follows).</summary>
+    internal (long Lsn, DateTimeOffset Time) EndOf(ArchivedLog log) => log.End ??= log.NextStart is { } next ? (next, log.NextTime ?? log.Time) : ReadEnd(log);
 
     private (long Lsn, DateTimeOffset Time) ReadEnd(ArchivedLog log)
     {
@@ -240,7 +288,7 @@ public sealed class ArchiveIndex
             (lsn, time) = (last.Lsn, ArchivedTransaction.TimeOf(last));
         }
         foreach (LogProblem problem in reader.Problems.Where(problem => problem.IsError))
-            Report(log.Describe(problem));
+            Report(new Finding(log.Describe(problem), log.Term, lsn));
         return (lsn, time);
     }
 }

@@ -4,35 +4,53 @@ using Picodata.Storage.Files;
 namespace Picodata.Backup;
 
 /// <summary>
-/// Removes old backups, and of the archive what none of the others needs.
+/// Removes old backups of a cluster, and of its archive what none of the others needs.
 ///
-/// Y1 Of each cluster the newest backups stay, at least one, with all that they are built on, and all of the log from the oldest of them on: every moment since then can be
+/// Y1 The newest backups stay, at least one, with all that they are built on, and all of the log from the oldest of them on: every moment since then can be
 ///    restored afterwards as before.
 /// Y2 Nothing is removed before that oldest one was verified.
 /// Y3 The newest run of an archive keeps its last log: somebody may be writing it. In a bucket those are two runs, whose parts stay, too.
+/// Y4 Nothing of another cluster is touched, whatever its name: neither of one that shares the directories, nor of the one that this one goes on from. And a backup stays as long as another cluster goes on from it that has none of its own.
 /// </summary>
 public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, CancellationToken cancel)
 {
     /// <param name="shelf">Directory of the backups.</param>
-    /// <param name="keep">How many of each cluster stay.</param>
-    public void Run(string shelf, int keep, IReadOnlyList<string> archives)
+    /// <param name="keep">How many stay.</param>
+    /// <param name="cluster">Whose; null: there must be one cluster only, else <see cref="BackupException"/> names them.</param>
+    public void Run(string shelf, int keep, IReadOnlyList<string> archives, Guid? cluster = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
-        foreach (IGrouping<Guid, ShelvedBackup> cluster in BackupShelf.List(files, shelf).Where(backup => backup.Manifest is not null).GroupBy(backup => backup.Manifest!.ClusterUuid))
+        IReadOnlyList<ShelvedBackup> shelved = BackupShelf.List(files, shelf);
+        if (!shelved.Any(backup => backup.Manifest is not null && (cluster is null || backup.Manifest.ClusterUuid == cluster)))
+            return;
+        var clusters = ShelfClusters.Read(files, shelf, shelved, archives);
+        BackedCluster own = clusters.Choose(new ClusterWish($"{cluster ?? clusters.Choose(ClusterWish.Any).Uuid:D}"));
+        ShelvedBackup[] backups = [.. own.Backups.OrderByDescending(backup => backup.Manifest!.Lsn).ThenByDescending(backup => backup.Name, StringComparer.Ordinal)];
+        ShelvedBackup oldest = backups[Math.Min(keep, backups.Length) - 1];
+        BackupCheck check = BackupCheck.Run(files, Path.Combine(shelf, oldest.Name), static (_, _) => { }, cancel);
+        if (check.Damage.Count > 0)
+            throw new BackupException($"{oldest.Name} would be the oldest to stay, and is damaged: nothing older was removed\n  {string.Join("\n  ", check.Damage)}");
+        HashSet<string> needed =
+        [
+            .. backups.Take(keep).Concat(BeginningsOfOthers(clusters, own, archives)).SelectMany(backup => BackupChain.Read(files, Path.Combine(shelf, backup.Name)).Links).Select(link => Path.GetFileName(link.Directory)),
+        ];
+        foreach (ShelvedBackup old in backups.Skip(keep).Where(old => !needed.Contains(old.Name)))
         {
-            ShelvedBackup[] backups = [.. cluster.OrderByDescending(backup => backup.Manifest!.Lsn).ThenByDescending(backup => backup.Name, StringComparer.Ordinal)];
-            ShelvedBackup oldest = backups[Math.Min(keep, backups.Length) - 1];
-            BackupCheck check = BackupCheck.Run(files, Path.Combine(shelf, oldest.Name), static (_, _) => { }, cancel);
-            if (check.Damage.Count > 0)
-                throw new BackupException($"{oldest.Name} would be the oldest to stay, and is damaged: nothing older was removed\n  {string.Join("\n  ", check.Damage)}");
-            HashSet<string> needed = [.. backups.Take(keep).SelectMany(backup => BackupChain.Read(files, Path.Combine(shelf, backup.Name)).Links).Select(link => Path.GetFileName(link.Directory))];
-            foreach (ShelvedBackup old in backups.Skip(keep).Where(old => !needed.Contains(old.Name)))
-            {
-                BackupShelf.Delete(files, Path.Combine(shelf, old.Name));
-                removed(Path.Combine(shelf, old.Name));
-            }
-            foreach (string archive in archives.Select(archive => Path.Combine(archive, cluster.Key.ToString("D"))).Where(files.DirectoryExists))
-                RemoveLogs(archive, ArchiveIndex.Read(files, archives, cluster.Key), oldest.Manifest!.Lsn);
+            BackupShelf.Delete(files, Path.Combine(shelf, old.Name));
+            removed(Path.Combine(shelf, old.Name));
+        }
+        foreach (string archive in archives.Select(archive => ArchiveRun.DirectoryOf(archive, own.Uuid)).Where(files.DirectoryExists))
+            RemoveLogs(archive, ArchiveIndex.Read(files, archives, own.Uuid), oldest.Manifest!.Lsn);
+    }
+
+    /// <summary>Y4: the newest backup that leads to the moments of each cluster that goes on from this one and has no backup yet.</summary>
+    private IEnumerable<ShelvedBackup> BeginningsOfOthers(ShelfClusters clusters, BackedCluster own, IReadOnlyList<string> archives)
+    {
+        foreach (BackedCluster other in clusters.After(own.Uuid).Where(other => other.Backups.Count == 0))
+        {
+            ArchiveIndex log = ArchiveIndex.Read(files, archives, other.Uuid);
+            if (own.Backups.LastOrDefault(backup => log.Holds(backup.Manifest!.Place)) is { } beginning)
+                yield return beginning;
         }
     }
 
@@ -62,7 +80,10 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
             .ToLookup(name => name.EndsWith(LogFileName.InProgress, StringComparison.Ordinal) || name.EndsWith(BucketUpload.Note, StringComparison.Ordinal));
         foreach (string unfinished in left[true])
             files.Delete(Path.Combine(run, unfinished));
-        if (!left[false].Any())
-            files.DeleteDirectory(run);
+        if (left[false].Any(name => name != ArchiveRun.IdleName))
+            return;
+        foreach (string idle in left[false])
+            files.Delete(Path.Combine(run, idle));
+        files.DeleteDirectory(run);
     }
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Picodata.Core;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -10,7 +11,11 @@ namespace Picodata.Backup;
 /// <param name="Term">Its term.</param>
 /// <param name="Component">Component of the vector clock that the log's LSNs count in.</param>
 /// <param name="Reigns">All reigns of its log, by term.</param>
-public sealed record ArchiveOrigin(Guid Cluster, Guid Instance, long Term, int Component, IReadOnlyList<ReignRow> Reigns);
+public sealed record ArchiveOrigin(Guid Cluster, Guid Instance, long Term, int Component, IReadOnlyList<ReignRow> Reigns)
+{
+    /// <summary>The clusters that this one goes on from.</summary>
+    public IReadOnlyList<FormerCluster> Continues { get; init; } = [];
+}
 
 /// <summary>Who makes the files of a run, and is told when nothing more comes.</summary>
 /// <param name="Complete">Gets a log that has its end, and the LSN of its last row.</param>
@@ -27,6 +32,9 @@ public interface IArchiveWriter : IDisposable
     /// <summary>Writes transactions, and returns when they are safe. After an exception only <see cref="IDisposable.Dispose"/> may be called.</summary>
     /// <param name="rows">Whole transactions as they stand in the log, which continue what came before.</param>
     void Append(ReadOnlyMemory<byte> rows);
+
+    /// <summary>All that was committed until now is archived. Costs no sync: what a loss of power takes of it was not needed.</summary>
+    void NoteIdle(DateTimeOffset now);
 
     /// <summary>Nothing more comes: a last log without rows proves where the archive ends.</summary>
     void Finish();
@@ -46,6 +54,9 @@ public sealed class ArchiveRun : IArchiveWriter
 {
     /// <summary>Buffers for one transaction of a million rows are not kept for the next small ones.</summary>
     private const int LargestKept = 16 << 20;
+
+    /// <summary>File of a run that tells until when nothing was committed behind its last row: LSN and time.</summary>
+    internal const string IdleName = "idle";
 
     private readonly IFileSystem files;
     private readonly string directory;
@@ -106,6 +117,9 @@ public sealed class ArchiveRun : IArchiveWriter
     /// <summary>A run's name: in the order of the names the terms rise, and the runs of each.</summary>
     internal static string NameOf(long term, int number) => string.Create(CultureInfo.InvariantCulture, $"{term:D10}-{number:D6}");
 
+    /// <summary>The term in a run's name; the highest of all for what is none.</summary>
+    internal static long TermOf(string name) => long.TryParse(name.Split('-')[0], NumberStyles.None, CultureInfo.InvariantCulture, out long term) ? term : long.MaxValue;
+
     /// <inheritdoc/>
     public void Append(ReadOnlyMemory<byte> rows)
     {
@@ -126,6 +140,30 @@ public sealed class ArchiveRun : IArchiveWriter
         Flush();
         if (position >= fileBytes)
             FinishFile();
+    }
+
+    /// <inheritdoc/>
+    public void NoteIdle(DateTimeOffset now)
+    {
+        string path = Path.Combine(directory, IdleName);
+        bool isInBucket = BackupPath.IsInBucket(path);
+        using IFile note = !isInBucket && files.FileExists(path) ? files.OpenReadWrite(path) : files.Create(path);
+        note.Write(0, Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Lsn:D20} {now.UtcDateTime:O}\n"))); // always as long
+        if (isInBucket)
+            note.Sync();
+    }
+
+    /// <summary>What <see cref="NoteIdle"/> has noted last in a run; null when there is nothing that can be read.</summary>
+    internal static (long Lsn, DateTimeOffset Until)? ReadIdle(IFileSystem files, string directory)
+    {
+        string path = Path.Combine(directory, IdleName);
+        if (!files.FileExists(path))
+            return null;
+        using IFile note = files.OpenRead(path);
+        Span<byte> bytes = stackalloc byte[64];
+        string[] parts = Encoding.ASCII.GetString(bytes[..note.Read(0, bytes)]).TrimEnd().Split(' ');
+        return parts.Length == 2 && long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out long lsn)
+            && DateTimeOffset.TryParseExact(parts[1], "O", CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset until) ? (lsn, until) : null;
     }
 
     /// <summary>The next rows begin another log.</summary>
@@ -190,7 +228,7 @@ public sealed class ArchiveRun : IArchiveWriter
         nextTerm = origin.Reigns.Select(later => later.StartLsn).Where(start => start > added + 1).DefaultIfEmpty(long.MaxValue).Min();
         string path = Path.Combine(directory, LogFileName.Of(LogFileKind.Xlog, added));
         var clock = VClock.Of(origin.Component, added);
-        var header = new LogHeader(LogFileKind.Xlog, origin.Instance, clock, previous) { OtherLines = new ArchivedLog(path, added, reign.Term, reign.StartLsn, time, point) { IsSealed = seal is not null }.Lines };
+        var header = new LogHeader(LogFileKind.Xlog, origin.Instance, clock, previous) { OtherLines = new ArchivedLog(path, added, reign.Term, reign.StartLsn, time, point) { IsSealed = seal is not null, Continues = origin.Continues }.Lines };
         unnamed = target.Working.Length > 0 ? path + target.Working : null;
         if (unnamed is not null && files.FileExists(unnamed))
             files.Delete(unnamed);

@@ -15,13 +15,33 @@ public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IR
     private readonly UnsealedFiles source = new(files, keys ?? BackupKeys.None);
     private readonly Dictionary<uint, string> names = backup.Tables.ToDictionary(table => table.Id, table => table.Name);
 
+    /// <summary>Those of a cluster from a moment on; null when no backup of a shelf leads to any.</summary>
+    public static ArchivedChanges? Of(IFileSystem files, string shelf, IReadOnlyList<string> archives, ShelfClusters clusters, BackedCluster cluster, DateTimeOffset from, BackupKeys keys)
+    {
+        IReadOnlyList<ShelvedBackup> leading = clusters.LeadingTo(cluster, ArchiveIndex.Read(new UnsealedFiles(files, BackupKeys.None), archives, cluster.Uuid));
+        if ((leading.FirstOrDefault(backup => backup.Manifest!.Moment <= from) ?? leading.LastOrDefault()) is not { } begin)
+            return null;
+        string directory = Path.Combine(shelf, begin.Name);
+        try
+        {
+            return new ArchivedChanges(files, BackupManifest.Read(files, directory, keys), archives, keys) { Cluster = cluster.Uuid }; // read anew: with the names of its tables
+        }
+        catch (InvalidDataException refused)
+        {
+            throw new BackupException($"{directory}: {refused.Message}");
+        }
+    }
+
     /// <summary>What could not be read, one finding a line; complete when all was given.</summary>
     public IReadOnlyList<string> Damage { get; private set; } = [];
+
+    /// <summary>Whose log it is, where that is another cluster, which goes on from the backup's.</summary>
+    public Guid Cluster { get; init; } = backup.ClusterUuid;
 
     /// <summary>In the order of the log.</summary>
     public IEnumerable<ArchivedChange> Read()
     {
-        ArchiveIndex archive = ArchiveIndex.Read(source, archives, backup.ClusterUuid);
+        ArchiveIndex archive = ArchiveIndex.Read(source, archives, Cluster);
         using var cursor = new ArchiveCursor(source, archive, backup.Place);
         while (Next(cursor) is { } change)
             yield return change;

@@ -12,10 +12,22 @@ namespace Picodata.Backup;
 /// <param name="Point">Name of the restore point that its first transaction is, or null.</param>
 public sealed record ArchivedLog(string Path, long StartLsn, long Term, long TermStart, DateTimeOffset Time, string? Point)
 {
-    private const string TermKey = "Term: ", TimeKey = "Time: ", PointKey = "Restore-Point: ";
+    private const string TermKey = "Term: ", TimeKey = "Time: ", PointKey = "Restore-Point: ", ContinuesKey = "Continues: ";
+
+    /// <summary>Class of what counts only for those who ask for no signature.</summary>
+    internal const string NotSigned = "NOT_SIGNED";
+
+    /// <summary>UUID of the instance that was primary.</summary>
+    public Guid Instance { get; init; }
+
+    /// <summary>The clusters that this one goes on from, as <see cref="FormerCluster"/> has them; not more than some.</summary>
+    public IReadOnlyList<FormerCluster> Continues { get; init; } = [];
 
     /// <summary>Signed or encrypted: it consists of frames.</summary>
     public bool IsSealed { get; init; }
+
+    /// <summary>False for one of an incremental backup.</summary>
+    public bool IsArchived { get; init; }
 
     /// <summary>Where the log that follows it in its run begins; null for the last.</summary>
     public long? NextStart { get; init; }
@@ -31,6 +43,7 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
     [
         string.Create(CultureInfo.InvariantCulture, $"{TermKey}{Term} from {TermStart}"),
         TimeKey + Time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture),
+        .. Continues.Count == 0 ? Array.Empty<string>() : [ContinuesKey + FormerCluster.Text(Continues)],
         .. Point is null ? Array.Empty<string>() : [PointKey + Point],
         .. IsSealed ? [SealedLogFrame.HeaderLine] : Array.Empty<string>(),
     ];
@@ -42,12 +55,21 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
         string[] term = Value(header, TermKey)?.Split(' ') ?? [];
         if (term.Length == 3 && long.TryParse(term[0], CultureInfo.InvariantCulture, out long number) && long.TryParse(term[2], CultureInfo.InvariantCulture, out long start)
             && DateTimeOffset.TryParse(Value(header, TimeKey), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time))
-            return new ArchivedLog(path, header.VClock.Signature, number, start, time, Value(header, PointKey)) { IsSealed = header.OtherLines.Contains(SealedLogFrame.HeaderLine) };
+        {
+            return new ArchivedLog(path, header.VClock.Signature, number, start, time, Value(header, PointKey))
+            {
+                IsSealed = header.OtherLines.Contains(SealedLogFrame.HeaderLine), Instance = header.Instance, Continues = FormerCluster.Parse(Value(header, ContinuesKey)),
+            };
+        }
         throw new CorruptionException(DamageKinds.MetaBadLine, path, 0, "the header lines Term and Time of an archived log", "none", "the file does not belong into an archive");
     }
 
     /// <summary>What is wrong in it, for a person; there is nothing to do but to use another copy.</summary>
     internal string Describe(LogProblem problem) => string.Create(CultureInfo.InvariantCulture, $"{Path}: {problem.Kind} at offset {problem.Offset}: {problem.Found} instead of {problem.Expected}");
+
+    /// <summary>The same for a header. What is advised for an instance's own logs does not help here.</summary>
+    internal static string Describe(CorruptionException found) => found.Kind == NotSigned ? found.Message
+        : string.Create(CultureInfo.InvariantCulture, $"{found.File}: {found.Kind} at offset {found.Offset}: {found.Found} instead of {found.Expected}");
 
     /// <summary>As <see cref="LogFileReader.ReadHeader"/>, for thousands of files.</summary>
     private static LogHeader ReadHeader(IFileSystem files, string path)

@@ -2,8 +2,9 @@ namespace Picodata.Backup;
 
 /// <summary>Files that a backup holds beside the rows: a folder as one tar archive, compressed with gzip.</summary>
 /// <param name="Name">Of the file in the backup.</param>
+/// <param name="Bytes">Of its files; the archive has not many more.</param>
 /// <param name="Write">Writes the whole archive to a stream, from its start to its end.</param>
-public sealed record BackedFolder(string Name, Action<Stream> Write);
+public sealed record BackedFolder(string Name, long Bytes, Action<Stream> Write);
 
 /// <summary>Puts what is written to a stream into a new file of a backup.</summary>
 internal sealed class BackupFileStream(BackupFile file, CancellationToken cancel) : Stream

@@ -1,6 +1,8 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using Picodata.Core;
 using Picodata.Storage;
+using Picodata.Storage.Files;
 
 namespace Picodata.Backup;
 
@@ -12,7 +14,7 @@ namespace Picodata.Backup;
 /// </summary>
 public sealed class BackupCheck
 {
-    private readonly List<string> damage = [];
+    private readonly List<string> damage = [], strangers = [];
     private readonly HashSet<string> damagedLinks = [];
     private readonly IFileSystem files;
     private readonly string directory;
@@ -35,6 +37,9 @@ public sealed class BackupCheck
     /// <summary>What is wrong, one finding a line; nothing when the backup is as it was written.</summary>
     public IReadOnlyList<string> Damage => damage;
 
+    /// <summary>What stands in the backup's directory, does not belong there, and does no harm, one finding a line.</summary>
+    public IReadOnlyList<string> Strangers => strangers;
+
     /// <summary>Why the rows were not looked at, but every byte was; null when they were.</summary>
     public string? Unread { get; private set; }
 
@@ -47,10 +52,8 @@ public sealed class BackupCheck
     {
         directory = Path.TrimEndingDirectorySeparator(directory); // shells complete names with one, and the name matters
         var check = new BackupCheck(files, directory, keys ?? BackupKeys.None, progress, cancel);
-        if (!files.DirectoryExists(directory))
-            check.damage.Add($"{directory}: there is no such directory");
-        else if (!files.FileExists(Path.Combine(directory, BackupManifest.FileName)))
-            check.damage.Add($"{BackupManifest.FileName} is missing: the backup was never completed, or this is a copy of an instance's directory, which `picodata run --instance-dir` takes as it is");
+        if (BackupSource.WhyNone(files, directory) is { } reason)
+            check.damage.Add(reason);
         else
             check.Run(replays);
         return check;
@@ -125,8 +128,14 @@ public sealed class BackupCheck
     private void CheckFiles(BackupLink link, long before, long total)
     {
         HashSet<string> names = [BackupManifest.FileName, BackupManifest.SignatureName, BackupManifest.Mark, .. link.Manifest.Files.Select(file => file.Name)];
-        foreach (FileEntry stranger in files.List(link.Directory).Where(entry => !names.Contains(entry.Name)))
-            Add(link, $"{stranger.Name}: it is not part of the backup");
+        foreach (string stranger in files.List(link.Directory).Select(entry => entry.Name).Where(name => !names.Contains(name)))
+        {
+            // logs and snapshots are read by their names; systems and tools leave other files wherever they look
+            if (LogFileName.TryParse(stranger, out _, out _, out _) || stranger.EndsWith(".snap", StringComparison.Ordinal) || stranger.EndsWith(".xlog", StringComparison.Ordinal))
+                Add(link, $"{stranger}: it is not part of the backup: remove it");
+            else
+                strangers.Add($"{Path.Combine(link.Directory, stranger)}: it is not part of the backup, and may be removed");
+        }
         foreach (BackedFile file in link.Manifest.Files)
         {
             CheckBytes(link, file, before, total);
@@ -178,7 +187,7 @@ public sealed class BackupCheck
         }
         catch (CorruptionException found)
         {
-            damage.Add(found.Message);
+            damage.Add(Describe(found));
         }
         catch (ArgumentException unknown)
         {
@@ -196,7 +205,11 @@ public sealed class BackupCheck
         }
         catch (CorruptionException found)
         {
-            damage.Add(found.Message);
+            damage.Add(Describe(found));
         }
     }
+
+    /// <summary>What a reader found, without what it advises for an instance's own files.</summary>
+    internal static string Describe(CorruptionException found) => string.Create(
+        CultureInfo.InvariantCulture, $"{Path.GetFileName(found.File)}: {found.Kind}{(found.Offset < 0 ? "" : $" at offset {found.Offset}")}: {found.Found} instead of {found.Expected}. Use another copy of the backup, or another backup");
 }

@@ -60,6 +60,13 @@ internal sealed class BackupFile : IFile
 
     public void Reserve(long offset, long length) => file.Reserve(offset, length);
 
+    /// <summary>So many bytes will come at most, about. A bucket chooses the size of parts by it; a disk would keep the room that is not needed.</summary>
+    public void Expect(long bytes)
+    {
+        if (BackupPath.IsInBucket(Path))
+            file.Reserve(0, bytes);
+    }
+
     public void Truncate(long length) => throw new NotSupportedException();
 
     /// <summary>So that the last sync is short. All is safe only behind <see cref="Complete"/>; in a bucket nothing is before.</summary>

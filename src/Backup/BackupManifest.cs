@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Picodata.Core;
+using Picodata.Storage;
 
 namespace Picodata.Backup;
 
@@ -12,7 +13,7 @@ namespace Picodata.Backup;
 /// </summary>
 public sealed record BackupManifest
 {
-    public const string FileName = "manifest.json";
+    public const string FileName = InstanceData.ManifestFile;
 
     /// <summary>A signature of the manifest, where a key was configured.</summary>
     public const string SignatureName = FileName + ".sig";
@@ -31,6 +32,9 @@ public sealed record BackupManifest
 
     private const string SumStart = "  \"manifest_sha256\": \"", SumEnd = "\"\n}\n";
     private const int SumLength = 64, MaxLength = 256 << 20;
+
+    /// <summary>Null in manifests without the member.</summary>
+    private readonly IReadOnlyList<FormerCluster>? continues;
 
     public int Format { get; init; } = KnownFormat;
 
@@ -57,6 +61,13 @@ public sealed record BackupManifest
 
     /// <summary>Others that had rows of spread tables: these are in it too.</summary>
     public IReadOnlyList<string> OtherReplicasets { get; init; } = [];
+
+    /// <summary>Clusters that this one goes on from, the one that it was made of first. None in backups of versions that did not know.</summary>
+    public IReadOnlyList<FormerCluster> Continues
+    {
+        get => continues ?? [];
+        init => continues = value;
+    }
 
     /// <summary>Position of the cut in that log: everything up to it is in, nothing behind it.</summary>
     public long Lsn { get; init; }

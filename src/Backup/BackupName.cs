@@ -10,5 +10,9 @@ public static class BackupName
     /// <param name="second">Since 1970.</param>
     public static string Of(long second) => DateTimeOffset.FromUnixTimeSeconds(second).ToString(Form, CultureInfo.InvariantCulture);
 
-    public static bool IsName(string text) => DateTime.TryParseExact(text, Form, CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
+    public static bool IsName(string text) => TimeOf(text) is not null;
+
+    /// <summary>Null for what is no name.</summary>
+    public static DateTimeOffset? TimeOf(string text) =>
+        DateTimeOffset.TryParseExact(text, Form, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time) ? time : null;
 }

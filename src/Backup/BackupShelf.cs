@@ -6,7 +6,11 @@ namespace Picodata.Backup;
 /// <summary>A directory of the shelf.</summary>
 /// <param name="Manifest">Null when it is no whole backup.</param>
 /// <param name="Problem">Why not; null when it is one, as far as the manifest alone can tell.</param>
-public sealed record ShelvedBackup(string Name, BackupManifest? Manifest, string? Problem);
+public sealed record ShelvedBackup(string Name, BackupManifest? Manifest, string? Problem)
+{
+    /// <summary>It is being made, or its instance was killed meanwhile: nobody was told that it is there.</summary>
+    public bool IsUnfinished { get; init; }
+}
 
 /// <summary>The directory in which backups stand, each in its own by its name.</summary>
 public static class BackupShelf
@@ -15,14 +19,15 @@ public static class BackupShelf
     private const int AskedAtOnce = 8;
 
     /// <summary>All backups, oldest first; none when the directory is not there.</summary>
-    public static IReadOnlyList<ShelvedBackup> List(IFileSystem files, string root)
+    /// <param name="passesOver">What the disk does not give is a <see cref="ShelvedBackup.Problem"/> like damage: for who only looks. Else it is an <see cref="IOException"/>: who removes must know all.</param>
+    public static IReadOnlyList<ShelvedBackup> List(IFileSystem files, string root, bool passesOver = false)
     {
         if (!files.DirectoryExists(root))
             return [];
         string[] names = [.. Names(files, root)];
         return BackupPath.IsInBucket(root)
-            ? [.. names.Chunk(AskedAtOnce).SelectMany(some => Task.WhenAll(some.Select(name => Task.Run(() => Describe(files, root, name)))).GetAwaiter().GetResult())]
-            : [.. names.Select(name => Describe(files, root, name))];
+            ? [.. names.Chunk(AskedAtOnce).SelectMany(some => Task.WhenAll(some.Select(name => Task.Run(() => Describe(files, root, name, passesOver)))).GetAwaiter().GetResult())]
+            : [.. names.Select(name => Describe(files, root, name, passesOver))];
     }
 
     /// <summary>The newest backup of a cluster, as far as its own manifest tells; null when there is none.</summary>
@@ -30,8 +35,11 @@ public static class BackupShelf
         List(files, root).LastOrDefault(backup => backup.Manifest?.ClusterUuid == cluster) is { Manifest: { } manifest } found ? new BackupLink(Path.Combine(root, found.Name), manifest) : null;
 
     /// <summary>Directories of a cluster's incremental backups: each is a run of the log, as an archive has them.</summary>
-    internal static IEnumerable<string> Runs(IFileSystem files, string root, Guid cluster) =>
-        List(files, root).Where(backup => backup.Manifest is { Parent: not null } manifest && manifest.ClusterUuid == cluster).Select(backup => Path.Combine(root, backup.Name));
+    internal static IEnumerable<string> Runs(IFileSystem files, string root, Guid cluster) => Runs(List(files, root), root, cluster);
+
+    /// <inheritdoc cref="Runs(IFileSystem, string, Guid)"/>
+    internal static IEnumerable<string> Runs(IEnumerable<ShelvedBackup> backups, string root, Guid cluster) =>
+        backups.Where(backup => backup.Manifest is { Parent: not null } manifest && manifest.ClusterUuid == cluster).Select(backup => Path.Combine(root, backup.Name));
 
     /// <summary>Names of the backups that need one of these, because they continue it or one that does; oldest first.</summary>
     public static IReadOnlyList<string> BuiltOn(IFileSystem files, string root, IEnumerable<string> names)
@@ -65,15 +73,14 @@ public static class BackupShelf
     }
 
     /// <summary>
-    /// Removes what this instance's process left when it was killed during a backup. A directory that holds nothing but a mark without a name is anybody's: who was killed then has written nothing else.
+    /// Removes what a process of this instance left when it was killed during a backup. A directory that holds nothing but a mark without a name is anybody's, when it is old enough that nobody is about to fill it.
     /// </summary>
-    internal static void RemoveLeftovers(IFileSystem files, string root, Guid owner)
+    internal static void RemoveLeftovers(IFileSystem files, BackupOrder next)
     {
-        if (!files.DirectoryExists(root))
-            return;
-        foreach (string directory in Names(files, root).Select(name => Path.Combine(root, name)))
+        foreach (string name in Names(files, next.Root).ToArray())
         {
-            if (!files.FileExists(Path.Combine(directory, BackupManifest.FileName)) && (OwnerOf(files, directory) == owner || files.List(directory).All(entry => entry is { Name: BackupManifest.Mark, Length: 0 })))
+            string directory = Path.Combine(next.Root, name);
+            if (!files.FileExists(Path.Combine(directory, BackupManifest.FileName)) && (IsOf(files, directory, next) || (IsOld(name, next) && files.List(directory).All(entry => entry is { Name: BackupManifest.Mark, Length: 0 }))))
                 Remove(files, directory);
         }
     }
@@ -93,33 +100,40 @@ public static class BackupShelf
         BackupProof.Remove(files, directory);
     }
 
-    private static IEnumerable<string> Names(IFileSystem files, string root) =>
-        files.List(root).Where(entry => entry.IsDirectory && BackupName.IsName(entry.Name)).Select(entry => entry.Name);
+    /// <summary>Names of all that looks like a backup, oldest first.</summary>
+    internal static IEnumerable<string> Names(IFileSystem files, string root) =>
+        !files.DirectoryExists(root) ? [] : files.List(root).Where(entry => entry.IsDirectory && BackupName.IsName(entry.Name)).Select(entry => entry.Name);
 
-    private static ShelvedBackup Describe(IFileSystem files, string root, string name)
+    private static ShelvedBackup Describe(IFileSystem files, string root, string name, bool passesOver)
     {
         string directory = Path.Combine(root, name);
-        if (!files.FileExists(Path.Combine(directory, BackupManifest.FileName)))
-            return new ShelvedBackup(name, null, "unfinished: it is being made, or its instance was killed meanwhile");
         try
         {
-            return new ShelvedBackup(name, BackupManifest.Read(files, directory), null);
+            if (files.FileExists(Path.Combine(directory, BackupManifest.FileName)))
+                return new ShelvedBackup(name, BackupManifest.Read(files, directory), null);
+            return files.FileExists(Path.Combine(directory, BackupManifest.Mark)) || files.List(directory).Count == 0
+                ? new ShelvedBackup(name, null, "unfinished: it is being made, or its instance was killed meanwhile") { IsUnfinished = true }
+                : new ShelvedBackup(name, null, $"{BackupManifest.FileName} is missing: it was being deleted, or somebody has taken it away");
         }
-        catch (InvalidDataException damaged)
+        catch (Exception unreadable) when (unreadable is InvalidDataException || (passesOver && unreadable is IOException))
         {
-            return new ShelvedBackup(name, null, damaged.Message);
+            return new ShelvedBackup(name, null, unreadable.Message);
         }
     }
 
-    private static Guid? OwnerOf(IFileSystem files, string directory)
+    /// <summary>Marks of older versions name the instance alone.</summary>
+    private static bool IsOf(IFileSystem files, string directory, BackupOrder next)
     {
         string mark = Path.Combine(directory, BackupManifest.Mark);
         if (!files.FileExists(mark))
-            return null;
+            return false;
         using IFile file = files.OpenRead(mark);
-        Span<byte> text = stackalloc byte[36];
-        return file.Length == text.Length && file.Read(0, text) == text.Length && Guid.TryParseExact(Encoding.ASCII.GetString(text), "D", out Guid owner) ? owner : null;
+        Span<byte> found = stackalloc byte[128];
+        found = found[..file.Read(0, found)];
+        return found.SequenceEqual(next.MarkText) || found.SequenceEqual(Encoding.ASCII.GetBytes(next.Owner.ToString("D")));
     }
+
+    private static bool IsOld(string name, BackupOrder next) => !(BackupName.TimeOf(name) > BackupName.TimeOf(next.About.Name) - TimeSpan.FromHours(1));
 }
 
 /// <summary>A backup cannot be made, used or removed, for a reason that a person can do something about.</summary>

@@ -17,13 +17,20 @@ public sealed record BackupOrder(string Root, BackupManifest About, Guid Owner, 
 {
     /// <summary>What else belongs to it.</summary>
     public IReadOnlyList<BackedFolder> Folders { get; init; } = [];
+
+    /// <summary>Who makes it: a copy of a directory keeps the UUID of its instance, and becomes another cluster.</summary>
+    internal byte[] MarkText => Encoding.ASCII.GetBytes($"{Owner:D}\n{About.ClusterUuid:D}");
 }
+
+/// <summary>Another backup has the name, or is getting it: take the next second.</summary>
+public sealed class BackupNameTakenException(string directory) : IOException($"{directory} is taken by another backup");
 
 /// <summary>
 /// Writes one backup (docs/internals/backup.md). Nobody waits for it: it reads an image that was opened before.
 ///
 /// K1 A directory is a backup from the moment at which <c>manifest.json</c> has its name; all it names is synced by then.
 /// K2 Whatever goes wrong before, also a cancellation, leaves nothing. What a killed process leaves is removed by the next backup of the same instance.
+/// K6 A name belongs to one backup, also when several clusters have one shelf: who finds it taken touches nothing there.
 /// K5 An incremental backup holds every row of the log between its parent's cut and its own, and the fingerprints of all rows at its own.
 /// </summary>
 public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
@@ -46,7 +53,7 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
     {
         var census = new TableCensus();
         BackedFile snapshot = WriteSnapshot(new BackupFile(files.Create(PathOfSnapshot(directory, image)), seal), order.About, image, census, cancel);
-        return order.About with { Files = [snapshot], Tables = census.Tables(), Lsn = image.Lsn };
+        return order.About with { Files = [snapshot], Tables = census.Tables(), Lsn = image.Lsn, Continues = census.Continues };
     }, cancel);
 
     /// <summary>Writes one that continues another. Throws <see cref="LogGoneException"/> when the log does not lead from there to the image, which was not read then.</summary>
@@ -58,17 +65,17 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
         IReadOnlyList<BackedTable> tables = TableCensus.OfShared(image, cancel, Pace);
         if (BackupChain.Read(files, log.Parent.Directory) is not { Problem: null } chain || chain.Links[^1].Manifest.Sha256 != parent.Sha256)
             throw new IOException($"backup {parent.Name}, which this one continues, was removed meanwhile");
-        return order.About with { Parent = new ParentBackup(parent.Name, parent.Sha256), Files = logs, Tables = tables, Lsn = image.Lsn };
+        return order.About with { Parent = new ParentBackup(parent.Name, parent.Sha256), Files = logs, Tables = tables, Lsn = image.Lsn, Continues = parent.Continues };
     }, cancel);
 
     private BackupManifest Write(BackupOrder order, Func<string, BackupSeal?, BackupManifest> writeRows, CancellationToken cancel)
     {
         string directory = Path.Combine(order.Root, order.About.Name);
-        BackupShelf.RemoveLeftovers(files, order.Root, order.Owner);
-        MakeDirectory(order.Root, directory);
+        BackupShelf.RemoveLeftovers(files, order);
+        Take(order, directory);
         try
         {
-            WriteNew(Path.Combine(directory, BackupManifest.Mark), Encoding.ASCII.GetBytes(order.Owner.ToString("D")), null);
+            RequireOwn(order, directory);
             files.SyncDirectory(directory);
             BackupSeal? seal = Recipients.Count == 0 ? null : BackupSeal.Draw();
             BackupManifest manifest = writeRows(directory, seal);
@@ -82,7 +89,42 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
             if (seal is not null)
                 written.Add(WriteNew(Path.Combine(directory, BackupManifest.TablesName), manifest.EncodeTables(), seal));
             cancel.ThrowIfCancellationRequested();
+            RequireOwn(order, directory);
             return Complete(directory, seal is null ? manifest : manifest with { Tables = [], Encryption = seal.For(Recipients) }) with { Tables = manifest.Tables };
+        }
+        catch (Exception failed) when (failed is not BackupNameTakenException)
+        {
+            RemoveQuietly(directory);
+            throw;
+        }
+    }
+
+    /// <summary>Clusters that make their backups at the same second want the same name: the directory is whose mark stands in it, and nobody else touches it (K6).</summary>
+    private void Take(BackupOrder order, string directory)
+    {
+        string mark = Path.Combine(directory, BackupManifest.Mark);
+        MakeDirectory(order.Root, directory);
+        IFile file;
+        try
+        {
+            file = files.Create(mark);
+        }
+        catch (IOException) when (files.FileExists(mark))
+        {
+            throw new BackupNameTakenException(directory);
+        }
+        catch
+        {
+            RemoveQuietly(directory);
+            throw;
+        }
+        try
+        {
+            using (file)
+            {
+                file.Write(0, order.MarkText);
+                file.Sync();
+            }
         }
         catch
         {
@@ -91,10 +133,21 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
         }
     }
 
+    /// <summary>In a bucket the last one who puts a mark has it.</summary>
+    private void RequireOwn(BackupOrder order, string directory)
+    {
+        if (!BackupPath.IsInBucket(directory))
+            return;
+        byte[] found = BackupManifest.ReadWhole(files, Path.Combine(directory, BackupManifest.Mark));
+        if (found.AsSpan().SequenceEqual(order.MarkText))
+            return;
+        throw Guid.TryParse(Encoding.ASCII.GetString(found).Split('\n')[^1], out _) ? new BackupNameTakenException(directory) : new IOException($"{directory}: what was written there is read otherwise");
+    }
+
     private void MakeDirectory(string root, string directory)
     {
         if (files.DirectoryExists(directory))
-            throw new IOException($"{directory} exists already");
+            throw new BackupNameTakenException(directory);
         bool isNewRoot = !files.DirectoryExists(root);
         files.CreateDirectory(directory);
         files.SyncDirectory(root);
@@ -107,6 +160,7 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
     private BackedFile WriteSnapshot(BackupFile target, BackupManifest about, DatabaseImage image, TableCensus census, CancellationToken cancel)
     {
         using BackupFile file = target;
+        file.Expect(image.MostBytes);
         Guid instance = newUuid();
         var rows = new StandaloneRows(instance, newUuid());
         VClock clock = VClock.Empty.With(1, image.Clock.Signature);
@@ -137,6 +191,7 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
     private BackedFile WriteFolder(string directory, BackedFolder folder, BackupSeal? seal, CancellationToken cancel)
     {
         using var file = new BackupFile(files.Create(Path.Combine(directory, folder.Name)), seal);
+        file.Expect(folder.Bytes);
         using (var stream = new BackupFileStream(file, cancel))
             folder.Write(stream);
         return file.Complete();

@@ -3,7 +3,7 @@ using Picodata.Core;
 namespace Picodata.Backup;
 
 /// <summary>What is done with a directory and all that is in it.</summary>
-internal static class FileTree
+public static class FileTree
 {
     /// <summary>Removes a file, or a directory with its content; nothing when neither is there.</summary>
     public static void Remove(IFileSystem files, string path)

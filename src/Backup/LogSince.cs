@@ -13,6 +13,9 @@ public sealed record LogSince(BackupLink Parent, ArchiveOrigin Origin, Func<long
 {
     private const int PieceBytes = 8 << 20;
 
+    /// <summary>In parts of 16 MiB it fits into an upload.</summary>
+    private const long FileBytes = 64L << 30;
+
     /// <summary>
     /// Finds the newest backup of a shelf that an incremental one can continue. Null when there is none, and then why not.
     /// </summary>
@@ -47,7 +50,7 @@ public sealed record LogSince(BackupLink Parent, ArchiveOrigin Origin, Func<long
         var made = new List<BackedFile>();
         var target = new RunFiles(path => new BackupFile(files.Create(path), seal), (file, _) => made.Add(((BackupFile)file).Complete()), Working: ""); // the manifest tells what is whole
         using LogCatchUp log = Open(Parent.Manifest.Lsn, upTo) ?? throw Gone("it does not reach back so far any more");
-        using (var run = new ArchiveRun(files, directory, Origin, Parent.Manifest.Lsn, long.MaxValue, target))
+        using (var run = new ArchiveRun(files, directory, Origin, Parent.Manifest.Lsn, FileBytes, target))
         {
             for (var rows = new MsgPackWriter(); Read(log, rows); rows.Clear())
             {

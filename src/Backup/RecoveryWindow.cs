@@ -14,9 +14,20 @@ public static class RecoveryWindow
     /// <param name="keys">Open the logs of encrypted incremental backups, which count for nothing else.</param>
     public static IReadOnlyList<RecoveryStretch> Of(IFileSystem files, string shelf, IReadOnlyList<string> archives, Guid cluster, BackupKeys? keys = null)
     {
-        ArchiveIndex archive = ArchiveIndex.Read(new UnsealedFiles(files, keys ?? BackupKeys.None), archives, cluster, runs: BackupShelf.Runs(files, shelf, cluster));
+        IReadOnlyList<ShelvedBackup> shelved = BackupShelf.List(files, shelf);
+        return Of(files, shelf, shelved, archives, cluster, keys, _ => [.. shelved.Where(backup => backup.Manifest?.ClusterUuid == cluster)]);
+    }
+
+    /// <summary>The same of a cluster whose line is known: backups of those that it goes on from count, where its own log holds their place.</summary>
+    public static IReadOnlyList<RecoveryStretch> Of(IFileSystem files, string shelf, IReadOnlyList<string> archives, ShelfClusters clusters, BackedCluster cluster, BackupKeys? keys = null) =>
+        Of(files, shelf, BackupShelf.List(files, shelf), archives, cluster.Uuid, keys, archive => clusters.LeadingTo(cluster, archive));
+
+    private static List<RecoveryStretch> Of(
+        IFileSystem files, string shelf, IReadOnlyList<ShelvedBackup> shelved, IReadOnlyList<string> archives, Guid cluster, BackupKeys? keys, Func<ArchiveIndex, IReadOnlyList<ShelvedBackup>> leading)
+    {
+        ArchiveIndex archive = ArchiveIndex.Read(new UnsealedFiles(files, keys ?? BackupKeys.None), archives, cluster, runs: BackupShelf.Runs(shelved, shelf, cluster));
         var stretches = new List<RecoveryStretch>();
-        foreach (ShelvedBackup backup in BackupShelf.List(files, shelf).Where(backup => backup.Manifest?.ClusterUuid == cluster).OrderBy(backup => backup.Manifest!.Lsn))
+        foreach (ShelvedBackup backup in leading(archive).OrderBy(backup => backup.Manifest!.Lsn))
         {
             BackupManifest cut = backup.Manifest!;
             RecoveryStretch? before = stretches.LastOrDefault();

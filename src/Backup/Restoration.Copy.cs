@@ -16,9 +16,8 @@ public sealed partial class Restoration
 {
     private const string Opened = "copy";
 
-    /// <summary>True for a directory with snapshots and without a manifest.</summary>
-    public static bool IsCopy(IFileSystem files, string directory) =>
-        files.DirectoryExists(directory) && !files.FileExists(Path.Combine(directory, BackupManifest.FileName)) && files.List(directory).Any(entry => !entry.IsDirectory && entry.Name.EndsWith(".snap", StringComparison.Ordinal));
+    /// <summary>True for a directory with an instance's data and without a manifest.</summary>
+    public static bool IsCopy(IFileSystem files, string directory) => InstanceData.IsIn(files, directory) && !files.FileExists(Path.Combine(directory, BackupManifest.FileName));
 
     /// <summary>
     /// Recovers the copy as a start does, in a copy of its own, and lays down what that leads to. Nothing of the original is changed. Throws <see cref="CorruptionException"/> where a start would refuse,
@@ -26,6 +25,7 @@ public sealed partial class Restoration
     /// </summary>
     public async Task<RestoredCopy> RunCopyAsync(RestoreOrder order, CancellationToken cancel)
     {
+        InstanceData.Require(Files, order.Backup);
         FileEntry[] entries = [.. Files.List(order.Backup).Where(entry => !entry.IsDirectory && LogFileName.TryParse(entry.Name, out _, out _, out _))];
         Files.CreateDirectory(order.Directory);
         RequireRoom(order.Directory, entries.Sum(entry => entry.Length) * 2);

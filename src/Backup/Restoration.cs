@@ -11,6 +11,12 @@ public sealed record RestoreOrder(string Backup, string Directory)
 {
     public string Backup { get; } = Path.TrimEndingDirectorySeparator(Backup);
 
+    /// <summary>Whose rows they are, for the cluster that will begin with them; null where nobody knows.</summary>
+    public Guid? Cluster { get; init; }
+
+    /// <summary>All that it needs was read and found good just before (<see cref="PointInTimeSearch"/>).</summary>
+    public bool IsVerified { get; init; }
+
     /// <summary>Learns the tables whose rows stay in the backup for now; null: all rows are wanted.</summary>
     public LaterTables? Later { get; init; }
 }
@@ -37,14 +43,11 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
     /// <summary>Throws <see cref="BackupException"/> when it cannot be done, with all that the check found.</summary>
     public async Task<BackupManifest> RunAsync(RestoreOrder order, CancellationToken cancel)
     {
-        BackupCheck check = BackupCheck.Run(Files, order.Backup, (done, total) => progress("verifying", done, total), cancel, replays: false, Keys);
-        if (check.Manifest is not { } manifest || check.Damage.Count > 0)
-            throw new BackupException($"{order.Backup} cannot be restored, and nothing was touched:\n  {string.Join("\n  ", check.Damage)}");
-        if (check.Unread is not null)
-            throw new BackupException($"{check.Unread}; nothing was touched");
+        BackupManifest manifest = order.IsVerified ? BackupManifest.Read(Files, order.Backup, Keys) : Verify(order.Backup, cancel);
         if (order.Later is not null && manifest.Parent is not null)
             throw new BackupException($"{manifest.Name} continues another backup: rows can come later from a full one only; nothing was touched");
         BackupChain chain = BackupChain.Read(Files, order.Backup, Keys);
+        order = order with { Cluster = manifest.ClusterUuid };
         using (ReplayedRows? rows = manifest.Parent is null ? null : Load(chain, cancel))
         {
             Files.CreateDirectory(order.Directory);
@@ -58,6 +61,14 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
         return manifest;
     }
 
+    private BackupManifest Verify(string backup, CancellationToken cancel)
+    {
+        BackupCheck check = BackupCheck.Run(Files, backup, (done, total) => progress("verifying", done, total), cancel, replays: false, Keys);
+        return check.Manifest is not { } manifest || check.Damage.Count > 0 ? throw new BackupException($"{backup} cannot be restored, and nothing was touched:\n  {string.Join("\n  ", check.Damage)}")
+            : check.Unread is not null ? throw new BackupException($"{check.Unread}; nothing was touched")
+            : manifest;
+    }
+
     /// <summary>Lays a point in time down, as <see cref="PointInTimeSearch"/> has found it. Returns the number of its rows.</summary>
     public async Task<long> RunAsync(RestoreOrder order, PointInTime point, CancellationToken cancel)
     {
@@ -68,7 +79,7 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
             Replay(rows, point, cancel);
             Files.CreateDirectory(order.Directory);
             RequireRoom(order.Directory, chain.Bytes);
-            tables = LayDown(order, rows, point.Place.Lsn, cancel);
+            tables = LayDown(order with { Cluster = point.Cluster }, rows, point.Place.Lsn, cancel);
         }
         await CompareAsync(order.Directory, tables, cancel).ConfigureAwait(false);
         return tables.Sum(table => table.Rows);
@@ -162,13 +173,16 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
     private void LayDown(RestoreOrder order, VClock clock, Action<RowTaker> read)
     {
         Guid instance = newUuid();
-        var own = new StandaloneRows(instance, newUuid());
+        FormerCluster? former = order.Cluster is { } cluster ? new FormerCluster(cluster, clock.Signature, environment.Time.GetUtcNow()) : null;
+        var own = new StandaloneRows(instance, newUuid(), former);
         using ReceivedSnapshot copy = ReceivedSnapshot.Begin(environment, order.Directory, instance, clock, []);
         read(Add);
         copy.Complete();
 
         void Add(uint spaceId, ReadOnlySpan<byte> tuple)
         {
+            if (own.Before(spaceId, tuple) is { } told)
+                copy.Add(SystemSpaces.Schema, told);
             if (own.TryTranslate(spaceId, tuple, out ReadOnlySpan<byte> row))
                 copy.Add(spaceId, row);
         }

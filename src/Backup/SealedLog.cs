@@ -87,7 +87,7 @@ internal sealed class SealedLog : PiecedFile
         {
             FindFrames();
             if (frames.Count == 0 || !IsSigned(frames[0], Sum(frames[0], SealedLogFrame.Origin(Path, header), out _)))
-                throw new CorruptionException("NOT_SIGNED", Path, header.Length, "a log that is signed, for this place, by the key that is asked for", "another", "use another copy of the archive");
+                throw new CorruptionException(ArchivedLog.NotSigned, Path, header.Length, "a log that is signed, for this place, by the key that is asked for", "another", "use another copy of the archive");
         }
     }
 

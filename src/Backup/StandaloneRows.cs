@@ -8,11 +8,12 @@ namespace Picodata.Backup;
 /// (<c>pico:reign:*</c>, with <c>pico:home</c> of replicasets that follow another, and <c>pico:backup_log</c>, an LSN), and the members in <c>_cluster</c>. Which replicaset has which rows, and what several are about to commit
 /// together (<c>pico:shards:*</c>, <c>pico:decided:*</c>, <c>pico:prepared:*</c>), means nothing to it either. Rows come in the order of a snapshot; one thread.
 /// </summary>
-internal sealed class StandaloneRows(Guid instance, Guid replicaset)
+/// <param name="former">The cluster whose rows these are, when another one will begin with them; null: they stay that one's.</param>
+internal sealed class StandaloneRows(Guid instance, Guid replicaset, FormerCluster? former = null)
 {
     private static readonly string[] Prefixes = ["pico:reign:", "pico:shards:", "pico:decided:", "pico:prepared:"];
 
-    private bool isRegistered;
+    private bool isRegistered, isTold = former is null;
 
     /// <summary>True for spaces whose rows are not the same in all copies of a backup.</summary>
     public static bool TellWhoSomebodyIs(uint spaceId) => spaceId is SystemSpaces.Schema or SystemSpaces.Cluster;
@@ -25,6 +26,15 @@ internal sealed class StandaloneRows(Guid instance, Guid replicaset)
             return spaceId == SystemSpaces.Cluster;
         string key = KeyOf(tupleOrKey);
         return IsReplicaset(key) || IsHistory(key);
+    }
+
+    /// <summary>A row of <c>_schema</c> that comes before this one: it names the clusters that the next one goes on from. Null where there is none.</summary>
+    public byte[]? Before(uint spaceId, ReadOnlySpan<byte> tuple)
+    {
+        if (isTold || spaceId < SystemSpaces.Schema || (spaceId == SystemSpaces.Schema && string.CompareOrdinal(KeyOf(tuple), FormerCluster.Key) < 0))
+            return null;
+        isTold = true;
+        return FormerCluster.Row([former!, .. FormerCluster.Read(spaceId, tuple) ?? []]);
     }
 
     /// <summary>False for a row that is left out.</summary>
@@ -41,7 +51,7 @@ internal sealed class StandaloneRows(Guid instance, Guid replicaset)
         string key = KeyOf(tuple);
         if (IsReplicaset(key))
             own = Row(writer => writer.WriteString(key), replicaset);
-        return !IsHistory(key);
+        return !IsHistory(key) && (former is null || key != FormerCluster.Key);
     }
 
     private static bool IsReplicaset(string key) => key is "cluster" or "replicaset_uuid";

@@ -11,6 +11,9 @@ public sealed class TableCensus
     private uint spaceId;
     private RowSum open;
 
+    /// <summary>The clusters that the one of these rows goes on from.</summary>
+    internal IReadOnlyList<FormerCluster> Continues { get; private set; } = [];
+
     /// <summary>Counts all rows of an image but those that tell who somebody is: they differ between the copies of a backup.</summary>
     internal static IReadOnlyList<BackedTable> OfShared(DatabaseImage image, CancellationToken cancel, CommitPace? pace = null)
     {
@@ -35,6 +38,8 @@ public sealed class TableCensus
         }
         if (space == SystemSpaces.Space)
             LearnName(tuple);
+        else if (space == SystemSpaces.Schema)
+            Continues = FormerCluster.Read(space, tuple) ?? Continues;
         open.Add(tuple);
     }
 

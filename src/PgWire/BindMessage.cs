@@ -53,11 +53,6 @@ internal static class BindMessage
 
     private static Datum ReadValue(ReadOnlySpan<byte> bytes, SqlType type, short format, TypeContext context)
     {
-        if (type.Kind == DatumKind.Text && bytes.Contains((byte)0))
-        {
-            throw new DbException(SqlStates.CharacterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\": 0x00");
-        }
-
         if (format == 1)
         {
             return ReadBinary(bytes, type, context);
@@ -69,8 +64,9 @@ internal static class BindMessage
         }
 
         return ReferenceEquals(type, SqlType.Text) || ReferenceEquals(type, SqlType.Varchar) || ReferenceEquals(type, SqlType.Unknown)
-            ? Datum.Text(MessageParser.Utf8(bytes))
-            : TypeCodec.For(type).ParseText(bytes, context);
+            ? Datum.Text(context.Encoding.Decode(bytes))
+            : context.Encoding.IsUtf8 ? TypeCodec.For(type).ParseText(bytes, context)
+            : TypeCodec.For(type).ParseText(context.Encoding.Decode(bytes), context);
     }
 
     private static Datum ReadBinary(ReadOnlySpan<byte> bytes, SqlType type, TypeContext context)
@@ -86,7 +82,7 @@ internal static class BindMessage
         }
 
         return ReferenceEquals(type, SqlType.Text) || ReferenceEquals(type, SqlType.Varchar)
-            ? Datum.Text(MessageParser.Utf8(bytes))
+            ? Datum.Text(context.Encoding.Decode(bytes))
             : TypeCodec.For(type).ParseBinary(bytes, context);
     }
 

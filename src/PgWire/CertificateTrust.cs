@@ -18,6 +18,7 @@ public static class CertificateTrust
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         if (sent is not null)
         {
+            chain.ChainPolicy.ExtraStore.AddRange(sent.ChainPolicy.ExtraStore);
             foreach (X509ChainElement element in sent.ChainElements)
             {
                 chain.ChainPolicy.ExtraStore.Add(element.Certificate);

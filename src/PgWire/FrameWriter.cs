@@ -1,16 +1,17 @@
 // Outgoing frames. One growing array per connection; the pipe sees whole frames only.
 //
-// Frame: byte type, int32 length (big-endian, counts itself), body. Strings are UTF-8 ended by a zero byte.
+// Frame: byte type, int32 length (big-endian, counts itself), body. Strings are in the client's encoding, ended by a zero byte.
 // Invariants
 // 1. Between Begin and End exactly one frame is open; Abandon takes it back as if it had never been begun.
 // 2. Bytes reach the pipe in FlushAsync and nowhere else, so what a session wrote can wait for durability.
-// 3. The array shrinks back to its normal size after a large result.
+// 3. The array shrinks back to its normal size after a large result; what it takes beyond is counted before it is allocated.
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Picodata.Core;
+using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
@@ -25,7 +26,16 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
     private int _length;
     private int _frame = -1;
 
+    /// <summary>Bytes of a large array, which is no pool's; 0 for one of the pool's.</summary>
+    private int _counted;
+
     public FrameWriter(PipeWriter pipe) => _pipe = pipe;
+
+    /// <summary>What large rows are counted in.</summary>
+    public MemoryShare Memory { get; set; } = MemoryShare.Free;
+
+    /// <summary>Of the session, once there is one: its encoding is that of strings.</summary>
+    public TypeContext Types { get; set; } = TypeContext.Default;
 
     /// <summary>Bytes that were written and not yet handed to the pipe.</summary>
     public int Pending => _length;
@@ -116,10 +126,19 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
         _length += Encoding.UTF8.GetBytes(value, Reserve(value.Length * 3));
     }
 
-    /// <summary>UTF-8 ended by a zero byte; a zero byte inside would end it early and is left out.</summary>
+    /// <summary>A string ended by a zero byte; a zero byte inside would end it early and is left out.</summary>
     public void CString(string value)
     {
-        Text(value.Contains('\0') ? value.Replace("\0", "") : value);
+        string text = value.Contains('\0') ? value.Replace("\0", "") : value;
+        if (Types.Encoding.IsUtf8)
+        {
+            Text(text);
+        }
+        else
+        {
+            Bytes(Types.Encoding.EncodeLossy(text));
+        }
+
         Byte(0);
     }
 
@@ -175,7 +194,7 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
 
     public void Dispose()
     {
-        ArrayPool<byte>.Shared.Return(_bytes);
+        GiveBack();
         _bytes = [];
         _length = 0;
     }
@@ -184,8 +203,21 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
     {
         if (_bytes.Length > KeptSize)
         {
-            ArrayPool<byte>.Shared.Return(_bytes);
+            GiveBack();
             _bytes = ArrayPool<byte>.Shared.Rent(NormalSize);
+        }
+    }
+
+    private void GiveBack()
+    {
+        if (_counted > 0)
+        {
+            Memory.GiveBack(_counted);
+            _counted = 0;
+        }
+        else if (_bytes.Length > 0)
+        {
+            ArrayPool<byte>.Shared.Return(_bytes);
         }
     }
 
@@ -208,9 +240,12 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
             throw new DbException(SqlStates.ProgramLimitExceeded, "a result row is too large to be sent");
         }
 
-        byte[] larger = ArrayPool<byte>.Shared.Rent((int)wanted);
+        int counted = wanted > KeptSize ? (int)wanted : 0;
+        Memory.Take(counted);
+        byte[] larger = counted > 0 ? GC.AllocateUninitializedArray<byte>(counted) : ArrayPool<byte>.Shared.Rent((int)wanted);
         _bytes.AsSpan(0, _length).CopyTo(larger);
-        ArrayPool<byte>.Shared.Return(_bytes);
+        GiveBack();
         _bytes = larger;
+        _counted = counted;
     }
 }

@@ -17,31 +17,27 @@ namespace Picodata.PgWire;
 /// <param name="read">Gives the body of the next p message.</param>
 internal sealed class Login(ISqlEngine engine, FrameWriter writer, Func<ValueTask<ReadOnlyMemory<byte>>> read)
 {
-    /// <summary>Returns when the user is proved; 28P01 or 28000 else.</summary>
+    /// <summary>Returns when the user is proved; 28P01 else.</summary>
     /// <param name="binding">Channel-binding data when the connection is encrypted, else null.</param>
     public async Task AuthenticateAsync(string user, byte[]? binding)
     {
         AuthenticationRequirement requirement = engine.GetAuthentication(user);
-        bool proved = requirement.Method switch
-        {
-            AuthenticationMethod.Md5 => await Md5Async(requirement.Secret).ConfigureAwait(false),
-            AuthenticationMethod.ScramSha256 => await ScramAsync(requirement.Secret, binding).ConfigureAwait(false),
-            _ => throw FatalException.Of(SqlStates.InvalidAuthorizationSpecification, requirement.Secret),
-        };
-        engine.AuthenticationFinished(user, proved);
+        bool proved = requirement.Method == AuthenticationMethod.Md5
+            ? await Md5Async(user, requirement.Secret).ConfigureAwait(false)
+            : await ScramAsync(user, requirement.Secret, binding).ConfigureAwait(false);
         if (!proved)
         {
             throw FatalException.Of(SqlStates.InvalidPassword, $"password authentication failed for user \"{user}\"");
         }
     }
 
-    private async Task<bool> Md5Async(string stored)
+    private async Task<bool> Md5Async(string user, string stored)
     {
         byte[] salt = RandomNumberGenerator.GetBytes(4);
         Request(5, salt);
         await writer.FlushAsync().ConfigureAwait(false);
         ReadOnlyMemory<byte> answer = await read().ConfigureAwait(false);
-        return Check(answer.Span);
+        return await engine.JudgeAsync(user, () => Check(answer.Span)).ConfigureAwait(false);
 
         bool Check(ReadOnlySpan<byte> body)
         {
@@ -52,7 +48,7 @@ internal sealed class Login(ISqlEngine engine, FrameWriter writer, Func<ValueTas
         }
     }
 
-    private async Task<bool> ScramAsync(string secret, byte[]? binding)
+    private async Task<bool> ScramAsync(string user, string secret, byte[]? binding)
     {
         ScramVerifier verifier = ScramVerifier.TryParse(secret)
             ?? throw new InvalidOperationException("the engine gave a SCRAM verifier that is not one");
@@ -73,13 +69,15 @@ internal sealed class Login(ISqlEngine engine, FrameWriter writer, Func<ValueTas
         Request(11, Encoding.UTF8.GetBytes(exchange.First(mechanism, first)));
         await writer.FlushAsync().ConfigureAwait(false);
 
-        string? final = exchange.Final(MessageParser.Utf8((await read().ConfigureAwait(false)).Span));
-        if (final is not null)
+        string answer = MessageParser.Utf8((await read().ConfigureAwait(false)).Span);
+        string? final = null;
+        if (!await engine.JudgeAsync(user, () => (final = exchange.Final(answer)) is not null).ConfigureAwait(false))
         {
-            Request(12, Encoding.UTF8.GetBytes(final));
+            return false;
         }
 
-        return final is not null;
+        Request(12, Encoding.UTF8.GetBytes(final!));
+        return true;
     }
 
     private static (string Mechanism, string Data) Initial(ReadOnlySpan<byte> body)

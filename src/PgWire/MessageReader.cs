@@ -1,7 +1,8 @@
 // Incoming frames after login: byte type, int32 length (counts itself), body.
 //
 // Invariants
-// 1. The pipe keeps what has arrived; nothing is allocated because of a length that was merely announced.
+// 1. The pipe keeps what has arrived; nothing is allocated because of a length that was merely announced. A long body is
+//    gathered outside of it, in memory that is counted before it is allocated; when that is refused the body is thrown away.
 // 2. A length is checked against the limit of its type as soon as its five bytes are here.
 // 3. A body is handed out as one piece of memory, valid until the next call of TryRead or FillAsync. Only CopyData may be
 //    read in pieces, as they arrive (TryReadHead, TryReadPiece), so that its size does not matter.
@@ -10,6 +11,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using Picodata.Core;
 
 namespace Picodata.PgWire;
 
@@ -31,7 +33,14 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
     private ReadOnlySequence<byte> _buffer;
     private bool _reading;
     private long _unread;
+    private LongMessage? _long;
     private byte[] _scratch = [];
+
+    /// <summary>What the bodies of long messages are counted in.</summary>
+    public MemoryShare Memory { get; set; } = MemoryShare.Free;
+
+    /// <summary>Why the message that was read last has no body: there was no memory for it. Null when it has.</summary>
+    public DbException? Refusal { get; private set; }
 
     /// <summary>Body bytes of a CopyData message that were not handed out yet.</summary>
     public int Remaining { get; private set; }
@@ -43,7 +52,38 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
     public bool TryRead(out byte type, out ReadOnlyMemory<byte> body)
     {
         body = default;
-        if (!PeekHead(out type, out int length) || _buffer.Length < HeadBytes + length)
+        Refusal = null;
+        if (_long is { IsRead: true })
+        {
+            _long.Dispose();
+            _long = null;
+        }
+
+        if (_long is not null)
+        {
+            return TryReadLong(out type, out body);
+        }
+
+        if (!PeekHead(out type, out int length))
+        {
+            return false;
+        }
+
+        if (length > LongMessage.Least)
+        {
+            _buffer = _buffer.Slice(HeadBytes);
+            if (type == (byte)'d')
+            {
+                // left over from a COPY that failed
+                Remaining = length;
+                return true;
+            }
+
+            _long = new LongMessage(type, length, Memory);
+            return TryReadLong(out type, out body);
+        }
+
+        if (_buffer.Length < HeadBytes + length)
         {
             return false;
         }
@@ -51,6 +91,21 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
         ReadOnlySequence<byte> message = _buffer.Slice(HeadBytes, length);
         body = message.IsSingleSegment ? message.First : Gather(message);
         _buffer = _buffer.Slice(message.End);
+        return true;
+    }
+
+    private bool TryReadLong(out byte type, out ReadOnlyMemory<byte> body)
+    {
+        type = _long!.Type;
+        body = default;
+        _buffer = _buffer.Slice(_long.Gather(_buffer));
+        if (!_long.IsComplete)
+        {
+            return false;
+        }
+
+        body = _long.Read();
+        Refusal = _long.Refusal;
         return true;
     }
 
@@ -128,6 +183,13 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
 
     public void Dispose()
     {
+        _long?.Dispose();
+        _long = null;
+        DropScratch();
+    }
+
+    private void DropScratch()
+    {
         if (_scratch.Length > 0)
         {
             ArrayPool<byte>.Shared.Return(_scratch);
@@ -194,7 +256,7 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
         int length = (int)message.Length;
         if (_scratch.Length < length || _scratch.Length > KeptScratch)
         {
-            Dispose();
+            DropScratch();
             _scratch = ArrayPool<byte>.Shared.Rent(length);
         }
 

@@ -1,8 +1,9 @@
+using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 
 /// <summary>Strings of the few statement and portal names that a client repeats, so that a Bind makes no string.</summary>
-internal sealed class NameCache
+internal sealed class NameCache(TypeContext types)
 {
     private const int Size = 32;
 
@@ -13,6 +14,11 @@ internal sealed class NameCache
         if (bytes.IsEmpty)
         {
             return "";
+        }
+
+        if (!types.Encoding.IsUtf8)
+        {
+            return types.Encoding.Decode(bytes);
         }
 
         ref (byte[]? Bytes, string Name) entry = ref _entries[(bytes[^1] + (bytes.Length * 7)) % Size]!;

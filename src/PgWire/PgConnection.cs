@@ -23,6 +23,8 @@ namespace Picodata.PgWire;
 /// <summary>Serves one connection.</summary>
 internal sealed class PgConnection(PgConnectionService service, ConnectionContext connection)
 {
+    /// <summary>The certificate may be renewed while the connection begins: it goes by one of them.</summary>
+    private readonly TlsAcceptor? _tls = service.Tls;
     private readonly CancellationTokenSource _openingCancel = new();
     private readonly Lock _gate = new();
     private FrameWriter? _writer;
@@ -42,7 +44,7 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
     /// <summary>Serves the connection to its end.</summary>
     public async Task RunAsync()
     {
-        var opening = new ConnectionOpening(connection.Transport, service.Tls);
+        var opening = new ConnectionOpening(connection.Transport, _tls);
         _input = connection.Transport.Input;
         try
         {
@@ -265,7 +267,7 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
         var login = new Login(service.Engine, _writer!, ReadPasswordAsync);
         try
         {
-            await login.AuthenticateAsync(startup.User, opened.Tls is null ? null : service.Tls!.Binding).ConfigureAwait(false);
+            await login.AuthenticateAsync(startup.User, opened.Tls is null ? null : _tls!.Binding).ConfigureAwait(false);
         }
         catch (FatalException refused)
         {
@@ -278,13 +280,14 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
     {
         string? trusted = service.Options.TrustedUser;
         ISqlSession session = service.Engine.OpenSession(new SessionOptions(
-            trusted ?? startup.User, startup.Database, trusted is not null, connection.RemoteEndPoint?.ToString()));
+            trusted ?? startup.User, startup.Database, trusted is not null, connection.RemoteEndPoint?.ToString()) { MaxConnections = service.Options.MaxConnections });
         lock (_gate)
         {
             _session = session;
         }
 
         session.SetTerminator(Terminate);
+        _writer!.Types = session.Types;
         foreach ((string name, string value) in startup.Settings)
         {
             session.SetStartupParameter(name, value);

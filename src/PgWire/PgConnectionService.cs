@@ -18,9 +18,10 @@ public sealed class PgConnectionService
     private readonly ConcurrentDictionary<PgConnection, Task> _connections = new();
     private readonly ConcurrentDictionary<int, PgConnection> _sessions = new();
     private readonly ConcurrentDictionary<PgConnection, bool> _slots = new();
-    private int _pending;
+    private readonly PendingLogins _pending;
     private int _taken;
     private volatile bool _closing;
+    private volatile TlsAcceptor? tls;
 
     /// <param name="engine">Makes sessions and knows the users; not owned.</param>
     /// <param name="options">Limits and TLS.</param>
@@ -28,12 +29,16 @@ public sealed class PgConnectionService
     /// <param name="logger">Where refused log-ins and internal errors are noted; never statement text or secrets.</param>
     public PgConnectionService(ISqlEngine engine, PgWireOptions options, TimeProvider time, ILogger logger)
     {
+        _pending = new PendingLogins(options.MaxPendingLogins);
         Engine = engine;
         Options = options;
         Time = time;
         Logger = logger;
-        Tls = options.Certificate is null ? null : new TlsAcceptor(options);
+        tls = options.Certificate is null ? null : new TlsAcceptor(options);
     }
+
+    /// <summary>Connections that begin from here on get the certificates of these options; nothing else of them counts.</summary>
+    public void RenewTls(PgWireOptions options) => tls = new TlsAcceptor(options);
 
     /// <summary>Sessions that are logged in now.</summary>
     public int ConnectionCount => Volatile.Read(ref _taken);
@@ -46,16 +51,14 @@ public sealed class PgConnectionService
 
     internal ILogger Logger { get; }
 
-    internal TlsAcceptor? Tls { get; }
+    internal TlsAcceptor? Tls => tls;
 
     /// <summary>Serves one connection to its end. Never throws for what a client does.</summary>
     public async Task RunAsync(ConnectionContext connection)
     {
         var served = new PgConnection(this, connection);
-        if (Interlocked.Increment(ref _pending) > Options.MaxPendingLogins)
-        {
-            served.Terminate(new DbException(SqlStates.TooManyConnections, "sorry, too many clients already"));
-        }
+        _pending.Add(served, connection.RemoteEndPoint)?.Terminate(new DbException(SqlStates.TooManyConnections, "sorry, too many clients already"));
+        VanishedClients.Watch(connection);
 
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _connections.TryAdd(served, done.Task);
@@ -161,7 +164,7 @@ public sealed class PgConnectionService
             throw FatalException.Of(SqlStates.TooManyConnections, "sorry, too many clients already");
         }
 
-        Interlocked.Decrement(ref _pending);
+        _pending.Remove(connection);
         _slots.TryAdd(connection, true);
     }
 
@@ -178,7 +181,7 @@ public sealed class PgConnectionService
         }
         else
         {
-            Interlocked.Decrement(ref _pending);
+            _pending.Remove(connection);
         }
     }
 

@@ -30,7 +30,7 @@ internal sealed class RowEncoder
             SqlType type = columns[i].Type;
             _binary[i] = Messages.FormatOf(formats, i) == 1;
             _ways[i] = WayOf(type, _binary[i]);
-            _codecs[i] = _ways[i] == Way.Codec ? TypeCodec.For(type) : null;
+            _codecs[i] = _ways[i] is Way.Codec or Way.Text ? TypeCodec.For(type) : null;
         }
     }
 
@@ -80,7 +80,7 @@ internal sealed class RowEncoder
                 writer.Advance(written);
                 writer.EndValue(start);
                 break;
-            case Way.Text:
+            case Way.Text when _context.Encoding.IsUtf8:
                 start = writer.BeginValue();
                 writer.Text(value.AsText);
                 writer.EndValue(start);
@@ -91,11 +91,11 @@ internal sealed class RowEncoder
                 break;
             case Way.Int4Binary:
                 writer.Int32(4);
-                writer.Int32((int)value.AsInt);
+                writer.Int32(value.AsInt == (int)value.AsInt ? (int)value.AsInt : throw TooLarge(value.AsInt, column));
                 break;
             case Way.Int2Binary:
                 writer.Int32(2);
-                writer.Int16((short)value.AsInt);
+                writer.Int16(value.AsInt == (short)value.AsInt ? (short)value.AsInt : throw TooLarge(value.AsInt, column));
                 break;
             case Way.BoolText:
                 writer.Int32(1);
@@ -111,12 +111,19 @@ internal sealed class RowEncoder
         }
     }
 
+    private DbException TooLarge(long value, int column) =>
+        Columns[column].IsOutdated ? ResultColumn.TypeChanged() : NarrowIntegers.CannotSend(value, Columns[column].Type);
+
     private void WriteByCodec(in Datum value, int column, FrameWriter writer)
     {
         int start = writer.BeginValue();
         if (_binary[column])
         {
             _codecs[column]!.WriteBinary(value, writer, _context);
+        }
+        else if (!_context.Encoding.IsUtf8)
+        {
+            _context.Encoding.Write(_codecs[column]!.ToText(value, _context), writer);
         }
         else
         {

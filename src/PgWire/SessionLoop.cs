@@ -31,10 +31,13 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>Bytes of a message that may be handled on a thread that serves many connections.</summary>
     private const int BriefMessage = 16 * 1024;
 
+    /// <summary>What is made of each byte of a long message while it is carried out, as measured with many short literals.</summary>
+    private const int BytesOfText = 12, BytesOfParameter = 3;
+
     private static readonly short[] TextFormat = [];
 
     private readonly SessionOutput _output = new(connection, writer, reader);
-    private readonly NameCache _names = new();
+    private readonly NameCache _names = new(session.Types);
     private bool _skipping;
     private bool _sessionKnows;
 
@@ -42,6 +45,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     public async Task RunAsync()
     {
         bool wasWaiting = false;
+        session.Enter();
+        reader.Memory = writer.Memory = session.Memory;
         while (true)
         {
             if (!reader.SkipRemaining() || !reader.TryRead(out byte type, out ReadOnlyMemory<byte> body))
@@ -70,7 +75,12 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                     await PoolThread.Reach;
                 }
 
-                ValueTask handling = HandleAsync(type, body);
+                if (reader.Refusal is { } refusal)
+                {
+                    throw refusal;
+                }
+
+                ValueTask handling = body.Length > LongMessage.Least ? HandleLongAsync(type, body) : HandleAsync(type, body);
                 wasWaiting = !handling.IsCompleted;
                 await handling.ConfigureAwait(false);
             }
@@ -123,6 +133,21 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         return _output.FlushAsync(default);
     }
 
+    /// <summary>A text becomes a string, a tree and a plan: they are counted before they are made.</summary>
+    private async ValueTask HandleLongAsync(byte type, ReadOnlyMemory<byte> body)
+    {
+        long more = (type == (byte)'B' ? BytesOfParameter : BytesOfText) * (long)body.Length;
+        session.Memory.Take(more);
+        try
+        {
+            await HandleAsync(type, body).ConfigureAwait(false);
+        }
+        finally
+        {
+            session.Memory.GiveBack(more);
+        }
+    }
+
     private ValueTask HandleAsync(byte type, ReadOnlyMemory<byte> body)
     {
         switch (type)
@@ -173,7 +198,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     {
         var message = new MessageParser(body.Span);
         string name = _names.Get(message.CStringBytes());
-        string sql = message.CString();
+        string sql = session.Types.Encoding.Decode(message.CStringBytes());
         int count = message.UInt16();
         uint[] oids = count == 0 ? [] : new uint[count];
         ReadOnlySpan<byte> given = message.Take(count * 4);
@@ -283,10 +308,10 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             : throw new DbException(SqlStates.ProtocolViolation, $"invalid message subtype {kind}");
     }
 
-    private static string Single(ReadOnlySpan<byte> body)
+    private string Single(ReadOnlySpan<byte> body)
     {
         var message = new MessageParser(body);
-        string text = message.CString();
+        string text = session.Types.Encoding.Decode(message.CStringBytes());
         message.End();
         return text;
     }

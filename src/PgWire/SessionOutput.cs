@@ -142,7 +142,7 @@ internal sealed class SessionOutput(PgConnection connection, FrameWriter writer,
             case (byte)'f':
                 _copyingIn = false;
                 var parser = new MessageParser(body.Span);
-                throw new DbException(SqlStates.QueryCanceled, $"COPY from stdin failed: {parser.CString()}");
+                throw new DbException(SqlStates.QueryCanceled, $"COPY from stdin failed: {connection.Types.Encoding.Decode(parser.CStringBytes())}");
             case (byte)'S':
             case (byte)'H':
                 return true;

@@ -1,6 +1,6 @@
 // The start-up packet, behind int32 length and int32 version: pairs of strings (name, value), then one zero byte.
 // "options" is a command line: words split at white space, a backslash takes the next character as it is;
-// "-c name=value", "-cname=value" and "--name=value" are settings ('-' in such a name reads as '_').
+// "-c name=value", "-cname=value" and "--name=value" are settings ('-' in such a name reads as '_'). So is Picodata's "name=value,name=value".
 using System.Text;
 using Picodata.Core;
 
@@ -123,6 +123,10 @@ internal sealed class StartupPacket
             else if (word.StartsWith("--", StringComparison.Ordinal) && word.Length > 2)
             {
                 AddOption(word[2..]);
+            }
+            else if (word[0] != '-' && word.Contains('='))
+            {
+                Array.ForEach(word.Split(',', StringSplitOptions.RemoveEmptyEntries), AddOption);
             }
             else
             {

@@ -32,7 +32,7 @@ internal sealed class TlsAcceptor
         }
     }
 
-    /// <summary>tls-server-end-point data of the certificate.</summary>
+    /// <summary>tls-server-end-point data of the certificate that connections from here were shown.</summary>
     public byte[] Binding { get; }
 
     public async Task<SslStream> AcceptAsync(IDuplexPipe transport, CancellationToken cancel)

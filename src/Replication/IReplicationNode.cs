@@ -73,6 +73,9 @@ public sealed record ReplicationOptions
     /// <summary>The same for a replica whose stream is closed: time to come back.</summary>
     public TimeSpan DisconnectGrace { get; init; } = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>How long a primary may be without the right to acknowledge before it tells those who wait that the outcome is not known: by then another is primary, if one can be.</summary>
+    public TimeSpan TouchLimit { get; init; } = TimeSpan.FromSeconds(5);
+
     /// <summary>Bytes of recent batches that the primary keeps in memory for all replicas together (R7).</summary>
     public long RingBytes { get; init; } = 32L << 20;
 
@@ -95,6 +98,7 @@ public sealed record ReplicationOptions
     {
         ReplicationTimeout = ReplicationTimeout + (roundTrip * 4),
         DisconnectGrace = DisconnectGrace + (roundTrip * 8),
+        TouchLimit = TouchLimit + (roundTrip * 20),
     };
 }
 
@@ -147,6 +151,12 @@ public interface IReplicationNode : IAsyncDisposable
 
     /// <summary>What hinders replication or writing at the moment, for <c>status</c>; null when nothing does.</summary>
     string? Problem { get; }
+
+    /// <summary>For how long the disk here has taken no writes; zero when it does.</summary>
+    TimeSpan UnwritableFor { get; }
+
+    /// <summary>It is primary, and has been without the right to acknowledge for too long: another may have taken its place. Its sessions are to be ended, until this is over or a reign tells more.</summary>
+    bool IsCutOff { get; }
 
     /// <summary>Completes when the rows of this instance have to be replaced by a copy.</summary>
     Task<CopyNeed> CopyNeeded { get; }

@@ -19,8 +19,10 @@ internal static class LogComparison
             return new LogVerdict(IsOlderPrimary: true, null);
         if (member.Lsn == 0)
             return Copy(CopyReason.Behind, "the member has no rows yet");
+#if PLANTED_BUGS
         if (PlantedBugs.SkipsDivergence)
             return new LogVerdict(false, null);
+#endif
         if (member.Term > 0 && !primary.Any(reign => reign.Term == member.Term))
             return Copy(CopyReason.Diverged, $"the member holds rows of term {member.Term}, which no reign after it kept");
         foreach (ReignRow reign in primary)
@@ -28,7 +30,7 @@ internal static class LogComparison
             if (reign.Term > member.Term)
             {
                 return member.Lsn >= reign.StartLsn
-                    ? Copy(CopyReason.Diverged, $"the member's log of term {member.Term} ends at LSN {member.Lsn}, term {reign.Term} begins at LSN {reign.StartLsn}: what lies between was not kept")
+                    ? Copy(CopyReason.Diverged, $"the member's rows from LSN {reign.StartLsn} on, of term {member.Term}, were not kept by the primary of term {reign.Term}")
                     : new LogVerdict(false, null);
             }
         }

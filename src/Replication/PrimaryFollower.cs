@@ -12,11 +12,16 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20), LongestPause = TimeSpan.FromSeconds(1);
 
+    /// <summary>When the log here was refused rows for which there would be room by now: all of them are sent once more for each try.</summary>
+    private static readonly TimeSpan LongestRefusedPause = TimeSpan.FromSeconds(10);
+
     private readonly CancellationTokenSource ending = new();
     private readonly Signal toAcknowledge = new();
     private Task running = Task.CompletedTask;
     private long acknowledgedAt;
     private volatile string? problem;
+    private volatile string? refusal;
+    private string? told;
     private volatile SilenceLimit? current;
     private volatile Answered? answer;
 
@@ -42,8 +47,9 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
     public void WakeAcknowledger() => toAcknowledge.Set();
 
     /// <summary>What was applied has been taken back: the stream is opened anew where the log ends now. Any thread, waits for nothing.</summary>
-    public void Break()
+    public void Break(string reason)
     {
+        refusal = reason;
         try
         {
             _ = current?.EndAsync();
@@ -79,11 +85,17 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
             }
             if (cancel.IsCancellationRequested)
                 return;
-            pause = database.LogLsn > before ? FirstPause : pause * 2 > LongestPause ? LongestPause : pause * 2;
-            environment.Log.LogInformation("no stream from {Primary} at the moment: {Reason}", reign.Primary, problem);
+            TimeSpan longest = refusal is null ? LongestPause : LongestRefusedPause;
+            pause = database.LogLsn > before ? FirstPause : pause * 2 > longest ? longest : pause * 2;
+            problem = refusal ?? problem;
+            refusal = null;
+            // a primary that is away for an hour is one event, not one a second
+            environment.Log.Log(problem == told ? LogLevel.Debug : LogLevel.Information, "no stream from {Primary} at the moment: {Reason}", reign.Primary, problem);
+            told = problem;
             try
             {
                 await environment.Time.WaitAsync(pause * node.Jitter(), cancel).ConfigureAwait(false);
+                await node.Disk.WaitAsync(cancel).ConfigureAwait(false); // what comes could not be kept
             }
             catch (OperationCanceledException)
             {
@@ -127,7 +139,9 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
         switch (frames.Kind)
         {
             case FrameKind.Accept when body.Length >= 24 && ReplicationWire.ReadLong(body, 0) == reign.Term:
-                problem = null;
+                if (told is not null)
+                    environment.Log.LogInformation("the stream from {Primary} is open again", reign.Primary);
+                problem = told = null;
                 node.TakeCommit(reign.Term, ReplicationWire.ReadLong(body, 2));
                 return true;
             case FrameKind.Batch when body.Length >= ReplicationWire.BatchHead && IsOfTerm(body):
@@ -151,7 +165,14 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
         }
     }
 
-    private bool IsOfTerm(ReadOnlySpan<byte> body) => PlantedBugs.SkipsTermCheck || ReplicationWire.ReadLong(body, 0) == reign.Term;
+    private bool IsOfTerm(ReadOnlySpan<byte> body)
+    {
+#if PLANTED_BUGS
+        if (PlantedBugs.SkipsTermCheck)
+            return true;
+#endif
+        return ReplicationWire.ReadLong(body, 0) == reign.Term;
+    }
 
     private void TakeBatch(FrameStream frames)
     {
@@ -159,8 +180,10 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
         long after = ReplicationWire.ReadLong(body, 1), last = ReplicationWire.ReadLong(body, 2), commit = ReplicationWire.ReadLong(body, 3);
         node.Apply(reign.Term, frames.Rows(ReplicationWire.BatchHead), after, last);
         node.TakeCommit(reign.Term, commit);
+#if PLANTED_BUGS
         if (PlantedBugs.AcknowledgesBeforeSync)
             toAcknowledge.Set();
+#endif
     }
 
     private async Task AcknowledgeAsync(Stream stream, CancellationToken cancel)
@@ -178,7 +201,11 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
                 await frames.WriteAsync(FrameKind.Ask, [question], cancel).ConfigureAwait(false);
             await toAcknowledge.WaitAsync(cancel).ConfigureAwait(false);
             acknowledgedAt = environment.Time.GetTimestamp();
-            long lsn = PlantedBugs.AcknowledgesBeforeSync ? database.LogLsn : database.SyncedLogLsn;
+            long lsn = database.SyncedLogLsn;
+#if PLANTED_BUGS
+            if (PlantedBugs.AcknowledgesBeforeSync)
+                lsn = database.LogLsn;
+#endif
             await frames.WriteAsync(FrameKind.Ack, [reign.Term, lsn], cancel).ConfigureAwait(false);
         }
     }

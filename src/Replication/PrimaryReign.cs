@@ -29,7 +29,7 @@ internal interface IReplicaFeed
 ///    committed (<see cref="NextChange"/>): from the moment at which the catalog may have it in the set, it can be promoted. In async mode nobody waits, and it is proposed at once.
 ///    One that was told to stop is not proposed: taking it out again would need the catalog, whose leader may be that very member.
 /// P3 An acknowledgement counts only from a stream of this term; a member of the set that comes back with less than it had acknowledged has lost rows and
-///    is proposed for removal.
+///    is proposed for removal. So is one that owes an acknowledgement for longer than the replication timeout, however often it has opened a new stream meanwhile.
 ///
 /// Thread-safe. Lock order: here, then the database's log.
 /// </summary>
@@ -202,8 +202,12 @@ internal sealed class PrimaryReign : IDisposable
             replica.Feed = feed;
             if (lsn < replica.Acknowledged)
                 replica.LostRows = reign.InSync.Contains(replica.Name);
+            // a stream alone is no acknowledgement: whoever comes back again and again and syncs nothing (a full disk) owes on
+            if (lsn >= written)
+                replica.OwesSince = 0;
+            else if (lsn > replica.Acknowledged || replica.OwesSince == 0)
+                replica.OwesSince = time.GetTimestamp();
             replica.Acknowledged = lsn;
-            replica.OwesSince = lsn < written ? time.GetTimestamp() : 0;
             replica.RoundTarget = -1;
             MoveCommit();
             return true;
@@ -261,7 +265,9 @@ internal sealed class PrimaryReign : IDisposable
             {
                 if (ReasonToRemove(replica) is { } reason)
                 {
+#if PLANTED_BUGS
                     replica.IsLeaving |= PlantedBugs.RemovesWithoutCatalog;
+#endif
                     return new InSyncChange(replica.Name, false, reason);
                 }
             }
@@ -269,8 +275,12 @@ internal sealed class PrimaryReign : IDisposable
             {
                 replica.IsProposed = true;
                 Judge();
-                if (replica.Acknowledged >= commit || options.IsAsync || PlantedBugs.AddsTooEarly)
+                if (replica.Acknowledged >= commit || options.IsAsync)
                     return new InSyncChange(replica.Name, true, "caught up");
+#if PLANTED_BUGS
+                if (PlantedBugs.AddsTooEarly)
+                    return new InSyncChange(replica.Name, true, "caught up");
+#endif
             }
             return null;
         }
@@ -370,12 +380,18 @@ internal sealed class PrimaryReign : IDisposable
     /// <summary>What the whole in-sync set has synced.</summary>
     private long Lowest()
     {
-        long lowest = PlantedBugs.ForgetsOwnSync ? written : ownSynced;
+        long lowest = ownSynced;
+#if PLANTED_BUGS
+        if (PlantedBugs.ForgetsOwnSync)
+            lowest = written;
+#endif
         // a member of the set that is no member of the replicaset any more acknowledges nothing: the catalog takes it out with the expulsion
         foreach (string name in reign.InSync.Where(name => name != options.Name && !replicas.ContainsKey(name)))
             return commit;
+#if PLANTED_BUGS
         if (PlantedBugs.WaitsForOneReplica && replicas.Values.Any(Counts))
             return Math.Min(lowest, replicas.Values.Where(Counts).Max(replica => replica.Acknowledged));
+#endif
         foreach (ReplicaState replica in replicas.Values.Where(Counts))
             lowest = Math.Min(lowest, replica.Acknowledged);
         return lowest;
@@ -390,8 +406,10 @@ internal sealed class PrimaryReign : IDisposable
         if (replica.OwesSince == 0 || replica.Acknowledged >= written)
             return null;
         TimeSpan owes = time.GetElapsedTime(replica.OwesSince);
+        if (owes > options.ReplicationTimeout)
+            return $"it has acknowledged nothing for {owes.TotalSeconds:F1} s";
         if (replica.Feed is not null)
-            return owes > options.ReplicationTimeout ? $"it has acknowledged nothing for {owes.TotalSeconds:F1} s" : null;
+            return null;
         // who has not come yet in this term may not have heard of it yet
         TimeSpan grace = IsStopping(replica) ? TimeSpan.Zero
             : replica.Acknowledged < 0 ? options.ReplicationTimeout : options.DisconnectGrace;

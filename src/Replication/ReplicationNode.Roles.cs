@@ -103,9 +103,9 @@ public sealed partial class ReplicationNode
     /// <remarks>M4: called before anybody can write again.</remarks>
     public void TakenBack(long lsn, string reason)
     {
-        problem = $"the log cannot be written: {reason}";
+        Disk.Refused();
         Volatile.Write(ref seenTerm, -1); // the row of a reign may be among them
-        follower?.Break();
+        follower?.Break($"the log here cannot be written: {reason}");
         if (primary is not null && Role == ReplicationRole.Primary && lsn < Volatile.Read(ref reignLsn))
         {
             Volatile.Write(ref reignIsLost, true);
@@ -147,7 +147,7 @@ public sealed partial class ReplicationNode
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException or InvalidDataException or PeerException or ObjectDisposedException)
         {
-            environment.Log.LogInformation("the stream to {Replica} has ended: {Reason}", asked.Name, ended.Message);
+            environment.Log.LogInformation("the stream to {Replica} has ended: {Reason}", asked.Name, ended is OperationCanceledException ? "its connection is closed" : ended.Message);
         }
         finally
         {
@@ -159,7 +159,10 @@ public sealed partial class ReplicationNode
     private async Task LeadAsync(Reign newer, CancellationToken cancel)
     {
         await StopFollowingAsync().ConfigureAwait(false);
-        if (newer.Term <= Position.Term && !PlantedBugs.ResumesOldTerm)
+#if PLANTED_BUGS
+        if (!PlantedBugs.ResumesOldTerm)
+#endif
+        if (newer.Term <= Position.Term)
         {
             // R8: rows of that term are here from before a restart; what the others have beyond them is not known here
             reign = newer;
@@ -183,6 +186,7 @@ public sealed partial class ReplicationNode
         primary?.Dispose();
         Volatile.Write(ref handsOver, false);
         Volatile.Write(ref handedOverAt, 0);
+        Touch();
         var begun = new PrimaryReign(newer, database.ReleaseCommitsUpTo, options, environment.Time, database.SyncedLogLsn, known);
         primary = begun;
         reign = newer;
@@ -226,6 +230,10 @@ public sealed partial class ReplicationNode
         if (Volatile.Read(ref handsOver))
         {
             database.RefuseSharedWrites(HandingOver);
+        }
+        else if (IsCutOff)
+        {
+            database.RefuseSharedWrites(CutOff);
         }
         else if (present.HasEnoughInSync)
         {
@@ -277,14 +285,17 @@ public sealed partial class ReplicationNode
         Volatile.Write(ref knownCommit, Math.Max(knownCommit, present.CommitLsn));
         primary = null;
         present.Dispose();
+#if PLANTED_BUGS
         if (PlantedBugs.AcknowledgesWhenDeposed)
             database.ReleaseCommitsUpTo(long.MaxValue - 1);
+#endif
         database.FailUnacknowledged("another instance has become primary");
     }
 
     /// <summary>One at a time: while a large commit holds the engine, the pool's threads are not to gather behind it.</summary>
     private void OnTick()
     {
+        Disk.Tick();
         if (Interlocked.Exchange(ref isTicking, 1) != 0)
             return;
         try
@@ -315,6 +326,7 @@ public sealed partial class ReplicationNode
             Volatile.Write(ref handsOver, false);
             SetWritable(present);
         }
+        WatchTouch(present);
         present.Tick();
         negotiation.Set();
     }
@@ -356,6 +368,7 @@ public sealed partial class ReplicationNode
                 await negotiation.WaitAsync(disposing.Token).ConfigureAwait(false);
                 if (primary is { } present && Role == ReplicationRole.Primary && !Volatile.Read(ref reignIsLost) && present.NextChange() is { } change)
                     await ProposeAsync(present, change).ConfigureAwait(false);
+                catalogProblem = null;
             }
             catch (OperationCanceledException)
             {
@@ -364,7 +377,7 @@ public sealed partial class ReplicationNode
             catch (Exception failure)
             {
                 // the root of the negotiation: the catalog cannot be reached, nothing is known (R2), the next tick asks again
-                problem = $"the catalog cannot change the in-sync set: {failure.Message}";
+                catalogProblem = $"the catalog cannot change the in-sync set: {failure.Message}";
             }
         }
     }

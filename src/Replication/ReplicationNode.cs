@@ -65,6 +65,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
         this.authority = authority;
         this.environment = environment;
         Questions = new Questions(environment.Time);
+        Disk = new DiskWatch(TryDisk, environment.Time);
         barred = promise.Term;
         seenTerm = ReadPosition().Term;
         database.RefuseSharedWrites(NotPrimary);
@@ -84,7 +85,8 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
         }
     }
 
-    public AnswerRule Answers => primary?.Answers ?? AnswerRule.Never;
+    /// <remarks>Without the row of its reign nothing tells which rows of before are committed: whoever reads waits for that row.</remarks>
+    public AnswerRule Answers => primary is { } present && !Volatile.Read(ref reignIsLost) ? present.Answers : AnswerRule.Never;
 
     public long PrimaryTerm => primary?.Term ?? 0;
 
@@ -123,7 +125,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
 
     public IReadOnlyList<ReplicaProgress> Progress => primary?.Progress ?? [];
 
-    public string? Problem => problem ?? follower?.Problem;
+    public string? Problem => problem ?? Disk.Problem ?? catalogProblem ?? follower?.Problem;
 
     public Task<CopyNeed> CopyNeeded => copyNeeded.Task;
 
@@ -157,6 +159,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
         catch (IOException failure)
         {
             // the promise could not be kept: the tick tries again, as long as nothing newer has come
+            Disk.Refused();
             pending = newer;
             pendingAt = environment.Time.GetTimestamp();
             problem = $"the reign of {newer.Primary} cannot be followed: {failure.Message}";
@@ -180,8 +183,10 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
             if (reign?.Term == term && Role is ReplicationRole.Primary or ReplicationRole.Following)
                 return Position; // a late repetition: that election is over
             // first: when it cannot be kept (a full disk), nothing has happened; when what follows is broken off, the governor sees a promise that nobody has met
+#if PLANTED_BUGS
             if (!PlantedBugs.ForgetsPromise)
-                promise.Raise(term);
+#endif
+            promise.Raise(term);
             Bar(term);
             primary?.Freeze();
             database.RefuseSharedWrites(NotPrimary);
@@ -290,7 +295,10 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
     {
         lock (applying)
         {
-            if (term < Volatile.Read(ref barred) && !PlantedBugs.SkipsTermCheck)
+#if PLANTED_BUGS
+            if (!PlantedBugs.SkipsTermCheck)
+#endif
+            if (term < Volatile.Read(ref barred))
                 throw new InvalidDataException($"rows of term {term}, but term {barred} was promised");
             database.ApplyShipped(rows, afterLsn);
             if (database.LogLsn != lastLsn)

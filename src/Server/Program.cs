@@ -1,34 +1,57 @@
 using System.CommandLine;
 using System.Globalization;
-using Picodata.Backup;
-using Picodata.Core;
 using Picodata.Server;
+using Picodata.Sql.Types;
 
 CultureInfo.DefaultThreadCurrentCulture = CultureInfo.InvariantCulture;
+FileRights.CloseAll();
+ZoneDatabase.Current = new ZoneDatabase(new SystemZoneFiles());
+return CommandEnd.HasEnoughFiles() ? await CommandEnd.RunAsync(() => Commands.RunAsync(args)) : 1;
 
-var root = new RootCommand("Picodata.NET: a distributed in-memory SQL database whose data survives");
-root.Subcommands.Add(RunCommand.Create());
-root.Subcommands.Add(AdminCommand.Create());
-root.Subcommands.Add(StatusCommand.Create());
-root.Subcommands.Add(ExpelCommand.Create());
-root.Subcommands.Add(RecoverCommand.Create());
-root.Subcommands.Add(ConfigCommand.Create());
-root.Subcommands.Add(InspectCommand.Create());
-root.Subcommands.Add(BackupCommand.Create());
-root.Subcommands.Add(RestoreCommand.Create());
-root.Subcommands.Add(DemoCommand.Create());
-if (root.Options.FirstOrDefault(option => option is VersionOption) is { } version)
+/// <summary>All that the program can be told to do.</summary>
+internal static class Commands
 {
-    version.Aliases.Add("-V");
-}
+    public static Task<int> RunAsync(string[] args)
+    {
+        ForgetEmptyVariables();
+        var root = new RootCommand("Picodata.NET: a distributed in-memory SQL database whose data survives");
+        root.Subcommands.Add(RunCommand.Create());
+        root.Subcommands.Add(AdminCommand.Create());
+        root.Subcommands.Add(StatusCommand.Create());
+        root.Subcommands.Add(ExpelCommand.Create());
+        root.Subcommands.Add(RecoverCommand.Create());
+        root.Subcommands.Add(ConfigCommand.Create());
+        root.Subcommands.Add(InspectCommand.Create());
+        root.Subcommands.Add(BackupCommand.Create());
+        root.Subcommands.Add(RestoreCommand.Create());
+        root.Subcommands.Add(DemoCommand.Create());
+        if (root.Options.FirstOrDefault(option => option is VersionOption) is { } version)
+        {
+            version.Aliases.Add("-V");
+        }
 
-try
-{
-    ParseResult parsed = root.Parse(args);
-    return await parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
-}
-catch (Exception problem) when (problem is ConfigException or BackupException or CorruptionException or DirectoryLockedException or DbException or IOException or UnauthorizedAccessException)
-{
-    Console.Error.WriteLine($"picodata: {problem.Message}");
-    return 1;
+        ParseResult parsed;
+        try
+        {
+            parsed = root.Parse(args is ["help", .. var command] ? [.. command, "--help"] : args);
+        }
+        catch (InvalidOperationException unreadable)
+        {
+            throw new ConfigException(unreadable.Message); // a check has asked for the value of an option that has none
+        }
+
+        return parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
+    }
+
+    /// <summary>Templates of containers make an empty variable of one that has no value.</summary>
+    private static void ForgetEmptyVariables()
+    {
+        foreach (string name in Environment.GetEnvironmentVariables().Keys)
+        {
+            if (name.StartsWith("PICODATA_", StringComparison.Ordinal) && string.IsNullOrWhiteSpace(Environment.GetEnvironmentVariable(name)))
+            {
+                Environment.SetEnvironmentVariable(name, null);
+            }
+        }
+    }
 }

@@ -173,6 +173,14 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
     {
         EndScans();
         transaction.RollbackTo(savepoint);
+        transaction.ReleaseLocksBehindWrites();
+        return default;
+    }
+
+    public ValueTask CertifyAsync()
+    {
+        EndScans();
+        transaction.CertifyPart();
         return default;
     }
 
@@ -203,10 +211,17 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
         if (preparedAs != default && !isOver)
             _ = prepared.End(preparedAs, commits: false);
         isOver = true;
-        return DisposeAsync();
+        return LeaveAsync();
     }
 
     public ValueTask DisposeAsync()
+    {
+        if (preparedAs == default)
+            transaction.NoteCommitted(isKnown: false); // a branch that has only read is not needed for the commit of the others
+        return LeaveAsync();
+    }
+
+    private ValueTask LeaveAsync()
     {
         EndScans();
         if (preparedAs == default)

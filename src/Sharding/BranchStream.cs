@@ -134,6 +134,9 @@ internal sealed class BranchStream(
                 problem = null;
                 await Running.RollbackAsync().ConfigureAwait(false);
                 return default;
+            case BranchCall.Certify:
+                await Running.CertifyAsync().ConfigureAwait(false);
+                return default;
             case BranchCall.Commit:
                 checkTerm(term);
                 commit = await Running.CommitAsync().ConfigureAwait(false);

@@ -101,6 +101,9 @@ internal enum BranchCall : byte
     /// <summary>Space, then primary keys.</summary>
     Take = 30,
 
+    /// <summary>Nothing. Known since version 0.1.1 of the program, as is the isolation level that needs it.</summary>
+    Certify = 31,
+
     /// <summary>Booleans.</summary>
     Decided = 32,
 

@@ -70,7 +70,11 @@ internal sealed class BucketKeys
     /// <summary>Notes a row that is going to be written.</summary>
     public void Note(int bucket, ReadOnlySpan<byte> row)
     {
-        if (keys[bucket] is not { } found || IsOver || PlantedBugs.ForgetsMovingWrites)
+#if PLANTED_BUGS
+        if (PlantedBugs.ForgetsMovingWrites)
+            return;
+#endif
+        if (keys[bucket] is not { } found || IsOver)
             return;
         var key = new MsgPackWriter(32);
         WriteKey(key, table, row);

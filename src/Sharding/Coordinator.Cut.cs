@@ -20,11 +20,18 @@ public sealed partial class Coordinator
                 // outside of the gate: a handshake may take long
                 foreach (string owner in OwnersNow().Where(owner => !places.ContainsKey(owner)))
                     places.Add(owner, await Owner(owner).BeginAsync(IsolationLevel.RepeatableRead, cancel).ConfigureAwait(false));
+#if PLANTED_BUGS
                 using IDisposable? hold = PlantedBugs.CutsUnheld ? null : await HoldAsync(cancel).ConfigureAwait(false);
+#else
+                using IDisposable hold = await HoldAsync(cancel).ConfigureAwait(false);
+#endif
                 if (!OwnersNow().All(places.ContainsKey))
                     continue;
                 await Task.WhenAll(places.Values.Select(place => place.OpenViewAsync(1, cancel))).ConfigureAwait(false);
-                return new ClusterCut(Database.OpenImage(), OwnersOfTables(), places, cancel);
+                DatabaseImage image = Database.OpenImage();
+                if (places.Count > 0)
+                    image.MostBytes = Database.Options.MemtxMemory * (1 + places.Count); // others may hold more than the home, and have the same limit
+                return new ClusterCut(image, OwnersOfTables(), places, cancel);
             }
         }
         catch

@@ -92,6 +92,8 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
 
     internal Decisions Decisions { get; }
 
+    internal CertifiedCommits CertifiedCommits { get; } = new();
+
     /// <summary>Keeps commits from being applied while views of one moment are opened.</summary>
     internal MomentGate Gate { get; } = new();
 

@@ -88,8 +88,11 @@ public interface IBranch : IAsyncDisposable
     /// <summary>A number for <see cref="RollbackToAsync"/>.</summary>
     ValueTask<int> SavepointAsync();
 
-    /// <summary>Takes back the writes since a savepoint.</summary>
+    /// <summary>Takes back the writes since a savepoint, and frees the locks that were taken behind the last write before it.</summary>
     ValueTask RollbackToAsync(int savepoint);
+
+    /// <summary>SERIALIZABLE, before the branch is committed or prepared: as <see cref="Transaction.CertifyPart"/>.</summary>
+    ValueTask CertifyAsync();
 
     /// <summary>Commits this branch alone. Ends when the commit is applied; the task within ends when the owner's in-sync set has it.</summary>
     ValueTask<Task> CommitAsync();

@@ -28,6 +28,9 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     /// <summary>The running statement may read here.</summary>
     public bool HasView { get; private set; }
 
+    /// <summary>A statement has read, locked or written here.</summary>
+    public bool IsUsed { get; set; }
+
     /// <summary>Writes that were not taken back.</summary>
     public int Writes { get; private set; }
 
@@ -95,7 +98,7 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     /// <param name="writes"><see cref="Writes"/> of then.</param>
     public void RollbackTo(Task<int> savepoint, int writes)
     {
-        if (Writes == writes)
+        if (Writes == writes && !IsUsed)
             return;
         TakeBackTo(writes);
         Send(async branch => await branch.RollbackToAsync(await savepoint.ConfigureAwait(false)).ConfigureAwait(false));

@@ -46,6 +46,8 @@ public sealed class PreparedBranches
         long number = Database.EndPrepared(id, commits);
         if (!commits)
             Free(id); // should its record come back, it is not committed either
+        lock (gate)
+            holders.GetValueOrDefault(id)?.NoteCommitted(isKnown: true);
         return EndAsync(id, number);
     }
 
@@ -53,7 +55,11 @@ public sealed class PreparedBranches
     /// <param name="committed">Those of <see cref="Open"/> that were committed.</param>
     public async Task SettleAsync(IReadOnlySet<Guid> committed)
     {
-        await Task.WhenAll(Open.Select(id => End(id, committed.Contains(id) && !PlantedBugs.ForgetsPrepared))).ConfigureAwait(false);
+#if PLANTED_BUGS
+        if (PlantedBugs.ForgetsPrepared)
+            committed = new HashSet<Guid>();
+#endif
+        await Task.WhenAll(Open.Select(id => End(id, committed.Contains(id)))).ConfigureAwait(false);
         await Database.WaitDurableAsync(Database.AppliedLsn, CancellationToken.None).ConfigureAwait(false);
     }
 

@@ -19,7 +19,7 @@ internal sealed class RemoteBranch : IBranch
 
     public RemoteBranch(BranchLink link, IsolationLevel isolation, OwnersOptions options, Action<BranchLink> free)
     {
-        (this.link, this.options, this.free, keepsView) = (link, options, free, isolation == IsolationLevel.RepeatableRead);
+        (this.link, this.options, this.free, keepsView) = (link, options, free, isolation != IsolationLevel.ReadCommitted);
         MsgPackWriter call = link.Open(BranchCall.Begin);
         call.WriteInt64((long)isolation);
         call.WriteInt64(options.Term());
@@ -149,7 +149,13 @@ internal sealed class RemoteBranch : IBranch
         this.savepoint = savepoint;
         before = Math.Min(before, savepoint);
         link.Open(BranchCall.RollbackTo).WriteInt64(savepoint);
-        return default;
+        return link.SendAsync(); // others may wait for its locks
+    }
+
+    public async ValueTask CertifyAsync()
+    {
+        link.Open(BranchCall.Certify);
+        await link.CallAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
     public ValueTask<Task> CommitAsync()

@@ -26,10 +26,7 @@ internal sealed partial class ShardedTransaction
         {
             if (Array.Find(written, place => place.IsLost) is { } lost)
                 throw Owner.Away(lost.Owner.Name, null);
-            if (written.Length == 0)
-                return ChangesMap ? await CommitMapAsync().ConfigureAwait(false) : home.Commit();
-            await (written.Length == 1 && !home.HasWrites ? CommitOneAsync(written[0]) : CommitSeveralAsync(written)).ConfigureAwait(false);
-            return 0;
+            return await (IsSerializable ? CommitSerializableAsync(written) : CommitWritesAsync(written)).ConfigureAwait(false);
         }
         finally
         {
@@ -38,6 +35,14 @@ internal sealed partial class ShardedTransaction
             home.Rollback();
             home.ReleaseLocks();
         }
+    }
+
+    private async ValueTask<long> CommitWritesAsync(Place[] written)
+    {
+        if (written.Length == 0)
+            return ChangesMap ? await CommitMapAsync().ConfigureAwait(false) : home.Commit();
+        await (written.Length == 1 && !home.HasWrites ? CommitOneAsync(written[0]) : CommitSeveralAsync(written)).ConfigureAwait(false);
+        return 0;
     }
 
     private async ValueTask<long> CommitMapAsync()
@@ -72,7 +77,7 @@ internal sealed partial class ShardedTransaction
             coordinator.Gate.Leave();
         }
         Task durable = await applying.ConfigureAwait(false);
-        home.Rollback(); // its locks: the newest version is there
+        home.Commit(); // nothing but its locks, which go: the newest version is there
         try
         {
             await durable.ConfigureAwait(false);
@@ -126,7 +131,12 @@ internal sealed partial class ShardedTransaction
             if (!isSeenAtHome)
                 await DecideAsync(decision).ConfigureAwait(false);
             Task applying;
-            await coordinator.Gate.EnterAsync(PlantedBugs.SkipsGate ? GateSide.Views : GateSide.Commits, CancellationToken.None).ConfigureAwait(false);
+            GateSide side = GateSide.Commits;
+#if PLANTED_BUGS
+            if (PlantedBugs.SkipsGate)
+                side = GateSide.Views;
+#endif
+            await coordinator.Gate.EnterAsync(side, CancellationToken.None).ConfigureAwait(false);
             try
             {
                 foreach ((Place place, TaskCompletionSource applied) in parts)
@@ -157,14 +167,20 @@ internal sealed partial class ShardedTransaction
         if (home.Insert(SystemSpaces.Schema, Decisions.RowOf(decision)) is { Outcome: not WriteOutcome.Done } refused)
             throw new DbException(SqlStates.InternalError, $"the decision of a transaction could not be written: {refused.Outcome}");
         home.EndStatement();
+#if PLANTED_BUGS
         long number = PlantedBugs.FreesLocksEarly ? home.Commit() : home.CommitKeepingLocks();
+#else
+        long number = home.CommitKeepingLocks();
+#endif
         if (ChangesMap)
             coordinator.NoteMapChange();
         bool isKnown = false;
         try
         {
+#if PLANTED_BUGS
             if (!PlantedBugs.AppliesUndecided)
-                await coordinator.Database.WaitDurableAsync(number, CancellationToken.None).ConfigureAwait(false);
+#endif
+            await coordinator.Database.WaitDurableAsync(number, CancellationToken.None).ConfigureAwait(false);
             isKnown = true;
         }
         catch (DbException failure) when (failure.SqlState is SqlStates.DiskFull or SqlStates.IoError)

@@ -214,6 +214,8 @@ internal sealed partial class ShardedTransaction
             return result;
         if (from == coordinator.Home && to == from)
             return home.Update(table.SpaceId, oldPrimaryKey, newTuple);
+        if (!KeepsKey(table, oldPrimaryKey, newTuple) && (result = home.LockRow(table.SpaceId, oldPrimaryKey, RowLockMode.Update)).Outcome != WriteOutcome.Done)
+            return result;
         result = LockToChange(table, from, oldPrimaryKey, isMoved: from != to, out ReadOnlySpan<byte> old);
         if (result.Outcome != WriteOutcome.Done || (result = home.LockKeys(table.SpaceId, newTuple, old)).Outcome != WriteOutcome.Done)
             return result;
@@ -230,6 +232,8 @@ internal sealed partial class ShardedTransaction
             return result;
         if (owner == coordinator.Home)
             return home.Delete(table.SpaceId, primaryKey);
+        if ((result = home.LockRow(table.SpaceId, primaryKey, RowLockMode.Update)).Outcome != WriteOutcome.Done)
+            return result;
         result = LockToChange(table, owner, primaryKey, isMoved: false, out ReadOnlySpan<byte> old);
         if (result.Outcome != WriteOutcome.Done || (!old.IsEmpty && (result = home.LockKeys(table.SpaceId, default, old)).Outcome != WriteOutcome.Done))
             return result;

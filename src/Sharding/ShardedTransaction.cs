@@ -31,7 +31,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
     /// <param name="Owners">Places with a view, the home among them when it has rows.</param>
     private sealed record Reach(ShardMap Map, HashSet<string> Owners);
 
-    private bool IsForLife => isolation == IsolationLevel.RepeatableRead;
+    private bool IsForLife => isolation != IsolationLevel.ReadCommitted;
 
     public async ValueTask BeginStatementAsync(IReadOnlyList<ShardAccess> accesses, bool readsHome, CancellationToken cancel)
     {
@@ -83,8 +83,6 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         found = null;
     }
 
-    public void StopWaiting() => home.StopWaiting();
-
     public void Rollback()
     {
         if (isOver)
@@ -128,8 +126,10 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
                 return true;
             }
             Place place = await PlaceAsync(one.Owners.Single()).ConfigureAwait(false);
+#if PLANTED_BUGS
             if (!PlantedBugs.ReadsKeysAtOnce)
-                await place.Owner.AppliedAsync().WaitAsync(cancel).ConfigureAwait(false);
+#endif
+            await place.Owner.AppliedAsync().WaitAsync(cancel).ConfigureAwait(false);
             try
             {
                 await place.OpenViewAsync(statement, cancel).ConfigureAwait(false);
@@ -178,8 +178,11 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
             await coordinator.Gate.EnterAsync(GateSide.Views, cancel).ConfigureAwait(false);
             try
             {
+#if PLANTED_BUGS
                 if (!PlantedBugs.ReadsMapEarly)
-                    home.RenewView();
+#endif
+                home.RenewView();
+                earlierCommits = IsSerializable ? coordinator.CertifiedCommits.Running : [];
                 List<string> owners = [.. wanted().Except(away)];
                 if (owners.TrueForAll(places.ContainsKey))
                 {
@@ -275,6 +278,8 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
             throw new DbException(SqlStates.InternalError, $"a statement reads space {table.SpaceId} and did not say so");
         Reach all = ReachOf(new ShardAccess(table, default, NeedsView: true));
         reach.Add(table.SpaceId, all);
+        if (IsSerializable)
+            (usedTables ??= [])[table.SpaceId] = table;
         return all;
     }
 
@@ -305,6 +310,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         if (places.TryGetValue(owner, out Place? known) && known is { IsLost: true, HasView: true } && known.Statement == statement)
             throw Owner.Away(owner, null); // its view is gone, and another would be of another moment
         Place place = known is { IsLost: false } ? known : PlaceAsync(owner).AsTask().GetAwaiter().GetResult();
+        place.IsUsed = true;
         if (place.Statement != statement)
             place.BeginStatement(statement, IsForLife, cancel);
         return !needsView || place.HasView ? place : throw new DbException(SqlStates.InternalError, $"a statement reads at {owner} and did not say so");

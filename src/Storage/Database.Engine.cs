@@ -6,7 +6,8 @@ namespace Picodata.Storage;
 /// <param name="Rows">Committed rows.</param>
 /// <param name="RowBytes">Bytes of its rows, headers and rounding included.</param>
 /// <param name="IndexBytes">Bytes of its trees.</param>
-public readonly record struct SpaceStatistics(long Rows, long RowBytes, long IndexBytes);
+/// <param name="Writes">Rows that were put or deleted since the instance started.</param>
+public readonly record struct SpaceStatistics(long Rows, long RowBytes, long IndexBytes, long Writes);
 
 public sealed partial class Database
 {
@@ -48,4 +49,14 @@ public sealed partial class Database
 
     /// <summary>Rows and bytes of a space; zero when there is none.</summary>
     public SpaceStatistics Statistics(uint spaceId) => Engine.Statistics(spaceId);
+
+    /// <summary>Shows up to <paramref name="count"/> committed tuples from all over a space, each valid during its call; none when there is no such space.</summary>
+    public void Sample(uint spaceId, int count, Action<ReadOnlySpan<byte>> take)
+    {
+        using ReadView view = Engine.OpenReadView();
+        foreach (nint row in TreeSample.Take(view.Catalog.Find(spaceId)?.Primary is { } tree ? view.RootOf(tree) : 0, count))
+        {
+            take(RowArena.Span(row));
+        }
+    }
 }

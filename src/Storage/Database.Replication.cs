@@ -20,6 +20,9 @@ public sealed partial class Database
 {
     private const string ReignPrefix = "pico:reign:";
 
+    /// <summary>A log that grows takes room in steps of this size.</summary>
+    private const int TrialBytes = 1 << 20;
+
     /// <summary>Component of the vector clock in which the rows of the replicaset count.</summary>
     public int LogComponent => pipeline.Component;
 
@@ -144,6 +147,40 @@ public sealed partial class Database
     /// <summary>As <see cref="WaitDurableAsync"/>, but for the own disk alone: what writers of replica-local spaces wait for.</summary>
     public ValueTask WaitSyncedAsync(long number, CancellationToken cancel) => pipeline.WaitSyncedAsync(number, cancel);
 
+    /// <summary>
+    /// Why a log could not grow now, or null when it could. With <paramref name="tries"/> it writes a piece of a file of its own, syncs it and removes it: a disk may have room and take nothing all the same.
+    /// </summary>
+    public string? WhyUnwritable(bool tries)
+    {
+        IFileSystem files = environment.Files;
+        string path = Path.Combine(options.Directory, "trial" + LogFileName.InProgress);
+        try
+        {
+            if (files.AvailableBytes(options.Directory) < TrialBytes)
+                return $"no room is left on the disk of {options.Directory}";
+            if (!tries)
+                return null;
+            if (files.FileExists(path))
+                files.Delete(path);
+            try
+            {
+                using IFile file = files.Create(path);
+                file.Write(0, new byte[TrialBytes]);
+                file.Sync();
+            }
+            finally
+            {
+                if (files.FileExists(path))
+                    files.Delete(path);
+            }
+            return null;
+        }
+        catch (IOException refused)
+        {
+            return refused.Message;
+        }
+    }
+
     /// <summary>When the newest synced shared row was written, by its primary's clock; null when the log does not go back so far. Reads a file: for rare questions.</summary>
     public DateTimeOffset? NewestSharedTime()
     {
@@ -169,7 +206,7 @@ public sealed partial class Database
     public DatabaseImage OpenImage()
     {
         lock (Engine.Gate)
-            return new DatabaseImage(Engine.OpenReadView(), pipeline.AppliedClock, LogComponent, pipeline.LogLsn);
+            return new DatabaseImage(Engine.OpenReadView(), pipeline.AppliedClock, LogComponent, pipeline.LogLsn) { MostBytes = Engine.UsedMemory };
     }
 
     /// <summary>Rows of the replica-local spaces, in the order of a snapshot: what a new copy of another's rows takes over from the old files.</summary>

@@ -6,8 +6,8 @@ using Picodata.Storage.Recovery;
 
 namespace Picodata.Storage;
 
-/// <summary>READ COMMITTED takes a new view for every statement, REPEATABLE READ one for the transaction.</summary>
-public enum IsolationLevel { ReadCommitted, RepeatableRead }
+/// <summary>READ COMMITTED takes a new view for every statement, REPEATABLE READ one for the transaction. SERIALIZABLE is certified besides (<see cref="Certifier"/>).</summary>
+public enum IsolationLevel { ReadCommitted, RepeatableRead, Serializable }
 
 /// <summary>
 /// One instance's storage: tables in memory, made durable by the log and by checkpoints, brought back by recovery.
@@ -44,9 +44,10 @@ public sealed partial class Database : IAsyncDisposable
             replicaId = StateRows.ReplicaId(view, state.Instance) ?? 1;
         }
         removal = new FileRemoval(environment, () => this.options);
-        var writer = new LogWriter(environment, () => this.options, state.Instance, state.PreviousLog);
+        var headers = new FileHeaders(state.Instance, state.Lines.Continue(state.Clock.Signature, (uint)environment.Random.Next()), state.Snapshot is null ? ReplicasetUuid : null);
+        var writer = new LogWriter(environment, () => this.options, headers, state.PreviousLog);
         pipeline = new CommitPipeline(engine, environment, state.Clock, replicaId, writer, options.WalMode, () => removal.Run(diskIsFull: true));
-        checkpointer = new Checkpointer(engine, pipeline, environment, () => this.options, state.Instance, removal, state.Snapshot?.Clock, state.LogBytes);
+        checkpointer = new Checkpointer(engine, pipeline, environment, () => this.options, headers, removal, state.Snapshot?.Clock, state.LogBytes);
         engine.Start(pipeline, state.Clock.Signature);
         removal.PinForBackup(LogComponent, () => ReadNumber(BackupLogKey));
     }
@@ -176,7 +177,7 @@ public sealed partial class Database : IAsyncDisposable
         {
             ReceivedSnapshot.FinishInterrupted(environment, options.Directory);
             var report = new RecoveryReport(options.ForceRecovery, environment.Log);
-            engine = new Engine(options.MemtxMemory, options.MaxTupleSize);
+            engine = new Engine(options.MemtxMemory, options.MaxTupleSize) { SystemMemory = options.SystemMemory };
             InstanceDirectory directory = InstanceDirectory.Read(files, options.Directory, report);
             RecoveredState state = directory.NewestSnapshot() is { } snapshot
                 ? new DirectoryRecovery(engine, options, environment, report, cancel).Run(directory, snapshot)
@@ -197,6 +198,8 @@ public sealed partial class Database : IAsyncDisposable
         var database = new Database(options, environment, held, engine, state, report);
         try
         {
+            if (!state.HasLog)
+                database.pipeline.RequestRotation().GetAwaiter().GetResult();
             if (state.NeedsCheckpoint)
                 database.checkpointer.WriteFirst();
             database.checkpointer.Start();

@@ -41,6 +41,9 @@ public sealed class DatabaseImage : IDisposable
     /// </summary>
     public Func<uint, IndexOrder, IndexCursor, IndexCursor>? Complete { get; set; }
 
+    /// <summary>What its rows may have at most, about; for who writes them somewhere and has to prepare for that.</summary>
+    public long MostBytes { get; set; }
+
     /// <summary>Bytes of the rows that were read. Any thread.</summary>
     public long PassedBytes => Volatile.Read(ref passedBytes);
 

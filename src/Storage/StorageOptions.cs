@@ -18,6 +18,9 @@ public sealed record StorageOptions
     /// <summary>Live. Bytes of user rows (rows and indexes) that the engine may hold; a write over it is refused with 53200.</summary>
     public long MemtxMemory { get; init; } = 64L << 20;
 
+    /// <summary>Bytes that system tables may take besides, when users' rows have taken all of that.</summary>
+    public long SystemMemory { get; init; } = 256L << 20;
+
     /// <summary>Largest row in bytes.</summary>
     public int MaxTupleSize { get; init; } = 1 << 20;
 

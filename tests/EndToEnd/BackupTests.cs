@@ -97,6 +97,7 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("peer", "tarantool")]
     public async Task Stock_Tarantool_boots_from_a_backup()
     {
         Peer.Require("tarantool");

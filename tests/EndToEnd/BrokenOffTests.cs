@@ -32,7 +32,7 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
 
     [Theory]
     [InlineData(Accident.Kill)]
-    [InlineData(Accident.FullDisk)]
+    [InlineData(Accident.FullDisk, Traits = ["peer", "mount"])]
     [Trait("speed", "long")]
     public async Task A_backup_is_whole_or_none(Accident accident)
     {
@@ -87,9 +87,9 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
     [InlineData("full", Accident.Kill)]
     [InlineData("incremental", Accident.Kill)]
     [InlineData("moment", Accident.Kill)]
-    [InlineData("full", Accident.FullDisk)]
-    [InlineData("incremental", Accident.FullDisk)]
-    [InlineData("moment", Accident.FullDisk)]
+    [InlineData("full", Accident.FullDisk, Traits = ["peer", "mount"])]
+    [InlineData("incremental", Accident.FullDisk, Traits = ["peer", "mount"])]
+    [InlineData("moment", Accident.FullDisk, Traits = ["peer", "mount"])]
     [Trait("speed", "long")]
     public async Task A_directory_holds_the_old_rows_or_the_restored_ones(string kind, Accident accident)
     {
@@ -130,7 +130,7 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
     /// <summary>The command is killed or the primary, in turn, or the disk of both is full.</summary>
     [Theory]
     [InlineData(Accident.Kill)]
-    [InlineData(Accident.FullDisk)]
+    [InlineData(Accident.FullDisk, Traits = ["peer", "mount"])]
     [Trait("speed", "long")]
     public async Task A_table_comes_back_whole_or_not_at_all(Accident accident)
     {

@@ -19,17 +19,23 @@ public sealed class HotCopyTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public Task Copies_by_rsync_cp_tar_and_in_random_order_start() => CopyAsync(copies: 5, seed: 1);
+    public Task Copies_by_cp_tar_and_in_random_order_start() => CopyAsync(copies: 3, seed: 1, HotCopier.Cp, HotCopier.Tar, HotCopier.InRandomOrder);
+
+    [Fact]
+    [Trait("peer", "rsync")]
+    public Task Copies_by_rsync_start() => CopyAsync(copies: 2, seed: 1, HotCopier.Rsync, HotCopier.SlowRsync);
 
     /// <summary>300 copies in parts that can be run one by one.</summary>
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [Trait("peer", "rsync")]
     [Trait("speed", "long")]
-    public Task Copies_by_rsync_cp_tar_and_in_random_order_start_100_times(int seed) => CopyAsync(copies: 100, seed);
+    public Task Copies_by_rsync_cp_tar_and_in_random_order_start_100_times(int seed) =>
+        CopyAsync(copies: 100, seed, HotCopier.Rsync, HotCopier.Cp, HotCopier.Tar, HotCopier.SlowRsync, HotCopier.InRandomOrder);
 
-    private async Task CopyAsync(int copies, int seed)
+    private async Task CopyAsync(int copies, int seed, params int[] ways)
     {
         using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("source"));
         await instance.ScalarAsync("CREATE TABLE entries (id INT PRIMARY KEY, v INT)");
@@ -44,13 +50,14 @@ public sealed class HotCopyTests : IDisposable
         Task writing = Task.Run(() => writer.RunAsync(over.Token));
         Task checkpointing = Task.Run(() => CheckpointAsync(instance, over.Token));
         var lengths = new List<double>();
-        for (int copy = 0; copy < copies; copy++)
+        // whether a checkpoint falls into a copy is chance, so more are made until enough had one
+        for (int copy = 0; copy < copies || (overCheckpoints <= copies / 3 && copy < copies + 30); copy++)
         {
             string target = directory.Sub($"copy{copy}");
             long before = writer.Acknowledged;
             long checkpoints = Volatile.Read(ref checkpointed);
             var watch = Stopwatch.StartNew();
-            IReadOnlyList<string> gone = await HotCopier.CopyAsync(instance.Directory, target, copy, chance, CheckpointInterval * Drawn(chance));
+            IReadOnlyList<string> gone = await HotCopier.CopyAsync(instance.Directory, target, ways[copy % ways.Length], chance, CheckpointInterval * Drawn(chance));
             Assert.True(gone.Count == 0, $"files went away while they were copied: {string.Join("; ", gone)}");
             lengths.Add(watch.Elapsed / CheckpointInterval);
             overCheckpoints += Volatile.Read(ref checkpointed) > checkpoints ? 1 : 0;
@@ -64,7 +71,7 @@ public sealed class HotCopyTests : IDisposable
         await checkpointing;
         lengths.Sort();
         TestContext.Current.SendDiagnosticMessage(
-            $"{copies} copies under {writer.Acknowledged} transactions and {checkpointed} checkpoints, all started; they lasted from {lengths[0]:F1} over {lengths[copies / 2]:F1} to {lengths[^1]:F1} checkpoint intervals");
+            $"{lengths.Count} copies under {writer.Acknowledged} transactions and {checkpointed} checkpoints, all started; they lasted from {lengths[0]:F1} over {lengths[copies / 2]:F1} to {lengths[^1]:F1} checkpoint intervals");
         // a handful on a busy machine may all take long: that says nothing about the product
         Assert.True(copies < 100 || (lengths[0] < 1 && lengths[^1] > 15), $"the copies lasted from {lengths[0]:F1} to {lengths[^1]:F1} checkpoint intervals");
         Assert.True(overCheckpoints > copies / 3, $"only {overCheckpoints} copies were made over a checkpoint");

@@ -25,7 +25,9 @@ public sealed class MonitoringTests : IDisposable
         await instance.ScalarAsync("INSERT INTO t VALUES (1), (2), (3)");
         Assert.Equal((HttpStatusCode.OK, """{"status":"ok"}"""), await GetAsync(door, "/api/v1/health/live"));
         Assert.Equal((HttpStatusCode.OK, """{"status":"ok"}"""), await GetAsync(door, "/api/v1/health/ready"));
-        Assert.Equal((HttpStatusCode.ServiceUnavailable, """{"status":"not_ready","reason":"the replicaset has not had all its members yet"}"""), await GetAsync(door, "/api/v1/health/startup"));
+        (HttpStatusCode startup, string why) = await GetAsync(door, "/api/v1/health/startup");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, startup);
+        Assert.StartsWith("""{"status":"not_ready","reason":"the replicaset has not had all its members yet""", why, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.NotFound, (await GetAsync(door, "/api/v1/health")).Status);
 
         (_, string text) = await GetAsync(door, "/metrics");

@@ -6,6 +6,7 @@ using Xunit;
 namespace Picodata.EndToEnd;
 
 /// <summary>Backups in an object storage, by real processes on both sides.</summary>
+[Trait("peer", "swift")]
 public sealed class ObjectStorageTests : IDisposable
 {
     private const string Shelf = $"s3://{ObjectStorage.Bucket}/night";

@@ -190,6 +190,7 @@ public sealed class OperatorTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task The_demo_keeps_its_promises()
     {
         (int exitCode, string output, string errors) = await Peer.RunAsync(InstanceProcess.Program, ["demo", "--seconds", "2", "--writers", "4"]);

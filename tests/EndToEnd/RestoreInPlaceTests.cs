@@ -11,6 +11,7 @@ public sealed class RestoreInPlaceTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task The_same_command_on_every_machine_brings_a_cluster_back_and_another_undoes_it()
     {
         string shelf = directory.Sub("shelf");

@@ -42,7 +42,7 @@ public sealed class RestoreTableTests : IDisposable
         Assert.Contains(cluster.Names.SelectMany(name => cluster[name].LogLines()), line => line.Contains("restore of tables is complete, all rows compared: accounts_before, rates", StringComparison.Ordinal));
         await cluster.AskAsync("UPDATE accounts SET v = b.v FROM accounts_before AS b WHERE accounts.id = b.id AND accounts.v <> b.v");
         Assert.Equal(sum, await cluster.AskAsync("SELECT sum(v) FROM accounts WHERE id < 5000"));
-        Assert.Equal(7L, await cluster.AskAsync("SELECT v FROM accounts WHERE id = 5000"));
+        Assert.Equal(7, await cluster.AskAsync("SELECT v FROM accounts WHERE id = 5000"));
         Assert.Equal(6L, await cluster.AskAsync("SELECT sum(rate)::INT8 FROM rates"));
         Assert.Contains("nothing is ever overwritten", await Peer.PicodataAsync(1, [.. moment, "--table", "accounts"]), StringComparison.Ordinal);
         Assert.Contains("no table \"nothing\"", await Peer.PicodataAsync(1, [.. moment, "--table", "nothing"]), StringComparison.Ordinal);

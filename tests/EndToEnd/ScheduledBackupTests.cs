@@ -24,7 +24,7 @@ public sealed class ScheduledBackupTests : IDisposable
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = '* * * * * *'");
         await UntilAsync(instance, () => instance.LogLines().Count(line => line.Contains("was restored on trial", StringComparison.Ordinal)) >= 4);
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = ''");
-        await UntilAsync(instance, () => !Directory.Exists(Path.Combine(shelf, "restore-trial.part")));
+        await UntilAsync(instance, () => Directory.GetDirectories(shelf, "restore-trial*").Length == 0);
         Assert.True((long)(await instance.ScalarAsync("SELECT count(*) FROM _pico_backup WHERE restore_seconds > 0 AND restored > moment AND rows > 1000 AND problem IS NULL"))! >= 2);
         Assert.InRange(Directory.GetDirectories(shelf).Length, 2, 4); // an incremental one keeps the one that it continues
         Assert.Contains(instance.LogLines(), line => line.Contains(", and continues ", StringComparison.Ordinal));
@@ -33,6 +33,34 @@ public sealed class ScheduledBackupTests : IDisposable
         await File.WriteAllTextAsync(shelf, "no directory");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = '* * * * * *'");
         await UntilAsync(instance, () => instance.LogLines().Any(line => line.Contains(" E> the scheduled backup FAILED", StringComparison.Ordinal)));
+    }
+
+    /// <summary>Both want the same name at the same second, and each has its own idea of how many shall stay.</summary>
+    [Fact]
+    [Trait("speed", "long")]
+    public async Task Two_clusters_with_one_shelf_and_one_schedule_do_not_meet()
+    {
+        string shelf = directory.Sub("shelf");
+        using InstanceProcess bank = await InstanceProcess.StartAsync(directory.Sub("bank"), "--backup-dir", shelf, "--cluster-name", "bank"), shop = await InstanceProcess.StartAsync(directory.Sub("shop"), "--backup-dir", shelf, "--cluster-name", "shop");
+        await bank.ScalarAsync("ALTER SYSTEM SET backup_keep = 0");
+        await shop.ScalarAsync("ALTER SYSTEM SET backup_keep = 1");
+        foreach (InstanceProcess each in new[] { bank, shop })
+        {
+            await each.ScalarAsync("CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t SELECT i FROM generate_series(1, 1000) AS g(i)");
+            await each.ScalarAsync("ALTER SYSTEM SET backup_schedule = '*/2 * * * * *'");
+        }
+
+        int Proved(InstanceProcess instance) => instance.LogLines().Count(line => line.Contains("was restored on trial", StringComparison.Ordinal));
+        foreach (InstanceProcess each in new[] { bank, shop })
+        {
+            await UntilAsync(each, () => Proved(each) >= 4);
+            await each.ScalarAsync("ALTER SYSTEM SET backup_schedule = ''");
+        }
+
+        await UntilAsync(shop, () => Directory.GetDirectories(shelf, "restore-trial*").Length == 0);
+        Assert.All(new[] { bank, shop }, each => Assert.DoesNotContain(each.LogLines(), line => line.Contains("the scheduled backup FAILED", StringComparison.Ordinal)));
+        Assert.True((long)(await bank.ScalarAsync("SELECT count(*) FROM _pico_backup WHERE cluster = 'bank' AND problem IS NULL"))! >= 4);
+        Assert.InRange((long)(await bank.ScalarAsync("SELECT count(*) FROM _pico_backup WHERE cluster = 'shop'"))!, 1, 2); // the last may have been made behind the last pruning
     }
 
     private static async Task UntilAsync(InstanceProcess instance, Func<bool> condition)

@@ -5,6 +5,7 @@ using Xunit;
 namespace Picodata.EndToEnd;
 
 /// <summary>tests/reader/verify_backup.py, which shares no code with the server and knows only docs/formats/backup.md, agrees on what a backup holds.</summary>
+[Trait("peer", "python3")]
 public sealed class SecondReaderTests : IDisposable
 {
     private const string SumMember = "  \"manifest_sha256\": \"";
@@ -61,6 +62,15 @@ public sealed class SecondReaderTests : IDisposable
             Assert.True(exitCode == expected, $"it ended with {exitCode}: {output}{errors}");
             return output.TrimEnd('\n');
         }
+    }
+
+    [Fact]
+    public async Task The_reader_keeps_its_types()
+    {
+        string folder = Path.Combine(InstanceProcess.Root, "tests", "reader");
+        string[] command = ["--config-file", Path.Combine(folder, "mypy.ini"), "--cache-dir", directory.Sub("mypy"), .. Directory.EnumerateFiles(folder, "*.py")];
+        (int exitCode, string output, string errors) = await Peer.RunAsync(Peer.Require("mypy"), command);
+        Assert.True(exitCode == 0, output + errors);
     }
 
     private static async Task ReadArchiveAsync(string python, string archive, string key)

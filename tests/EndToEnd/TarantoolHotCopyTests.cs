@@ -8,6 +8,7 @@ namespace Picodata.EndToEnd;
 /// The same hot copies against stock Tarantool, for the number to print beside ours: how many copies start and hold what was
 /// acknowledged, how many are refused, and how many start silently short.
 /// </summary>
+[Trait("peer", "tarantool")]
 public sealed class TarantoolHotCopyTests : IDisposable
 {
     private const int Copies = 100;

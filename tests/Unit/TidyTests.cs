@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Xunit;
 
@@ -128,6 +129,19 @@ public sealed partial class TidyTests
             string[] found = ProjectReference().Matches(text).Select(match => match.Groups[1].Value).Order(StringComparer.Ordinal).ToArray();
             Assert.Equal(allowed, found);
         }
+    }
+
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task New_files_are_in_format()
+    {
+        var start = new ProcessStartInfo("dotnet", ["format", Path.Combine(Root, "tests", "Format"), "--verify-no-changes"]) { RedirectStandardOutput = true, RedirectStandardError = true };
+        start.Environment["MSBUILDDISABLENODEREUSE"] = "1"; // nothing of it stays behind
+        using Process format = Process.Start(start)!;
+        Task<string> errors = format.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
+        string told = await format.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken) + await errors;
+        await format.WaitForExitAsync(TestContext.Current.CancellationToken);
+        Assert.True(format.ExitCode == 0, $"`dotnet format tests/Format` mends most of this:\n{told}");
     }
 
     [Fact]

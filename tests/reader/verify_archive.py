@@ -4,6 +4,8 @@
 Knows what docs/formats/backup.md says, as verify_backup.py does, whose parts it uses. Of encrypted logs it checks sums, signatures, places and positions: the standard library has no AES.
 Exit code 0 when all is whole, else 1 and what is wrong, one finding a line; 2 when it cannot be judged here.
 """
+from __future__ import annotations
+
 import hashlib
 import io
 import json
@@ -12,13 +14,14 @@ import shutil
 import subprocess
 import sys
 import tempfile
+from typing import Iterator
 
 from verify_backup import Damage, LSN, Missing, blocks, header, members, skip, unpacker, unsigned
 
 MAGIC, HEAD, SUM = b"\x01PICOLOG", 28, 32
 
 
-def signed(digest, signature, key):
+def signed(digest: bytes, signature: bytes, key: str) -> bool:
     program = shutil.which("openssl")
     if program is None:
         raise Missing("signatures are checked by the program openssl: install it")
@@ -30,7 +33,7 @@ def signed(digest, signature, key):
         return subprocess.run([program, "pkeyutl", "-verify", "-pubin", "-inkey", key, "-in", names[0], "-sigfile", names[1]], capture_output=True, check=False).returncode == 0
 
 
-def frames(data, at, before, is_newest):
+def frames(data: bytes, at: int, before: bytes, is_newest: bool) -> Iterator[tuple[int, bytes, bytes, bytes]]:
     """Gives (LSN, content, sum, signature) of each frame. Only the newest log of a run may end with a torn one."""
     while at < len(data):
         length = int.from_bytes(data[at + 8:at + 12], "big")
@@ -45,7 +48,7 @@ def frames(data, at, before, is_newest):
         at = end
 
 
-def lsns(content, is_newest):
+def lsns(content: bytes, is_newest: bool) -> Iterator[int]:
     """Gives the LSNs of all rows in a log's blocks."""
     file, unpack = io.BytesIO(content), unpacker()
     try:
@@ -60,7 +63,7 @@ def lsns(content, is_newest):
             raise
 
 
-def check_log(path, place, is_newest, key):
+def check_log(path: str, place: str, is_newest: bool, key: str | None) -> tuple[int, int]:
     """Gives the LSN behind which the log begins, and its last."""
     with open(path, "rb") as file:
         header(file, os.path.basename(path), "XLOG")
@@ -87,7 +90,7 @@ def check_log(path, place, is_newest, key):
     return first, last
 
 
-def check(root, key=None):
+def check(root: str, key: str | None = None) -> Iterator[tuple[bool, str]]:
     """Gives (is it wrong, what is told) for each run."""
     for cluster in sorted(os.listdir(root)):
         for run in sorted(os.listdir(os.path.join(root, cluster))):
@@ -105,9 +108,9 @@ def check(root, key=None):
             yield False, f"{cluster}/{run}: LSN {(start or 0) + 1} to {end}"
 
 
-def main(arguments):
+def main(arguments: list[str]) -> int:
     if len(arguments) not in (1, 2):
-        print(__doc__.splitlines()[0], file=sys.stderr)
+        print((__doc__ or "").splitlines()[0], file=sys.stderr)
         return 2
     try:
         told = list(check(*arguments))

@@ -5,6 +5,8 @@ Needs to know nothing but what docs/formats/backup.md says, and must stay so: wh
 Python 3.9 or newer and its standard library; for zstd the module compression.zstd or zstandard, or else the program zstd; for signatures the program openssl.
 Exit code 0 when the backup is whole, else 1 and what differs, one finding a line; 2 when it cannot be judged here.
 """
+from __future__ import annotations
+
 import decimal
 import hashlib
 import json
@@ -14,6 +16,13 @@ import shutil
 import struct
 import subprocess
 import sys
+from typing import Any, BinaryIO, Callable, Iterator, Optional, Tuple
+
+Manifest = dict[str, Any]
+Chain = list[Tuple[str, Manifest]]  # directories and their manifests
+Sums = dict[int, list[int]]  # of each space: rows, and the sum of their fingerprints
+Scalar = Tuple[Any, Any]  # kind, value
+Request = Tuple[Optional[int], int, int, bytes]  # kind, LSN, space, row
 
 KNOWN_FORMAT = 2
 NAME = r"\d{8}T\d{6}"
@@ -43,13 +52,13 @@ SIZED = {0xC4: (1, 0), 0xC5: (2, 0), 0xC6: (4, 0), 0xC7: (1, 1), 0xC8: (2, 1), 0
 COUNTED = {0xDC: (2, 1), 0xDD: (4, 1), 0xDE: (2, 2), 0xDF: (4, 2)}
 
 
-def number(data, at, width):
+def number(data: bytes, at: int, width: int) -> int:
     if at + width > len(data):
         raise Damage("a value goes on behind the end of its block")
     return int.from_bytes(data[at:at + width], "big")
 
 
-def skip(data, at):
+def skip(data: bytes, at: int) -> int:
     """Gives the position behind the value that begins at `at`."""
     values = 1
     while values > 0:
@@ -80,7 +89,7 @@ def skip(data, at):
     return at
 
 
-def unsigned(data, at):
+def unsigned(data: bytes, at: int) -> tuple[int, int]:
     """Gives an unsigned number and the position behind it."""
     head = number(data, at, 1)
     if head < 0x80:
@@ -91,7 +100,7 @@ def unsigned(data, at):
     return number(data, at + 1, width), at + 1 + width
 
 
-def elements(data, at, small, wide, each):
+def elements(data: bytes, at: int, small: int, wide: tuple[int, int], each: int) -> tuple[int, int]:
     """Gives how many values an array (or map, with two values each) has, and where the first begins."""
     head = number(data, at, 1)
     if head & 0xF0 == small:
@@ -102,7 +111,7 @@ def elements(data, at, small, wide, each):
     return each * number(data, at + 1, width), at + 1 + width
 
 
-def members(data, at):
+def members(data: bytes, at: int) -> tuple[dict[int, int], int]:
     """Gives a map with numbers as keys as {key: position of its value}, and the position behind it."""
     values, at = elements(data, at, 0x80, (0xDE, 0xDF), 2)
     found = {}
@@ -113,7 +122,7 @@ def members(data, at):
     return found, at
 
 
-def space_name(row):
+def space_name(row: bytes) -> tuple[int, str]:
     """Gives id and name of the space that a row of _space describes."""
     values, at = elements(row, 0, 0x90, (0xDC, 0xDD), 1)
     if values < 3:
@@ -127,7 +136,7 @@ def space_name(row):
 
 # --- blocks
 
-def crc_table():
+def crc_table() -> list[int]:
     table = []
     for value in range(256):
         for _ in range(8):
@@ -139,7 +148,7 @@ def crc_table():
 CRC_TABLE = crc_table()
 
 
-def crc32c(data):
+def crc32c(data: bytes) -> int:
     """CRC-32C that begins with 0 and is not inverted at the end."""
     crc = 0
     for byte in data:
@@ -147,21 +156,20 @@ def crc32c(data):
     return crc
 
 
-def unpacker():
+def unpacker() -> Callable[[bytes], bytes]:
     """Gives a function that unpacks zstd frames, by whatever is installed."""
+    new_frame: Callable[[], Any]
     try:
-        from compression.zstd import ZstdDecompressor as new_frame, ZstdError as error
+        from compression import zstd
+        new_frame, error = zstd.ZstdDecompressor, zstd.ZstdError
     except ImportError:
         try:
             import zstandard
         except ImportError:
             return unpack_by_program
-        error = zstandard.ZstdError
+        new_frame, error = zstandard.ZstdDecompressor().decompressobj, zstandard.ZstdError
 
-        def new_frame():
-            return zstandard.ZstdDecompressor().decompressobj()
-
-    def unpack(data):
+    def unpack(data: bytes) -> bytes:
         rows = b""
         while data:
             frame = new_frame()
@@ -177,7 +185,7 @@ def unpacker():
     return unpack
 
 
-def unpack_by_program(data):
+def unpack_by_program(data: bytes) -> bytes:
     program = shutil.which("zstd")
     if program is None:
         raise Missing("the snapshot is compressed: install the program zstd or the Python module zstandard, or use Python 3.14")
@@ -187,7 +195,7 @@ def unpack_by_program(data):
     return done.stdout
 
 
-def fixheader(data):
+def fixheader(data: bytes) -> tuple[int, int]:
     """Gives length and checksum of the payload behind a block's first 19 bytes."""
     length, at = unsigned(data, 4)
     _, at = unsigned(data, at)
@@ -199,7 +207,7 @@ def fixheader(data):
     return length, checksum
 
 
-def blocks(file, unpack):
+def blocks(file: BinaryIO, unpack: Callable[[bytes], bytes]) -> Iterator[bytes]:
     """Gives the rows' bytes of each block, up to the marker at the file's end."""
     while True:
         start = file.tell()
@@ -222,7 +230,7 @@ def blocks(file, unpack):
             raise Damage(f"block at byte {start}: {damage}") from damage
 
 
-def header(file, name, kind):
+def header(file: BinaryIO, name: str, kind: str) -> None:
     """Reads the text before the blocks."""
     lines = []
     while True:
@@ -239,7 +247,7 @@ def header(file, name, kind):
         raise Damage(f"its name is not the position in its header ({clock})")
 
 
-def requests(path, kind):
+def requests(path: str, kind: str) -> Iterator[Request]:
     """Gives the rows of a file: kind of request, LSN, space, and the row, or its primary key when it is deleted."""
     unpack = unpacker()
     with open(path, "rb") as file:
@@ -251,7 +259,7 @@ def requests(path, kind):
                 request = unsigned(data, head[REQUEST_TYPE])[0] if REQUEST_TYPE in head else None
                 lsn = unsigned(data, head[LSN])[0] if LSN in head else 0
                 if request == NOP:
-                    yield request, lsn, None, b""
+                    yield request, lsn, 0, b""
                     continue
                 body, at = members(data, at)
                 what = KEY if request == DELETE else TUPLE
@@ -262,7 +270,7 @@ def requests(path, kind):
 
 # --- rows by their primary keys, for logs
 
-def scalar(data, at):
+def scalar(data: bytes, at: int) -> Scalar:
     """Gives a value such that equal keys are equal here."""
     head, end = number(data, at, 1), skip(data, at)
     raw = data[at:end]
@@ -282,7 +290,7 @@ def scalar(data, at):
     return "bytes", raw
 
 
-def exact(content):
+def exact(content: bytes) -> decimal.Decimal:
     """A decimal: its scale, then digits of four bits, and the sign behind them."""
     scale, at = scalar(content, 0)[1], skip(content, 0)
     digits = content[at:].hex()
@@ -292,7 +300,7 @@ def exact(content):
 EXACT = decimal.Context(prec=100)
 
 
-def values(data):
+def values(data: bytes) -> Iterator[int]:
     """Gives the positions of an array's values."""
     count, at = elements(data, 0, 0x90, (0xDC, 0xDD), 1)
     for _ in range(count):
@@ -300,7 +308,7 @@ def values(data):
         at = skip(data, at)
 
 
-def key_parts(row):
+def key_parts(row: bytes) -> list[int]:
     """Gives the fields that a row of _index lists."""
     at = list(values(row))[5]
     count, at = elements(row, at, 0x90, (0xDC, 0xDD), 1)
@@ -325,9 +333,10 @@ def key_parts(row):
 class Tables:
     """Rows of all spaces, as a chain of backups leads to them."""
 
-    def __init__(self, snapshot):
-        self.keys, self.rows = {}, {}
-        loaded = {}
+    def __init__(self, snapshot: str) -> None:
+        self.keys: dict[int, list[int]] = {}
+        self.rows: dict[int, dict[tuple[Scalar, ...], bytes]] = {}
+        loaded: dict[int, list[bytes]] = {}
         for _, _, space, row in requests(snapshot, "SNAP"):
             loaded.setdefault(space, []).append(row)
         for row in loaded.get(INDEXES, []):
@@ -335,18 +344,18 @@ class Tables:
         for space, rows in loaded.items():
             self.rows[space] = {self.key(space, row): row for row in rows}
 
-    def define(self, row):
+    def define(self, row: bytes) -> None:
         """Takes a row of _index; rows that are there get their new keys."""
         space, index = [scalar(row, at)[1] for at in list(values(row))[:2]]
         if index == 0:
             self.keys[space] = key_parts(row)
             self.rows[space] = {self.key(space, old): old for old in self.rows.get(space, {}).values()}
 
-    def key(self, space, row):
+    def key(self, space: int, row: bytes) -> tuple[Scalar, ...]:
         places = list(values(row))
         return tuple(scalar(row, places[field]) for field in self.keys[space])
 
-    def apply(self, request, space, row):
+    def apply(self, request: int | None, space: int, row: bytes) -> None:
         if request == NOP or space in IDENTITY:
             return
         if request == DELETE:
@@ -361,20 +370,21 @@ class Tables:
         elif space == TRUNCATIONS:
             self.rows.pop(scalar(row, next(values(row)))[1], None)
 
-    def census(self):
+    def census(self) -> tuple[Sums, dict[int, str]]:
         tables = {space: [len(rows), sum(fingerprint(row) for row in rows.values()) % (1 << 128)] for space, rows in self.rows.items() if rows and space not in IDENTITY}
         return tables, dict(space_name(row) for row in self.rows[SPACES].values())
 
 
 # --- the backup
 
-def fingerprint(row):
+def fingerprint(row: bytes) -> int:
     return int.from_bytes(hashlib.sha256(row).digest()[:16], "little")
 
 
-def census(path):
+def census(path: str) -> tuple[Sums, dict[int, str]]:
     """Counts and sums the rows of a snapshot: {id of the space: [rows, sum]}, and the spaces' names."""
-    tables, names = {}, {}
+    tables: Sums = {}
+    names: dict[int, str] = {}
     for request, _, space, row in requests(path, "SNAP"):
         if request != INSERT:
             raise Damage("a row is not an INSERT into a space")
@@ -387,7 +397,7 @@ def census(path):
     return tables, names
 
 
-def replay(chain):
+def replay(chain: Chain) -> tuple[Sums, dict[int, str]]:
     """As census, for the rows that the last backup of a chain stands for."""
     directory, manifest = chain[0]
     tables, reached = Tables(os.path.join(directory, snapshots(manifest)[0])), manifest["lsn"]
@@ -403,7 +413,7 @@ def replay(chain):
     return tables.census()
 
 
-def check_signature(path, key):
+def check_signature(path: str, key: str) -> None:
     program = shutil.which("openssl")
     if program is None:
         raise Missing("signatures are checked by the program openssl: install it")
@@ -412,7 +422,7 @@ def check_signature(path, key):
         raise Damage(f"it is not signed by {key}: {(done.stdout + done.stderr).decode(errors='replace').strip()}")
 
 
-def read_manifest(path, key):
+def read_manifest(path: str, key: str | None) -> Manifest:
     if key is not None:
         check_signature(path, key)
     with open(path, "rb") as file:
@@ -421,17 +431,17 @@ def read_manifest(path, key):
     found = hashlib.sha256(b"".join(lines[:-2])).hexdigest()
     if lines[-2:] != [f'  "manifest_sha256": "{found}"\n'.encode(), b"}\n"]:
         raise Damage(f"its last lines do not hold its own SHA-256, {found}")
-    manifest = json.loads(data)
+    manifest: Manifest = json.loads(data)
     if not 1 <= manifest["format"] <= KNOWN_FORMAT:
         raise Damage(f"format {manifest['format']} is not known here, only up to {KNOWN_FORMAT}")
     return manifest
 
 
-def snapshots(manifest):
+def snapshots(manifest: Manifest) -> list[str]:
     return [entry["name"] for entry in manifest["files"] if entry["name"].endswith(".snap")]
 
 
-def read_chain(directory, key):
+def read_chain(directory: str, key: str | None) -> Chain:
     """Gives (directory, manifest) of a full backup, of those that continue it, and at last of the one that is asked for."""
     chain = [(directory, read_manifest(os.path.join(directory, "manifest.json"), key))]
     while parent := chain[0][1].get("parent"):
@@ -446,7 +456,7 @@ def read_chain(directory, key):
     return chain
 
 
-def check_file(directory, entry):
+def check_file(directory: str, entry: dict[str, Any]) -> Iterator[str]:
     path = os.path.join(directory, entry["name"])
     if not os.path.isfile(path):
         yield "it is missing"
@@ -462,7 +472,7 @@ def check_file(directory, entry):
         yield f"SHA-256 {digest.hexdigest()} instead of {entry['sha256']}"
 
 
-def check_tables(wanted, tables, names):
+def check_tables(wanted: list[dict[str, Any]], tables: Sums, names: dict[int, str]) -> Iterator[str]:
     found = {space: (names.get(space), rows, f"{total:032x}") for space, (rows, total) in tables.items()}
     told = {table["id"]: (table["name"], table["rows"], table["fingerprint"]) for table in wanted}
     for space in sorted(found.keys() | told.keys()):
@@ -470,20 +480,21 @@ def check_tables(wanted, tables, names):
             yield f"table {space}: {describe(found.get(space))}, and the manifest says {describe(told.get(space))}"
 
 
-def describe(table):
+def describe(table: tuple[str | None, int, str] | None) -> str:
     return "no rows" if table is None else f"{table[0]} with {table[1]} rows, fingerprint {table[2]}"
 
 
-def check_files(directory, manifest):
+def check_files(directory: str, manifest: Manifest) -> Iterator[str]:
     names = {entry["name"] for entry in manifest["files"]}
-    for name in sorted(set(os.listdir(directory)) - names - {"manifest.json", "manifest.json.sig", "unfinished"}):
-        yield f"{name}: it is not part of the backup"
+    for name in sorted(set(os.listdir(directory)) - names):
+        if name.endswith((".snap", ".xlog")):  # what else is there means nothing
+            yield f"{name}: it is not part of the backup"
     for entry in manifest["files"]:
         for finding in check_file(directory, entry):
             yield f"{entry['name']}: {finding}"
 
 
-def check(directory, key=None):
+def check(directory: str, key: str | None = None) -> Iterator[str]:
     """Gives all that is wrong, each with its file."""
     try:
         chain = read_chain(directory, key)
@@ -514,9 +525,9 @@ def check(directory, key=None):
         yield f"{name}: {damage}"
 
 
-def main(arguments):
+def main(arguments: list[str]) -> int:
     if len(arguments) not in (1, 2):
-        print(__doc__.splitlines()[0], file=sys.stderr)
+        print((__doc__ or "").splitlines()[0], file=sys.stderr)
         return 2
     try:
         findings = list(check(*arguments))

@@ -56,6 +56,9 @@ public sealed class BucketArchive : IArchiveWriter
     }
 
     /// <inheritdoc/>
+    public void NoteIdle(DateTimeOffset now) => tail.NoteIdle(now);
+
+    /// <inheritdoc/>
     public void Finish()
     {
         large.Finish();

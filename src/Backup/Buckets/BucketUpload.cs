@@ -6,19 +6,24 @@ namespace Picodata.Backup;
 /// A file on its way into a bucket, written from its start to its end. What is small is sent as one object when it is synced, all else in parts while it is written: no more than three of them are in memory.
 /// Used by one thread.
 /// </summary>
-/// <param name="leastPart">Bytes of the first parts.</param>
+/// <param name="leastPart">Bytes of a part, unless <see cref="Reserve"/> tells that more are needed.</param>
 internal sealed class BucketUpload(IBucket bucket, string path, int leastPart, CancellationToken cancel) : IFile
 {
     /// <summary>Behind the name of a file of which parts may be there (O2).</summary>
     public const string Note = ".uploading";
 
-    private const int FirstBuffer = 64 << 10, AtOnce = 2;
+    private const int FirstBuffer = 64 << 10, LargestPart = 1 << 30, AtOnce = 2;
+
+    /// <summary>An upload has 10,000 at most. What is expected gets half of them, for it may become more; behind nine tenths the others are sixteen times as large, which most storages take.</summary>
+    private const int ExpectedParts = 5000, EqualParts = 9000;
 
     private readonly string key = BucketFiles.KeyOf(path);
     private readonly CancellationTokenSource abandoned = CancellationTokenSource.CreateLinkedTokenSource(cancel);
     private readonly Queue<(Task<string> Sending, byte[] Part)> onTheWay = new();
     private readonly List<string> tags = [];
     private byte[] part = new byte[Math.Min(FirstBuffer, leastPart)];
+    private readonly int usualPart = leastPart;
+    private int partBytes = leastPart;
     private int filled;
     private string? upload;
     private bool isWhole;
@@ -27,8 +32,7 @@ internal sealed class BucketUpload(IBucket bucket, string path, int leastPart, C
 
     public long Length { get; private set; }
 
-    /// <summary>An upload has 10,000 parts at most, and some storages want all of a size: so they grow late. From 16 MiB on, 900 GiB have room.</summary>
-    private int PartBytes => leastPart << Math.Min((tags.Count + onTheWay.Count) / 2000, 4);
+    private int PartBytes => tags.Count + onTheWay.Count < EqualParts ? partBytes : (int)Math.Min(partBytes * 16L, LargestPart);
 
     public int Read(long offset, Span<byte> buffer) => throw new NotSupportedException();
 
@@ -50,8 +54,11 @@ internal sealed class BucketUpload(IBucket bucket, string path, int leastPart, C
         }
     }
 
+    /// <summary>Chooses the size of parts for a file that will have so many bytes: all but the last have the same, for some storages take no others. Only before the first is sent.</summary>
     public void Reserve(long offset, long length)
     {
+        if (upload is null)
+            partBytes = (int)Math.Clamp((offset + length + ExpectedParts - 1) / ExpectedParts, usualPart, LargestPart);
     }
 
     public void Truncate(long length) => throw new NotSupportedException();

@@ -42,6 +42,9 @@ public sealed record CatalogOptions
 
     public RaftTiming Timing { get; init; } = RaftTiming.Default;
 
+    /// <summary>Limits that grew because elections failed are shortened again when a leader has stayed for so long.</summary>
+    public TimeSpan Calm { get; init; } = TimeSpan.FromMinutes(1);
+
     public SnapshotRule Snapshots { get; init; } = new();
 
     /// <summary>How long a proposal or a read barrier is tried before it ends with <see cref="CatalogUnavailableException"/>.</summary>

@@ -109,9 +109,9 @@ public sealed partial class ReplicatedCatalog
     }
 
     /// <summary>What another instance says of itself; null when it does not answer.</summary>
-    private async ValueTask<CatalogDescription?> DescribeAsync(string address, CancellationToken cancel)
+    private async ValueTask<CatalogDescription?> DescribeAsync(string address, CancellationToken cancel, TimeSpan patience = default)
     {
-        using TimeLimit limit = environment.Time.Limit(KeepInterval + (options.RoundTrip * 2), cancel);
+        using TimeLimit limit = environment.Time.Limit(patience > TimeSpan.Zero ? patience : KeepInterval + (options.RoundTrip * 2), cancel);
         try
         {
             return CatalogCalls.ReadDescription(await environment.Network.CallAsync(address, CatalogCalls.Describe, CatalogCalls.NoArguments(), limit.Token).ConfigureAwait(false));
@@ -206,6 +206,8 @@ public sealed partial class ReplicatedCatalog
         }
         catch (Exception unusable) when (unusable is not (DiskFullException or OperationCanceledException))
         {
+            if (WhyUnwritable() is { } reason)
+                throw new DiskFullException($"the catalog's log in {RaftDirectory} cannot be opened, because nothing can be written there: {reason}", unusable);
             if (isAlone)
                 throw new CorruptionException("RAFT_FILES_UNUSABLE", RaftDirectory, -1, "the files of the only voter of the catalog", unusable.Message,
                     $"start the instance once with the order to found the catalog again on what it has applied (index {board.Image.Index})");
@@ -225,7 +227,7 @@ public sealed partial class ReplicatedCatalog
         bool hasMembership = HasMembership();
         var settings = new RaftVoterOptions(RaftDirectory, self, isFounder && !hasMembership)
         {
-            Timing = options.Timing,
+            Timing = options.Timing.Slower(pace.Level),
             Snapshots = options.Snapshots,
             LeastTerm = environment.Identity.HighestTerm,
             LeastIndex = environment.Identity.HighestIndex,
@@ -387,6 +389,8 @@ public sealed partial class ReplicatedCatalog
                 bool isAdmitted = IsAdmitted(voting);
                 if (isAdmitted)
                     environment.Identity.Note(voting.Term, Volatile.Read(ref votedIndex), View.Voters);
+                if (isAdmitted)
+                    await KeepPaceAsync(voting, cancel).ConfigureAwait(false);
                 leaderless = isAdmitted && voting.Leader is not null ? 0 : leaderless + 1;
                 if (leaderless > 0 && leaderless % LeaderlessLooks == 0)
                     await AskAboutAdmissionAsync(voting, isAdmitted, cancel).ConfigureAwait(false);
@@ -413,32 +417,13 @@ public sealed partial class ReplicatedCatalog
         {
             if (voter != failed)
                 return;
-            log.LogError(cause, "the catalog's log of {Address} failed and is opened again", failed.Self);
+            log.LogError("the catalog's log of {Address} failed and is opened again: {Reason}", failed.Self, cause.InnerException?.Message ?? cause.Message);
             if (isDiverged)
             {
                 await GiveUpDivergedAsync(failed).ConfigureAwait(false);
                 return;
             }
-            await StopVoterAsync().ConfigureAwait(false);
-            for (int attempt = 1; voter is null; attempt++)
-            {
-                try
-                {
-                    await StartVoterAsync(failed.Self, isFounder: false, cancel).ConfigureAwait(false);
-                }
-                catch (Exception again) when (!cancel.IsCancellationRequested)
-                {
-                    // a full disk empties; damaged files stay so, and a voter that never comes back is one that the others count on
-                    if (again is not DiskFullException && attempt >= RestartsMax && OtherAddresses.Any())
-                    {
-                        log.LogError(again, "the Raft files in {Directory} are unusable: this instance does not vote until the others admit it anew", RaftDirectory);
-                        GiveUpRaft();
-                        return;
-                    }
-                    log.LogError(again, "the catalog's log of {Address} cannot be opened; trying again in {Pause} s", failed.Self, RestartPause.TotalSeconds);
-                    await environment.Time.WaitAsync(RestartPause, cancel).ConfigureAwait(false);
-                }
-            }
+            await ReopenVoterAsync(failed.Self, cancel).ConfigureAwait(false);
         }
         finally
         {

@@ -50,6 +50,7 @@ public sealed partial class ReplicatedCatalog : ICatalog, ICatalogVoters, IPeerS
         this.options = options;
         this.environment = environment;
         log = environment.Logging.CreateLogger<ReplicatedCatalog>();
+        pace = new ElectionPace(options.Calm);
     }
 
     public CatalogImage Image => board.Image;
@@ -224,13 +225,14 @@ public sealed partial class ReplicatedCatalog : ICatalog, ICatalogVoters, IPeerS
     private async Task SaveAsync(CancellationToken cancel)
     {
         long saved = 0;
+        string? told = null;
         while (!cancel.IsCancellationRequested)
         {
             try
             {
                 CatalogImage image = await board.WaitBeyondAsync(saved, cancel).ConfigureAwait(false);
                 await environment.Applied!.SaveAsync(image, cancel).ConfigureAwait(false);
-                saved = image.Index;
+                (saved, told) = (image.Index, null);
             }
             catch (OperationCanceledException) when (cancel.IsCancellationRequested)
             {
@@ -239,7 +241,8 @@ public sealed partial class ReplicatedCatalog : ICatalog, ICatalogVoters, IPeerS
             catch (Exception failed)
             {
                 // a full disk, mostly: the image stays in the voters' logs meanwhile
-                log.LogWarning(failed, "the catalog at index {Index} could not be written through this instance's log; trying again", board.Image.Index);
+                if (told != failed.Message)
+                    log.LogWarning("the catalog at index {Index} could not be written through this instance's log; trying again every second: {Reason}", board.Image.Index, told = failed.Message);
                 await Timing.QuietAsync(environment.Time.WaitAsync(TimeSpan.FromSeconds(1), cancel).AsTask()).ConfigureAwait(false);
             }
         }

@@ -76,6 +76,9 @@ public sealed record ClusterTimings
     /// <summary>A member that promised an election its obedience, and hears nothing of a result for this long, gets a new election.</summary>
     public TimeSpan StrandedLimit { get; init; } = TimeSpan.FromMilliseconds(700);
 
+    /// <summary>A primary whose disk takes no writes for this long is relieved by an in-sync member that can write.</summary>
+    public TimeSpan UnwritableLimit { get; init; } = TimeSpan.FromSeconds(1);
+
     /// <summary>A step that failed is tried again after this.</summary>
     public TimeSpan StepRetry { get; init; } = TimeSpan.FromMilliseconds(250);
 }

@@ -13,6 +13,7 @@ namespace Picodata.Cluster;
 /// G3 A primary whose process was started anew gets a new term, or another takes over (R8).
 /// G4 Who is primary decides nothing else: there is no automatic fail-back; after a failover the target is the new primary.
 /// G5 No step lowers the number of in-sync copies except an election (which keeps those that answered), and an expel that an administrator asked for.
+/// G6 A primary that cannot write, and says so, is relieved by an in-sync member that can, when so many members can write as commits need; else it stays, for who reads.
 /// </summary>
 public static class Governor
 {
@@ -69,6 +70,9 @@ public static class Governor
         /// <summary>The next term: above the reign's, and not below what a member has promised.</summary>
         public long TermAbove(ReignRow reign) =>
             Model.MembersOf(reign.Replicaset).Select(row => Sight(row.Name)?.Report.PromisedTerm ?? 0).Append(reign.Term + 1).Max();
+
+        /// <summary>Its disk takes writes, as far as it knows.</summary>
+        public bool CanWrite(string name) => Sight(name) is { } sight && sight.Report.UnwritableFor == TimeSpan.Zero;
 
         /// <summary>Could be primary: wanted Online, alive, with rows that can be continued.</summary>
         public bool CanRule(string name) =>
@@ -143,7 +147,12 @@ public static class Governor
             return null;
         }
 
-        if (replicaset.TargetMaster != reign.Primary && reign.InSync.Contains(replicaset.TargetMaster) && view.CanRule(replicaset.TargetMaster))
+        if (view.Sight(reign.Primary)!.Report.UnwritableFor > view.Timings.UnwritableLimit && Relief(view, replicaset, reign) is { } relief)
+        {
+            return relief;
+        }
+
+        if (replicaset.TargetMaster != reign.Primary && reign.InSync.Contains(replicaset.TargetMaster) && view.CanRule(replicaset.TargetMaster) && view.CanWrite(replicaset.TargetMaster))
         {
             return new GovernorStep.Switchover(replicaset.Name, reign.Primary, replicaset.TargetMaster, "it was asked for", view.TermAbove(reign));
         }
@@ -152,9 +161,25 @@ public static class Governor
         return stranded is null ? null : new GovernorStep.Switchover(replicaset.Name, reign.Primary, reign.Primary, $"{stranded} has promised a later term", view.TermAbove(reign));
     }
 
-    private static GovernorStep.Elect? Election(View view, ReignRow reign, string reason)
+    /// <summary>
+    /// G6. An election, which needs nothing of the old primary: what that has to write to hand over may just be what it cannot write. Without waiting for replicas (<c>replication_mode: async</c>)
+    /// only its own word tells what it has acknowledged: there it has to hand over.
+    /// </summary>
+    private static GovernorStep? Relief(View view, ReplicasetRow replicaset, ReignRow reign)
     {
-        ImmutableArray<string> ask = [.. reign.InSync.Where(view.CanRule)];
+        string reason = $"primary {reign.Primary}: it cannot write";
+        TierOptions options = view.Model.OptionsOf(replicaset.Tier);
+        string[] members = [.. view.Model.MembersOf(replicaset.Name).Select(row => row.Name).Where(name => name != reign.Primary && view.IsAlive(name) && view.CanWrite(name))];
+        ImmutableArray<string> able = [.. members.Where(name => reign.InSync.Contains(name) && view.CanRule(name))];
+        return able.IsEmpty || members.Length < options.MinInSync ? null
+            : options.IsAsync ? new GovernorStep.Switchover(replicaset.Name, reign.Primary, Heir(view, reign)!, reason, view.TermAbove(reign))
+            : Election(view, reign, reason, able);
+    }
+
+    private static GovernorStep.Elect? Election(View view, ReignRow reign, string reason) => Election(view, reign, reason, [.. reign.InSync.Where(view.CanRule)]);
+
+    private static GovernorStep.Elect? Election(View view, ReignRow reign, string reason, ImmutableArray<string> ask)
+    {
         if (ask.IsEmpty || (!view.IsAlive(reign.Primary) && view.GraceOf(reign.Primary) > TimeSpan.Zero))
         {
             return null;
@@ -166,9 +191,9 @@ public static class Governor
         return new GovernorStep.Elect(reign.Replicaset, reason, ask, acknowledged, view.TermAbove(reign));
     }
 
-    /// <summary>Who takes over in a planned change: in sync, and the farthest.</summary>
+    /// <summary>Who takes over in a planned change: in sync, able to write, and the farthest.</summary>
     private static string? Heir(View view, ReignRow reign) =>
-        reign.InSync.Where(name => name != reign.Primary && view.CanRule(name)).OrderByDescending(name => view.Sight(name)!.Report.Position).ThenBy(name => name, StringComparer.Ordinal).FirstOrDefault();
+        reign.InSync.Where(name => name != reign.Primary && view.CanRule(name)).OrderByDescending(view.CanWrite).ThenByDescending(name => view.Sight(name)!.Report.Position).ThenBy(name => name, StringComparer.Ordinal).FirstOrDefault();
 
     private static GovernorStep? StateStep(View view, InstanceRow row)
     {

@@ -5,7 +5,8 @@ namespace Picodata.Cluster;
 
 /// <summary>
 /// What an instance tells the leader of itself. Array: number u, name s, uuid s, incarnation u, boot counter u, role u, term u, lsn u, commit lsn u,
-/// reign epoch u, catalog index u, promised term u, lease term u, Raft identity s, process s, home LSN u.
+/// reign epoch u, catalog index u, promised term u, lease term u, Raft identity s, process s, home LSN u, trouble s?, unwritable for milliseconds u. Earlier releases write, and read, the
+/// first 16.
 /// </summary>
 /// <param name="Number">Grows with every heartbeat of a stream; the answer repeats it.</param>
 /// <param name="Incarnation">The one that its activation was given; 0 before.</param>
@@ -35,12 +36,20 @@ public sealed record HeartbeatReport(
     Guid VoterId = default,
     long HomeLsn = 0)
 {
+    private const int TroubleMax = 300;
+
     /// <summary>Tells the process from others of the same directory, as its activation did.</summary>
     public Guid Process { get; init; }
 
+    /// <summary>What hinders it (<see cref="IReplicationNode.Problem"/>), for people; null when nothing does.</summary>
+    public string? Trouble { get; init; }
+
+    /// <summary>For how long its disk has taken no writes; zero when it does.</summary>
+    public TimeSpan UnwritableFor { get; init; }
+
     public void Write(MsgPackWriter writer)
     {
-        writer.WriteArrayHead(16);
+        writer.WriteArrayHead(18);
         writer.WriteInt64(Number);
         writer.WriteString(Name);
         writer.WriteString(Uuid.ToString("D"));
@@ -57,12 +66,14 @@ public sealed record HeartbeatReport(
         writer.WriteString(VoterId.ToString("D"));
         writer.WriteString(Process.ToString("D"));
         writer.WriteInt64(HomeLsn);
+        RowCodec.WriteText(writer, Trouble is { Length: > TroubleMax } text ? text[..TroubleMax] + " ..." : Trouble);
+        writer.WriteInt64((long)Math.Ceiling(UnwritableFor.TotalMilliseconds));
     }
 
     public static HeartbeatReport Read(ReadOnlySpan<byte> bytes)
     {
         var reader = new MsgPackReader(bytes);
-        reader.ReadArrayHead();
+        bool tellsTrouble = reader.ReadArrayHead() >= 18;
         return new HeartbeatReport(
             reader.ReadInt64(),
             reader.ReadString(),
@@ -80,6 +91,8 @@ public sealed record HeartbeatReport(
         {
             Process = Guid.Parse(reader.ReadString()),
             HomeLsn = reader.ReadInt64(),
+            Trouble = tellsTrouble ? RowCodec.ReadTextOrNull(ref reader) : null,
+            UnwritableFor = TimeSpan.FromMilliseconds(tellsTrouble ? reader.ReadInt64() : 0),
         };
     }
 }

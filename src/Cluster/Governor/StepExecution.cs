@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Replication;
@@ -153,7 +154,9 @@ internal sealed class StepExecution(GovernorTools tools, long governorTerm)
             ProposalBuilder rows = Begin(model);
             long term = Math.Max(Math.Max(reign.Term + 1, step.Term), termsTried.GetValueOrDefault(step.Replicaset));
             List<(InstanceRow Row, ReplicaPosition Position)> answers = await FenceAsync(step, model, term, cancel);
+            ImmutableDictionary<string, InstanceSight> sights = tools.Desk.Look();
             (InstanceRow best, ReplicaPosition position) = answers.OrderByDescending(answer => answer.Position)
+                .ThenBy(answer => sights.GetValueOrDefault(answer.Row.Name)?.Report.UnwritableFor > TimeSpan.Zero)
                 .ThenByDescending(answer => answer.Row.Name == reign.Primary).ThenBy(answer => answer.Row.Name, StringComparer.Ordinal).First();
             if (HasLostRows(position, reign.Term, model.Replicasets[step.Replicaset].PromotionPosition, step.AcknowledgedLsn))
             {

@@ -9,7 +9,7 @@ namespace Picodata.Cluster;
 /// </summary>
 /// <param name="Target"><see cref="StateVariant.Online"/>: activation (the incarnation is raised); <see cref="StateVariant.Offline"/>: graceful stop.</param>
 /// <param name="Reason"><c>boot</c>, <c>join</c>, <c>wakeup</c>, <c>auto-online</c>, <c>shutdown</c>.</param>
-/// <param name="FailureDomain">The configured one, or null: unchanged.</param>
+/// <param name="FailureDomain">The configured one, or null: unchanged. So is an empty one, which earlier releases send when none is configured: an instance keeps the domain that it has.</param>
 /// <param name="Incarnation">For a graceful stop and for <c>auto-online</c> the incarnation of the asking process: an older process's word counts no more. 0 for an activation after a start.</param>
 /// <param name="Process">
 /// Random, one for each process: a request that comes twice (its first answer was lost, or it was held up) counts once. Empty: not told, every request counts.
@@ -117,7 +117,8 @@ public static class ActivationRules
     {
         if (update.ClusterUuid != model.ClusterUuid)
         {
-            throw JoinRules.Refused($"cluster UUID mismatch: expected {model.ClusterUuid:D}, got {update.ClusterUuid:D}");
+            string past = RescueRules.Continues(model, update.ClusterUuid) ? $"; cluster {update.ClusterUuid:D} {RescueRules.GivenUp}" : "";
+            throw JoinRules.Refused($"cluster UUID mismatch: expected {model.ClusterUuid:D}, got {update.ClusterUuid:D}{past}");
         }
 
         if (!model.Instances.TryGetValue(update.Name, out InstanceRow? row) || row.Uuid != update.Uuid)
@@ -167,9 +168,10 @@ public static class ActivationRules
             return null;
         }
 
+        JoinRules.CheckNotOlderThanAll(model, update.Version ?? row.PicodataVersion);
         var proposal = new ProposalBuilder(model);
         InstanceRow changed = row;
-        if (update.FailureDomain is { } domain && !domain.Equals(row.FailureDomain))
+        if (update.FailureDomain is { Labels.IsEmpty: false } domain && !domain.Equals(row.FailureDomain))
         {
             JoinRules.CheckFailureDomain(model, domain, except: row.Name);
             changed = changed with { FailureDomain = domain };

@@ -69,12 +69,16 @@ public static class JoinRules
     /// <summary>Every label that an instance (not expelled, not <paramref name="except"/>) has must be there; else refused with the missing ones.</summary>
     public static void CheckFailureDomain(ClusterModel model, FailureDomain domain, string? except)
     {
-        string[] missing = [.. model.Instances.Values.Where(row => !row.IsExpelled && row.Name != except)
-            .SelectMany(row => row.FailureDomain.Labels.Keys).Distinct(StringComparer.Ordinal)
+        InstanceRow[] others = [.. model.Instances.Values.Where(row => !row.IsExpelled && row.Name != except)];
+        string[] missing = [.. others.SelectMany(row => row.FailureDomain.Labels.Keys).Distinct(StringComparer.Ordinal)
             .Where(label => !domain.Labels.ContainsKey(label)).Order(StringComparer.Ordinal)];
         if (missing.Length > 0)
         {
-            throw Refused($"missing failure domain names: {string.Join(", ", missing)}");
+            string wanted = string.Join(',', domain.Labels.Select(pair => $"{pair.Key}={pair.Value}").Concat(missing.Select(label => $"{label}=...")));
+            InstanceRow example = others.First(row => row.FailureDomain.Labels.ContainsKey(missing[0]));
+            throw Refused(
+                $"missing failure domain names: {string.Join(", ", missing)}; say where this instance stands: --failure-domain {wanted.ToLowerInvariant()}"
+                + $" ({example.Name} has {string.Join(',', example.FailureDomain.Labels.Select(pair => $"{pair.Key}={pair.Value}")).ToLowerInvariant()})");
         }
     }
 
@@ -143,9 +147,22 @@ public static class JoinRules
         }
     }
 
+    /// <summary>What all members know may be stored, and an older program would pass over it: policies of tables, for one.</summary>
+    internal static void CheckNotOlderThanAll(ClusterModel model, string version)
+    {
+        Version?[] members = [.. model.Instances.Values.Where(row => !row.IsExpelled).Select(row => NumberOf(row.PicodataVersion))];
+        if (members.Length > 0 && NumberOf(version) is { } joining && members.Min() is { } lowest && members.All(member => member is not null) && joining < lowest)
+        {
+            throw Refused($"version {version} is older than that of all instances of the cluster, and may not know what they have stored: run version {lowest} or later");
+        }
+    }
+
+    private static Version? NumberOf(string version) => Version.TryParse(version.Split('-')[0], out Version? number) ? number : null;
+
     /// <summary>The minor version must be the cluster's or the next one, and there are never more than two in a cluster.</summary>
     private static void CheckVersion(ClusterModel model, string version)
     {
+        CheckNotOlderThanAll(model, version);
         if (model.TextProperty(ClusterModel.ClusterVersionKey) is not { } cluster || !TryMinor(cluster, out (int Major, int Minor) present) || !TryMinor(version, out (int Major, int Minor) joining))
         {
             return;

@@ -20,13 +20,26 @@ public sealed record Rescue(CatalogImage Image, ImmutableArray<string> Warnings)
 /// S5 An order that was carried out is not carried out again: after a rescue the plain order is ignored by the instance that it was given to, and an order
 ///    with a UUID by every cluster of another UUID. So an order that is left in a unit file does no harm.
 /// S6 Where tables are spread (docs/internals/sharding.md) one directory lacks rows that others hold: so it is with S4, and the warnings say whose rows are missing.
-/// S7 With `picodata recover` a member of each other replicaset with rows can come along. It finds itself in the new catalog and takes that over at its next start
-///    (<see cref="TakesOver"/>), whatever happens in between.
+/// S7 Others can come along with their rows (`picodata recover`, <see cref="MovedCluster"/>): of each replicaset the first that is named rules it. Each finds itself in the new catalog and takes
+///    that over at its next start (<see cref="TakesOver"/>), whatever happens in between; no other directory of the same instance can.
+/// S8 A copy that begins a cluster while its original runs gives nothing up: it stands beside the old cluster, whose members go on as if they had never heard of it.
 /// </summary>
 public static class RescueRules
 {
     /// <summary>Keys of <c>_pico_property</c>: UUIDs that the cluster had before rescues, newest first, joined by commas; UUID of the instance that was rescued last.</summary>
     public const string FormerUuidsKey = "former_cluster_uuids", RescuedKey = "rescued_instance_uuid";
+
+    /// <summary>Key of <c>_pico_property</c>: the directories that may go over with their rows, joined by commas (<see cref="PlaceOf"/>); missing: any may.</summary>
+    public const string PlacesKey = "rescued_places";
+
+    /// <summary>An instance and the directory that it lives in, as <see cref="PlacesKey"/> has them.</summary>
+    public static string PlaceOf(Guid instance, Guid place) => $"{instance:D}={place:D}";
+
+    /// <summary>What a member of a cluster that was given up is told when it comes back; part of the message of the refusal.</summary>
+    public const string GivenUp = "was given up by its operator";
+
+    /// <summary>True when the cluster has begun anew on what was left of another one.</summary>
+    public static bool Continues(ClusterModel anew, Guid former) => anew.ClusterUuid != former && anew.TextProperty(FormerUuidsKey)?.Contains(former.ToString("D"), StringComparison.Ordinal) == true;
 
     /// <summary>Why the order does nothing on this catalog, or null when it is to be carried out (S5).</summary>
     /// <param name="named">UUID of the cluster to give up, or null: the plain order.</param>
@@ -37,19 +50,23 @@ public static class RescueRules
 
     /// <summary>True when an instance of a cluster that was given up is wanted in the new one, with its rows.</summary>
     /// <param name="anew">Catalog of the new cluster.</param>
-    public static bool TakesOver(ClusterModel anew, Guid former, Guid instance) =>
-        anew.TextProperty(FormerUuidsKey)?.Contains(former.ToString("D"), StringComparison.Ordinal) == true && anew.FindInstance(instance) is { TargetState.Variant: not StateVariant.Expelled };
+    /// <param name="place">The directory that asks, <see cref="InstanceIdentity.Place"/>.</param>
+    public static bool TakesOver(ClusterModel anew, Guid former, Guid instance, Guid place) =>
+        Continues(anew, former) && anew.FindInstance(instance) is { TargetState.Variant: not StateVariant.Expelled }
+        && (anew.TextProperty(PlacesKey) is not { } places || places.Split(',').Contains(PlaceOf(instance, place)));
 
     /// <summary>The catalog of the new cluster, or <see cref="Core.PeerException"/> (refused) with the reason.</summary>
     /// <param name="isNamed">The operator named the cluster that is given up, or there is nobody else: rows that may be missing are no reason to refuse.</param>
     /// <param name="addresses">Addresses of the instance from now on.</param>
     /// <param name="elsewhere">Other replicasets that hold rows of the tables in the directory.</param>
-    /// <param name="kept">Names of instances of other replicasets that go over to the new cluster with their rows, each as the only one of its replicaset (S7).</param>
+    /// <param name="kept">Names of instances that go over to the new cluster with their rows (S7).</param>
+    /// <param name="places">The directories of the new cluster, that of the instance among them; empty: not known.</param>
+    /// <param name="isBeside">The original of the copy runs (S8).</param>
     public static Rescue Decide(
         ClusterModel model, InstanceRow self, bool isNamed, Guid newCluster, IReadOnlyList<PeerAddressRow> addresses, DateTimeOffset now, IReadOnlyCollection<string>? elsewhere = null,
-        IReadOnlyCollection<string>? kept = null)
+        IReadOnlyCollection<string>? kept = null, IReadOnlyCollection<string>? places = null, bool isBeside = false)
     {
-        InstanceRow[] others = [.. (kept ?? []).Select(name => model.Instances[name])];
+        InstanceRow[] others = [.. (kept ?? []).Where(name => name != self.Name).Select(name => model.Instances[name])];
         elsewhere = [.. (elsewhere ?? []).Where(name => !others.Any(row => row.ReplicasetName == name))];
         if (model.DataReplicaset is { } holder && holder != self.ReplicasetName)
         {
@@ -88,7 +105,18 @@ public static class RescueRules
             warnings.Add(string.Create(CultureInfo.InvariantCulture, $"`min_in_sync` is {minInSync}: writes are refused until more instances have joined, or ALTER SYSTEM SET min_in_sync = 1"));
         }
 
-        CatalogProposal changes = Rows(model, self, others, newCluster, addresses, now).Build(newCluster);
+        ProposalBuilder rows = Rows(model, self, others, newCluster, addresses, now);
+        if (!isBeside)
+        {
+            rows.PutProperty(FormerUuidsKey, model.TextProperty(FormerUuidsKey) is { } older ? $"{model.ClusterUuid:D},{older}" : $"{model.ClusterUuid:D}");
+        }
+
+        if (places is { Count: > 0 })
+        {
+            rows.PutProperty(PlacesKey, string.Join(',', places));
+        }
+
+        CatalogProposal changes = rows.Build(newCluster);
         return new Rescue(new CatalogEffect(model.Image.Index + 1, model.Image.Term, changes.Changes).ApplyTo(model.Image), warnings.ToImmutable());
     }
 
@@ -96,10 +124,8 @@ public static class RescueRules
 
     private static ProposalBuilder Rows(ClusterModel model, InstanceRow self, InstanceRow[] kept, Guid newCluster, IReadOnlyList<PeerAddressRow> addresses, DateTimeOffset now)
     {
-        string former = model.TextProperty(FormerUuidsKey) is { } older ? $"{model.ClusterUuid:D},{older}" : $"{model.ClusterUuid:D}";
         ProposalBuilder rows = new ProposalBuilder(model).ChangeTopology()
             .PutProperty(ClusterModel.ClusterUuidKey, newCluster.ToString("D"))
-            .PutProperty(FormerUuidsKey, former)
             .PutProperty(RescuedKey, self.Uuid.ToString("D"));
         foreach (InstanceRow other in model.Instances.Values.Where(row => !row.IsExpelled && row.Name != self.Name))
         {
@@ -119,7 +145,7 @@ public static class RescueRules
 
         foreach (ReplicasetRow replicaset in model.Replicasets.Values)
         {
-            if (kept.Append(self).FirstOrDefault(row => row.ReplicasetName == replicaset.Name) is { } only)
+            if (kept.Prepend(self).FirstOrDefault(row => row.ReplicasetName == replicaset.Name) is { } only)
             {
                 rows.Put(replicaset with { CurrentMaster = only.Name, TargetMaster = only.Name, TargetConfigVersion = replicaset.TargetConfigVersion + 1 });
                 if (model.Reigns.TryGetValue(replicaset.Name, out ReignRow? reign))

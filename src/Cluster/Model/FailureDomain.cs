@@ -15,13 +15,13 @@ public sealed class FailureDomain : IEquatable<FailureDomain>
     /// <summary>Labels in ordinal order.</summary>
     public ImmutableSortedDictionary<string, string> Labels { get; }
 
-    /// <summary>The domain with these labels; both sides are upper-cased, the last of equal labels wins.</summary>
+    /// <summary>The domain with these labels; both sides are trimmed and upper-cased, the last of equal labels wins.</summary>
     public static FailureDomain From(IEnumerable<KeyValuePair<string, string>> labels)
     {
         var map = Empty.Labels.ToBuilder();
         foreach ((string label, string value) in labels)
         {
-            map[label.ToUpperInvariant()] = value.ToUpperInvariant();
+            map[label.Trim().ToUpperInvariant()] = value.Trim().ToUpperInvariant();
         }
 
         return map.Count == 0 ? Empty : new FailureDomain(map.ToImmutable());

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using Picodata.Core;
+using Picodata.Replication;
+using Picodata.Storage;
 using Picodata.Storage.Files;
 
 namespace Picodata.Cluster;
@@ -39,7 +41,7 @@ public enum IdentityVerdict
 /// </summary>
 public sealed class InstanceIdentity
 {
-    public const string FileName = "identity";
+    public const string FileName = InstanceData.IdentityFile;
 
     private const string WorkingName = "identity.inprogress";
     private const int Version = 1;
@@ -82,6 +84,20 @@ public sealed class InstanceIdentity
     /// <summary>The shared rows in the directory may lack some that this instance has acknowledged (I4).</summary>
     public bool AreRowsOld { get; private set; }
 
+    /// <summary>Tells this directory from all copies of it, also on other machines. The same as long as the directory is.</summary>
+    public Guid Place
+    {
+        get
+        {
+            FileIdentity own = files.Identify(directory);
+            var text = new MsgPackWriter();
+            text.WriteUInt64(own.Inode);
+            text.WriteInt64(own.Birth);
+            text.WriteUInt64(own.Birth == 0 ? own.Device : 0);
+            return new Guid(SHA256.HashData(text.WrittenSpan).AsSpan(0, 16));
+        }
+    }
+
     private string File => Path.Combine(directory, FileName);
 
     /// <summary>Reads the file and judges. Changes nothing.</summary>
@@ -105,6 +121,23 @@ public sealed class InstanceIdentity
             identity.Raft = null;
         }
         return identity;
+    }
+
+    /// <summary>
+    /// Compares the rows with how far they were here (<see cref="LastPosition"/>). A directory whose rows were put back, or have lost some, is no better than a copy, even when a tool has left this file alone because it
+    /// looked the same. A member whose logs alone are gone keeps its vote: of that the Raft files tell.
+    /// </summary>
+    /// <param name="instance">UUID in the rows.</param>
+    /// <param name="end">Where they end.</param>
+    /// <param name="isAlone">There is no other member to get the rows from: what the instance writes next is another history.</param>
+    public void LookAtRows(Guid instance, ReplicaPosition end, bool isAlone)
+    {
+        if (Verdict != IdentityVerdict.Own || LastPosition.Read(files, directory) is not { } last || last.Instance != instance || last.WhyRowsAreOld(end) is not { } reason)
+            return;
+        if (last.IsInPlace && !isAlone)
+            AreRowsOld = true;
+        else
+            (Verdict, Reason) = (IdentityVerdict.Copied, reason);
     }
 
     /// <summary>
@@ -136,6 +169,16 @@ public sealed class InstanceIdentity
         lock (gate)
         {
             ClusterUuid = cluster;
+            Write();
+        }
+    }
+
+    /// <summary>The rows in the directory may lack what this instance has acknowledged (I4).</summary>
+    public void DistrustRows()
+    {
+        lock (gate)
+        {
+            AreRowsOld = true;
             Write();
         }
     }

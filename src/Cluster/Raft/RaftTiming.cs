@@ -13,8 +13,11 @@ public sealed record RaftTiming(TimeSpan ElectionMin, TimeSpan ElectionMax, Time
     /// <summary>Opening a stream to a voter, which goes on when one try of the library has ended.</summary>
     public TimeSpan Opening { get; init; } = Connect;
 
+    /// <summary>The leader gives a sign of life so often: four times in the shortest election timeout.</summary>
+    public TimeSpan Heartbeat { get; init; } = ElectionMin / 4;
+
     /// <summary>Another leader half a second after the death of one, on machines that are not overloaded.</summary>
-    public static readonly RaftTiming Default = FromMilliseconds(200, 400, 150, 100);
+    public static readonly RaftTiming Default = FromMilliseconds(200, 400, 150, 100) with { Opening = TimeSpan.FromMilliseconds(400) };
 
     /// <summary>
     /// For voters between which a message and its answer may be on the way for so long. An election's message needs two of these when a packet is lost; a stream is not waited
@@ -22,6 +25,10 @@ public sealed record RaftTiming(TimeSpan ElectionMin, TimeSpan ElectionMax, Time
     /// </summary>
     public static RaftTiming For(TimeSpan roundTrip) =>
         new(Default.ElectionMin + (roundTrip * 3), Default.ElectionMax + (roundTrip * 5), Default.Request + (roundTrip * 2), Default.Connect + roundTrip) { Opening = Default.Opening + (roundTrip * 8) };
+
+    /// <summary>All limits doubled so often, for a group whose elections fail; signs of life stay as frequent as the others expect them.</summary>
+    internal RaftTiming Slower(int level) =>
+        new(ElectionMin * (1 << level), ElectionMax * (1 << level), Request * (1 << level), Connect * (1 << level)) { Opening = Opening * (1 << level), Heartbeat = Heartbeat };
 
     public static RaftTiming FromMilliseconds(int electionMin, int electionMax, int request, int connect) =>
         new(TimeSpan.FromMilliseconds(electionMin), TimeSpan.FromMilliseconds(electionMax), TimeSpan.FromMilliseconds(request), TimeSpan.FromMilliseconds(connect));

@@ -42,6 +42,9 @@ internal sealed class RaftVoter : IAsyncDisposable
     /// <summary>Names inside of the voter's folder.</summary>
     public const string MembershipFile = "membership", SnapshotFolder = "snapshots", LogFolder = "wal";
 
+    /// <summary>The log's files are as long; a power of two, or most of each is wasted.</summary>
+    public const int ChunkBytes = 1 << 20;
+
     private readonly RaftVoterOptions options;
     private readonly MembershipStorage membership;
     private readonly RaftStateMachine machine;
@@ -254,7 +257,7 @@ internal sealed class RaftVoter : IAsyncDisposable
     private static WriteAheadLog.Options LogOptions(RaftVoterOptions options) => new()
     {
         Location = Path.Combine(options.Directory, LogFolder),
-        ChunkSize = 1 << 20, // a power of two, or most of each file is wasted
+        ChunkSize = ChunkBytes,
         HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.XxHash3, // none by default: a flipped bit would be applied
         MemoryManagement = WriteAheadLog.MemoryManagementStrategy.PrivateMemory, // with mapped files a full disk is SIGBUS
     };
@@ -267,12 +270,12 @@ internal sealed class RaftVoter : IAsyncDisposable
             ColdStart = options.IsFounder,
             LowerElectionTimeout = (int)options.Timing.ElectionMin.TotalMilliseconds,
             UpperElectionTimeout = (int)options.Timing.ElectionMax.TotalMilliseconds,
-            HeartbeatThreshold = 0.25, // heartbeats four times in the shortest election timeout
+            HeartbeatThreshold = options.Timing.Heartbeat / options.Timing.ElectionMin,
             RequestTimeout = options.Timing.Request,
             ConnectTimeout = options.Timing.Connect,
             AggressiveLeaderStickiness = true,
             IsLeaderLeaseEnabled = false, // its leases look too late when a process was paused; ours are granted by the governor
-            LoggerFactory = logging,
+            LoggerFactory = new RaftLogging(logging),
         };
 
     private async Task WatchAsync()

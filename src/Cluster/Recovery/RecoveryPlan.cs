@@ -7,7 +7,12 @@ using Picodata.Replication;
 namespace Picodata.Cluster;
 
 /// <summary>What came from one address: a sight, or why there is none.</summary>
-public sealed record RecoveryVoice(string Address, RecoverySight? Sight, string? Silence);
+public sealed record RecoveryVoice(string Address, RecoverySight? Sight, string? Silence)
+{
+    /// <summary>One voice of each instance: it may answer at several addresses, and a copy of its directory may run besides. The one with the most rows speaks for it.</summary>
+    public static IEnumerable<RecoveryVoice> OfEach(IEnumerable<RecoveryVoice> voices) =>
+        voices.GroupBy(voice => voice.Sight?.Uuid.ToString() ?? voice.Address).Select(same => same.OrderByDescending(voice => voice.Sight?.Position).ThenByDescending(voice => voice.Sight?.HasVote).First());
+}
 
 /// <summary>
 /// What an operator can do when a majority of the voters is gone for good. Pure: made from what could be reached, carried out by others.
@@ -19,6 +24,7 @@ public sealed record RecoveryVoice(string Address, RecoverySight? Sight, string?
 /// Q3 What is said to be missing is what may be missing as far as anybody who answers can know: the lost ones may have gone on without them.
 /// Q4 <see cref="Id"/> names the plan: cluster, who goes on, who answered. Another one (somebody came back) has another name, and an order for the old one does nothing.
 /// Q5 Where rows are spread over replicasets, the one with the highest position of each comes along with its rows. When there is none of one of them, there is no plan: the new cluster would lack rows.
+/// Q6 Further members of replicasets with rows come along too, as replicas: what they have need not be copied again. Only who has no rows joins anew.
 /// </summary>
 public sealed class RecoveryPlan
 {
@@ -46,6 +52,8 @@ public sealed class RecoveryPlan
             Kept = [.. model.OtherHolders.Select(Best).OfType<RecoveryVoice>()];
             Obstacle = Chosen is null ? Rowless() : model.OtherHolders.FirstOrDefault(name => Best(name) is null) is { } lost ? Incomplete(Chosen.Sight!, lost) : null;
             Chosen = Obstacle is null ? Chosen : null;
+            Replicas = Chosen is null || Present.Any(voice => voice.Sight!.Place == Guid.Empty) ? []
+                : [.. Present.Where(voice => voice != Chosen && !Kept.Contains(voice) && voice.Sight!.Position is not null && model.HoldsRows(ReplicasetOf(model, voice.Sight)!))];
         }
     }
 
@@ -61,8 +69,14 @@ public sealed class RecoveryPlan
     /// <summary>Those that go over to the new cluster with their rows of sharded tables, one of each other replicaset that has some.</summary>
     public ImmutableArray<RecoveryVoice> Kept { get; } = [];
 
+    /// <summary>Further members of replicasets with rows: they go over to the new cluster as replicas.</summary>
+    public ImmutableArray<RecoveryVoice> Replicas { get; } = [];
+
+    /// <summary>All that go over with their rows, the rulers of their replicasets first.</summary>
+    public IEnumerable<RecoveryVoice> ComeAlong => Kept.Concat(Replicas);
+
     /// <summary>Others that answer: they join the new cluster as new members.</summary>
-    public IEnumerable<RecoveryVoice> Followers => Present.Where(voice => voice != Chosen && !Kept.Contains(voice));
+    public IEnumerable<RecoveryVoice> Followers => Present.Where(voice => voice != Chosen && !ComeAlong.Contains(voice));
 
     /// <summary>Why nothing is to be done here, and what is instead.</summary>
     public string? Obstacle { get; }
@@ -83,7 +97,8 @@ public sealed class RecoveryPlan
             return text.Append(CultureInfo.InvariantCulture, $" {Obstacle}\n").ToString();
         }
 
-        text.Append(CultureInfo.InvariantCulture, $" CLUSTER {model.ClusterName} {Cluster:D}\n {VotesPresent()} of {Voters.Length} voters answer; a majority is {Majority}\n\n");
+        string votes = Voters.IsEmpty ? "no voter answers: a copy has no vote" : $"{VotesPresent()} of {Voters.Length} voters answer; a majority is {Majority}";
+        text.Append(CultureInfo.InvariantCulture, $" CLUSTER {model.ClusterName} {Cluster:D}\n {votes}\n\n");
         AppendInstances(text, model, now);
         if (Chosen is not { Sight: { } sight })
         {
@@ -105,6 +120,11 @@ public sealed class RecoveryPlan
             text.Append(CultureInfo.InvariantCulture, $" {step++}. {voice.Sight!.Name} ({voice.Address}) goes over to it, with its rows of sharded tables, up to LSN {voice.Sight.Position!.Value.Lsn} of term {voice.Sight.Position.Value.Term}\n");
         }
 
+        if (Replicas.Length > 0)
+        {
+            text.Append(CultureInfo.InvariantCulture, $" {step++}. {string.Join(", ", Replicas.Select(voice => voice.Sight!.Name))}: replicas of it, with the rows that they have\n");
+        }
+
         if (followers.Length > 0)
         {
             text.Append(CultureInfo.InvariantCulture, $" {step++}. {string.Join(", ", followers)}: old vote given up, old files put aside, joined anew\n");
@@ -112,7 +132,7 @@ public sealed class RecoveryPlan
 
         if (lost.Length > 0)
         {
-            text.Append(CultureInfo.InvariantCulture, $" {step}. fenced off for ever: {string.Join(", ", lost)}; should they come back: empty directory, `--peer {Chosen.Address}`\n");
+            text.Append(CultureInfo.InvariantCulture, $" {step}. fenced off for ever: {string.Join(", ", lost)}; should they come back, keep their directories, which may hold newer rows, and start new instances with `--peer {Chosen.Address}`\n");
         }
 
         return text.Append("\n If the lost machines or newer directories can be had back, have them back instead: with a majority everything goes on by itself, and nothing is lost.\n").ToString();
@@ -120,7 +140,11 @@ public sealed class RecoveryPlan
 
     private int Majority => (Voters.Length / 2) + 1;
 
-    private int VotesPresent() => Present.Count(voice => voice.Sight!.HasVote && model!.FindInstance(voice.Sight!.Uuid) is { } row && model.AddressOf(row) is { } address && Voters.Contains(address));
+    /// <summary>A directory whose copy has taken its place elsewhere still has a vote, which counts no more.</summary>
+    private int VotesPresent() => Present.Count(voice => voice.Sight is { HasVote: true } sight && AddressIn(model!, sight) is { } address && Voters.Contains(address)
+        && (address == voice.Address || address == AddressIn(sight.Model, sight)));
+
+    private static string? AddressIn(ClusterModel known, RecoverySight sight) => known.FindInstance(sight.Uuid) is { } row ? known.AddressOf(row) : null;
 
     private string? ObstacleOf(RecoverySight newest) =>
         newest.HasMajority ? $"the cluster lives ({newest.Name} has just spoken with a majority of its voters). `picodata status` tells the rest."

@@ -7,7 +7,8 @@ namespace Picodata.Cluster;
 
 /// <summary>
 /// What a living instance tells an operator whose cluster has lost its majority. Answer of <c>.proc_recovery_sight</c>: array of name s, uuid s, catalog (bin, see
-/// <see cref="CatalogSnapshot"/>), voters [s], majority b, term u, LSN u (both nil: no open data), newest commit in milliseconds since 1970 u or nil, vote b, rows are old b, heard [s].
+/// <see cref="CatalogSnapshot"/>), voters [s], majority b, term u, LSN u (both nil: no open data), newest commit in milliseconds since 1970 u or nil, vote b, rows are old b, heard [s],
+/// directory (bin), boot of the clean stop u or nil. 8ec39f3 does not tell the last two.
 /// </summary>
 /// <param name="Image">The catalog as it knows it.</param>
 /// <param name="Voters">iproto addresses of the Raft voters, as it knows them.</param>
@@ -36,10 +37,19 @@ public sealed record RecoverySight(
     /// <summary>Only from the leader: instances that it hears, and whose rows are whole.</summary>
     public ImmutableArray<string> Heard { get; init; } = [];
 
+    /// <summary>The directory that it lives in (<see cref="InstanceIdentity.Place"/>); empty when it does not tell.</summary>
+    public Guid Place { get; init; }
+
+    /// <summary>Its rows are whole as they were when it was stopped cleanly in this boot of its directory; null when it was not, or they are not.</summary>
+    public long? StoppedInBoot { get; init; }
+
+    /// <summary>It is the leader and hears somebody, with whole rows or not. Version 0.1.0 tells it by <see cref="Heard"/> alone.</summary>
+    public bool Leads { get => field || !Heard.IsEmpty; init; }
+
     public byte[] Encode()
     {
         var writer = new MsgPackWriter();
-        writer.WriteArrayHead(11);
+        writer.WriteArrayHead(14);
         writer.WriteString(Name);
         writer.WriteString(Uuid.ToString("D"));
         writer.WriteBinary(CatalogSnapshot.Encode(Image, []));
@@ -51,13 +61,16 @@ public sealed record RecoverySight(
         writer.WriteBoolean(HasVote);
         writer.WriteBoolean(AreRowsOld);
         RowCodec.WriteTexts(writer, Heard);
+        writer.WriteBinary(Place.ToByteArray());
+        Write(writer, StoppedInBoot);
+        writer.WriteBoolean(Leads);
         return writer.ToArray();
     }
 
     public static RecoverySight Decode(ReadOnlySpan<byte> bytes)
     {
         var reader = new MsgPackReader(bytes);
-        reader.ReadArrayHead();
+        int parts = reader.ReadArrayHead();
         string name = reader.ReadString();
         Guid uuid = Guid.Parse(reader.ReadString());
         CatalogImage image = CatalogSnapshot.DecodeImage(reader.ReadBinary());
@@ -71,6 +84,9 @@ public sealed record RecoverySight(
             HasVote = reader.ReadBoolean(),
             AreRowsOld = reader.ReadBoolean(),
             Heard = RowCodec.ReadTexts(ref reader),
+            Place = parts > 11 ? CatalogCommand.ReadId(ref reader) : Guid.Empty,
+            StoppedInBoot = parts > 12 ? Read(ref reader) : null,
+            Leads = parts > 13 && reader.ReadBoolean(),
         };
     }
 
@@ -90,14 +106,14 @@ public sealed record RecoverySight(
 }
 
 /// <summary>
-/// The operator's order to an instance of a cluster that is lost. Arguments of <c>.proc_recovery_order</c>: array of cluster uuid s, address s or nil, kept names [s], rows alone b. The answer is nil, and
+/// The operator's order to an instance of a cluster that is lost. Arguments of <c>.proc_recovery_order</c>: array of cluster uuid s, address s or nil, kept names [s], rows alone b, places of the kept [s]. The answer is nil, and
 /// comes before the instance has begun with it.
 /// </summary>
 /// <param name="Cluster">The cluster that is given up; an instance of another one refuses.</param>
 /// <param name="Follow">
 /// Null: begin a new cluster with the rows that are here. Else iproto address of the instance that has done so: give up vote and rows, and join it as a new member.
 /// </param>
-/// <param name="Kept">Instances of other replicasets that come along with their rows (S7 of <see cref="RescueRules"/>); one that follows and is among them keeps its own.</param>
+/// <param name="Kept">Instances that come along with their rows (S7 of <see cref="RescueRules"/>); one that follows and is among them keeps its own.</param>
 public sealed record RecoveryOrder(Guid Cluster, string? Follow, IReadOnlyList<string> Kept)
 {
     public const string Procedure = ".proc_recovery_order";
@@ -105,14 +121,18 @@ public sealed record RecoveryOrder(Guid Cluster, string? Follow, IReadOnlyList<s
     /// <summary>The cluster lives, and stays: the instance goes on as primary of its replicaset with the rows that it has (<see cref="ReplicasetRecovery"/>).</summary>
     public bool RowsAlone { get; init; }
 
+    /// <summary>Of each kept one its UUID and directory, see <see cref="RescueRules.PlaceOf"/>.</summary>
+    public IReadOnlyList<string> Places { get; init; } = [];
+
     public byte[] Encode()
     {
         var writer = new MsgPackWriter();
-        writer.WriteArrayHead(4);
+        writer.WriteArrayHead(5);
         writer.WriteString(Cluster.ToString("D"));
         RowCodec.WriteText(writer, Follow);
         RowCodec.WriteTexts(writer, Kept);
         writer.WriteBoolean(RowsAlone);
+        RowCodec.WriteTexts(writer, Places);
         return writer.ToArray();
     }
 
@@ -122,6 +142,6 @@ public sealed record RecoveryOrder(Guid Cluster, string? Follow, IReadOnlyList<s
         int parts = reader.ReadArrayHead();
         Guid cluster = Guid.Parse(reader.ReadString());
         string? follow = RowCodec.ReadTextOrNull(ref reader);
-        return new RecoveryOrder(cluster, follow, parts > 2 ? RowCodec.ReadTexts(ref reader) : []) { RowsAlone = parts > 3 && reader.ReadBoolean() };
+        return new RecoveryOrder(cluster, follow, parts > 2 ? RowCodec.ReadTexts(ref reader) : []) { RowsAlone = parts > 3 && reader.ReadBoolean(), Places = parts > 4 ? RowCodec.ReadTexts(ref reader) : [] };
     }
 }

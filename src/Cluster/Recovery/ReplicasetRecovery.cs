@@ -40,7 +40,7 @@ public sealed class ReplicasetRecovery
     {
         RecoveryVoice[] all = [.. voices];
         // without the leader's word nobody knows who is only out of the operator's reach
-        return all.Select(voice => voice.Sight).FirstOrDefault(sight => sight is { HasMajority: true, Heard.IsEmpty: false }) is { } leader
+        return all.Select(voice => voice.Sight).FirstOrDefault(sight => sight is { HasMajority: true, Leads: true }) is { } leader
             && new ReplicasetRecovery(all, leader.Model, leader.Heard) is { Lost.IsEmpty: false } found ? found : null;
     }
 

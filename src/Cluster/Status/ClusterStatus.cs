@@ -12,19 +12,21 @@ namespace Picodata.Cluster;
 public static class ClusterStatus
 {
     /// <summary>Picodata's part: everything up to the instances' rows.</summary>
-    public static string Instances(ClusterModel model)
+    public static string Instances(ClusterModel model) => Instances(model, State);
+
+    private static string Instances(ClusterModel model, Func<InstanceRow, string> stateOf)
     {
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $" CLUSTER NAME: {model.ClusterName}\n CLUSTER UUID: {model.ClusterUuid:D}\n");
         InstanceRow[] rows = [.. model.Instances.Values.Where(row => !row.IsExpelled)];
-        int nameWidth = rows.Select(row => row.Name.Length).Append(4).Max() + 3, stateWidth = rows.Select(row => State(row).Length).Append(5).Max() + 3;
+        int nameWidth = rows.Select(row => row.Name.Length).Append(4).Max() + 3, stateWidth = rows.Select(row => stateOf(row).Length).Append(5).Max() + 3;
         foreach (var block in rows.GroupBy(Heading).OrderBy(group => group.Key, StringComparer.Ordinal))
         {
             text.Append(CultureInfo.InvariantCulture, $" TIER/DOMAIN: {block.Key}\n\n");
             text.Append(CultureInfo.InvariantCulture, $" {"name".PadRight(nameWidth)}{"state".PadRight(stateWidth)}{"uuid".PadRight(39)}uri\n");
-            foreach (InstanceRow row in block.OrderByDescending(State, StringComparer.Ordinal).ThenBy(row => row.Name, StringComparer.Ordinal))
+            foreach (InstanceRow row in block.OrderByDescending(stateOf, StringComparer.Ordinal).ThenBy(row => row.Name, StringComparer.Ordinal))
             {
-                text.Append(CultureInfo.InvariantCulture, $" {row.Name.PadRight(nameWidth)}{State(row).PadRight(stateWidth)}{row.Uuid.ToString("D").PadRight(39)}{model.AddressOf(row)}\n");
+                text.Append(CultureInfo.InvariantCulture, $" {row.Name.PadRight(nameWidth)}{stateOf(row).PadRight(stateWidth)}{row.Uuid.ToString("D").PadRight(39)}{model.AddressOf(row)}\n");
             }
 
             text.Append('\n');
@@ -59,6 +61,38 @@ public static class ClusterStatus
 
         return text.ToString();
     }
+
+    /// <summary>
+    /// What an instance tells that knows no leader. First that the fault may be its own: whoever reads this must not give up rows that others go on with. What it says of others is what it sees
+    /// itself; what it knew last stands behind that.
+    /// </summary>
+    /// <param name="voters">iproto addresses of the Raft voters, as it knows them.</param>
+    /// <param name="answers">True for an address that answers this instance.</param>
+    /// <param name="lost">Addresses among them whose instances have lost their votes with their files.</param>
+    public static string WithoutLeader(ClusterModel model, InstanceRow self, IReadOnlyCollection<string> voters, Func<string, bool> answers, IReadOnlyCollection<string> lost)
+    {
+        string own = model.AddressOf(self) ?? "";
+        InstanceRow[] others = [.. model.Instances.Values.Where(row => !row.IsExpelled && row.Name != self.Name)];
+        string[] silent = [.. others.Select(row => model.AddressOf(row)).OfType<string>().Where(address => !answers(address))];
+        int present = voters.Count(voter => (voter == own || answers(voter)) && !lost.Contains(voter)), majority = (voters.Count / 2) + 1;
+        var text = new StringBuilder();
+        text.Append(CultureInfo.InvariantCulture, $" NO LEADER: {self.Name} reaches {present} of {voters.Count} voters{(present == voters.Count ? "" : $", a majority is {majority}")}\n\n");
+        text.Append(present >= majority
+            ? " A majority is here: it finds a leader by itself, mostly within seconds. Ask again; if it does not, the instances' logs say why.\n\n"
+            : CutOffAdvice.Text(self.Name, silent, [.. lost.Select(address => InstanceAt(model, address))]) + CutOffAdvice.LastResort(own, silent.Length > 0));
+        text.Append(Instances(model, row => row.Name == self.Name ? "answers" : model.AddressOf(row) is { } address && answers(address) ? "answers" : "silent"));
+        text.Append(CultureInfo.InvariantCulture, $" WHAT {self.Name} KNEW LAST: it may be old\n\n");
+        foreach (ReplicasetRow replicaset in model.Replicasets.Values.Where(row => row.State != ReplicasetState.Expelled))
+        {
+            text.Append(model.Reigns.TryGetValue(replicaset.Name, out ReignRow? reign)
+                ? $" {replicaset.Name}: primary {reign.Primary}, in sync {string.Join(", ", reign.InSync)}\n"
+                : $" {replicaset.Name}: no primary yet\n");
+        }
+
+        return text.ToString();
+    }
+
+    private static string InstanceAt(ClusterModel model, string address) => model.Instances.Values.FirstOrDefault(row => model.AddressOf(row) == address)?.Name ?? address;
 
     /// <summary>Up as the leader sees it; as the catalog says where it does not look.</summary>
     private static bool IsUp(InstanceRow row, IReadOnlyDictionary<string, InstanceSight> sights) =>
@@ -99,6 +133,10 @@ public static class ClusterStatus
             }
 
             text.Append('\n');
+            if (sight is { IsHeard: true, Report.Trouble: { } trouble })
+            {
+                text.Append(CultureInfo.InvariantCulture, $"     trouble: {trouble}\n");
+            }
         }
 
         if (replicaset.Name != model.DataReplicaset && primary is not null)
@@ -138,7 +176,7 @@ public static class ClusterStatus
             text.Append(CultureInfo.InvariantCulture, $" {row.Name}: {here} of {model.Tiers[row.Tier].BucketCount}, weight {row.Weight}")
                 .Append(coming > 0 ? string.Create(CultureInfo.InvariantCulture, $", {coming} are coming") : "")
                 .Append(going > 0 ? string.Create(CultureInfo.InvariantCulture, $", {going} are leaving") : "")
-                .Append(model.HoldsRows(row.Name) ? "\n" : "; it holds no rows: its instances may be expelled\n");
+                .Append(!model.HoldsRows(row.Name) ? "; it holds no rows: its instances may be expelled\n" : here + coming == 0 ? "; statements need it still: it is not known yet that all rows have left it\n" : "\n");
         }
     }
 

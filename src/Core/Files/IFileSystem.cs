@@ -20,11 +20,13 @@ public interface IFileSystem
     /// <summary>Opens an existing file for reading and writing.</summary>
     IFile OpenReadWrite(string path);
 
-    /// <summary>Creates a file that must not exist yet (O_EXCL), for reading and writing, mode 0644 less umask.</summary>
+    /// <summary>Creates a file that must not exist yet (O_EXCL), for reading and writing, mode 0640 less umask.</summary>
     IFile Create(string path);
 
+    /// <summary>False when there is no such file; where that cannot be told, as without the right to look, an <see cref="IOException"/>.</summary>
     bool FileExists(string path);
 
+    /// <inheritdoc cref="FileExists"/>
     bool DirectoryExists(string path);
 
     /// <summary>Creates a directory and its missing parents.</summary>

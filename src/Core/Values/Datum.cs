@@ -14,7 +14,7 @@ public enum DatumKind : byte
     Double,
     /// <summary>object: <see cref="Numeric"/>.</summary>
     Numeric,
-    /// <summary>object: string. text, varchar, bpchar, name, "char", json, jsonb, unknown.</summary>
+    /// <summary>object: string. text, varchar, bpchar, name, "char", json, unknown.</summary>
     Text,
     /// <summary>object: byte[]. bytea (Tarantool's varbinary).</summary>
     Bytes,
@@ -32,6 +32,8 @@ public enum DatumKind : byte
     Array,
     /// <summary>object: Datum[], the fields of a row value.</summary>
     Record,
+    /// <summary>object: <see cref="CustomValue"/>. jsonb and other types with an order of their own.</summary>
+    Custom,
 }
 
 /// <summary>One SQL value at run time: 24 bytes, no allocation for fixed-size kinds. default(Datum) is NULL.</summary>
@@ -86,6 +88,10 @@ public readonly struct Datum
 
     /// <param name="shape">What is known of the fields beyond their values.</param>
     public static Datum Record(Datum[] fields, RecordShape? shape = null) => new(DatumKind.Record, 0, shape is null ? fields : new ShapedFields(fields, shape));
+
+    public static Datum Custom(CustomValue value) => new(DatumKind.Custom, 0, value);
+
+    public T As<T>() where T : CustomValue => (T)Checked(DatumKind.Custom);
 
     public bool AsBool => _bits != 0;
 

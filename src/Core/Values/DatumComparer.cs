@@ -48,6 +48,8 @@ public sealed class DatumComparer : IComparer<Datum>, IEqualityComparer<Datum>
                 return CompareArrays(left.AsArray, right.AsArray);
             case DatumKind.Record:
                 return CompareSequences(left.AsRecord, right.AsRecord);
+            case DatumKind.Custom:
+                return CompareCustom(left.As<CustomValue>(), right.As<CustomValue>());
             default:
                 throw new InvalidOperationException($"a {left.Kind} value was compared");
         }
@@ -76,6 +78,7 @@ public sealed class DatumComparer : IComparer<Datum>, IEqualityComparer<Datum>
         DatumKind.Uuid => Finish((ulong)(uint)value.AsUuid.GetHashCode()),
         DatumKind.Interval => HashLength(Length(value.AsInterval)),
         DatumKind.Array => HashArray(value.AsArray),
+        DatumKind.Custom => Finish((uint)value.As<CustomValue>().Hash()),
         DatumKind.Record => HashSequence(value.AsRecord),
         _ => throw new InvalidOperationException($"a {value.Kind} value was hashed"),
     };
@@ -127,8 +130,19 @@ public sealed class DatumComparer : IComparer<Datum>, IEqualityComparer<Datum>
 
     int IEqualityComparer<Datum>.GetHashCode(Datum value) => (int)Hash(value);
 
+    private static int CompareCustom(CustomValue left, CustomValue right) =>
+        left.GetType() == right.GetType() ? left.CompareTo(right) : throw Dissimilar();
+
+    /// <summary>Only fields of records can differ so: their types are not known before the statement runs.</summary>
+    private static DbException Dissimilar() => new(SqlStates.DatatypeMismatch, "cannot compare dissimilar column types of records");
+
     private static int CompareMixed(in Datum left, in Datum right)
     {
+        if (left.Kind is not (DatumKind.Int or DatumKind.Double or DatumKind.Numeric) || right.Kind is not (DatumKind.Int or DatumKind.Double or DatumKind.Numeric))
+        {
+            throw Dissimilar();
+        }
+
         if (left.Kind == DatumKind.Double || right.Kind == DatumKind.Double)
         {
             return CompareDouble(ToDouble(left), ToDouble(right));

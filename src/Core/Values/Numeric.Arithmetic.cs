@@ -58,9 +58,9 @@ public sealed partial class Numeric
 
     public static Numeric operator +(Numeric left, Numeric right)
     {
-        if (left.isNaN || right.isNaN)
+        if (!left.IsFinite || !right.IsFinite)
         {
-            return NaN;
+            return FromDouble(left.SignOrSpecial + right.SignOrSpecial);
         }
 
         int scale = Math.Max(left.Scale, right.Scale);
@@ -80,15 +80,15 @@ public sealed partial class Numeric
     public static Numeric operator -(Numeric left, Numeric right) => left + -right;
 
     public static Numeric operator -(Numeric value) =>
-        value.isNaN ? NaN
+        !value.IsFinite ? FromDouble(-value.SignOrSpecial)
         : value.big is null && value.small != Int128.MinValue ? new Numeric(-value.small, value.Scale)
         : new Numeric(-value.Unscaled, value.Scale);
 
     public static Numeric operator *(Numeric left, Numeric right)
     {
-        if (left.isNaN || right.isNaN)
+        if (!left.IsFinite || !right.IsFinite)
         {
-            return NaN;
+            return FromDouble(left.SignOrSpecial * right.SignOrSpecial);
         }
 
         int scale = left.Scale + right.Scale;
@@ -106,14 +106,24 @@ public sealed partial class Numeric
 
     /// <summary>Quotient, rounded half away from zero to a scale that gives at least 16 significant digits; 22012 for zero.</summary>
     public static Numeric operator /(Numeric left, Numeric right) =>
-        left.isNaN || right.isNaN ? NaN : left.Divide(right, QuotientScale(left, right));
+        left.Divide(right, QuotientScale(left, right));
+
+    private Numeric SpecialQuotient(Numeric divisor)
+    {
+        if (!IsNaN)
+        {
+            ThrowIfZero(divisor);
+        }
+
+        return FromDouble(SignOrSpecial / divisor.SignOrSpecial);
+    }
 
     /// <summary>Remainder of the truncated division, sign of the dividend; 22012 for zero.</summary>
     public static Numeric operator %(Numeric left, Numeric right)
     {
-        if (left.isNaN || right.isNaN)
+        if (!left.IsFinite || !right.IsFinite)
         {
-            return NaN;
+            return left.SpecialQuotient(right).IsFinite ? left : NaN;
         }
 
         ThrowIfZero(right);
@@ -130,6 +140,11 @@ public sealed partial class Numeric
     /// <summary>The quotient rounded half away from zero to exactly <paramref name="scale"/> digits.</summary>
     public Numeric Divide(Numeric divisor, int scale)
     {
+        if (!IsFinite || !divisor.IsFinite)
+        {
+            return SpecialQuotient(divisor);
+        }
+
         ThrowIfZero(divisor);
         int shift = scale + divisor.Scale - Scale;
         if (big is null && divisor.big is null && shift >= 0 && TryRescale(small, shift, out Int128 dividend) && dividend != Int128.MinValue)
@@ -153,9 +168,9 @@ public sealed partial class Numeric
     /// <summary>Integer quotient, truncated (PostgreSQL's div).</summary>
     public Numeric DivideTruncated(Numeric divisor)
     {
-        if (isNaN || divisor.isNaN)
+        if (!IsFinite || !divisor.IsFinite)
         {
-            return NaN;
+            return SpecialQuotient(divisor);
         }
 
         ThrowIfZero(divisor);
@@ -231,12 +246,12 @@ public sealed partial class Numeric
     /// <summary>Rounds half away from zero; a negative number of digits rounds before the point.</summary>
     public Numeric Round(int digits)
     {
-        if (isNaN)
+        if (!IsFinite)
         {
             return this;
         }
 
-        digits = Math.Clamp(digits, -2000, 2000);
+        digits = Math.Clamp(digits, -MaxIntegerDigits - 1, MaxScale);
         if (digits >= Scale)
         {
             return Rescale(digits);
@@ -256,12 +271,12 @@ public sealed partial class Numeric
     /// <summary>Cuts digits off; a negative number cuts before the point.</summary>
     public Numeric Truncate(int digits)
     {
-        if (isNaN)
+        if (!IsFinite)
         {
             return this;
         }
 
-        digits = Math.Clamp(digits, -2000, 2000);
+        digits = Math.Clamp(digits, -MaxIntegerDigits - 1, MaxScale);
         if (digits >= Scale)
         {
             return Rescale(digits);
@@ -290,7 +305,7 @@ public sealed partial class Numeric
 
     private Numeric Floor(bool roundUp)
     {
-        if (isNaN || Scale == 0)
+        if (!IsFinite || Scale == 0)
         {
             return this;
         }

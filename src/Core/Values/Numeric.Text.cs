@@ -3,9 +3,12 @@ using System.Numerics;
 
 namespace Picodata.Core;
 
-// Text form: optional sign, digits with an optional point, optional exponent; NaN in any case; blanks around.
+// Text form: optional sign, digits with an optional point, optional exponent; NaN and Infinity in any case; blanks around.
 public sealed partial class Numeric
 {
+    /// <summary>Numbers with larger exponents are beyond the limits or zero, whatever their digits.</summary>
+    private const int FarExponent = 400_000;
+
     /// <summary>Reads PostgreSQL's text form; 22P02 when it is none, 22003 when it is beyond the limits.</summary>
     public static Numeric Parse(ReadOnlySpan<char> text) =>
         TryParse(text, out Numeric? value) ? value! : throw InvalidSyntax(text);
@@ -29,7 +32,8 @@ public sealed partial class Numeric
 
         if (IsInfinity(rest))
         {
-            throw new DbException(SqlStates.FeatureNotSupported, "infinite values of type numeric are not supported");
+            value = isNegative ? NegativeInfinity : Infinity;
+            return true;
         }
 
         int mantissa = rest.IndexOfAnyExcept("0123456789.");
@@ -59,9 +63,9 @@ public sealed partial class Numeric
             return false;
         }
 
-        if (!int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out exponent) || exponent > 200_000)
+        if (!int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out exponent) || exponent is > FarExponent or < -FarExponent)
         {
-            exponent = text[0] == '-' ? -200_000 : throw Overflow();
+            exponent = text[0] == '-' ? -FarExponent : throw Overflow();
         }
 
         return true;
@@ -112,7 +116,10 @@ public sealed partial class Numeric
                 : new Numeric(unscaled * PowerOfTen(-scale), 0);
         }
 
-        return scale <= MaxScale ? new Numeric(unscaled, scale) : RoundTo(unscaled, scale, MaxScale);
+        // what is smaller than half of the last digit is not worked out
+        return scale <= MaxScale ? new Numeric(unscaled, scale)
+            : scale - MaxScale > new Numeric(unscaled, MaxScale).DigitCount() ? new Numeric((Int128)0, MaxScale)
+            : RoundTo(unscaled, scale, MaxScale);
     }
 
     private static DbException InvalidSyntax(ReadOnlySpan<char> text) =>
@@ -121,9 +128,9 @@ public sealed partial class Numeric
     /// <summary>PostgreSQL's text form: all digits of the scale, never an exponent.</summary>
     public override string ToString()
     {
-        if (isNaN)
+        if (!IsFinite)
         {
-            return "NaN";
+            return IsNaN ? "NaN" : Sign > 0 ? "Infinity" : "-Infinity";
         }
 
         if (big is null && Scale == 0)
@@ -131,7 +138,7 @@ public sealed partial class Numeric
             return small.ToString(CultureInfo.InvariantCulture);
         }
 
-        string digits = big is { } large ? BigInteger.Abs(large).ToString(CultureInfo.InvariantCulture) : UInt128Text(small);
+        string digits = big is { } large ? LongDigits(BigInteger.Abs(large)) : UInt128Text(small);
         if (Scale > 0)
         {
             digits = digits.PadLeft(Scale + 1, '0');
@@ -141,11 +148,27 @@ public sealed partial class Numeric
         return Sign < 0 ? "-" + digits : digits;
     }
 
+    /// <summary>Digits of a large number: its halves apart, for .NET takes the square of their number.</summary>
+    private static string LongDigits(BigInteger value)
+    {
+        const int few = 1000;
+        int count = (int)(value.GetBitLength() * 0.30102999566398120) + 1;
+        if (count <= few)
+        {
+            return value.ToString(CultureInfo.InvariantCulture);
+        }
+
+        RunningStatement.ThrowIfCancelled();
+        int low = count / 2;
+        BigInteger high = BigInteger.DivRem(value, PowerOfTen(low), out BigInteger rest);
+        return LongDigits(high) + LongDigits(rest).PadLeft(low, '0');
+    }
+
     /// <summary>Writes the text form as UTF-8; false when the target is too small (128 bytes are enough for stored values).</summary>
     public bool TryFormat(Span<byte> target, out int written)
     {
         written = 0;
-        if (isNaN || big is not null || Scale > MaxStoredDigits)
+        if (!IsFinite || big is not null || Scale > MaxStoredDigits)
         {
             string text = ToString();
             return System.Text.Encoding.ASCII.TryGetBytes(text, target, out written);

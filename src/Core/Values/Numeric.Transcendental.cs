@@ -23,7 +23,7 @@ public sealed partial class Numeric
     /// <summary>Square root rounded to a number of digits behind the point; 2201F for negative values.</summary>
     public Numeric Sqrt(int scale)
     {
-        if (isNaN)
+        if (special > 0)
         {
             return this;
         }
@@ -40,9 +40,9 @@ public sealed partial class Numeric
     /// <summary>e to this power; 22003 when the result is too large.</summary>
     public Numeric Exp()
     {
-        if (isNaN)
+        if (!IsFinite)
         {
-            return this;
+            return Sign < 0 ? Zero : this;
         }
 
         double digits = ApproximateDouble() * Log10E;
@@ -54,7 +54,7 @@ public sealed partial class Numeric
     public Numeric Ln()
     {
         ThrowUnlessPositive(this);
-        if (isNaN)
+        if (!IsFinite)
         {
             return this;
         }
@@ -67,11 +67,16 @@ public sealed partial class Numeric
     /// <summary>Logarithm of this to a base; 2201E unless both are positive, 22012 for base 1.</summary>
     public Numeric Log(Numeric logBase)
     {
-        ThrowUnlessPositive(logBase);
-        ThrowUnlessPositive(this);
-        if (isNaN || logBase.isNaN)
+        if (IsNaN || logBase.IsNaN)
         {
             return NaN;
+        }
+
+        ThrowUnlessPositive(logBase);
+        ThrowUnlessPositive(this);
+        if (!IsFinite || !logBase.IsFinite)
+        {
+            return SpecialQuotient(logBase);
         }
 
         int baseWeight = logBase.LnWeight();
@@ -89,7 +94,7 @@ public sealed partial class Numeric
     /// <summary>This to a power; 2201F for 0 to a negative power and for negative values to fractions.</summary>
     public Numeric Power(Numeric exponent)
     {
-        if (isNaN || exponent.isNaN)
+        if (IsNaN || exponent.IsNaN)
         {
             return PowerOfNaN(exponent);
         }
@@ -100,6 +105,11 @@ public sealed partial class Numeric
         }
 
         Numeric whole = exponent.TrimScale();
+        if ((!IsFinite || !exponent.IsFinite) && (Sign >= 0 || whole.Scale == 0))
+        {
+            return PowerWithInfinity(whole);
+        }
+
         if (whole.Scale == 0 && whole.TryGetSmall(out Int128 bits) && bits >= int.MinValue && bits <= int.MaxValue)
         {
             return PowerOfInteger((int)bits, Math.Clamp(Math.Max(MinSignificantDigits, Scale), 0, MaxDisplayScale));
@@ -125,12 +135,19 @@ public sealed partial class Numeric
     }
 
     private Numeric PowerOfNaN(Numeric exponent) =>
-        (isNaN && exponent.IsZero) || (!isNaN && Compare(this, One) == 0) ? One : NaN;
+        (!IsFinite && exponent.IsZero) || (IsFinite && Compare(this, One) == 0) ? One : NaN;
+
+    private Numeric PowerWithInfinity(Numeric exponent) => (Compare(Abs(), One) * exponent.Sign) switch
+    {
+        0 => One,
+        < 0 => Zero,
+        _ => Sign < 0 && !exponent.Unscaled.IsEven ? NegativeInfinity : Infinity,
+    };
 
     private Numeric PowerByLogarithm(Numeric exponent)
     {
-        double lnEstimate = LnEstimate();
-        double digits = lnEstimate * exponent.ApproximateDouble() * Log10E;
+        // very near to 1 a double has no digits of the logarithm, which is the distance from 1 there
+        double digits = (LnWeight() < -8 ? ((this - One) * exponent).ApproximateDouble() : LnEstimate() * exponent.ApproximateDouble()) * Log10E;
         int scale = ResultScale((int)Math.Clamp(digits, -2000, 2000), Math.Max(Scale, exponent.Scale));
         int extra = ExtraDigits(digits);
         int work = scale + extra + exponent.DigitCount();
@@ -241,12 +258,14 @@ public sealed partial class Numeric
         BigInteger term = one;
         for (int n = 1; !term.IsZero; n++)
         {
+            RunningStatement.ThrowIfCancelled();
             term = term * x / one / n;
             sum += term;
         }
 
         for (int i = 0; i < halvings; i++)
         {
+            RunningStatement.ThrowIfCancelled();
             sum = sum * sum / one;
         }
 
@@ -273,6 +292,7 @@ public sealed partial class Numeric
         BigInteger power = ratio;
         for (int n = 3; !power.IsZero; n += 2)
         {
+            RunningStatement.ThrowIfCancelled();
             power = power * square / one;
             sum += power / n;
         }
@@ -295,6 +315,7 @@ public sealed partial class Numeric
         BigInteger root = BigInteger.One << (int)((value.GetBitLength() + 1) / 2);
         while (true)
         {
+            RunningStatement.ThrowIfCancelled();
             BigInteger next = (root + value / root) >> 1;
             if (next >= root)
             {
@@ -331,7 +352,7 @@ public sealed partial class Numeric
 
     private static void ThrowUnlessPositive(Numeric value)
     {
-        if (!value.isNaN && value.Sign <= 0)
+        if (value.Sign <= 0)
         {
             throw new DbException(
                 SqlStates.InvalidArgumentForLogarithm,

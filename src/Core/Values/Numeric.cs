@@ -4,7 +4,7 @@ using System.Numerics;
 namespace Picodata.Core;
 
 /// <summary>
-/// An exact decimal: <c>Unscaled * 10^-Scale</c>, with NaN as the only special value. Tarantool's files hold at most 38
+/// An exact decimal: <c>Unscaled * 10^-Scale</c>, or NaN, or an infinity. Tarantool's files hold at most 38
 /// digits; larger intermediate results are allowed and refused with 22003 when they are stored. Immutable.
 ///
 /// Invariants:
@@ -25,9 +25,11 @@ public sealed partial class Numeric : IEquatable<Numeric>, IComparable<Numeric>
 
     private readonly Int128 small;
     private readonly BigInteger? big;
-    private readonly bool isNaN;
 
-    public static readonly Numeric NaN = new(isNaN: true);
+    /// <summary>0 for a finite value. The others in their order: -1 and 1 are the infinities, 2 is NaN.</summary>
+    private readonly sbyte special;
+
+    public static readonly Numeric NaN = new(special: 2), Infinity = new(special: 1), NegativeInfinity = new(special: -1);
 
     public static readonly Numeric Zero = new((Int128)0, 0);
 
@@ -44,7 +46,7 @@ public sealed partial class Numeric : IEquatable<Numeric>, IComparable<Numeric>
         else
         {
             big = unscaled;
-            if (unscaled.GetBitLength() > (MaxIntegerDigits + (long)scale) * 3.3219280948873626)
+            if (unscaled.GetBitLength() > (MaxIntegerDigits + (long)scale) * 3.3219280948873626 && BigInteger.Abs(unscaled) >= PowerOfTen(MaxIntegerDigits + scale))
             {
                 throw Overflow();
             }
@@ -58,19 +60,25 @@ public sealed partial class Numeric : IEquatable<Numeric>, IComparable<Numeric>
         Scale = scale;
     }
 
-    private Numeric(bool isNaN) => this.isNaN = isNaN;
+    private Numeric(sbyte special) => this.special = special;
 
     public BigInteger Unscaled => big ?? (BigInteger)small;
 
     /// <summary>Digits behind the point that are shown; never negative.</summary>
     public int Scale { get; }
 
-    public bool IsNaN => isNaN;
+    public bool IsNaN => special == 2;
+
+    /// <summary>False for NaN and the infinities, which have no digits and cannot be stored.</summary>
+    public bool IsFinite => special == 0;
+
+    /// <summary>With NaN or an infinity, results are those of doubles, and only the sign of a finite operand counts.</summary>
+    private double SignOrSpecial => IsFinite ? Sign : IsNaN ? double.NaN : special * double.PositiveInfinity;
 
     /// <summary>-1, 0 or 1; NaN has 1.</summary>
-    public int Sign => isNaN ? 1 : big is { } value ? value.Sign : Int128.Sign(small);
+    public int Sign => !IsFinite ? Math.Sign(special) : big is { } value ? value.Sign : Int128.Sign(small);
 
-    public bool IsZero => !isNaN && big is null && small == 0;
+    public bool IsZero => IsFinite && big is null && small == 0;
 
     public static Numeric FromInt64(long value) => new((Int128)value, 0);
 
@@ -78,10 +86,10 @@ public sealed partial class Numeric : IEquatable<Numeric>, IComparable<Numeric>
     public bool TryGetSmall(out Int128 unscaled)
     {
         unscaled = small;
-        return big is null && !isNaN;
+        return big is null && IsFinite;
     }
 
-    /// <summary>The value with 15 significant digits, as PostgreSQL casts float8 (6 for float4). Infinities are 0A000.</summary>
+    /// <summary>The value with 15 significant digits, as PostgreSQL casts float8 (6 for float4).</summary>
     public static Numeric FromDouble(double value, int significantDigits = 15)
     {
         if (double.IsNaN(value))
@@ -91,7 +99,7 @@ public sealed partial class Numeric : IEquatable<Numeric>, IComparable<Numeric>
 
         if (double.IsInfinity(value))
         {
-            throw new DbException(SqlStates.FeatureNotSupported, "cannot convert infinity to numeric");
+            return value > 0 ? Infinity : NegativeInfinity;
         }
 
         return Parse(value.ToString("G" + significantDigits.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture));
@@ -100,9 +108,9 @@ public sealed partial class Numeric : IEquatable<Numeric>, IComparable<Numeric>
     /// <summary>The nearest double; 22003 when it is beyond double's range.</summary>
     public double ToDouble()
     {
-        if (isNaN)
+        if (!IsFinite)
         {
-            return double.NaN;
+            return SignOrSpecial;
         }
 
         if (big is null && Scale <= 22 && small >= -(1L << 53) && small <= 1L << 53)
@@ -111,17 +119,17 @@ public sealed partial class Numeric : IEquatable<Numeric>, IComparable<Numeric>
         }
 
         double result = double.Parse(ToString(), CultureInfo.InvariantCulture);
-        return double.IsInfinity(result)
+        return double.IsInfinity(result) || (result == 0 && !IsZero)
             ? throw new DbException(SqlStates.NumericValueOutOfRange, $"\"{ToString()}\" is out of range for type double precision")
             : result;
     }
 
-    /// <summary>The nearest integer, halves away from zero; 22003 when it needs more than 64 bits, 0A000 for NaN.</summary>
+    /// <summary>The nearest integer, halves away from zero; 22003 when it needs more than 64 bits, 0A000 unless it is finite.</summary>
     public long ToInt64(string typeName = "bigint")
     {
-        if (isNaN)
+        if (!IsFinite)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"cannot convert NaN to {typeName}");
+            throw new DbException(SqlStates.FeatureNotSupported, $"cannot convert {(IsNaN ? "NaN" : "infinity")} to {typeName}");
         }
 
         Numeric rounded = Scale == 0 ? this : Round(0);
@@ -132,20 +140,20 @@ public sealed partial class Numeric : IEquatable<Numeric>, IComparable<Numeric>
 
     /// <summary>
     /// The value as files can hold it: unscaled part below 10^38 and scale at most 38, zeros at the end dropped when that
-    /// is needed. 22003 otherwise and for NaN.
+    /// is needed. 22003 otherwise and unless it is finite.
     /// </summary>
     public Numeric ToStored(out Int128 unscaled)
     {
         Numeric fitting = this;
         if (!FitsStorage)
         {
-            fitting = isNaN ? this : TrimZeros(Math.Max(0, Scale - MaxStoredDigits));
+            fitting = !IsFinite ? this : TrimZeros(Math.Max(0, Scale - MaxStoredDigits));
             if (!fitting.FitsStorage)
             {
                 throw new DbException(
                     SqlStates.NumericValueOutOfRange,
-                    isNaN ? "NaN cannot be stored in a column of type numeric" : "numeric field overflow",
-                    isNaN ? null : $"a stored numeric has at most {MaxStoredDigits} digits");
+                    !IsFinite ? $"{this} cannot be stored in a column of type numeric" : "numeric field overflow",
+                    !IsFinite ? null : $"a stored numeric has at most {MaxStoredDigits} digits");
             }
         }
 
@@ -153,7 +161,7 @@ public sealed partial class Numeric : IEquatable<Numeric>, IComparable<Numeric>
         return fitting;
     }
 
-    private bool FitsStorage => !isNaN && big is null && Scale <= MaxStoredDigits && Int128.Abs(small) < Powers[MaxStoredDigits];
+    private bool FitsStorage => IsFinite && big is null && Scale <= MaxStoredDigits && Int128.Abs(small) < Powers[MaxStoredDigits];
 
     /// <summary>Drops zeros behind the point until only <paramref name="minScale"/> digits are left there or a digit is not zero; one more pass drops all that can go.</summary>
     private Numeric TrimZeros(int minScale)
@@ -178,7 +186,7 @@ public sealed partial class Numeric : IEquatable<Numeric>, IComparable<Numeric>
     /// <summary>The value without zeros at the end of its fraction (trim_scale).</summary>
     public Numeric TrimScale()
     {
-        if (isNaN || Scale == 0)
+        if (!IsFinite || Scale == 0)
         {
             return this;
         }
@@ -208,7 +216,7 @@ public sealed partial class Numeric : IEquatable<Numeric>, IComparable<Numeric>
 
     public override int GetHashCode()
     {
-        if (isNaN)
+        if (!IsFinite)
         {
             return 0x4e614e;
         }
@@ -245,9 +253,9 @@ public sealed partial class Numeric : IEquatable<Numeric>, IComparable<Numeric>
     /// <summary>-1, 0 or 1; NaN is above all and equal to itself.</summary>
     public static int Compare(Numeric left, Numeric right)
     {
-        if (left.isNaN || right.isNaN)
+        if (!left.IsFinite || !right.IsFinite)
         {
-            return (left.isNaN ? 1 : 0) - (right.isNaN ? 1 : 0);
+            return Math.Sign(left.special - right.special);
         }
 
         if (left.big is null && right.big is null)

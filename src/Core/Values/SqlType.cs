@@ -39,10 +39,13 @@ public sealed partial class SqlType
     public override string ToString() => Name;
 
     /// <summary>True for the type that its category prefers when a call is ambiguous (pg_type.typispreferred).</summary>
-    public bool IsPreferred => this == Bool || this == Text || this == Float8 || this == Oid_ || this == TimestampTz || this == Interval;
+    public bool IsPreferred => this == Bool || this == Text || this == Float8 || this == Oid_ || this == TimestampTz || this == Interval || this == VarBit || this == Inet;
 
     /// <summary>int2, int4, int8 (not oid and the like).</summary>
     public bool IsInteger => this == Int8 || this == Int4 || this == Int2;
+
+    /// <summary>regclass and its kin: oids that are written as the names of their objects.</summary>
+    public bool IsObjectReference => Name.StartsWith("reg", StringComparison.Ordinal);
 
     /// <summary>text, varchar, bpchar, name: values are strings and compare as strings.</summary>
     public bool IsString => Category == 'S';
@@ -60,6 +63,8 @@ public sealed partial class SqlType
         "varchar" => "character varying",
         "char" => "\"char\"",
         "any" => "\"any\"",
+        "varbit" => "bit varying",
+        "timetz" => "time with time zone",
         "time" => "time without time zone",
         "timestamp" => "timestamp without time zone",
         "timestamptz" => "timestamp with time zone",
@@ -89,17 +94,44 @@ public sealed partial class SqlType
     public static readonly SqlType Timestamp = new(1114, "timestamp", 8, DatumKind.Timestamp, 'D', 1115);
     public static readonly SqlType TimestampTz = new(1184, "timestamptz", 8, DatumKind.Timestamp, 'D', 1185);
     public static readonly SqlType Interval = new(1186, "interval", 16, DatumKind.Interval, 'T', 1187);
+    public static readonly SqlType TimeTz = new(1266, "timetz", 12, DatumKind.Custom, 'D', 1270);
+    public static readonly SqlType Bit = new(1560, "bit", -1, DatumKind.Custom, 'V', 1561);
+    public static readonly SqlType VarBit = new(1562, "varbit", -1, DatumKind.Custom, 'V', 1563);
+    public static readonly SqlType Inet = new(869, "inet", -1, DatumKind.Custom, 'I', 1041);
+    public static readonly SqlType Cidr = new(650, "cidr", -1, DatumKind.Custom, 'I', 651);
     public static readonly SqlType Numeric = new(1700, "numeric", -1, DatumKind.Numeric, 'N', 1231);
     public static readonly SqlType RegClass = new(2205, "regclass", 4, DatumKind.Int, 'N', 2210);
     public static readonly SqlType RegType = new(2206, "regtype", 4, DatumKind.Int, 'N', 2211);
+    public static readonly SqlType RegProcedure = new(2202, "regprocedure", 4, DatumKind.Int, 'N', 2207);
+    public static readonly SqlType RegOper = new(2203, "regoper", 4, DatumKind.Int, 'N', 2208);
+    public static readonly SqlType RegOperator = new(2204, "regoperator", 4, DatumKind.Int, 'N', 2209);
+    public static readonly SqlType RegConfig = new(3734, "regconfig", 4, DatumKind.Int, 'N', 3735);
+    public static readonly SqlType RegDictionary = new(3769, "regdictionary", 4, DatumKind.Int, 'N', 3770);
+    public static readonly SqlType RegRole = new(4096, "regrole", 4, DatumKind.Int, 'N', 4097);
+    public static readonly SqlType RegCollation = new(4191, "regcollation", 4, DatumKind.Int, 'N', 4192);
     public static readonly SqlType RegNamespace = new(4089, "regnamespace", 4, DatumKind.Int, 'N', 4090);
     public static readonly SqlType Record = new(2249, "record", -1, DatumKind.Record, 'P', 2287);
     public static readonly SqlType Void = new(2278, "void", 4, DatumKind.Null, 'P', 0);
     public static readonly SqlType Uuid = new(2950, "uuid", 16, DatumKind.Uuid, 'U', 2951);
-    public static readonly SqlType Jsonb = new(3802, "jsonb", -1, DatumKind.Text, 'U', 3807);
+    public static readonly SqlType Jsonb = new(3802, "jsonb", -1, DatumKind.Custom, 'U', 3807);
+    public static readonly SqlType JsonPath = new(4072, "jsonpath", -1, DatumKind.Custom, 'U', 4073);
+    public static readonly SqlType Int4Range = new(3904, "int4range", -1, DatumKind.Custom, 'R', 3905);
+    public static readonly SqlType Int4Multirange = new(4451, "int4multirange", -1, DatumKind.Custom, 'R', 6150);
+    public static readonly SqlType Int8Range = new(3926, "int8range", -1, DatumKind.Custom, 'R', 3927);
+    public static readonly SqlType Int8Multirange = new(4536, "int8multirange", -1, DatumKind.Custom, 'R', 6157);
+    public static readonly SqlType NumRange = new(3906, "numrange", -1, DatumKind.Custom, 'R', 3907);
+    public static readonly SqlType NumMultirange = new(4532, "nummultirange", -1, DatumKind.Custom, 'R', 6151);
+    public static readonly SqlType DateRange = new(3912, "daterange", -1, DatumKind.Custom, 'R', 3913);
+    public static readonly SqlType DateMultirange = new(4535, "datemultirange", -1, DatumKind.Custom, 'R', 6155);
+    public static readonly SqlType TsRange = new(3908, "tsrange", -1, DatumKind.Custom, 'R', 3909);
+    public static readonly SqlType TsMultirange = new(4533, "tsmultirange", -1, DatumKind.Custom, 'R', 6152);
+    public static readonly SqlType TsTzRange = new(3910, "tstzrange", -1, DatumKind.Custom, 'R', 3911);
+    public static readonly SqlType TsTzMultirange = new(4534, "tstzmultirange", -1, DatumKind.Custom, 'R', 6153);
     public static readonly SqlType Int2Vector = new(22, "int2vector", -1, DatumKind.Array, 'A', 1006) { Element = Int2 };
     public static readonly SqlType OidVector = new(30, "oidvector", -1, DatumKind.Array, 'A', 1013) { Element = Oid_ };
     public static readonly SqlType AclItem = new(1033, "aclitem", 12, DatumKind.Text, 'U', 1034);
+    public static readonly SqlType TsVector = new(3614, "tsvector", -1, DatumKind.Custom, 'U', 3643);
+    public static readonly SqlType TsQuery = new(3615, "tsquery", -1, DatumKind.Custom, 'U', 3645);
     public static readonly SqlType PgNodeTree = new(194, "pg_node_tree", -1, DatumKind.Text, 'Z', 0);
     public static readonly SqlType AnyArray = new(2277, "anyarray", -1, DatumKind.Array, 'P', 0);
 
@@ -114,8 +146,12 @@ public sealed partial class SqlType
     private static readonly SqlType[] Scalars =
     [
         Bool, Bytea, InternalChar, NameType, Int8, Int2, Int4, RegProc, Text, Oid_, Xid, Json, Float4, Float8, Unknown,
+        RegProcedure, RegOper, RegOperator, RegConfig, RegDictionary, RegRole, RegCollation, TsVector, TsQuery,
+        TimeTz, Bit, VarBit, Inet, Cidr,
         Bpchar, Varchar, Date, Time, Timestamp, TimestampTz, Interval, Numeric, RegClass, RegType, RegNamespace, Record,
         Void, Uuid, Jsonb, Int2Vector, OidVector, AclItem, PgNodeTree, AnyArray,
+        JsonPath, Int4Range, Int8Range, NumRange, DateRange, TsRange, TsTzRange,
+        Int4Multirange, Int8Multirange, NumMultirange, DateMultirange, TsMultirange, TsTzMultirange,
         AnyElement, Any, AnyNonArray, AnyCompatible, AnyCompatibleArray,
     ];
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using Picodata.Core;
 
 namespace Picodata.Server;
 
@@ -40,7 +41,7 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
         }
         catch (Exception problem) when (problem is SocketException or IOException)
         {
-            errors.WriteLine($"can't connect to the admin socket '{options.SocketPath}': {problem.Message}; is the instance running, and is this its admin.sock?");
+            errors.WriteLine(problem.Message);
             return 1;
         }
 
@@ -95,7 +96,7 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
         try
         {
             IReadOnlyList<PgResult> results = await client.QueryAsync(statement, cancel);
-            client.Notices.ForEach(notice => errors.WriteLine($"NOTICE: {notice}"));
+            client.Notices.ForEach(notice => errors.WriteLine($"NOTICE: {PlainText.ForTerminal(notice.ToString())}"));
             foreach (PgResult result in results)
             {
                 format.Print(result, output);
@@ -105,7 +106,7 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
         }
         catch (PgServerException problem)
         {
-            errors.WriteLine($"ERROR {problem.SqlState}: {problem.Message}");
+            errors.WriteLine($"ERROR {problem.SqlState}: {PlainText.ForTerminal(problem.Message)}");
             return false;
         }
     }

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Picodata.Core;
 
 namespace Picodata.Server;
 
@@ -107,7 +108,7 @@ internal sealed class ResultFormat(AdminFormat format, char separator)
         {
             for (int i = 0; i < row.Length; i++)
             {
-                widths[i] = Math.Max(widths[i], Width(row[i] ?? "null"));
+                widths[i] = Math.Max(widths[i], Width(Shown(row[i])));
             }
         }
 
@@ -117,7 +118,7 @@ internal sealed class ResultFormat(AdminFormat format, char separator)
         output.WriteLine(line.Replace('-', '='));
         foreach (string?[] row in result.Rows)
         {
-            output.WriteLine(Cells(row.Select(value => value ?? "null"), widths));
+            output.WriteLine(Cells(row.Select(Shown), widths));
             output.WriteLine(line);
         }
 
@@ -140,6 +141,8 @@ internal sealed class ResultFormat(AdminFormat format, char separator)
 
         return text.ToString();
     }
+
+    private static string Shown(string? value) => value is null ? "null" : PlainText.ForTerminal(value);
 
     private static int Width(string text) => new StringInfo(text).LengthInTextElements;
 }

@@ -1,7 +1,5 @@
-using System.Collections.Concurrent;
 using Amazon;
 using Amazon.Runtime;
-using Amazon.Runtime.CredentialManagement;
 using Amazon.S3;
 using Picodata.Backup;
 
@@ -9,7 +7,7 @@ namespace Picodata.Server;
 
 /// <summary>
 /// How object storages are reached. What is not said here is looked for where all programs for them look: AWS_ENDPOINT_URL_S3, AWS_REGION, and for credentials AWS_ACCESS_KEY_ID with AWS_SECRET_ACCESS_KEY,
-/// AWS_PROFILE, ~/.aws and the machine's role. Credentials are read when they are needed, and kept nowhere.
+/// AWS_WEB_IDENTITY_TOKEN_FILE with AWS_ROLE_ARN, AWS_PROFILE, ~/.aws and the machine's role.
 /// </summary>
 /// <param name="Endpoint">Null: Amazon's.</param>
 /// <param name="PathStyle">True: the bucket's name stands behind the host's, not before it; null: so it is where there is an endpoint.</param>
@@ -39,9 +37,21 @@ internal sealed record BucketSettings(string? Endpoint, string? Region, bool? Pa
     /// <summary>The disk, and all buckets that can be reached so.</summary>
     public ReachableFiles Files(CancellationToken cancel) => new(new RealFileSystem(), Open, cancel);
 
-    private S3Bucket Open(string name) => new(name, this, Connect());
+    private S3Bucket Open(string name)
+    {
+        NameLender();
+        var credentials = new BucketCredentials(Credentials);
+        try
+        {
+            return new S3Bucket(name, this, credentials, Connect(credentials));
+        }
+        catch (AmazonClientException unfit)
+        {
+            throw new IOException($"object storages cannot be reached with these settings: {unfit.Message}", unfit);
+        }
+    }
 
-    private AmazonS3Client Connect()
+    private AmazonS3Client Connect(BucketCredentials credentials)
     {
         var config = new AmazonS3Config
         {
@@ -64,15 +74,19 @@ internal sealed record BucketSettings(string? Endpoint, string? Region, bool? Pa
             config.RegionEndpoint = RegionEndpoint.GetBySystemName(Region ?? FallbackRegionFactory.GetRegionEndpoint()?.SystemName ?? AnyRegion);
         }
 
-        return Credentials is null ? new AmazonS3Client(config) : new AmazonS3Client(ReadCredentials(Credentials), config);
+        return new AmazonS3Client(credentials, config);
     }
 
-    private static AWSCredentials ReadCredentials(string file)
+    /// <summary>Private storages lend a role's credentials at their own address: nobody else is asked, unless the environment says so.</summary>
+    private void NameLender()
     {
-        string profile = NotEmpty(Environment.GetEnvironmentVariable("AWS_PROFILE")) ?? SharedCredentialsFile.DefaultProfileName;
-        return File.Exists(file) && new SharedCredentialsFile(file).TryGetProfile(profile, out CredentialProfile found) && found.CanCreateAWSCredentials
-            ? found.GetAWSCredentials(null)
-            : throw new IOException($"{file} has no credentials for object storages: it needs a section [{profile}] with aws_access_key_id and aws_secret_access_key");
+        const string Lender = "AWS_ENDPOINT_URL_STS";
+        if (Endpoint is not null && !new Uri(Endpoint).Host.Contains(".amazonaws.", StringComparison.OrdinalIgnoreCase) && Environment.GetEnvironmentVariable(Lender) is null && Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL") is null)
+        {
+            Environment.SetEnvironmentVariable(Lender, Endpoint);
+        }
+
+        AWSConfigs.AWSRegion ??= Region ?? (Endpoint is null ? null : AnyRegion);
     }
 
     private static string? NotEmpty(string? text) => string.IsNullOrWhiteSpace(text) ? null : text;

@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Runtime.InteropServices;
+using System.Security.Cryptography;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
@@ -8,12 +10,19 @@ using Picodata.Backup;
 namespace Picodata.Server;
 
 /// <summary>A bucket behind the S3 protocol. The library tries again what may succeed then, and corrects for a wrong clock.</summary>
-internal sealed class S3Bucket(string name, BucketSettings settings, IAmazonS3 client) : IBucket
+internal sealed class S3Bucket(string name, BucketSettings settings, BucketCredentials credentials, IAmazonS3 client) : IBucket
 {
     /// <summary>The error of a call that was tried again, and had succeeded before.</summary>
     private const string NoSuchUpload = "NoSuchUpload";
 
     private const int ReadAttempts = 4;
+
+    /// <summary>Of so many objects that were put last the version is known.</summary>
+    private const int KnownVersions = 4096;
+
+    private readonly ConcurrentDictionary<string, string> versions = new(StringComparer.Ordinal);
+    private readonly ConcurrentQueue<string> putLast = new();
+    private volatile bool mayErase = true;
 
     public Task<StoredObject?> FindAsync(string key, CancellationToken cancel) => AskAsync<StoredObject?>(
         async () =>
@@ -74,17 +83,43 @@ internal sealed class S3Bucket(string name, BucketSettings settings, IAmazonS3 c
             }
         }, cancel);
 
-    public Task PutAsync(string key, ReadOnlyMemory<byte> bytes, CancellationToken cancel) =>
-        AskAsync(() => client.PutObjectAsync(new PutObjectRequest { BucketName = name, Key = key, InputStream = Read(bytes), UseChunkEncoding = false }, cancel), cancel);
+    public Task PutAsync(string key, ReadOnlyMemory<byte> bytes, CancellationToken cancel) => AskAsync(
+        async () =>
+        {
+            var request = new PutObjectRequest { BucketName = name, Key = key, InputStream = Read(bytes), MD5Digest = Digest(bytes), UseChunkEncoding = false };
+            if ((await client.PutObjectAsync(request, cancel)).VersionId is { Length: > 0 } version && mayErase)
+            {
+                versions[key] = version;
+                putLast.Enqueue(key);
+                if (putLast.Count > KnownVersions && putLast.TryDequeue(out string? old))
+                {
+                    versions.TryRemove(old, out _);
+                }
+            }
 
-    public Task DeleteAsync(string key, CancellationToken cancel) => AskAsync(() => client.DeleteObjectAsync(name, key, cancel), cancel);
+            return 0;
+        }, cancel);
+
+    /// <summary>
+    /// A bucket that keeps old versions keeps what is deleted, and a marker for it: each second of an archive leaves four of them. What was put here, and is of no use any more, goes without a trace where that is allowed.
+    /// </summary>
+    public Task DeleteAsync(string key, CancellationToken cancel) => AskAsync(
+        async () =>
+        {
+            if (!versions.TryRemove(key, out string? version) || !await EraseAsync(key, version, cancel))
+            {
+                await client.DeleteObjectAsync(name, key, cancel);
+            }
+
+            return 0;
+        }, cancel);
 
     public Task<string> BeginUploadAsync(string key, CancellationToken cancel) => AskAsync(async () => (await client.InitiateMultipartUploadAsync(name, key, cancel)).UploadId, cancel);
 
     public Task<string> PutPartAsync(string key, string upload, int number, ReadOnlyMemory<byte> bytes, CancellationToken cancel) => AskAsync(
         async () =>
         {
-            var request = new UploadPartRequest { BucketName = name, Key = key, UploadId = upload, PartNumber = number, InputStream = Read(bytes), PartSize = bytes.Length, UseChunkEncoding = false };
+            var request = new UploadPartRequest { BucketName = name, Key = key, UploadId = upload, PartNumber = number, InputStream = Read(bytes), MD5Digest = Digest(bytes), PartSize = bytes.Length, UseChunkEncoding = false };
             return (await client.UploadPartAsync(request, cancel)).ETag;
         }, cancel);
 
@@ -133,20 +168,61 @@ internal sealed class S3Bucket(string name, BucketSettings settings, IAmazonS3 c
             return 0;
         }, cancel);
 
+    /// <summary>False when something is left to be deleted: a call whose answer was lost has made two versions.</summary>
+    private async Task<bool> EraseAsync(string key, string version, CancellationToken cancel)
+    {
+        try
+        {
+            await client.DeleteObjectAsync(new DeleteObjectRequest { BucketName = name, Key = key, VersionId = version }, cancel);
+            await client.GetObjectMetadataAsync(name, key, cancel);
+            return false;
+        }
+        catch (AmazonS3Exception gone) when (gone.StatusCode == HttpStatusCode.NotFound)
+        {
+            return true;
+        }
+        catch (AmazonS3Exception refused) when (!BucketFailure.IsOfCredentials(refused))
+        {
+            mayErase = false;
+            return false;
+        }
+    }
+
     private static MemoryStream Read(ReadOnlyMemory<byte> bytes) =>
         MemoryMarshal.TryGetArray(bytes, out ArraySegment<byte> part) && part.Array is { } array ? new MemoryStream(array, part.Offset, part.Count, writable: false) : new MemoryStream(bytes.ToArray());
+
+    /// <summary>Buckets with object lock take nothing without one, and this is the one that all storages know.</summary>
+    private static string? Digest(ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            return Convert.ToBase64String(MD5.HashData(bytes.Span));
+        }
+        catch (CryptographicException)
+        {
+            return null; // a machine whose rules forbid MD5: all but such buckets do without
+        }
+    }
 
     private async Task<T> AskAsync<T>(Func<Task<T>> ask, CancellationToken cancel)
     {
         try
         {
-            return await ask();
+            try
+            {
+                return await ask();
+            }
+            catch (AmazonS3Exception refused) when (BucketFailure.IsOfCredentials(refused))
+            {
+                credentials.Forget(); // they may have been exchanged since
+                return await ask();
+            }
         }
         catch (AmazonS3Exception gone) when (gone.ErrorCode == "NoSuchKey")
         {
             throw new FileNotFoundException(BucketFailure.Describe(gone, name, settings), gone);
         }
-        catch (Exception failure) when (failure is AmazonServiceException or AmazonClientException or HttpRequestException or IOException or OperationCanceledException && !cancel.IsCancellationRequested)
+        catch (Exception failure) when (failure is not OperationCanceledException || !cancel.IsCancellationRequested)
         {
             throw new IOException(BucketFailure.Describe(failure, name, settings), failure);
         }

@@ -35,6 +35,9 @@ internal static class ClusterSession
         }
     }
 
+    /// <summary>UUID of the cluster that is reached.</summary>
+    public static async Task<Guid> FindUuidAsync(PeerReach reach, CancellationToken cancel) => (await LookAsync(reach, cancel)).Model.ClusterUuid;
+
     private static async Task<PgClient> BeginAsync(PeerReach reach, string address, CancellationToken cancel)
     {
         PeerLine line = await PeerLine.ConnectAsync(address, reach.Proof, PeerIdentity.Tool, reach.Limit, cancel);

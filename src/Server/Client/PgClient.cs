@@ -36,13 +36,20 @@ internal sealed class PgClient : IDisposable
     /// <summary>Notices that came with the last query.</summary>
     public List<string> Notices { get; } = [];
 
+    /// <summary>Begins a session. Throws <see cref="SocketException"/> when nobody answers, with what to do.</summary>
     /// <param name="socketPath">An instance's admin socket.</param>
     public static async Task<PgClient> ConnectAsync(string socketPath, CancellationToken cancel)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), cancel);
+            using var way = new SocketPath(socketPath);
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(way.Text), cancel);
+        }
+        catch (SocketException refused)
+        {
+            socket.Dispose();
+            throw new SocketException((int)refused.SocketErrorCode, Describe(refused, socketPath));
         }
         catch
         {
@@ -125,6 +132,14 @@ internal sealed class PgClient : IDisposable
         (await QueryAsync(sql, cancel))[^1].Rows[0][0];
 
     public void Dispose() => stream.Dispose();
+
+    private static string Describe(SocketException refused, string socketPath) => $"can't connect to the admin socket '{socketPath}': " + refused.SocketErrorCode switch
+    {
+        SocketError.AccessDenied => "it belongs to another user; say it as the one whom the instance runs as",
+        _ when !File.Exists(socketPath) => "there is none; name the admin.sock of an instance that runs on this machine",
+        SocketError.ConnectionRefused => "nobody listens there; start the instance",
+        _ => refused.Message,
+    };
 
     private async Task AskAsync(string sql, CancellationToken cancel)
     {

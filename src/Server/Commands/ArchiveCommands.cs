@@ -14,7 +14,7 @@ internal static class ArchiveCommands
     public static Command Window()
     {
         var verify = new Option<bool>("--verify") { Description = "Read every byte of the backups that it begins with, and of the archive; exit code 1 when anything is damaged" };
-        var command = new Command("window", "Show which moments can be restored from backups and an archive, and where there are gaps") { Arguments = { Shelf }, Options = { Archive, verify } };
+        var command = new Command("window", "Show which moments can be restored from backups and an archive, and where there are gaps") { Arguments = { Shelf }, Options = { Archive, ClusterOption.One, verify } };
         BackupKeyOptions.AddTo(command);
         command.SetAction((parsed, cancel) =>
         {
@@ -23,14 +23,16 @@ internal static class ArchiveCommands
             string shelf = BackupPath.Full(parsed.GetValue(Shelf)!);
             BackupKeys keys = BackupKeyOptions.Read(parsed);
             bool isWhole = true;
-            foreach (IGrouping<Guid, BackupManifest> cluster in Backups(files, parsed).GroupBy(backup => backup.ClusterUuid))
+            ShelfClusters clusters = Clusters(files, parsed);
+            IEnumerable<BackedCluster> wanted = parsed.GetValue(ClusterOption.One) is { } said ? [clusters.Choose(new ClusterWish(said))] : clusters.All;
+            foreach (BackedCluster cluster in wanted)
             {
-                Console.Out.WriteLine($"cluster {cluster.First().ClusterName} ({cluster.Key:D})");
-                foreach (RecoveryStretch stretch in RecoveryWindow.Of(files, shelf, Archives(parsed), cluster.Key, keys))
+                Console.Out.WriteLine($"cluster {cluster.Name} ({cluster.Uuid:D}){Origin(cluster)}");
+                foreach (RecoveryStretch stretch in RecoveryWindow.Of(files, shelf, Archives(parsed), clusters, cluster, keys))
                 {
                     string what = stretch.Backup is null ? stretch.Note : $"reachable, from backup {stretch.Backup} on";
                     Console.Out.WriteLine($"  {Moment(stretch.From)} to {Moment(stretch.To)}  LSN {stretch.FromLsn} to {stretch.ToLsn}  {what}");
-                    isWhole &= stretch.Backup is null || !parsed.GetValue(verify) || Verify(files, Path.Combine(shelf, stretch.Backup), Archives(parsed), stretch.ToLsn, keys, stop.Token);
+                    isWhole &= stretch.Backup is null || !parsed.GetValue(verify) || Verify(files, shelf, cluster.Uuid, Archives(parsed), stretch.ToLsn, keys, stop.Token);
                 }
             }
 
@@ -40,13 +42,13 @@ internal static class ArchiveCommands
     }
 
     /// <summary>Reads all that a restore to the end of a stretch would read.</summary>
-    private static bool Verify(IFileSystem files, string backup, string[] archives, long upTo, BackupKeys keys, CancellationToken cancel)
+    private static bool Verify(IFileSystem files, string shelf, Guid cluster, string[] archives, long upTo, BackupKeys keys, CancellationToken cancel)
     {
         using var progress = new RecoveryProgress(Console.Error, !Console.IsErrorRedirected);
         string[] damage;
         try
         {
-            PointInTime found = new PointInTimeSearch(files, backup, archives, progress.Report, cancel) { Keys = keys }.Find(RecoveryTarget.AtLsn(upTo));
+            PointInTime found = new PointInTimeSearch(files, shelf, archives, progress.Report, cancel) { Keys = keys, Whose = new ClusterWish($"{cluster:D}") }.Find(RecoveryTarget.AtLsn(upTo));
             damage = [.. found.Remarks];
         }
         catch (BackupException refused)
@@ -65,7 +67,7 @@ internal static class ArchiveCommands
         var to = new Option<string?>("--to") { HelpName = "TIME", Description = "Transactions until then" };
         var command = new Command("log", "List archived transactions with time, LSNs and what they did: to find a mistake, and the LSN for `picodata restore --before-transaction`")
         {
-            Arguments = { Shelf }, Options = { Archive, from, to },
+            Arguments = { Shelf }, Options = { Archive, ClusterOption.One, from, to },
         };
         BackupKeyOptions.AddTo(command);
         command.SetAction((parsed, cancel) =>
@@ -74,33 +76,69 @@ internal static class ArchiveCommands
             DateTimeOffset first = parsed.GetValue(from) is { } early ? RestoreCommand.Time(early) : DateTimeOffset.MinValue;
             DateTimeOffset last = parsed.GetValue(to) is { } late ? RestoreCommand.Time(late) : DateTimeOffset.MaxValue;
             IFileSystem files = BucketOptions.Files(parsed, stop.Token);
-            BackupManifest[] backups = [.. Backups(files, parsed)];
-            BackupManifest begin = backups.LastOrDefault(backup => backup.Moment <= first) ?? backups.FirstOrDefault() ?? throw new BackupException($"{parsed.GetValue(Shelf)} has no backup to begin with");
-            BackupKeys keys = BackupKeyOptions.Read(parsed);
-            begin = BackupCommand.Readable(files, Path.Combine(BackupPath.Full(parsed.GetValue(Shelf)!), begin.Name), keys).Links[^1].Manifest; // with the names of its tables
-            var changes = new ArchivedChanges(files, begin, Archives(parsed), keys);
-            foreach (ArchivedChange change in changes.Read().TakeWhile(change => change.Time <= last).Where(change => change.Time >= first))
+            ShelfClusters clusters = Clusters(files, parsed);
+            BackedCluster[] line = [.. clusters.LineOf(clusters.Choose(new ClusterWish(parsed.GetValue(ClusterOption.One)))).Reverse()];
+            bool isWhole = true;
+            for (int i = 0; i < line.Length; i++)
             {
-                stop.Token.ThrowIfCancellationRequested();
-                Console.Out.WriteLine($"{Moment(change.Time)}  LSN {Range(change)}  {change.Text}");
+                // each of the line was the cluster in its time
+                DateTimeOffset begin = line[i].Began is { } began && began > first ? began : first, end = i + 1 < line.Length && line[i + 1].Began is { } next && next < last ? next : last;
+                if (begin <= end)
+                {
+                    isWhole &= List(files, parsed, clusters, line[i], begin, end, line.Length > 1, stop.Token);
+                }
             }
 
-            foreach (string finding in changes.Damage)
-            {
-                Console.Error.WriteLine($"picodata: left out: {finding}");
-            }
-
-            return Task.FromResult(changes.Damage.Count == 0 ? 0 : 1);
+            return Task.FromResult(isWhole ? 0 : 1);
         });
         return command;
     }
 
+    /// <summary>Lists what a cluster has done between two moments; false when something could not be read.</summary>
+    private static bool List(IFileSystem files, ParseResult parsed, ShelfClusters clusters, BackedCluster cluster, DateTimeOffset first, DateTimeOffset last, bool isOneOfSeveral, CancellationToken cancel)
+    {
+        BackupKeys keys = BackupKeyOptions.Read(parsed);
+        if (ArchivedChanges.Of(files, BackupPath.Full(parsed.GetValue(Shelf)!), Archives(parsed), clusters, cluster, first, keys) is not { } changes)
+        {
+            return true;
+        }
+
+        if (isOneOfSeveral)
+        {
+            Console.Out.WriteLine($"cluster {cluster.Name} ({cluster.Uuid:D}){Origin(cluster)}");
+        }
+
+        foreach (ArchivedChange change in changes.Read().TakeWhile(change => change.Time <= last).Where(change => change.Time >= first))
+        {
+            cancel.ThrowIfCancellationRequested();
+            Console.Out.WriteLine($"{Moment(change.Time)}  LSN {Range(change)}  {change.Text}");
+        }
+
+        foreach (string finding in changes.Damage)
+        {
+            Console.Error.WriteLine($"picodata: left out: {finding}");
+        }
+
+        return changes.Damage.Count == 0;
+    }
+
+    private static string Origin(BackedCluster cluster) =>
+        cluster.Continues.Count == 0 ? "" : $", which goes on from {cluster.Continues[0].ClusterUuid:D}{(cluster.Began is { } began ? $" since {Moment(began)}" : "")}";
+
     private static string Range(ArchivedChange change) =>
         change.FirstLsn == change.LastLsn ? change.LastLsn.ToString(CultureInfo.InvariantCulture) : string.Create(CultureInfo.InvariantCulture, $"{change.FirstLsn}-{change.LastLsn}");
 
-    /// <summary>Whole ones, oldest first.</summary>
-    private static IEnumerable<BackupManifest> Backups(IFileSystem files, ParseResult parsed) =>
-        BackupShelf.List(files, BackupPath.Full(parsed.GetValue(Shelf)!)).Select(backup => backup.Manifest).OfType<BackupManifest>();
+    private static ShelfClusters Clusters(IFileSystem files, ParseResult parsed)
+    {
+        string shelf = BackupPath.Full(parsed.GetValue(Shelf)!);
+        foreach (string missing in Archives(parsed).Prepend(shelf).Where(directory => !files.DirectoryExists(directory)))
+        {
+            throw new BackupException($"{missing}: there is no such directory");
+        }
+
+        var clusters = ShelfClusters.Read(files, shelf, Archives(parsed));
+        return clusters.All.Count > 0 ? clusters : throw new BackupException($"{shelf} has no backup to begin with");
+    }
 
     private static string[] Archives(ParseResult parsed) => [.. parsed.GetValue(Archive)!.Select(BackupPath.Full)];
 

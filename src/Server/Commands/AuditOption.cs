@@ -15,7 +15,7 @@ internal static class AuditOption
 
     public static void AddTo(Command command) => command.Options.Add(Destination);
 
-    /// <summary>Runs a command under the audit log. An exit code that is not 0 is a failure.</summary>
+    /// <summary>Runs a command under the audit log. An exit code that is not 0 is a failure, but for that of a restore that was asked to do with less than all.</summary>
     /// <param name="name">As for <see cref="AuditedWork"/>.</param>
     /// <param name="configFile">The configuration that the command was given, or null for <c>./picodata.yaml</c> where there is one.</param>
     /// <param name="outcome">Filled in by the work: what the event at its end tells besides.</param>
@@ -31,7 +31,7 @@ internal static class AuditOption
             return await AuditedWork.RunAsync(audit, name, Environment.UserName, about, async () =>
             {
                 exitCode = await work();
-                return exitCode == 0 ? 0 : throw new FailedException($"exit code {exitCode}");
+                return exitCode is 0 or RestoreCommand.Incomplete ? exitCode : throw new FailedException($"exit code {exitCode}");
             }, _ => [.. outcome ?? []]);
         }
         catch (FailedException)

@@ -39,7 +39,10 @@ internal static class BackupCommand
         {
             using var stop = new StopSignal(cancel);
             using Stream output = Console.OpenStandardOutput();
-            BackedBytes.Copy(BucketOptions.Files(parsed, stop.Token), BackupPath.Full(parsed.GetValue(directory)!), parsed.GetValue(name)!, BackupKeyOptions.Read(parsed), output, stop.Token);
+            IFileSystem files = BucketOptions.Files(parsed, stop.Token);
+            string backup = BackupPath.Full(parsed.GetValue(directory)!);
+            BackupSource.Require(files, backup);
+            BackedBytes.Copy(files, backup, parsed.GetValue(name)!, BackupKeyOptions.Read(parsed), output, stop.Token);
             return Task.FromResult(0);
         });
         return command;
@@ -71,9 +74,9 @@ internal static class BackupCommand
 
     private static Command Prune()
     {
-        var command = new Command("prune", "Delete old backups, and what no other needs of the archive; the oldest that stays is verified before");
+        var command = new Command("prune", "Delete old backups of one cluster, and what no other needs of its archive; the oldest that stays is verified before");
         var root = new Argument<string>("DIR") { Description = "What backup_dir says: a directory, or s3://BUCKET/PREFIX" };
-        var keep = new Option<int>("--keep") { HelpName = "N", Required = true, Description = "How many backups of each cluster stay, the newest ones; all moments since the oldest of them can still be restored" };
+        var keep = new Option<int>("--keep") { HelpName = "N", Required = true, Description = "How many backups stay, the newest ones; all moments since the oldest of them can still be restored" };
         var archive = new Option<string[]>("--archive") { HelpName = "DIR", Description = "What archive_dir says; several where instances have one each" };
         keep.Validators.Add(result =>
         {
@@ -85,6 +88,7 @@ internal static class BackupCommand
         command.Arguments.Add(root);
         command.Options.Add(keep);
         command.Options.Add(archive);
+        command.Options.Add(ClusterOption.One);
         AuditOption.AddTo(command);
         command.SetAction((parsed, cancel) =>
         {
@@ -94,11 +98,32 @@ internal static class BackupCommand
             return AuditOption.RunAsync(parsed, "backup_prune", about, () =>
             {
                 using var stop = new StopSignal(cancel);
-                new ArchiveRetention(BucketOptions.Files(parsed, stop.Token), path => Console.Out.WriteLine($"removed {path}"), stop.Token).Run(shelf, parsed.GetValue(keep), archives);
+                Prune(BucketOptions.Files(parsed, stop.Token), shelf, parsed.GetValue(keep), archives, parsed.GetValue(ClusterOption.One), stop.Token);
                 return Task.FromResult(0);
             });
         });
         return command;
+    }
+
+    private static void Prune(IFileSystem files, string shelf, int keep, string[] archives, string? said, CancellationToken cancel)
+    {
+        if (!files.DirectoryExists(shelf))
+        {
+            throw new BackupException(BackupSource.WhyNothing(files, shelf));
+        }
+
+        var clusters = ShelfClusters.Read(files, shelf, archives);
+        if (clusters.All.Count == 0)
+        {
+            return;
+        }
+
+        BackedCluster own = clusters.Choose(new ClusterWish(said));
+        new ArchiveRetention(files, path => Console.Out.WriteLine($"removed {path}"), cancel).Run(shelf, keep, archives, own.Uuid);
+        foreach (BackedCluster former in clusters.LineOf(own).Skip(1).Where(former => former.Backups.Count > 0))
+        {
+            Console.Out.WriteLine($"{former.Backups.Count} of cluster {former.Uuid:D}, which this one goes on from, stay: prune them with --cluster {former.Uuid:D}, or delete them");
+        }
     }
 
     private static Command Make()
@@ -115,23 +140,33 @@ internal static class BackupCommand
         command.SetAction(async (parsed, cancel) =>
         {
             using var stop = new StopSignal(cancel);
+            BucketOptions.Refuse(parsed);
             string to = parsed.GetValue(root) is { } directory ? $" TO '{BackupPath.Full(directory).Replace("'", "''", StringComparison.Ordinal)}'" : "";
             try
             {
-                using PgClient client = await PgClient.ConnectAsync(parsed.GetValue(socket)!, stop.Token);
-                Task<string?> making = client.ScalarAsync("BACKUP" + to + (parsed.GetValue(incremental) ? " INCREMENTAL" : "") + (parsed.GetValue(program) ? " OPTION (INCLUDE_PROGRAM = true)" : ""), stop.Token);
+                string path = parsed.GetValue(socket)!;
+                using PgClient client = await PgClient.ConnectAsync(path, stop.Token);
+                Task<string?> making = AdminStatement.ScalarAsync(client, path, "BACKUP" + to + (parsed.GetValue(incremental) ? " INCREMENTAL" : "") + (parsed.GetValue(program) ? " OPTION (INCLUDE_PROGRAM = true)" : ""), stop.Token);
                 if (!Console.IsErrorRedirected)
                 {
-                    await ShowProgressAsync(parsed.GetValue(socket)!, making, stop.Token);
+                    await ShowProgressAsync(path, making, stop.Token);
                 }
 
                 Console.Out.WriteLine(await making);
                 client.Notices.ForEach(Console.Error.WriteLine);
                 return 0;
             }
-            catch (Exception failed) when (failed is PgServerException or System.Net.Sockets.SocketException)
+            catch (PgServerException cancelled) when (cancelled.SqlState == SqlStates.QueryCanceled && stop.Token.IsCancellationRequested)
             {
-                throw new ConfigException(failed.Message);
+                throw new InterruptedException("the server gave the backup up, and nothing is left of it");
+            }
+            catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
+            {
+                throw new InterruptedException("no backup was begun");
+            }
+            catch (TimeoutException)
+            {
+                throw new InterruptedException("whether the server gave the backup up is not known; `picodata backup list` says what is there");
             }
         });
         return command;
@@ -140,11 +175,11 @@ internal static class BackupCommand
     /// <summary>Until the backup ends, however it does.</summary>
     private static async Task ShowProgressAsync(string socket, Task making, CancellationToken cancel)
     {
-        using PgClient looking = await PgClient.ConnectAsync(socket, cancel);
+        using PgClient looking = await PgClient.ConnectAsync(socket, CancellationToken.None);
         using var progress = new RecoveryProgress(Console.Error, isEnabled: true);
         while (await Task.WhenAny(making, Task.Delay(ProgressInterval, cancel)) != making && !cancel.IsCancellationRequested)
         {
-            IReadOnlyList<PgResult> found = await looking.QueryAsync("SELECT bytes_done, bytes_total, COALESCE(ceil(seconds_left)::INT, 0) FROM _pico_backup_progress", cancel);
+            IReadOnlyList<PgResult> found = await looking.QueryAsync("SELECT bytes_done, bytes_total, COALESCE(ceil(seconds_left)::INT, 0) FROM _pico_backup_progress", CancellationToken.None);
             if (found[0].Rows is [[{ } done, { } total, { } left]])
             {
                 progress.Report($"backing up, about {left} s left", long.Parse(done, CultureInfo.InvariantCulture), long.Parse(total, CultureInfo.InvariantCulture));
@@ -157,18 +192,34 @@ internal static class BackupCommand
         var command = new Command("list", "List the backups in a directory, oldest first");
         var root = new Argument<string>("DIR") { Description = "What backup_dir says: a directory, or s3://BUCKET/PREFIX", DefaultValueFactory = _ => Environment.GetEnvironmentVariable("PICODATA_BACKUP_DIR") ?? "backup" };
         command.Arguments.Add(root);
+        command.Options.Add(ClusterOption.One);
         command.SetAction(parsed =>
         {
-            foreach (ShelvedBackup backup in BackupShelf.List(BucketOptions.Files(parsed), BackupPath.Full(parsed.GetValue(root)!)))
+            IFileSystem files = BucketOptions.Files(parsed);
+            string shelf = BackupPath.Full(parsed.GetValue(root)!);
+            IReadOnlyList<ShelvedBackup> all = BackupShelf.List(files, shelf, passesOver: true);
+            if (all.Count == 0 && BackupSource.KindOf(files, shelf) != BackupSourceKind.Shelf)
             {
-                Console.Out.WriteLine(backup.Manifest is { } manifest
-                    ? $"{backup.Name}  {Size(manifest.Bytes),10}  {(manifest.Encryption is null ? $"{manifest.Rows,12} rows" : "        encrypted")}  cluster {manifest.ClusterName}  {(manifest.Parent is { } parent ? $"incremental, continues {parent.Name}" : "full")}"
-                    : $"{backup.Name}  {backup.Problem}");
+                Console.Error.WriteLine($"picodata: {(files.DirectoryExists(shelf) ? $"{shelf} has no backups" : $"{shelf}: there is no such directory")}");
+            }
+
+            Guid? cluster = parsed.GetValue(ClusterOption.One) is { } said ? ShelfClusters.Read(files, shelf, []).Choose(new ClusterWish(said)).Uuid : null;
+            bool areSeveral = all.Select(backup => backup.Manifest?.ClusterUuid).Distinct().Count(uuid => uuid is not null) > 1;
+            foreach (ShelvedBackup backup in all.Where(backup => cluster is null || backup.Manifest?.ClusterUuid == cluster))
+            {
+                Console.Out.WriteLine(backup.Manifest is { } manifest ? Line(manifest, areSeveral) : $"{backup.Name}  {backup.Problem}");
             }
 
             return 0;
         });
         return command;
+    }
+
+    /// <param name="areSeveral">Backups of several clusters are there, which may have the same name.</param>
+    private static string Line(BackupManifest manifest, bool areSeveral)
+    {
+        string rows = manifest.Encryption is null ? $"{manifest.Rows,12} rows" : "        encrypted", kind = manifest.Parent is { } parent ? $"incremental, continues {parent.Name}" : "full";
+        return $"{manifest.Name}  {Size(manifest.Bytes),10}  {rows}  cluster {manifest.ClusterName}{(areSeveral ? $" ({manifest.ClusterUuid:D})" : "")}  {kind}";
     }
 
     /// <param name="audited">What the audit log calls it; null for what only looks.</param>
@@ -206,7 +257,7 @@ internal static class BackupCommand
             $"""
             name        {manifest.Name}
             kind        {kind}
-            cluster     {manifest.ClusterName} ({manifest.ClusterUuid:D})
+            cluster     {manifest.ClusterName} ({manifest.ClusterUuid:D}){(manifest.Continues.Count > 0 ? $", goes on from {manifest.Continues[0].ClusterUuid:D}" : "")}
             moment      {manifest.Moment.ToString("yyyy-MM-dd HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)}: LSN {manifest.Lsn} of replicaset {manifest.Replicaset}
             made by     {manifest.Instance}, picodata {manifest.Version}
             size        {Size(manifest.Bytes)} in {manifest.Files.Count} files
@@ -228,6 +279,7 @@ internal static class BackupCommand
 
     internal static BackupChain Readable(IFileSystem files, string directory, BackupKeys keys)
     {
+        BackupSource.Require(files, directory);
         try
         {
             return BackupChain.Read(files, directory, keys);
@@ -246,6 +298,11 @@ internal static class BackupCommand
         foreach (string finding in check.Damage)
         {
             Console.Out.WriteLine($"DAMAGED {finding}");
+        }
+
+        foreach (string stranger in check.Strangers)
+        {
+            Console.Out.WriteLine($"NOTE {stranger}");
         }
 
         foreach (string other in check.Affected)

@@ -45,8 +45,12 @@ internal static class BackupKeyCommand
 
         try
         {
-            using var file = new StreamWriter(path, options);
-            file.WriteLine(pem);
+            using (var file = new StreamWriter(path, options))
+            {
+                file.WriteLine(pem);
+            }
+
+            FileRights.Share(path, mode);
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {

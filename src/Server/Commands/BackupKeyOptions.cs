@@ -26,7 +26,7 @@ internal static class BackupKeyOptions
     {
         try
         {
-            return File.ReadAllText(file);
+            return SavedText.ReadPem(file);
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
         {

@@ -24,6 +24,15 @@ internal static class BucketOptions
     /// <summary>The disk, and buckets.</summary>
     public static ReachableFiles Files(ParseResult parsed, CancellationToken cancel = default) => BucketSettings.From(path => Text(parsed, path)).Files(cancel);
 
+    /// <summary>For a command that has a server do the work: that one reaches object storages by its own configuration, and these would say something that does not happen.</summary>
+    public static void Refuse(ParseResult parsed)
+    {
+        if (Array.Find(All, each => parsed.GetResult(each.Option) is { Implicit: false }) is { Option: { } option, Parameter: { } parameter })
+        {
+            throw new ConfigException($"{option.Name} does nothing here: the server makes the backup, and reaches object storages as its own `{parameter.Path}` says; leave the option out, or start the server with it");
+        }
+    }
+
     private static string? Text(ParseResult parsed, string path)
     {
         (ConfigParameter parameter, Option<string?> option) = All.Single(each => each.Parameter.Path == path);

@@ -16,7 +16,12 @@ internal static class ConfigCommand
             string yaml = DefaultConfig.Yaml();
             if (parsed.GetValue(output) is { } file && file != "-")
             {
+                bool isNew = !File.Exists(file);
                 File.WriteAllText(file, yaml);
+                if (isNew)
+                {
+                    FileRights.Share(file);
+                }
             }
             else
             {

@@ -34,7 +34,7 @@ internal static class DemoCommand
                 throw new ConfigException($"'{given}' is not empty: the demo takes a new directory only");
             }
 
-            string root = Path.GetFullPath(given ?? Directory.CreateTempSubdirectory("pico-demo-").FullName);
+            string root = Path.GetFullPath(given ?? TemporaryFolder.Make("pico-demo-"));
             using var stop = new StopSignal(cancel);
             try
             {

@@ -7,6 +7,8 @@ namespace Picodata.Server;
 /// <summary>The options by which a command reaches an instance: <c>--peer</c>, a password file, a time limit.</summary>
 internal sealed class PeerOptions
 {
+    private const double LongestSeconds = 1_000_000;
+
     private readonly Option<string?> peer = new("--peer") { HelpName = "[USER@]HOST:PORT", Description = "iproto address of any instance [default: 127.0.0.1:3301] [env: PICODATA_PEER]" };
     private readonly Option<string?> passwordFile;
     private readonly Option<double?> timeout;
@@ -25,6 +27,13 @@ internal sealed class PeerOptions
         this.defaultSeconds = defaultSeconds;
         passwordFile = new Option<string?>(passwordFlag) { HelpName = "PATH", Description = $"File with the password of pico_service, as {ServiceCookie.FileName} [env: {passwordVariable}]" };
         timeout = new Option<double?>("--timeout", "-t") { HelpName = "SECONDS", Description = $"Give up after this time [default: {defaultSeconds}] [env: PICODATA_CONNECT_TIMEOUT]" };
+        timeout.Validators.Add(result =>
+        {
+            if (result.GetValueOrDefault<double?>() is not (null or (> 0 and <= LongestSeconds)))
+            {
+                result.AddError($"--timeout takes seconds from 0 to {LongestSeconds}");
+            }
+        });
         command.Options.Add(peer);
         command.Options.Add(passwordFile);
         command.Options.Add(timeout);
@@ -40,29 +49,30 @@ internal sealed class PeerOptions
     /// <summary>Calls one procedure of the first peer and gives its answer. What goes wrong is a <see cref="ConfigException"/> with the peer's address.</summary>
     public async Task<ReadOnlyMemory<byte>> CallAsync(ParseResult parsed, string procedure, Func<TimeSpan, byte[]> arguments, CancellationToken cancel)
     {
-        PeerReach reach = await ReachAsync(parsed, cancel);
+        PeerReach reach = Reach(parsed);
         try
         {
             return await reach.CallAsync(reach.Addresses[0], procedure, arguments(reach.Limit), cancel);
         }
         catch (PeerException failed)
         {
-            throw new ConfigException(failed.Failure == PeerFailure.Refused ? failed.Message : $"{reach.Addresses[0]}: {failed.Message}");
+            throw new ConfigException(failed.Failure == PeerFailure.Refused || failed.Message.Contains(reach.Addresses[0], StringComparison.Ordinal) ? failed.Message : $"{reach.Addresses[0]}: {failed.Message}");
         }
     }
 
     /// <summary>Whom to call, and how, as the options say; asks for the password where they do not.</summary>
-    public async Task<PeerReach> ReachAsync(ParseResult parsed, CancellationToken cancel)
+    public PeerReach Reach(ParseResult parsed)
     {
         string? directory = Directory is null ? null : parsed.GetValue(Directory);
         string peers = parsed.GetValue(peer) ?? (directory is null ? null : VotersIn(directory)) ?? Environment.GetEnvironmentVariable("PICODATA_PEER") ?? "127.0.0.1:3301";
         TimeSpan limit = TimeSpan.FromSeconds(parsed.GetValue(timeout) ?? Seconds(Environment.GetEnvironmentVariable("PICODATA_CONNECT_TIMEOUT")) ?? defaultSeconds);
-        return new PeerReach([.. peers.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(AddressOf)], await ProofAsync(parsed, directory, cancel), limit);
+        string[] addresses = [.. peers.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(AddressOf)];
+        return addresses.Length > 0 ? new PeerReach(addresses, Proof(parsed, directory), limit) : throw new ConfigException("--peer names nobody: say HOST:PORT of an instance");
     }
 
     private static Option<string?> Tls(string flag, string what, string variable) => new(flag) { HelpName = "PATH", Description = $"{what} [env: {variable}]" };
 
-    private async Task<PeerProof> ProofAsync(ParseResult parsed, string? directory, CancellationToken cancel)
+    private PeerProof Proof(ParseResult parsed, string? directory)
     {
         string? certificate = parsed.GetValue(tlsCertificate) ?? Environment.GetEnvironmentVariable("PICODATA_IPROTO_TLS_CERT");
         string? key = parsed.GetValue(tlsKey) ?? Environment.GetEnvironmentVariable("PICODATA_IPROTO_TLS_KEY");
@@ -70,24 +80,24 @@ internal sealed class PeerOptions
         bool isEnough = parsed.GetValue(tlsAuth) || Environment.GetEnvironmentVariable("PICODATA_IPROTO_TLS_AUTH") == "true";
         if (certificate is null && key is null && ca is null && !isEnough)
         {
-            return new PeerProof(await PasswordAsync(parsed, directory, cancel));
+            return new PeerProof(Password(parsed, directory));
         }
 
         return certificate is null || key is null || ca is null
             ? throw new ConfigException("--tls-cert, --tls-key and --tls-ca are needed together")
-            : new PeerProof(isEnough ? null : await PasswordAsync(parsed, directory, cancel), PeerTls.Read(certificate, key, ca));
+            : new PeerProof(isEnough ? null : Password(parsed, directory), PeerTls.Read(certificate, key, ca));
     }
 
     private static string VotersIn(string directory) => InstanceIdentity.Load(new RealFileSystem(), Path.GetFullPath(directory)) is { Voters: { IsEmpty: false } voters }
         ? string.Join(',', voters)
         : throw new ConfigException($"{directory} does not tell the addresses of a cluster: name an instance with --peer");
 
-    private async Task<string> PasswordAsync(ParseResult parsed, string? directory, CancellationToken cancel)
+    private string Password(ParseResult parsed, string? directory)
     {
         string? cookie = directory is null ? null : Path.Combine(directory, ServiceCookie.FileName);
         if ((parsed.GetValue(passwordFile) ?? Environment.GetEnvironmentVariable(passwordVariable) ?? (File.Exists(cookie) ? cookie : null)) is { } file)
         {
-            return ServiceCookie.Check(await File.ReadAllTextAsync(file, cancel));
+            return ServiceCookie.ReadFile(file);
         }
 
         if (Console.IsInputRedirected || directory is not null)
@@ -110,7 +120,7 @@ internal sealed class PeerOptions
         return text[(at + 1)..];
     }
 
-    private static double? Seconds(string? text) => double.TryParse(text, System.Globalization.CultureInfo.InvariantCulture, out double seconds) ? seconds : null;
+    private static double? Seconds(string? text) => double.TryParse(text, System.Globalization.CultureInfo.InvariantCulture, out double seconds) && seconds is > 0 and <= LongestSeconds ? seconds : null;
 }
 
 /// <summary>How a command reaches instances.</summary>

@@ -10,7 +10,7 @@ namespace Picodata.Server;
 /// </summary>
 internal static class RecoverCommand
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250), WordInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250), WordInterval = TimeSpan.FromSeconds(10), FollowLimit = TimeSpan.FromSeconds(60);
 
     public static Command Create()
     {
@@ -29,7 +29,7 @@ internal static class RecoverCommand
                 throw new ConfigException("--plan changes nothing and --execute does: give one of them");
             }
 
-            PeerReach reach = await peer.ReachAsync(parsed, cancel);
+            PeerReach reach = peer.Reach(parsed);
             List<RecoveryVoice> voices = await AskEverybodyAsync(reach, cancel);
             if (ReplicasetRecovery.Make(voices) is { } parts)
             {
@@ -37,6 +37,11 @@ internal static class RecoverCommand
             }
 
             RecoveryPlan found = RecoveryPlan.Make(voices);
+            if (found.Chosen is not null)
+            {
+                WarnOfCut(voices);
+            }
+
             Console.Out.Write(found.Text(DateTimeOffset.Now));
             if (found.Chosen is not { } chosen)
             {
@@ -65,6 +70,16 @@ internal static class RecoverCommand
         return command;
     }
 
+    /// <summary>Whoever does not answer may be well, and this side the one that is cut off: said before anything is offered that costs rows.</summary>
+    private static void WarnOfCut(List<RecoveryVoice> voices)
+    {
+        string[] silent = [.. voices.Where(voice => voice.Sight is null).Select(voice => voice.Address)];
+        if (silent.Length > 0 && voices.Find(voice => voice.Sight is not null) is { Sight: { } here })
+        {
+            Console.Out.Write("\n" + CutOffAdvice.Text(here.Name, silent, []));
+        }
+    }
+
     /// <summary>Asks the given addresses, then whoever their catalogs name, until nobody new is named.</summary>
     private static async Task<List<RecoveryVoice>> AskEverybodyAsync(PeerReach reach, CancellationToken cancel)
     {
@@ -78,8 +93,7 @@ internal static class RecoverCommand
                 .Distinct().Where(address => voices.All(voice => voice.Address != address))];
         }
 
-        // one instance may answer at several addresses
-        return [.. voices.DistinctBy(voice => voice.Sight?.Uuid.ToString() ?? voice.Address)];
+        return [.. RecoveryVoice.OfEach(voices)];
     }
 
     private static async Task<RecoveryVoice> AskAsync(PeerReach reach, string address, CancellationToken cancel)
@@ -111,8 +125,8 @@ internal static class RecoverCommand
 
         foreach (RecoveryVoice chosen in plan.Chosen)
         {
-            await OrderAsync(reach, chosen, new RecoveryOrder(plan.Cluster, null, []) { RowsAlone = true }, cancel);
-            Console.Out.WriteLine($" {chosen.Sight!.Name} goes on with the rows that it has");
+            bool isAnswered = await OrderAsync(reach, chosen, new RecoveryOrder(plan.Cluster, null, []) { RowsAlone = true }, cancel);
+            Console.Out.WriteLine($" {chosen.Sight!.Name} {(isAnswered ? "goes on with the rows that it has" : "was told to go on with the rows that it has, and has not answered: see whether it does")}");
         }
 
         Console.Out.WriteLine($"\n DONE. See it: picodata status --peer {plan.Chosen[0].Address}");
@@ -141,29 +155,88 @@ internal static class RecoverCommand
     private static async Task CarryOutAsync(PeerReach reach, RecoveryPlan plan, RecoveryVoice chosen, CancellationToken cancel)
     {
         Console.Out.WriteLine($"\n {chosen.Sight!.Name} begins anew ...");
-        string[] kept = [.. plan.Kept.Select(voice => voice.Sight!.Name)];
-        await OrderAsync(reach, chosen, new RecoveryOrder(plan.Cluster, null, kept), cancel);
+        string[] kept = [.. plan.ComeAlong.Select(voice => voice.Sight!.Name)];
+        string[] places = [.. plan.ComeAlong.Where(voice => voice.Sight!.Place != Guid.Empty).Select(voice => RescueRules.PlaceOf(voice.Sight!.Uuid, voice.Sight.Place))];
+        await OrderAsync(reach, chosen, new RecoveryOrder(plan.Cluster, null, kept) { Places = places }, cancel);
         RecoverySight anew = await UntilItLeadsAsync(reach, plan, chosen, cancel);
         Console.Out.WriteLine($" {anew.Name} serves, as cluster {anew.Model.ClusterUuid:D}");
-        foreach (RecoveryVoice follower in plan.Kept.Concat(plan.Followers))
+        var late = new List<string>();
+        foreach (RecoveryVoice follower in plan.ComeAlong.Concat(plan.Followers))
         {
-            await OrderAsync(reach, follower, new RecoveryOrder(plan.Cluster, chosen.Address, kept), cancel);
-            Console.Out.WriteLine($" {follower.Sight!.Name} {(plan.Kept.Contains(follower) ? "goes over to it, with its rows" : "joins it")}");
+            bool keepsRows = plan.ComeAlong.Contains(follower);
+            if (await FollowsAsync(reach, follower, new RecoveryOrder(plan.Cluster, chosen.Address, kept) { Places = places }, anew.Model.ClusterUuid, keepsRows, cancel) is { } reason)
+            {
+                late.Add(follower.Sight!.Name);
+                Console.Out.WriteLine($" {follower.Sight!.Name} has not come yet: {reason}");
+            }
+            else
+            {
+                Console.Out.WriteLine($" {follower.Sight!.Name} {(keepsRows ? "goes over to it, with its rows" : "joins it")}");
+            }
+        }
+
+        if (late.Count > 0)
+        {
+            Console.Out.WriteLine($"\n The new cluster counts on {string.Join(", ", late)}: start them again as always (`picodata run`, in their directories), and they go over to it with their rows.");
         }
 
         Console.Out.WriteLine($"\n DONE. See it: picodata status --peer {chosen.Address}\n Then start new instances in place of the lost ones, in empty directories, with --peer {chosen.Address}");
     }
 
-    /// <summary>An answer that is lost says nothing: what follows looks whether the order was taken.</summary>
-    private static async Task OrderAsync(PeerReach reach, RecoveryVoice to, RecoveryOrder order, CancellationToken cancel)
+    /// <summary>
+    /// Tells an instance to follow, until it does: it may hear of the new cluster by itself before the order comes, and is not there for a moment while it begins with it. Null when it follows, else what is in the way.
+    /// </summary>
+    private static async Task<string?> FollowsAsync(PeerReach reach, RecoveryVoice to, RecoveryOrder order, Guid anew, bool keepsRows, CancellationToken cancel)
+    {
+        var watch = System.Diagnostics.Stopwatch.StartNew();
+        string reason = "";
+        for (bool isOrdered = false; watch.Elapsed < FollowLimit; await Task.Delay(LookInterval, cancel))
+        {
+            RecoveryVoice now = await AskAsync(reach, to.Address, cancel);
+            reason = now.Silence ?? "it still waits";
+            if (now.Sight?.Model.ClusterUuid == anew)
+            {
+                return null;
+            }
+
+            if (now.Sight is not null && !isOrdered)
+            {
+                try
+                {
+                    await reach.CallAsync(to.Address, RecoveryOrder.Procedure, order.Encode(), cancel);
+                    isOrdered = true;
+                }
+                catch (PeerException refused)
+                {
+                    reason = refused.Message;
+                }
+            }
+
+            if (isOrdered && !keepsRows)
+            {
+                // it joins as another instance, which takes as long as its rows need
+                return null;
+            }
+        }
+
+        return reason;
+    }
+
+    /// <summary>False when the answer is lost: the instance may begin before it has left. Whether the order was taken is to be seen.</summary>
+    private static async Task<bool> OrderAsync(PeerReach reach, RecoveryVoice to, RecoveryOrder order, CancellationToken cancel)
     {
         try
         {
             await reach.CallAsync(to.Address, RecoveryOrder.Procedure, order.Encode(), cancel);
+            return true;
         }
         catch (PeerException refused) when (refused.Failure != PeerFailure.Unknown)
         {
             throw new ConfigException($"{to.Sight!.Name} ({to.Address}) did not do it: {refused.Message}");
+        }
+        catch (PeerException)
+        {
+            return false;
         }
     }
 

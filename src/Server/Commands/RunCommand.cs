@@ -104,8 +104,11 @@ internal sealed record RecoveryChoice(bool Force, bool ToGap)
 /// <param name="IsChecked">The instance has found that no majority answers, just before: what others believe of a leader does not count.</param>
 internal sealed record RescueOrder(Guid? Cluster, bool IsChecked = false)
 {
-    /// <summary>Instances of other replicasets that come along with their rows.</summary>
+    /// <summary>Instances that come along with their rows.</summary>
     public IReadOnlyList<string> Kept { get; init; } = [];
+
+    /// <summary>Their directories, see <see cref="RescueRules.PlaceOf"/>; empty: not known.</summary>
+    public IReadOnlyList<string> Places { get; init; } = [];
 
     public static RescueOrder Parse(string? text) =>
         string.IsNullOrEmpty(text) ? new RescueOrder((Guid?)null)

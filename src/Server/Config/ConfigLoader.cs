@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using YamlDotNet.Core;
 using YamlDotNet.RepresentationModel;
 
@@ -14,7 +15,9 @@ internal sealed class ConfigLoader
     private readonly List<string> tierOrder = [];
     private readonly List<string> unknown = [];
     private readonly List<string> warnings = [];
-    private bool usesFile;
+    private readonly Dictionary<string, long> lines = [];
+    private ConfigSpelling spelling = null!;
+    private string? usedFile;
     private bool fileHasTiers;
 
     /// <summary>What the operator should hear before the instance starts.</summary>
@@ -32,13 +35,14 @@ internal sealed class ConfigLoader
         Func<string, string?> environment,
         string currentDirectory)
     {
+        spelling = new ConfigSpelling(environment, currentDirectory, warnings.Add);
         LoadFile(configFile ?? Present(environment("PICODATA_CONFIG_FILE")), currentDirectory);
         LoadItems(EnvironmentItems(environment), ConfigSource.EnvironmentItems);
         foreach (ConfigParameter parameter in ConfigParameter.All)
         {
-            if (parameter.Environment.Select(environment).FirstOrDefault(text => text is not null) is { } text)
+            if (parameter.Environment.FirstOrDefault(name => Present(environment(name)) is not null) is { } variable)
             {
-                Set(parameter, parameter.Path, text, ConfigSource.Environment);
+                At($"the variable {variable}", () => Set(parameter, parameter.Path, environment(variable)!, ConfigSource.Environment));
             }
 
             if (arguments.TryGetValue(parameter.Path, out string? flag))
@@ -47,16 +51,33 @@ internal sealed class ConfigLoader
             }
         }
 
-        if (usesFile && arguments.ContainsKey("cluster.default_replication_factor"))
+        if (usedFile is not null && arguments.ContainsKey("cluster.default_replication_factor"))
         {
             throw new ConfigException("option `--init-replication-factor` cannot be used with `--config` simultaneously");
         }
 
         LoadItems(items.Select(item => (Item: item, Where: "failed parsing --config-parameter value")), ConfigSource.FlagItems);
-        return Finish();
+        return Finish(currentDirectory);
     }
 
-    private static string? Present(string? text) => string.IsNullOrEmpty(text) ? null : text;
+    private static string? Present(string? text) => string.IsNullOrWhiteSpace(text) ? null : text.Trim();
+
+    private static bool IsNull(YamlNode node) => node is YamlScalarNode { Value: null or "" or "null" or "Null" or "NULL" or "~" };
+
+    /// <summary>Puts where a value was written in front of the errors about it.</summary>
+    private static void At(string? place, Action read)
+    {
+        try
+        {
+            read();
+        }
+        catch (ConfigException wrong) when (place is not null)
+        {
+            throw new ConfigException($"error in {place}: {wrong.Message}");
+        }
+    }
+
+    private string? PlaceOf(YamlNode node, ConfigSource source) => source == ConfigSource.ConfigFile ? $"'{usedFile}' line {node.Start.Line}" : null;
 
     private static IEnumerable<(string Item, string Where)> EnvironmentItems(Func<string, string?> environment) =>
         (environment("PICODATA_CONFIG_PARAMETERS") ?? "")
@@ -83,19 +104,24 @@ internal sealed class ConfigLoader
         string text;
         try
         {
-            text = File.ReadAllText(Path.GetFullPath(configFile, currentDirectory));
+            text = SavedText.Read(Path.GetFullPath(configFile, currentDirectory));
         }
         catch (Exception problem) when (problem is IOException or UnauthorizedAccessException)
         {
             throw new ConfigException($"can't read from '{configFile}': {problem.Message}");
         }
 
-        usesFile = true;
+        usedFile = Path.GetFullPath(configFile, currentDirectory);
         ReadYaml(configFile, text);
     }
 
     private void ReadYaml(string file, string text)
     {
+        if (Array.FindIndex(text.Split('\n'), line => Regex.IsMatch(line, @"^ *(\w+:)?\u00A0")) is >= 0 and int pasted)
+        {
+            throw new ConfigException($"error in '{file}' line {pasted + 1}: it has a no-break space, as text from a web page may; YAML wants plain spaces");
+        }
+
         var stream = new YamlStream();
         try
         {
@@ -103,14 +129,24 @@ internal sealed class ConfigLoader
         }
         catch (YamlException problem)
         {
-            throw new ConfigException($"error in '{file}' line {problem.Start.Line}, column {problem.Start.Column}: {problem.Message}");
+            // the parser blames a tab on the beginning of the section around it
+            int tab = problem.Message.Contains("tab as indentation", StringComparison.Ordinal) ? Array.FindIndex(text.Split('\n'), line => line.TrimStart(' ').StartsWith('\t')) + 1 : 0;
+            throw new ConfigException(tab > 0
+                ? $"error in '{file}' line {tab}: it is indented with a tab; YAML wants spaces"
+                : $"error in '{file}' line {problem.Start.Line}, column {problem.Start.Column}: {problem.Message}");
         }
 
-        if (stream.Documents.Count > 0 && stream.Documents[0].RootNode is YamlMappingNode root)
+        YamlNode[] documents = [.. stream.Documents.Select(document => document.RootNode).Where(node => !IsNull(node))];
+        if (documents.Length > 1)
+        {
+            throw new ConfigException($"error in '{file}' line {documents[1].Start.Line}: a second document begins here; remove the `---` above it, and write each section once");
+        }
+
+        if (documents is [YamlMappingNode root])
         {
             ReadMapping("", root, ConfigSource.ConfigFile);
         }
-        else if (stream.Documents.Count > 0 && stream.Documents[0].RootNode is not YamlScalarNode { Value: "" or null })
+        else if (documents.Length > 0)
         {
             throw new ConfigException($"error in '{file}': expected a mapping with the sections `cluster` and `instance`");
         }
@@ -121,53 +157,86 @@ internal sealed class ConfigLoader
         foreach ((YamlNode key, YamlNode value) in mapping.Children)
         {
             string name = (key as YamlScalarNode)?.Value ?? "";
-            ReadNode(prefix.Length == 0 ? name : prefix + "." + name, value, source);
+            ReadNode(Note(prefix.Length == 0 ? name : prefix + "." + name, key, source), value, source);
         }
+    }
+
+    /// <summary>Remembers the line of a key, in case it is unknown.</summary>
+    private string Note(string path, YamlNode key, ConfigSource source)
+    {
+        if (source == ConfigSource.ConfigFile)
+        {
+            lines[path] = key.Start.Line;
+        }
+
+        return path;
     }
 
     private void ReadNode(string path, YamlNode node, ConfigSource source)
     {
         if (path == "cluster.tier")
         {
-            ReadTiers(node);
+            ReadTiers(node, source);
         }
         else if (ConfigParameter.Find(path) is { } parameter)
         {
-            if (Scalar(parameter, node) is { } text)
+            At(PlaceOf(node, source), () =>
             {
-                Set(parameter, path, text, source);
-            }
+                if (Scalar(parameter, node) is { } text)
+                {
+                    Set(parameter, path, text, source, node is YamlScalarNode { Style: ScalarStyle.DoubleQuoted or ScalarStyle.SingleQuoted });
+                }
+            });
         }
-        else if (node is YamlMappingNode mapping && IsSection(path))
+        else if (IsSection(path))
         {
-            ReadMapping(path, mapping, source);
+            ReadMapping(path, Section(path, node, source), source);
         }
-        else if (!(IsSection(path) && node is YamlScalarNode { Value: null or "" or "null" or "~" }))
+        else
         {
             unknown.Add(path);
         }
     }
 
-    private static bool IsSection(string path) =>
-        ConfigParameter.All.Any(parameter => parameter.Path.StartsWith(path + ".", StringComparison.Ordinal)) || path is "instance.vinyl";
+    private static IEnumerable<string> KeysOf(string section) => ConfigParameter.All.Concat(OriginalKeys.All)
+        .Where(parameter => parameter.Path.StartsWith(section + ".", StringComparison.Ordinal))
+        .Select(parameter => parameter.Path[(section.Length + 1)..].Split('.')[0]);
+
+    private static bool IsSection(string path) => KeysOf(path).Any() || path is "instance.plugin";
+
+    /// <summary>The keys of a section, none when it is empty; refuses a value in its place.</summary>
+    private YamlMappingNode Section(string path, YamlNode node, ConfigSource source)
+    {
+        if (node is YamlMappingNode || IsNull(node))
+        {
+            return node as YamlMappingNode ?? [];
+        }
+
+        string example = path == "cluster.tier" ? "default" : path.StartsWith("cluster.tier.", StringComparison.Ordinal) ? "replication_factor"
+            : KeysOf(path).FirstOrDefault(key => key != "enabled") ?? "key";
+        throw new ConfigException(
+            $"error in {PlaceOf(node, source) ?? "a parameter"}: `{path}` is a section, and '{node}' is a value; "
+            + $"expected a mapping: indented lines such as `{example}: ...`, with a space behind the colon");
+    }
 
     /// <summary>The text of a value in a file: scalars as they are, lists joined with commas, domain mappings as KEY=VALUE.</summary>
     private static string? Scalar(ConfigParameter parameter, YamlNode node) => node switch
     {
-        YamlScalarNode { Style: ScalarStyle.Plain, Value: null or "" or "null" or "~" } => null,
+        YamlScalarNode { Style: ScalarStyle.Plain } when IsNull(node) => null,
         YamlScalarNode scalar => scalar.Value,
-        YamlSequenceNode list => string.Join(',', list.Children.Select(child => child.ToString())),
+        YamlSequenceNode list when list.Children.Count < 2 || parameter.Kind is ConfigKind.AddressList or ConfigKind.FailureDomain =>
+            string.Join(',', list.Children.Select(child => child.ToString())),
         YamlMappingNode mapping when parameter.Kind == ConfigKind.FailureDomain =>
             string.Join(',', mapping.Children.Select(child => $"{child.Key}={child.Value}")),
-        _ => throw new ConfigException($"invalid value for `{parameter.Path}`: expected a single value, not a mapping"),
+        _ => throw new ConfigException($"invalid value for `{parameter.Path}`: expected a single value, not a mapping or a list"),
     };
 
-    private void ReadTiers(YamlNode node)
+    private void ReadTiers(YamlNode node, ConfigSource source)
     {
         tiers.Clear();
         tierOrder.Clear();
         fileHasTiers = true;
-        if (node is not YamlMappingNode mapping || mapping.Children.Count == 0)
+        if (Section("cluster.tier", node, source) is not { Children.Count: > 0 } mapping)
         {
             throw new ConfigException("empty `cluster.tier` section which is required to define the initial tiers");
         }
@@ -175,10 +244,17 @@ internal sealed class ConfigLoader
         foreach ((YamlNode key, YamlNode value) in mapping.Children)
         {
             string tier = key.ToString();
+            At(PlaceOf(key, source), () => spelling.Read(ConfigParameter.Find("instance.tier")!, "cluster.tier", tier, isQuoted: true));
             var settings = new Dictionary<string, string>(StringComparer.Ordinal);
-            foreach ((YamlNode name, YamlNode setting) in (value as YamlMappingNode)?.Children ?? Enumerable.Empty<KeyValuePair<YamlNode, YamlNode>>())
+            foreach ((YamlNode name, YamlNode setting) in Section($"cluster.tier.{tier}", value, source).Children)
             {
-                string path = $"cluster.tier.{tier}.{name}";
+                string path = Note($"cluster.tier.{tier}.{name}", name, source);
+                if (name.ToString() == "experimental_sharding_implementation")
+                {
+                    warnings.Add($"`{path}` has no effect here: there is one way of sharding");
+                    continue;
+                }
+
                 if (ConfigParameter.OfTier.FirstOrDefault(known => known.Path == name.ToString()) is not { } parameter)
                 {
                     unknown.Add(path);
@@ -190,11 +266,14 @@ internal sealed class ConfigLoader
                     throw new ConfigException($"invalid value 'none' for `{path}`: a tier without a log would lose acknowledged rows; expected write or fsync");
                 }
 
-                if (Scalar(parameter, setting) is { } text)
+                At(PlaceOf(setting, source), () =>
                 {
-                    ConfigText.Check(parameter, path, text);
-                    settings[parameter.Path] = text;
-                }
+                    if (Scalar(parameter, setting) is { } text)
+                    {
+                        settings[parameter.Path] = spelling.Read(parameter, path, text, isQuoted: false);
+                        ConfigText.Check(parameter, path, settings[parameter.Path]);
+                    }
+                });
             }
 
             tiers[tier] = settings;
@@ -227,8 +306,19 @@ internal sealed class ConfigLoader
         }
     }
 
-    private void Set(ConfigParameter parameter, string path, string text, ConfigSource source)
+    private void Set(ConfigParameter parameter, string path, string text, ConfigSource source, bool isQuoted = false)
     {
+        text = spelling.Read(parameter, path, text, isQuoted);
+        if (text.Length == 0 && path is "instance.name" or "instance.replicaset_name")
+        {
+            return;
+        }
+
+        if (text.Length == 0 && path is "instance.instance_dir" or "instance.backup_dir" or "instance.admin_socket")
+        {
+            throw new ConfigException($"`{path}` is empty: name a path, or leave the parameter out");
+        }
+
         ConfigText.Check(parameter, path, text);
         string target = path;
         if (parameter.ReplacedBy is { } present)
@@ -252,14 +342,14 @@ internal sealed class ConfigLoader
         }
     }
 
-    private InstanceConfig Finish()
+    private InstanceConfig Finish(string currentDirectory)
     {
         if (unknown.Count > 0)
         {
-            throw new ConfigException("unknown parameters: " + string.Join(", ", unknown.Select(path => $"`{path}`{Suggestion(path)}")));
+            throw new ConfigException("unknown parameters: " + string.Join(", ", unknown.Select(path => $"`{path}`{(lines.TryGetValue(path, out long line) ? $" in line {line}" : "")}{Suggestion(path)}")));
         }
 
-        if (usesFile && !values.ContainsKey("cluster.name"))
+        if (usedFile is not null && !values.ContainsKey("cluster.name"))
         {
             throw new ConfigException("empty `cluster.name` parameter which is required to define instance membership");
         }
@@ -279,7 +369,12 @@ internal sealed class ConfigLoader
             values["instance.tier"] = new ConfigValue(tierOrder[0], ConfigSource.Default, "instance.tier");
         }
 
-        return new InstanceConfig(values, tiers, tierOrder);
+        if (OriginalKeys.Remove(values, currentDirectory) is { } warning)
+        {
+            warnings.Add(warning);
+        }
+
+        return new InstanceConfig(values, tiers, tierOrder) { ConfigFile = usedFile };
     }
 
     /// <summary>" (did you mean `x`?)" when a known key of the same section is near enough.</summary>
@@ -295,7 +390,7 @@ internal sealed class ConfigLoader
             .Distinct();
         string? renamed = name switch { "instance_id" or "cluster_id" => "name", "replicaset_id" => "replicaset_name", "data_dir" => "instance_dir", _ => null };
         string? best = renamed ?? candidates
-            .Select(candidate => (candidate, distance: EditDistance(candidate, name)))
+            .Select(candidate => (candidate, distance: EditDistance(candidate, name.ToLowerInvariant())))
             .Where(pair => pair.distance * 2 < name.Length)
             .OrderBy(pair => pair.distance)
             .Select(pair => pair.candidate)

@@ -58,6 +58,11 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
             Flags = ["--instance-dir", "--data-dir"], Environment = ["PICODATA_INSTANCE_DIR", "PICODATA_DATA_DIR"],
             Help = "Working directory with the *.snap and *.xlog files; made when missing",
         },
+        new("instance.group_access", ConfigKind.Bool, null)
+        {
+            Flags = ["--group-access"], Environment = ["PICODATA_GROUP_ACCESS"],
+            Help = "true: its group may read the instance's files, 0640 in 0750; false: the owner alone, 0600 in 0700 (default: false, and true for a directory with data that the group can read)",
+        },
         new("instance.backup_dir", ConfigKind.Path, null)
         {
             Flags = ["--backup-dir"], Environment = ["PICODATA_BACKUP_DIR"], Help = "Root of backups: a directory, or s3://BUCKET/PREFIX (default: backup in the working directory)",
@@ -130,7 +135,10 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         {
             Flags = ["--audit"], Environment = ["PICODATA_AUDIT_LOG"], Help = "Destination of the audit log: file:PATH, pipe:COMMAND, or syslog: (default: none)",
         },
-        new("instance.deprecated_script", ConfigKind.Path, null) { LeftOutOfDefault = true },
+        new("instance.deprecated_script", ConfigKind.Path, null)
+        {
+            Flags = ["--script"], Environment = ["PICODATA_SCRIPT"], LeftOutOfDefault = true, Help = "Accepted with a warning and not run: there is no Lua here",
+        },
         new("instance.log.level", ConfigKind.LogLevel, "info")
         {
             Flags = ["--log-level"], Environment = ["PICODATA_LOG_LEVEL"], Help = "fatal, system, error, crit, warn, info, verbose or debug",
@@ -151,6 +159,11 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("instance.memtx.max_tuple_size", ConfigKind.Size, "1M")
         {
             Flags = ["--memtx-max-tuple-size"], Environment = ["PICODATA_MEMTX_MAX_TUPLE_SIZE"], Help = "Largest row",
+        },
+        new("instance.client_memory", ConfigKind.Size, null)
+        {
+            Flags = ["--client-memory"], Environment = ["PICODATA_CLIENT_MEMORY"],
+            Help = "Memory for what clients send and get, and for what their statements hold, SIZE with K, M, G or T (default: half of what rows leave)",
         },
         new("instance.iproto.enabled", ConfigKind.Bool, "true"),
         new("instance.iproto.listen", ConfigKind.Address, "127.0.0.1:3301")
@@ -217,5 +230,5 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("min_in_sync", ConfigKind.Byte, "1"),
     ];
 
-    public static ConfigParameter? Find(string path) => All.FirstOrDefault(parameter => parameter.Path == path);
+    public static ConfigParameter? Find(string path) => All.Concat(OriginalKeys.All).FirstOrDefault(parameter => parameter.Path == path);
 }

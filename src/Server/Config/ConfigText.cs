@@ -31,16 +31,18 @@ internal static class ConfigText
         return (long)count * unit;
     }
 
-    /// <summary>Host and port of <c>HOST:PORT</c>.</summary>
+    /// <summary>Host and port of <c>HOST:PORT</c>; an IPv6 address stands in brackets there, and without them in the answer.</summary>
     public static (string Host, int Port) Address(string path, string text)
     {
-        string[] parts = text.Split(':');
-        if (parts.Length != 2 || parts[0].Length == 0 || !ushort.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
+        int colon = text.LastIndexOf(':');
+        string host = colon < 0 ? "" : text[..colon];
+        bool isBracketed = host is ['[', _, .., ']'] && System.Net.IPAddress.TryParse(host[1..^1], out _);
+        if (host.Length == 0 || (!isBracketed && host.AsSpan().ContainsAny(":[]")) || !ushort.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
         {
-            throw new ConfigException($"invalid value '{text}' for `{path}`: valid format: HOST:PORT");
+            throw new ConfigException($"invalid value '{text}' for `{path}`: valid format: HOST:PORT, or [IPV6]:PORT, with a port up to 65535");
         }
 
-        return (parts[0], port);
+        return (isBracketed ? host[1..^1] : host, port);
     }
 
     /// <summary>
@@ -55,7 +57,7 @@ internal static class ConfigText
             return labels;
         }
 
-        foreach (string item in text.Split(','))
+        foreach (string item in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
             int equals = item.IndexOf('=');
             if (equals < 0)
@@ -63,7 +65,7 @@ internal static class ConfigText
                 throw new ConfigException($"invalid KEY=value: no `=` found in `{item}`");
             }
 
-            labels[item[..equals].ToUpperInvariant()] = item[(equals + 1)..].ToUpperInvariant();
+            labels[item[..equals].Trim().ToUpperInvariant()] = item[(equals + 1)..].Trim().ToUpperInvariant();
         }
 
         return labels;

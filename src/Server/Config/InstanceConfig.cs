@@ -27,6 +27,9 @@ internal sealed class InstanceConfig
     /// <summary>Tiers in the order of the file; the first is the default tier.</summary>
     public IReadOnlyList<string> TierNames { get; }
 
+    /// <summary>The file that was read, absolute; null when there was none.</summary>
+    public string? ConfigFile { get; init; }
+
     public string ClusterName => values["cluster.name"].Text;
 
     /// <summary>Of a cluster that this instance founds.</summary>
@@ -57,6 +60,12 @@ internal sealed class InstanceConfig
 
     /// <summary>Working directory, absolute.</summary>
     public string InstanceDir => Path.GetFullPath(values["instance.instance_dir"].Text);
+
+    /// <summary>Bytes; null: what the machine has decides.</summary>
+    public long? ClientMemory => Text("instance.client_memory") is { Length: > 0 } said ? ConfigText.Size("instance.client_memory", said) : null;
+
+    /// <summary>Whether the group may read the instance's files; null: where it could before.</summary>
+    public bool? GroupAccess => Text("instance.group_access") is { Length: > 0 } said ? said == "true" : null;
 
     /// <summary>Files that belong to the instance and are in its backups; it may not be there.</summary>
     public string? ShareDir => Text("instance.share_dir");
@@ -100,6 +109,8 @@ internal sealed class InstanceConfig
 
     public long MemtxMemory => ConfigText.Size("instance.memtx.memory", values["instance.memtx.memory"].Text);
 
+    public long SystemMemory => ConfigText.Size("instance.memtx.system_memory", values["instance.memtx.system_memory"].Text);
+
     public int MaxTupleSize => (int)Math.Min(int.MaxValue / 2, ConfigText.Size("instance.memtx.max_tuple_size", values["instance.memtx.max_tuple_size"].Text));
 
     public bool PgEnabled => values["instance.pgproto.enabled"].Text == "true";
@@ -111,6 +122,10 @@ internal sealed class InstanceConfig
     public bool HttpEnabled => values["instance.http.enabled"].Text == "true";
 
     public (string Host, int Port) HttpListen => Address("instance.http.listen");
+
+    /// <summary>All that the instance listens on, each by the word in its flag.</summary>
+    public IEnumerable<(string Door, (string Host, int Port) Address)> Doors =>
+        new[] { ("iproto", true, IprotoListen), ("http", HttpEnabled, HttpListen), ("pg", PgEnabled, PgListen) }.Where(door => door.Item2).Select(door => (door.Item1, door.Item3));
 
     public bool KubernetesProbes => values["instance.http.kubernetes_probes"].Text == "true";
 
@@ -194,6 +209,11 @@ internal sealed class InstanceConfig
         if (tiers.Values.All(tier => tier.GetValueOrDefault("can_vote") == "false"))
         {
             throw new ConfigException("at least one tier must be allowed to vote (`can_vote = true`)");
+        }
+
+        if (Tiers.FirstOrDefault(tier => tier.ReplicationFactor < 1) is { } none)
+        {
+            throw new ConfigException($"invalid replication factor {none.ReplicationFactor} of tier '{none.Name}': 1 is a single copy of the rows, 2 or more keep them when an instance is lost");
         }
 
         if (values["instance.iproto.enabled"].Text != "true")

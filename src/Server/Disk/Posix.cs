@@ -6,19 +6,28 @@ namespace Picodata.Server;
 /// <summary>The system calls of the disk layer, and what their errors mean. Numbers are Linux's, equal on x64 and arm64.</summary>
 internal static partial class Posix
 {
-    public const int ReadOnly = 0, ReadWrite = 2, CreateNew = 0x40 | 0x80, CloseOnExec = 0x80000;
+    public const int ReadOnly = 0, ReadWrite = 2, Create = 0x40, CreateNew = Create | 0x80, CloseOnExec = 0x80000;
     public const int LockExclusive = 2, LockNonBlocking = 4;
     public const int KeepSize = 1;
     public const int Hangup = 1;
     public const int AtCurrentDirectory = -100;
     public const uint StatxInode = 0x100, StatxBirth = 0x800;
-    public const int Interrupted = 4, NoEntry = 2, WouldBlock = 11, Exists = 17, NoSpace = 28, NotImplemented = 38, NotSupported = 95, QuotaExceeded = 122;
+    public const int NotPermitted = 1, NoEntry = 2, Interrupted = 4, BadDescriptor = 9, WouldBlock = 11, NoAccess = 13, Exists = 17, NotDirectory = 20, Invalid = 22, NoSpace = 28, ReadOnlyDisk = 30, NoLocks = 37, NotImplemented = 38,
+        NotSupported = 95, QuotaExceeded = 122;
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int open(string path, int flags, int mode);
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int close(int descriptor);
+
+    /// <summary>Gives free memory of the C heap back to the system. Only glibc has it.</summary>
+    [LibraryImport("libc")]
+    public static partial int malloc_trim(nuint kept);
+
+    /// <summary>Sets the bits that no new file gets; the former ones.</summary>
+    [LibraryImport("libc")]
+    public static partial int umask(int refused);
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int fsync(int descriptor);
@@ -28,6 +37,20 @@ internal static partial class Posix
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int flock(int descriptor, int operation);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static unsafe partial int fcntl(int descriptor, int command, long* argument);
+
+    /// <summary>
+    /// Locks all bytes of a file for this open description of it; -1 when it cannot. Unlike <see cref="flock"/> it keeps nobody from reading: copying programs on .NET ask for a flock.
+    /// </summary>
+    public static unsafe int LockBytes(int descriptor)
+    {
+        // struct flock: type and whence with 2 bytes each, start, length (0: to the end), process (0); 32 bytes
+        const int setOfDescription = 37, write = 1;
+        long* wanted = stackalloc long[4] { write, 0, 0, 0 };
+        return fcntl(descriptor, setOfDescription, wanted);
+    }
 
     [LibraryImport("libc", SetLastError = true)]
     public static partial int fallocate(int descriptor, int mode, long offset, long length);
@@ -57,7 +80,21 @@ internal static partial class Posix
     public static partial int statx(int directory, string path, int flags, uint mask, nint buffer);
 
     [LibraryImport("libc", SetLastError = true)]
+    private static unsafe partial int fstatvfs(int descriptor, ulong* buffer);
+
+    [LibraryImport("libc", SetLastError = true)]
     private static unsafe partial int sigaction(int signal, nint* next, nint* former);
+
+    [LibraryImport("libc", SetLastError = true)]
+    private static unsafe partial int getrlimit(int resource, ulong* limits);
+
+    /// <summary>How many files the process may have open at once; null where that is not known.</summary>
+    public static unsafe ulong? OpenFilesLimit()
+    {
+        const int openFiles = 7;
+        ulong* limits = stackalloc ulong[2];
+        return OperatingSystem.IsLinux() && getrlimit(openFiles, limits) == 0 ? limits[0] : null;
+    }
 
     /// <summary>Gives a signal its default again if this process ignores it; false, and nothing is changed, if not.</summary>
     public static unsafe bool StopIgnoring(int signal)
@@ -69,6 +106,19 @@ internal static partial class Posix
             return false;
         new Span<nint>(action, words).Clear();
         return sigaction(signal, action, null) == 0;
+    }
+
+    /// <summary>Bytes that an ordinary user may still write on the file system of an open file, and its size.</summary>
+    public static unsafe (long Available, long Total) Room(int descriptor, string path)
+    {
+        // struct statvfs: sizes of blocks, then all, free and available ones, 8 bytes each; 112 bytes in all
+        ulong* found = stackalloc ulong[32];
+        while (fstatvfs(descriptor, found) != 0)
+        {
+            if (Marshal.GetLastPInvokeError() != Interrupted)
+                throw Error("fstatvfs", path);
+        }
+        return ((long)(found[4] * found[1]), (long)(found[2] * found[1]));
     }
 
     /// <summary>Runs a call again while a signal interrupts it; throws what its error means.</summary>

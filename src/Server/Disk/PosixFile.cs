@@ -4,9 +4,13 @@ using Picodata.Core;
 namespace Picodata.Server;
 
 /// <summary>One open file of the real disk. <see cref="Read"/> may run beside everything but <see cref="Dispose"/>.</summary>
-internal sealed class PosixFile(string path, int descriptor) : IFile
+/// <param name="keepsFree">As of <see cref="RealFileSystem.KeepsFree"/>; null: it takes what there is.</param>
+internal sealed class PosixFile(string path, int descriptor, Func<long, long>? keepsFree = null) : IFile
 {
     private int descriptor = descriptor;
+
+    /// <summary>With a limit: up to here the file has its place on the disk. -1: not looked at yet.</summary>
+    private long ownedTo = -1;
 
     public string Path { get; } = path;
 
@@ -43,6 +47,7 @@ internal sealed class PosixFile(string path, int descriptor) : IFile
 
     public unsafe void Write(long offset, ReadOnlySpan<byte> bytes)
     {
+        Claim(offset + bytes.Length);
         int done = 0;
         fixed (byte* start = bytes)
         {
@@ -59,6 +64,7 @@ internal sealed class PosixFile(string path, int descriptor) : IFile
 
     public void Reserve(long offset, long length)
     {
+        Claim(offset + length);
         while (Posix.fallocate(Descriptor, Posix.KeepSize, offset, length) != 0)
         {
             int errno = Marshal.GetLastPInvokeError();
@@ -69,7 +75,11 @@ internal sealed class PosixFile(string path, int descriptor) : IFile
         }
     }
 
-    public void Truncate(long length) => Posix.Retry(() => Posix.ftruncate(Descriptor, length), "ftruncate", Path);
+    public void Truncate(long length)
+    {
+        Posix.Retry(() => Posix.ftruncate(Descriptor, length), "ftruncate", Path);
+        ownedTo = Math.Min(ownedTo, length);
+    }
 
     /// <remarks>fdatasync also writes the length when it changed; only times are left out.</remarks>
     public void Sync()
@@ -81,6 +91,20 @@ internal sealed class PosixFile(string path, int descriptor) : IFile
             if (errno != Posix.Interrupted)
                 throw Posix.Error("fdatasync", Path, errno);
         }
+    }
+
+    /// <summary>Refuses to grow into the room that is kept free.</summary>
+    private void Claim(long end)
+    {
+        if (keepsFree is null)
+            return;
+        ownedTo = ownedTo < 0 ? Length : ownedTo;
+        if (end <= ownedTo)
+            return;
+        (long available, long total) = Posix.Room(Descriptor, Path);
+        if (available - (end - ownedTo) < keepsFree(total))
+            throw new DiskFullException($"{Path}: no room is left but the {keepsFree(total) >> 10} KiB that are kept for votes and promises of the cluster");
+        ownedTo = end;
     }
 
     public void Dispose()

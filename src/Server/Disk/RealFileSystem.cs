@@ -10,7 +10,10 @@ namespace Picodata.Server;
 /// </summary>
 public sealed class RealFileSystem : IFileSystem
 {
-    private const int CreationMode = 0x1A4; // 0644
+    private const int CreationMode = 0x1A0; // 0640; the umask may take the group away (FileRights)
+
+    /// <summary>A regular file that is locked beside the directory: on NFS a lock of a directory is known to one machine only.</summary>
+    private const string LockName = ".lock";
 
     public RealFileSystem()
     {
@@ -18,15 +21,20 @@ public sealed class RealFileSystem : IFileSystem
             throw new PlatformNotSupportedException("the disk layer knows the durability calls of Linux only");
     }
 
+    /// <summary>
+    /// Bytes, at a total size, that files opened here leave free: writing into them is <see cref="DiskFullException"/>, and <see cref="AvailableBytes"/> does not count them. Null: none.
+    /// </summary>
+    public Func<long, long>? KeepsFree { get; init; }
+
     public IFile OpenRead(string path) => Open(path, Posix.ReadOnly);
 
     public IFile OpenReadWrite(string path) => Open(path, Posix.ReadWrite);
 
     public IFile Create(string path) => Open(path, Posix.ReadWrite | Posix.CreateNew);
 
-    public bool FileExists(string path) => File.Exists(path);
+    public bool FileExists(string path) => File.Exists(path) || IsHidden(path);
 
-    public bool DirectoryExists(string path) => Directory.Exists(path);
+    public bool DirectoryExists(string path) => Directory.Exists(path) || IsHidden(path);
 
     public void CreateDirectory(string path) => Translate(path, () => Directory.CreateDirectory(path));
 
@@ -53,7 +61,14 @@ public sealed class RealFileSystem : IFileSystem
         int descriptor = Posix.Retry(() => Posix.open(path, Posix.ReadOnly | Posix.CloseOnExec, 0), "open", path);
         try
         {
-            Posix.Retry(() => Posix.fsync(descriptor), "fsync", path);
+            while (Posix.fsync(descriptor) != 0)
+            {
+                int errno = Marshal.GetLastPInvokeError();
+                if (errno == Posix.Invalid)
+                    return; // this file system knows no sync of directories: names are as durable there as they can be
+                if (errno != Posix.Interrupted)
+                    throw Posix.Error("fsync", path, errno);
+            }
         }
         finally
         {
@@ -95,10 +110,22 @@ public sealed class RealFileSystem : IFileSystem
             _ = Posix.close(descriptor);
             throw errno == Posix.WouldBlock ? new DirectoryLockedException(path) : Posix.Error("flock", path, errno);
         }
-        return new DirectoryLock(descriptor);
+        try
+        {
+            return new DirectoryLock(descriptor, Path.Combine(path, LockName), LockFile(path));
+        }
+        catch
+        {
+            _ = Posix.close(descriptor);
+            throw;
+        }
     }
 
-    public long AvailableBytes(string path) => new DriveInfo(path).AvailableFreeSpace;
+    public long AvailableBytes(string path)
+    {
+        var drive = new DriveInfo(path);
+        return Math.Max(0, drive.AvailableFreeSpace - (KeepsFree?.Invoke(drive.TotalSize) ?? 0));
+    }
 
     public long TotalBytes(string path) => new DriveInfo(path).TotalSize;
 
@@ -117,10 +144,72 @@ public sealed class RealFileSystem : IFileSystem
         return new FileIdentity(device, found[4], birth);
     }
 
-    private static PosixFile Open(string path, int flags)
+    /// <summary>False when there is nothing, or something of another kind. What cannot be looked at is not missing: that is an error.</summary>
+    private static unsafe bool IsHidden(string path)
+    {
+        byte* found = stackalloc byte[256];
+        if (path.Length == 0 || Posix.statx(Posix.AtCurrentDirectory, path, 0, Posix.StatxInode, (nint)found) == 0)
+            return false;
+        int errno = Marshal.GetLastPInvokeError();
+        return errno is Posix.NoEntry or Posix.NotDirectory ? false : throw Posix.Error("stat", path, errno);
+    }
+
+    private PosixFile Open(string path, int flags)
     {
         int descriptor = Posix.Retry(() => Posix.open(path, flags | Posix.CloseOnExec, CreationMode), "open", path);
-        return new PosixFile(path, descriptor);
+        return new PosixFile(path, descriptor, flags == Posix.ReadOnly ? null : KeepsFree);
+    }
+
+    /// <summary>
+    /// Locks the regular file; gives its descriptor, or -1 where no file can be made or locked: then the directory's own lock is all there is. Whoever holds it removes it at his end, so the
+    /// file that was locked has to be the one that still has the name.
+    /// </summary>
+    private int LockFile(string directory)
+    {
+        string path = Path.Combine(directory, LockName);
+        while (true)
+        {
+            int descriptor = Posix.open(path, Posix.ReadWrite | Posix.Create | Posix.CloseOnExec, CreationMode);
+            if (descriptor < 0)
+            {
+                int refused = Marshal.GetLastPInvokeError();
+                if (refused == Posix.Interrupted)
+                    continue;
+                return refused is Posix.ReadOnlyDisk or Posix.NoAccess or Posix.NotPermitted or Posix.NoSpace or Posix.QuotaExceeded ? -1 : throw Posix.Error("open", path, refused);
+            }
+            if (Posix.LockBytes(descriptor) == 0)
+            {
+                if (IsStill(path, descriptor))
+                    return descriptor;
+                _ = Posix.close(descriptor);
+                continue;
+            }
+            int errno = Marshal.GetLastPInvokeError();
+            _ = Posix.close(descriptor);
+            switch (errno)
+            {
+                case Posix.Interrupted:
+                    continue;
+                case Posix.WouldBlock or Posix.NoAccess:
+                    throw new DirectoryLockedException(directory);
+                case Posix.NoLocks or Posix.NotSupported or Posix.NotImplemented or Posix.Invalid:
+                    return -1;
+                default:
+                    throw Posix.Error("fcntl", path, errno);
+            }
+        }
+    }
+
+    private bool IsStill(string path, int descriptor)
+    {
+        try
+        {
+            return Identify(path) == Identify($"/proc/self/fd/{descriptor}");
+        }
+        catch (FileNotFoundException)
+        {
+            return false;
+        }
     }
 
     private static void Translate(string path, Action action)
@@ -135,15 +224,23 @@ public sealed class RealFileSystem : IFileSystem
         }
     }
 
-    private sealed class DirectoryLock(int descriptor) : IDisposable
+    /// <param name="file">Descriptor of the regular file, or -1.</param>
+    private sealed class DirectoryLock(int directory, string path, int file) : IDisposable
     {
-        private int descriptor = descriptor;
+        private int directory = directory;
 
         public void Dispose()
         {
-            int owned = Interlocked.Exchange(ref descriptor, -1);
-            if (owned >= 0)
-                _ = Posix.close(owned);
+            int owned = Interlocked.Exchange(ref directory, -1);
+            if (owned < 0)
+                return;
+            if (file >= 0)
+            {
+                // an empty directory stays one
+                _ = Posix.unlink(path);
+                _ = Posix.close(file);
+            }
+            _ = Posix.close(owned);
         }
     }
 }

@@ -1,5 +1,6 @@
-using System.Collections.Immutable;
 using System.Net;
+using System.Security.Cryptography;
+using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Logging;
 using Picodata.Cluster;
@@ -7,14 +8,12 @@ using Picodata.Core;
 using Picodata.PgWire;
 using Picodata.Replication;
 using Picodata.Sharding;
-using Picodata.Sql;
 using Picodata.Storage;
-using Picodata.Storage.Files;
 
 namespace Picodata.Server;
 
 /// <summary>
-/// One instance as a member of its cluster: from the open iproto port through founding, joining or waking up to being Online, and back. Composition and order only;
+/// One instance as a member of its cluster: from the open iproto port through founding, joining or waking up to being Online, and back. Composition, and the order of start and stop;
 /// what is decided is decided in the Cluster and Replication rooms.
 ///
 /// Life
@@ -31,107 +30,147 @@ namespace Picodata.Server;
 /// 2. Sessions that write run here only while the data path is primary of the home.
 /// 3. An instance that is told that it is expelled, or that another process runs under its name, ends.
 /// </summary>
-internal sealed partial class ClusterInstance : IAsyncDisposable
+internal sealed class ClusterInstance : IAsyncDisposable
 {
     /// <summary>How long a stop waits for commits that wait for other members.</summary>
     public static readonly TimeSpan CommitPatience = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan FollowLimit = TimeSpan.FromSeconds(1), LeaveLimit = TimeSpan.FromMilliseconds(200);
 
-    private readonly InstanceConfig config;
-    private readonly ILoggerFactory loggers;
-    private readonly ILogger log;
-    private readonly InstanceFiles files;
-    private readonly Pulse changes = new();
-    private readonly PeerServices services = new();
-    private readonly PeerNetwork network;
+    private readonly InstanceContext here;
     private readonly string cookie;
     private readonly PeerTls? tls;
-    private readonly Chance chance = new(new Random());
-
-    /// <summary>Tells this process from others of the same directory.</summary>
-    private readonly Guid process = Guid.NewGuid();
-    private readonly TimeProvider time = TimeProvider.System;
-    private readonly SwitchedEngine sessions = new();
-    private readonly SqlInRole sql;
-    private readonly LeaseClock lease;
     private readonly CancellationTokenSource ending = new();
     private readonly List<Task> loops = [];
-    private readonly TaskCompletionSource<string> mustEnd = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private readonly Membership member;
+    private readonly InstanceRows rows;
+    private readonly GlobalRows global;
+    private readonly SpreadRows spread;
+    private readonly SqlInRole sql;
+    private readonly InstanceSessions sessions;
+    private readonly InstanceBackups backups;
+    private readonly InstanceAudit news;
+    private readonly PeerDiscovery discovery;
+    private readonly InstanceEntry entry;
+    private readonly RecoveryDesk recovery;
+    private readonly MovedStart moved;
+    private readonly StatusDesk status;
+    private readonly ClusterFacts facts;
 
     private WebApplication? port;
-    private volatile PeerIdentity identity;
-    private volatile InstanceRow? self;
-    private volatile DataPath? data;
-    private volatile ReplicatedCatalog? catalog;
-    private LeaseLedger? ledger;
-    private HeartbeatDesk? desk;
-    private HeartbeatClient? heartbeats;
-    private MembershipClient? membership;
-    private PgConnectionService? passedOn;
-    private PgConnectionService? passedOnTrusted;
-    private volatile Reign? newest;
-    private long incarnation;
-    private long boots;
-    private volatile bool isStopping;
-    private bool hasRehearsed;
 
-    /// <summary>For the cluster's round trip, which is known when the catalog starts.</summary>
-    private ClusterTimings timings = ClusterTimings.Default;
-
-    public ClusterInstance(InstanceConfig config, RecoveryChoice recovery, ILoggerFactory loggers, InstanceMetrics metrics, Action<string> die, AuditLog audit)
+    public ClusterInstance(InstanceConfig config, RecoveryChoice choice, ILoggerFactory loggers, InstanceMetrics metrics, Action<string> die, AuditLog audit)
     {
-        this.audit = audit;
-        this.config = config;
-        this.loggers = loggers;
-        log = loggers.CreateLogger("Cluster");
-        files = new InstanceFiles(config, recovery, loggers, metrics, die);
+        ILogger log = loggers.CreateLogger("Cluster");
+        var files = new InstanceFiles(config, choice, loggers, metrics, die);
+        ConfigPath.RequireNoBrokenLink(files.Directory);
         Directory.CreateDirectory(files.Directory);
         cookie = ServiceCookie.Read(files.Directory, log);
         tls = config.IprotoTls is { } paths ? PeerTls.Read(paths.Certificate, paths.Key, paths.Ca, paths.Password) : null;
-        identity = new PeerIdentity(config.ClusterName, Guid.Empty, Guid.Empty, config.InstanceName ?? "");
-        network = new PeerNetwork(new PeerProof(cookie, tls), () => identity);
-        lease = new LeaseClock(time);
-        sql = new SqlInRole(sessions, OpenEngineAsync, log);
-        Router = new SessionRouter(network, DataPrimaryAddress, () => sql.IsOpen && IsHome(), StayAsync, cancel => changes.Next.WaitAsync(cancel), time);
+        here = new InstanceContext
+        {
+            Config = config,
+            Loggers = loggers,
+            Log = log,
+            Files = files,
+            Network = new PeerNetwork(new PeerProof(cookie, tls), () => member!.Identity),
+            Audit = audit,
+            Time = TimeProvider.System,
+            Chance = new Chance(new Random()),
+            Reloading = new Reloading(log),
+            ClientMemory = ClientMemory.Of(config),
+            Ending = ending.Token,
+        };
+
+        if (tls is not null)
+        {
+            here.Reloading.Add("the certificate for other instances", tls.Renew);
+        }
+
+        // each part knows those before it
+        member = new Membership(here, () => rows!.Report(global!.HomeLsn), () => rows!.Data?.Node.LeaseBegan());
+        news = new InstanceAudit(here, member);
+        RoleEngine? engine = null;
+        sql = new SqlInRole(Sessions, (onlyReads, cancel) => engine!.OpenAsync(onlyReads, cancel), log);
+        rows = new InstanceRows(here, member, sql, news.Listen);
+        global = new GlobalRows(here, member, rows, sql);
+        spread = new SpreadRows(here, member, global, sql);
+        sessions = new InstanceSessions(here, member, rows, global, sql, Sessions);
+        backups = new InstanceBackups(here, member, rows, sql, sessions);
+        facts = new ClusterFacts(here, member);
+        var logins = new ClusterLogins(here, member, sql);
+        here.Services.Add(ClusterLogins.Procedure, (arguments, _) => logins.AnswerAsync(arguments));
+        engine = new RoleEngine(here, member, rows, global, spread, (options, path, coordinator) => backups.Offer(options with
+        {
+            Audit = news.Of(path.Database),
+            Reload = here.Reloading.Run,
+            ClientMemory = here.ClientMemory,
+            LoginSecret = SHA256.HashData([.. options.ClusterUuid.ToByteArray(), .. Encoding.UTF8.GetBytes(cookie)]),
+            ClusterFacts = facts,
+            JudgeAtHome = logins.JudgeAsync,
+        }, coordinator));
+        var peers = new PeerLooks(here);
+        status = new StatusDesk(here, member, peers) { Note = async cancel => await backups.Missing.AskAsync(cancel) + sql.DescribeOldPasswords() };
+        Gauges = new InstanceGauges(here, member, rows, status, backups);
+        recovery = new RecoveryDesk(here, member, rows, news);
+        discovery = new PeerDiscovery(here, member);
+        var beginning = new NewBeginning(here, member, peers, news);
+        entry = new InstanceEntry(here, member, rows, discovery, beginning, peers);
+        moved = new MovedStart(here, member, peers, beginning, recovery);
+        Router = new SessionRouter(here.Network, member.HomePrimaryAddress, () => sql.IsOpen && member.IsHome, sessions.StayAsync, cancel => here.Changes.Next.WaitAsync(cancel), here.Time) { WhyNobody = sessions.WhyNobody };
     }
+
+    /// <inheritdoc cref="InstanceContext.ClientMemory"/>
+    public MemoryShare Memory => here.ClientMemory;
+
+    /// <inheritdoc cref="InstanceContext.Reloading"/>
+    public Reloading Reloading => here.Reloading;
 
     /// <summary>Where sessions run.</summary>
     public ISessionRouter Router { get; }
 
     /// <summary>The engine while this instance is primary.</summary>
-    public SwitchedEngine Sessions => sessions;
+    public SwitchedEngine Sessions { get; } = new();
+
+    /// <summary>What monitoring asks.</summary>
+    public InstanceGauges Gauges { get; }
 
     /// <summary>Completes with the reason when the process must end: expelled, or superseded.</summary>
-    public Task<string> MustEnd => mustEnd.Task;
+    public Task<string> MustEnd => here.MustEnd;
+
+    /// <summary>What the operator has ordered this process to begin anew with, in the same directory; null: nothing.</summary>
+    public RecoveryChoice? Ordered => recovery.Ordered;
 
     /// <summary>Name in the cluster.</summary>
-    public string Name => self!.Name;
+    public string Name => member.Self.Name;
 
     /// <summary>Starts until the instance is Online; then clients can be served. Cancelled also by an order to begin anew (<see cref="Ordered"/>).</summary>
     public async Task StartAsync(CancellationToken outer)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(outer, ordered.Token);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(outer, recovery.WhenOrdered);
         CancellationToken stop = either.Token;
-        Database? existing = await OpenExistingAsync(stop);
+        Database? existing = await entry.OpenExistingAsync(stop);
         await OpenPortAsync(stop);
-        string reason = await EnterAsync(existing, stop);
-        AuditEntry(reason);
+        string reason = await entry.EnterAsync(existing, stop);
+        news.TellEntry(reason);
         Serve();
-        loops.Add(RunAsync("heartbeats", heartbeats!.RunAsync));
-        loops.Add(RunAsync("superseded", WatchSupersededAsync));
-        loops.Add(RunAsync("governor", GovernorOf(catalog!).RunAsync));
-        loops.Add(RunAsync("membership", WatchMembershipAsync));
-        loops.Add(RunAsync("audit", AuditNewsAsync));
-        await ActivateAsync(reason, stop);
-        files.ForgetPendingUuid();
-        loops.Add(RunAsync("reigns", FollowReignsAsync));
-        loops.Add(RunAsync("roles", FollowRoleAsync));
-        loops.Add(RunAsync("global rows", FollowGlobalRowsAsync));
-        loops.Add(RunAsync("copies", ReplaceCopiesAsync));
-        loops.Add(RunAsync("sentinel", WatchOfflineAsync));
-        loops.Add(RunAsync("scheduled backups", FollowScheduleAsync));
-        BeginArchive();
+        Begin("client memory", cancel => ClientMemory.GiveBackAsync(here.ClientMemory, here.Time, cancel));
+        Begin("heartbeats", member.Heartbeats.RunAsync);
+        Begin("superseded", member.WatchSupersededAsync);
+        Begin("governor", member.GovernAsync);
+        Begin("membership", cancel => member.WatchAsync(TellChanges, cancel));
+        Begin("audit", news.TellNewsAsync);
+        await moved.WhileAsync(member.ActivateAsync(reason, stop), stop);
+        here.Files.ForgetPendingUuid();
+        Begin("reigns", rows.FollowReignsAsync);
+        Begin("roles", sessions.FollowRoleAsync);
+        Begin("global rows", global.FollowAsync);
+        Begin("copies", rows.ReplaceCopiesAsync);
+        Begin("position", rows.NotePositionAsync);
+        Begin("sentinel", member.WatchOfflineAsync);
+        Begin("scheduled backups", backups.Schedule.FollowAsync);
+        backups.Archive.Begin();
     }
 
     /// <summary>Sessions of a client door end with the instance's reign.</summary>
@@ -140,8 +179,8 @@ internal sealed partial class ClusterInstance : IAsyncDisposable
     /// <summary>Tells the cluster, lets another take over where there is one, and waits for that a while.</summary>
     public async Task HandOverAsync(CancellationToken deadline)
     {
-        isStopping = true;
-        if (self is null || catalog is null)
+        member.IsStopping = true;
+        if (member.SelfIfKnown is null || member.CatalogIfOpen is null)
         {
             return;
         }
@@ -149,7 +188,7 @@ internal sealed partial class ClusterInstance : IAsyncDisposable
         if (Ordered is not null)
         {
             // there is nobody to hand over to, and nobody to acknowledge what still waits
-            await EndCommitsAsync();
+            await rows.EndCommitsAsync();
             return;
         }
 
@@ -157,10 +196,10 @@ internal sealed partial class ClusterInstance : IAsyncDisposable
         limit.CancelAfter(TimeSpan.FromSeconds(5));
         try
         {
-            await membership!.UpdateAsync(Update(StateVariant.Offline, "shutdown"), LeaderAddresses, limit.Token);
-            while ((data?.Node.Role is ReplicationRole.Primary or ReplicationRole.Fenced || sql.IsOpen) && HasSuccessor())
+            await member.Client.UpdateAsync(member.Update(StateVariant.Offline, "shutdown"), member.LeaderAddresses, limit.Token);
+            while ((rows.Data?.Node.Role is ReplicationRole.Primary or ReplicationRole.Fenced || sql.IsOpen) && member.HasSuccessor)
             {
-                await UntilAsync(changes.Next, TimeSpan.FromMilliseconds(20), limit.Token);
+                await here.UntilAsync(here.Changes.Next, TimeSpan.FromMilliseconds(20), limit.Token);
             }
 
             await LeaveAsync(limit.Token);
@@ -168,7 +207,7 @@ internal sealed partial class ClusterInstance : IAsyncDisposable
         catch (Exception problem) when (problem is PeerException or OperationCanceledException)
         {
             string reason = problem is PeerException ? problem.Message : "no leader of the cluster answered in time, or nobody took over";
-            log.LogWarning("the instance stops without having handed over: {Reason}", reason);
+            here.Log.LogWarning("the instance stops without having handed over: {Reason}", reason);
         }
     }
 
@@ -178,106 +217,86 @@ internal sealed partial class ClusterInstance : IAsyncDisposable
     /// </summary>
     private async Task LeaveAsync(CancellationToken cancel)
     {
-        if (data is not { Node.Role: ReplicationRole.Following } path)
+        if (rows.Data is not { Node.Role: ReplicationRole.Following } path)
         {
             return;
         }
 
-        Reign? Present() => ClusterModel.From(catalog!.Image).ReignOf(self!.ReplicasetName);
-        if (HasSuccessor())
+        Reign? Present() => member.Model.ReignOf(member.Self.ReplicasetName);
+        if (member.HasSuccessor)
         {
-            await UntilAsync(() => path.Node.Role != ReplicationRole.Following || path.Node.Position.Term == Present()?.Term, FollowLimit, cancel);
+            await here.UntilAsync(() => path.Node.Role != ReplicationRole.Following || path.Node.Position.Term == Present()?.Term, FollowLimit, cancel);
             await path.Node.DisposeAsync();
         }
 
-        await UntilAsync(() => Present() is not { } reign || (!reign.InSync.Contains(self!.Name) && IsHeard(reign)), LeaveLimit, cancel);
+        await here.UntilAsync(() => Present() is not { } reign || (!reign.InSync.Contains(member.Self.Name) && IsHeard(reign)), LeaveLimit, cancel);
     }
 
     /// <summary>
     /// The primary follows this word already. If the catalog's leader goes before that, the primary hears of it from the next one, and its commits wait until then.
     /// </summary>
     private bool IsHeard(Reign reign) =>
-        !catalog!.IsLeader || (desk!.Look().TryGetValue(reign.Primary, out InstanceSight? primary) && primary.Report.ReignEpoch >= reign.Epoch);
+        !member.Catalog.IsLeader || (member.Desk.Look().TryGetValue(reign.Primary, out InstanceSight? primary) && primary.Report.ReignEpoch >= reign.Epoch);
 
-    private async Task UntilAsync(Func<bool> isDone, TimeSpan limit, CancellationToken cancel)
-    {
-        for (long begun = time.GetTimestamp(); !isDone() && time.GetElapsedTime(begun) < limit;)
-        {
-            await UntilAsync(changes.Next, TimeSpan.FromMilliseconds(10), cancel);
-        }
-    }
-
-    /// <summary>
-    /// Nothing is committed here any more: commits that still wait for other members are answered with 40003. Without it an instance whose cluster has no
-    /// majority, as when all are stopped at once, would wait for its sessions and they for others.
-    /// </summary>
-    public async Task EndCommitsAsync()
-    {
-        if (data is { } path)
-        {
-            await path.Node.DisposeAsync();
-        }
-    }
+    /// <inheritdoc cref="InstanceRows.EndCommitsAsync"/>
+    public Task EndCommitsAsync() => rows.EndCommitsAsync();
 
     public async ValueTask DisposeAsync()
     {
         await ending.CancelAsync();
         await Task.WhenAll(loops);
         Task sessionsEnd = sql.CloseAsync("the instance is being stopped");
-        if (await Task.WhenAny(sessionsEnd, Task.Delay(CommitPatience, time)) != sessionsEnd)
+        if (await Task.WhenAny(sessionsEnd, Task.Delay(CommitPatience, here.Time)) != sessionsEnd)
         {
-            await EndCommitsAsync();
+            await rows.EndCommitsAsync();
         }
 
         await sessionsEnd;
-        await EndArchiveAsync();
+        await backups.Archive.EndAsync();
         if (port is not null)
         {
             using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(1));
             await port.StopAsync(limit.Token);
         }
 
-        if (data is not null)
+        if (rows.Data is { } served)
         {
-            await data.Node.DisposeAsync();
+            await served.Node.DisposeAsync();
         }
 
-        if (catalog is not null)
+        if (member.CatalogIfOpen is { } catalog)
         {
             await catalog.DisposeAsync();
         }
 
-        if (data is not null)
-        {
-            await data.Database.DisposeAsync();
-        }
+        await rows.CloseAsync();
 
         if (port is not null)
         {
             await port.DisposeAsync();
         }
 
-        await network.DisposeAsync();
+        await here.Network.DisposeAsync();
         ending.Dispose();
-        ordered.Dispose();
+        recovery.Dispose();
     }
 
     private async Task OpenPortAsync(CancellationToken stop)
     {
-        services.Add(".proc_discover", (arguments, _) => AnswerDiscovery(arguments));
-        (string host, int number) = config.IprotoListen;
+        here.Services.Add(".proc_discover", (arguments, _) => discovery.AnswerDiscovery(arguments));
+        (string host, int number) = here.Config.IprotoListen;
         IPEndPoint listen = ListenAddress.Of(host, number);
         if (cookie.Length == 0 && tls is null && !IPAddress.IsLoopback(listen.Address))
         {
-            log.LogWarning(
+            here.Log.LogWarning(
                 "there is no {File} in {Directory}: whoever reaches {Host}:{Port} can act as an instance of this cluster, and as admin; write the same password into that file on all instances",
-                ServiceCookie.FileName, files.Directory, host, number);
+                ServiceCookie.FileName, here.Files.Directory, host, number);
         }
 
-        var door = new PeerDoor(services, cookie, () => identity, loggers.CreateLogger("Iproto"), ending.Token, tls);
+        var door = new PeerDoor(here.Services, cookie, () => member.Identity, here.Loggers.CreateLogger("Iproto"), ending.Token, tls);
         try
         {
-            port = await ClusterDoor.OpenAsync(listen, door, loggers, stop);
+            port = await ClusterDoor.OpenAsync(listen, door, here.Loggers, stop);
         }
         catch (IOException taken)
         {
@@ -285,35 +304,33 @@ internal sealed partial class ClusterInstance : IAsyncDisposable
         }
     }
 
-    // ---- what others may ask of this instance
-
+    /// <summary>What others may ask of this instance.</summary>
     private void Serve()
     {
-        ICatalog words = catalog!;
-        var route = new LeaderRoute(words, network);
-        var joins = new JoinDesk(words, route, chance, time);
-        var activations = new ActivationDesk(words, route, chance, time, desk!);
-        var expels = new ExpelDesk(words, route, chance, time);
-        var members = new MemberDesk(() => data?.Node, () => self!.ReplicasetName, words, time);
+        ICatalog words = member.Catalog;
+        var route = new LeaderRoute(words, here.Network);
+        var joins = new JoinDesk(words, route, here.Chance, here.Time);
+        var activations = new ActivationDesk(words, route, here.Chance, here.Time, member.Desk);
+        var expels = new ExpelDesk(words, route, here.Chance, here.Time);
+        var members = new MemberDesk(() => rows.Data?.Node, () => member.Self.ReplicasetName, words, here.Time);
+        PeerServices services = here.Services;
         services.Add(JoinDesk.Procedure, joins.AnswerAsync);
         services.Add(ActivationDesk.Procedure, activations.AnswerAsync);
         services.Add(ExpelDesk.Procedure, expels.AnswerAsync);
         services.Add(MemberDesk.FenceProcedure, (arguments, cancel) => AndLook(members.FenceAsync(arguments, cancel)));
         services.Add(MemberDesk.DemoteProcedure, (arguments, cancel) => AndLook(members.DemoteAsync(arguments, cancel)));
-        services.Add(StatusCommand.Procedure, StatusAsync);
-        services.Add(RecoverySight.Procedure, TellSightAsync);
-        services.Add(RecoveryOrder.Procedure, TakeOrderAsync);
-        services.AddService(HeartbeatDesk.Service, desk!.ServeAsync);
-        services.AddService(DataPath.Service, ServeReplicationAsync);
-        services.AddService(GlobalFollower.Service, ServeGlobalRowsAsync);
-        services.AddService(BranchService.Service, ServeBranchAsync);
-        services.Add(CurrentProcedure, AnswerCurrentAsync);
-        services.Add(ConfigurationProcedure, (_, _) => new(TellConfiguration()));
-        passedOn = new PgConnectionService(sessions, new PgWireOptions(), time, loggers.CreateLogger("PgProto"));
-        passedOnTrusted = new PgConnectionService(sessions, new PgWireOptions { TrustedUser = "admin" }, time, loggers.CreateLogger("Admin"));
-        sql.Doors.Add(passedOn);
-        sql.Doors.Add(passedOnTrusted);
-        services.AddService(SessionRouter.Service, ServeSessionAsync);
+        services.Add(StatusCommand.Procedure, status.StatusAsync);
+        services.Add(ClusterFacts.Procedure, (_, _) => ValueTask.FromResult(facts.Answer()));
+        services.Add(RecoverySight.Procedure, recovery.TellSightAsync);
+        services.Add(RecoveryOrder.Procedure, recovery.TakeOrderAsync);
+        services.AddService(HeartbeatDesk.Service, member.Desk.ServeAsync);
+        services.AddService(DataPath.Service, rows.ServeAsync);
+        services.AddService(GlobalFollower.Service, global.ServeAsync);
+        services.AddService(BranchService.Service, spread.ServeAsync);
+        services.Add(GlobalRows.CurrentProcedure, global.AnswerCurrentAsync);
+        backups.Serve();
+        sessions.OpenDoors();
+        services.AddService(SessionRouter.Service, sessions.ServeAsync);
     }
 
     private async ValueTask<ReadOnlyMemory<byte>> AndLook(ValueTask<ReadOnlyMemory<byte>> call)
@@ -324,91 +341,18 @@ internal sealed partial class ClusterInstance : IAsyncDisposable
         }
         finally
         {
-            changes.Beat();
+            here.Changes.Beat();
         }
     }
 
-    private Task ServeReplicationAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
-        data is { } path
-            ? path.Node.ServeAsync(opening, stream, cancel)
-            : throw new PeerException(PeerFailure.Refused, "the instance has no open data at the moment");
-
-    /// <summary>Who comes to a new primary before it runs sessions waits here for the moment that is missing, not at its own door for the next try.</summary>
-    private async Task ServeSessionAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
+    private void TellChanges(ClusterModel model)
     {
-        for (Task next = changes.Next; !(sql.IsOpen && IsHome()); next = changes.Next)
-        {
-            if (!IsHome() || ClusterModel.From(catalog!.Image).ReignOf(self!.ReplicasetName)?.Primary != self.Name)
-            {
-                throw new PeerException(PeerFailure.Refused, "the instance is not the primary that holds the rows: it runs no sessions of others");
-            }
-
-            await UntilAsync(next, RoleInterval, cancel);
-        }
-
-        (string? trusted, string? address) = SessionRouter.Read(opening);
-        await (trusted switch
-        {
-            null => passedOn!.RunAsync(stream, address, cancel),
-            "admin" => passedOnTrusted!.RunAsync(stream, address, cancel),
-            _ => throw new PeerException(PeerFailure.Refused, $"user \"{trusted}\" cannot be taken for proved"),
-        });
+        Gauges.Advise(model);
+        news.TellMembers(model);
     }
 
-    /// <summary>The leader knows who is connected and how far; who does not lead asks it, and tells what the catalog says when it does not answer.</summary>
-    private async ValueTask<ReadOnlyMemory<byte>> StatusAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel)
-    {
-        bool leads = catalog!.IsLeader;
-        if (!leads && !arguments.Span.SequenceEqual(StatusCommand.OfThisInstance) && catalog.LeaderAddress is { } leader)
-        {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-            limit.CancelAfter(LookLimit);
-            try
-            {
-                return await network.CallAsync(leader, StatusCommand.Procedure, StatusCommand.OfThisInstance.ToArray(), limit.Token);
-            }
-            catch (Exception silent) when (silent is PeerException or OperationCanceledException && !cancel.IsCancellationRequested)
-            {
-                log.LogDebug("the leader at {Address} does not tell the status: {Reason}", leader, silent.Message);
-            }
-        }
-
-        IReadOnlyDictionary<string, InstanceSight> sights = leads ? desk!.Look() : ImmutableDictionary<string, InstanceSight>.Empty;
-        ClusterModel model = ClusterModel.From(catalog.Image);
-        string text = ClusterStatus.Full(model, sights, VotersInForce(model, sights));
-        if (!leads && catalog.LeaderAddress is null)
-        {
-            text += $"\n NO LEADER: this is what {self!.Name} knew last. When it stays so: picodata recover --plan --peer {config.IprotoAdvertise}\n";
-        }
-
-        var writer = new MsgPackWriter();
-        writer.WriteString(text);
-        return writer.WrittenMemory;
-    }
-
-    /// <summary>The voters' addresses; empty for one whose instance has come back without its Raft files, and is not admitted anew yet.</summary>
-    private ImmutableArray<string> VotersInForce(ClusterModel model, IReadOnlyDictionary<string, InstanceSight> sights)
-    {
-        HashSet<string> lost =
-        [
-            .. model.Instances.Values.Where(row => sights.TryGetValue(row.Name, out InstanceSight? sight) && catalog!.IsVoteLost(model.AddressOf(row) ?? "", sight.Report.VoterId))
-                .Select(row => model.AddressOf(row)!),
-        ];
-        return [.. catalog!.Voters.Select(voter => lost.Contains(voter) ? "" : voter)];
-    }
-
-    private GovernorLoop GovernorOf(ReplicatedCatalog words)
-    {
-        var tools = new GovernorTools(words, words, desk!, ledger!, new MemberCalls(network, timings), timings, time, chance, loggers.CreateLogger("Governor"))
-        {
-            Resign = words.ResignAsync,
-        };
-        return new GovernorLoop(self!.Name, tools);
-    }
-
-    // ---- helpers of the loops
-
-    private Task RunAsync(string name, Func<CancellationToken, Task> loop) => Task.Run(async () =>
+    /// <summary>Something that goes on as long as the instance lives.</summary>
+    private void Begin(string name, Func<CancellationToken, Task> loop) => loops.Add(Task.Run(async () =>
     {
         try
         {
@@ -420,50 +364,8 @@ internal sealed partial class ClusterInstance : IAsyncDisposable
         }
         catch (Exception failure)
         {
-            log.LogError(failure, "{Loop} failed", name);
-            mustEnd.TrySetResult($"an internal part failed ({name}: {failure.Message}); start the instance again");
+            here.Log.LogError(failure, "{Loop} failed", name);
+            here.End($"an internal part failed ({name}: {failure.Message}); start the instance again");
         }
-    });
-
-    private IReadOnlyList<string> LeaderAddresses()
-    {
-        var addresses = new List<string>();
-        if (catalog?.LeaderAddress is { } leader)
-        {
-            addresses.Add(leader);
-        }
-
-        if (catalog is not null)
-        {
-            addresses.AddRange(catalog.Voters.Where(voter => !addresses.Contains(voter)));
-        }
-
-        addresses.AddRange(config.Peers.Where(peer => !addresses.Contains(peer)));
-        return addresses;
-    }
-
-    private InstanceUpdate Update(StateVariant target, string reason) => new(
-        identity.ClusterUuid, self!.Name, self.Uuid, target, reason, FailureDomain.From(config.FailureDomain), ProgramVersion.Text,
-        config.IprotoAdvertise, config.PgEnabled ? config.PgAdvertise : null, config.HttpEnabled ? config.HttpAdvertise : null, Interlocked.Read(ref incarnation), 0, process, boots);
-
-    private bool HasSuccessor() =>
-        ClusterModel.From(catalog!.Image).ReignOf(self!.ReplicasetName) is { InSync.Count: > 1 };
-
-    /// <summary>iproto address of the primary of the replicaset that holds all rows, or null when none is known, or it is this instance.</summary>
-    private string? DataPrimaryAddress() => PrimaryAddress(static model => model.DataReplicaset);
-
-    private string? PrimaryAddress(Func<ClusterModel, string?> replicaset)
-    {
-        if (catalog is not { } words)
-        {
-            return null;
-        }
-
-        ClusterModel model = ClusterModel.From(words.Image);
-        return replicaset(model) is { } name && model.ReignOf(name) is { } reign && reign.Primary != self?.Name
-            && model.Instances.TryGetValue(reign.Primary, out InstanceRow? primary) ? model.AddressOf(primary) : null;
-    }
-
-    /// <summary>Member of the replicaset where sessions write.</summary>
-    private bool IsHome() => ClusterModel.From(catalog!.Image).DataReplicaset is { } name && name == self?.ReplicasetName;
+    }));
 }

@@ -1,3 +1,5 @@
+using System.Text.Encodings.Web;
+using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -50,26 +52,31 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
         {
             case "/metrics":
                 context.Response.ContentType = InstanceMetrics.ContentType;
-                return metrics.WriteAsync(context.Response.Body, instance.Measure, context.RequestAborted);
+                return metrics.WriteAsync(context.Response.Body, instance.Gauges.Measure, context.RequestAborted);
             case "/api/v1/health/live" when hasProbes:
                 return AnswerAsync(context, null);
             case "/api/v1/health/ready" when hasProbes:
-                return AnswerAsync(context, WhyNotReady);
+                return AnswerAsync(context, WhyNotReady, instance.Gauges.Trouble);
             case "/api/v1/health/startup" when hasProbes:
-                hasStarted |= WhyNotReady is null && instance.IsReplicasetReady;
-                return AnswerAsync(context, hasStarted ? null : WhyNotReady ?? "the replicaset has not had all its members yet");
+                hasStarted |= WhyNotReady is null && instance.Gauges.IsReplicasetReady;
+                return AnswerAsync(context, hasStarted ? null : WhyNotReady ?? "the replicaset has not had all its members yet: they must be allowed to start meanwhile (StatefulSet: podManagementPolicy: Parallel)");
             default:
                 context.Response.StatusCode = 404;
                 return Task.CompletedTask;
         }
     }
 
-    private string? WhyNotReady => instance.WhyNotReady ?? (IsServing ? null : "clients are not served");
+    private string? WhyNotReady => instance.Gauges.WhyNotReady ?? (IsServing ? null : "clients are not served");
 
-    private static Task AnswerAsync(HttpContext context, string? trouble)
+    /// <param name="reason">Null: yes.</param>
+    /// <param name="trouble">What is not as it should be although the answer is yes.</param>
+    private static Task AnswerAsync(HttpContext context, string? reason, string? trouble = null)
     {
-        context.Response.StatusCode = trouble is null ? 200 : 503;
+        context.Response.StatusCode = reason is null ? 200 : 503;
         context.Response.ContentType = "application/json";
-        return context.Response.WriteAsync(trouble is null ? Good : $$"""{"status":"not_ready","reason":"{{trouble}}"}""");
+        return context.Response.WriteAsync(
+            reason is not null ? $$"""{"status":"not_ready","reason":"{{Escape(reason)}}"}""" : trouble is not null ? $$"""{"status":"ok","trouble":"{{Escape(trouble)}}"}""" : Good);
     }
+
+    private static string Escape(string text) => JsonEncodedText.Encode(text, JavaScriptEncoder.UnsafeRelaxedJsonEscaping).Value;
 }

@@ -13,15 +13,21 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
     /// <summary>Environment variable with the password that admin gets in a new cluster.</summary>
     public const string AdminPasswordVariable = "PICODATA_ADMIN_PASSWORD";
 
-    private const string PendingUuidName = "instance_uuid";
+    private const string PendingUuidName = InstanceData.JoinFile, FormerName = "instance_name";
+
+    /// <summary>Bytes of the disk that data leave to <see cref="Disk"/>, at most.</summary>
+    private const long KeptFree = 8 << 20;
 
     /// <summary>What a directory holds of its instance beside its data: who it is, what it has promised, its vote.</summary>
-    public static readonly IReadOnlyList<string> Identity = [InstanceIdentity.FileName, PendingUuidName, PromiseFile.FileName, ReplicatedCatalog.RaftFolder];
+    public static readonly IReadOnlyList<string> Identity = [InstanceIdentity.FileName, PendingUuidName, FormerName, PromiseFile.FileName, LastPosition.FileName, ReplicatedCatalog.RaftFolder];
+
+    private TaskCompletionSource nextCommit = new();
 
     /// <summary>File with the UUID of an instance whose join has not come to its end: the next start asks with the same.</summary>
     private string PendingUuidFile => Path.Combine(config.InstanceDir, PendingUuidName);
 
-    public IFileSystem Disk => Environment.Files;
+    /// <summary>For the few bytes that the cluster lives by: identity, promises, votes. They find room where the data find none any more.</summary>
+    public IFileSystem Disk { get; } = new RealFileSystem();
 
     /// <summary>The order to begin a new cluster on this directory alone, or null.</summary>
     public RescueOrder? Rescue => recovery.Rescue;
@@ -38,10 +44,18 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
     public string Directory => config.InstanceDir;
 
     /// <summary>What storage reaches the world with.</summary>
-    public StorageEnvironment Environment { get; } = new(new RealFileSystem()) { Log = loggers.CreateLogger("Storage"), OnFatal = die, OnAcknowledged = metrics.Acknowledged };
+    public StorageEnvironment Environment => field ??= new StorageEnvironment(new RealFileSystem { KeepsFree = static total => Math.Min(KeptFree, total / 50) }) { Log = loggers.CreateLogger("Storage"), OnFatal = die, OnAcknowledged = TellAcknowledged };
+
+    /// <summary>Completes with the next commit that is acknowledged. For one who waits.</summary>
+    public Task NextCommit()
+    {
+        var next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Interlocked.Exchange(ref nextCommit, next);
+        return next.Task;
+    }
 
     /// <summary>False for a directory that never held an instance's data.</summary>
-    public bool HasSnapshot => System.IO.Directory.EnumerateFiles(Directory, "*.snap").Any();
+    public bool HasData => InstanceData.IsIn(Disk, Directory);
 
     /// <summary>True when a join has been begun here and not ended.</summary>
     public bool HasPendingUuid => File.Exists(PendingUuidFile);
@@ -55,6 +69,7 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
         {
             Directory = Directory,
             MemtxMemory = config.MemtxMemory,
+            SystemMemory = config.SystemMemory,
             MaxTupleSize = config.MaxTupleSize,
             ForceRecovery = recovery.Force,
             RecoverToGap = recovery.ToGap,
@@ -82,16 +97,18 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
             BucketCount = (int)config.BucketCount,
             ReplicationFactor = config.ReplicationFactor,
             FailureDomain = config.FailureDomain,
-            AdminPassword = System.Environment.GetEnvironmentVariable(AdminPasswordVariable),
+            AdminPassword = System.Environment.GetEnvironmentVariable(AdminPasswordVariable)?.TrimEnd('\r', '\n'),
             IprotoAddress = config.IprotoAdvertise,
             PgprotoAddress = config.PgAdvertise,
             HttpAddress = config.HttpAdvertise,
             Version = ProgramVersion.Text,
-            InstanceDirectory = Directory,
             OwnsTopology = false,
         };
         return SqlEngine.OpenAsync(database, settle?.Invoke(options) ?? options, TimeProvider.System, Random.Shared, loggers.CreateLogger("Sql"), stop);
     }
+
+    /// <summary>The name that a restored instance had, for its first start; null when there is none, or the configuration gives another.</summary>
+    private string? NameBefore => config.InstanceName is null && Disk.FileExists(Path.Combine(Directory, FormerName)) ? File.ReadAllText(Path.Combine(Directory, FormerName)) : null;
 
     /// <summary>The UUID to join with: that of an attempt that was cut off, else a new one, kept until <see cref="ForgetPendingUuid"/>.</summary>
     public Guid PendingUuid()
@@ -101,29 +118,61 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
             return kept;
         }
 
-        return LetJoin(Disk, Directory);
+        return LetJoin(Disk, Directory, Guid.NewGuid());
     }
 
     /// <summary>From now on an instance that starts in the directory joins a cluster, and never begins one.</summary>
-    public static Guid LetJoin(IFileSystem disk, string directory)
+    /// <param name="drawn">The UUID that it asks with.</param>
+    public static Guid LetJoin(IFileSystem disk, string directory, Guid drawn)
     {
-        Guid drawn = Guid.NewGuid();
-        string name = Path.Combine(directory, PendingUuidName), unfinished = name + ".inprogress";
-        using (FileStream file = File.Create(unfinished))
-        {
-            file.Write(System.Text.Encoding.ASCII.GetBytes(drawn.ToString("D")));
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(unfinished, name, overwrite: true);
-        disk.SyncDirectory(directory);
+        Write(disk, directory, PendingUuidName, drawn.ToString("D"));
         return drawn;
     }
 
-    public void ForgetPendingUuid() => File.Delete(PendingUuidFile);
+    /// <summary>The instance that starts in the directory asks for this name.</summary>
+    public static void KeepName(IFileSystem disk, string directory, string name) => Write(disk, directory, FormerName, name);
+
+    /// <summary>Nobody asks for the former name any more; false when there was none.</summary>
+    public bool ForgetName()
+    {
+        bool isThere = NameBefore is not null;
+        File.Delete(Path.Combine(Directory, FormerName));
+        return isThere;
+    }
+
+    private static void Write(IFileSystem disk, string directory, string file, string text)
+    {
+        string name = Path.Combine(directory, file), unfinished = name + ".inprogress";
+        if (disk.FileExists(unfinished))
+        {
+            disk.Delete(unfinished);
+        }
+
+        using (IFile made = disk.Create(unfinished))
+        {
+            made.Write(0, System.Text.Encoding.UTF8.GetBytes(text));
+            made.Sync();
+        }
+
+        disk.Rename(unfinished, name);
+        disk.SyncDirectory(directory);
+    }
+
+    /// <summary>The instance has its place, or was refused one.</summary>
+    public void ForgetPendingUuid()
+    {
+        File.Delete(PendingUuidFile);
+        ForgetName();
+    }
+
+    private void TellAcknowledged(TimeSpan elapsed)
+    {
+        metrics.Acknowledged(elapsed);
+        nextCommit.TrySetResult();
+    }
 
     /// <summary>What this instance asks for when it joins.</summary>
     public JoinRequest JoinRequest(Guid uuid) => new(
-        config.ClusterName, uuid, config.InstanceName, config.ReplicasetName, config.Tier, FailureDomain.From(config.FailureDomain), ProgramVersion.Text,
+        config.ClusterName, uuid, config.InstanceName ?? NameBefore, config.ReplicasetName, config.Tier, FailureDomain.From(config.FailureDomain), ProgramVersion.Text,
         config.IprotoAdvertise, config.PgEnabled ? config.PgAdvertise : null, config.HttpEnabled ? config.HttpAdvertise : null);
 }

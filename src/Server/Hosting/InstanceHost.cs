@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -6,6 +7,7 @@ using Microsoft.Extensions.Logging;
 using Picodata.Backup;
 using Picodata.Core;
 using Picodata.PgWire;
+using Picodata.Storage;
 
 namespace Picodata.Server;
 
@@ -27,6 +29,8 @@ internal sealed class InstanceHost
     private readonly ILogger log;
     private readonly InstanceMetrics metrics = new();
     private readonly AuditLog audit;
+    private bool hasStarted;
+    private volatile Reloading? reloading;
 
     private InstanceHost(InstanceConfig config, ILoggerFactory loggers, AuditLog audit)
     {
@@ -41,19 +45,13 @@ internal sealed class InstanceHost
     {
         using LogDestination destination = LogDestination.Open("instance.log.destination", config.LogDestination);
         using var logging = new LineLogging(destination, LineLogging.LevelOf(config.LogLevel), config.LogsJson, TimeProvider.System);
-        using ILoggerFactory loggers = LoggerFactory.Create(builder => builder
-            .SetMinimumLevel(LogLevel.Trace)
-            .AddFilter("Microsoft", LogLevel.Warning)
-            .AddFilter("Microsoft.Extensions.Hosting", LogLevel.Critical) // its errors are thrown, too, and told in a sentence
-            .AddFilter("DotNext", LogLevel.Error)
-            .AddFilter("RaftCluster", LogLevel.Error)
-            .AddFilter("GenericServer", LogLevel.Critical)
-            .AddProvider(logging));
+        using ILoggerFactory loggers = logging.CreateFactory();
         await using AuditLog audit = AuditLog.Open(config.Audit, loggers.CreateLogger("Audit"), TimeProvider.System);
         var host = new InstanceHost(config, loggers, audit);
         host.Announce(warnings);
         PrepareThreads();
         using var stop = new StopSignal(cancel);
+        using PosixSignalRegistration hangup = Hangup.Hear(() => host.reloading?.Run());
         try
         {
             return await host.ServeAsync(recovery, stop.Token);
@@ -63,9 +61,10 @@ internal sealed class InstanceHost
             host.log.LogInformation("stopped before the instance was ready");
             return 0;
         }
-        catch (Exception problem) when (problem is Core.CorruptionException or Core.DirectoryLockedException or Core.DbException or ConfigException or IOException)
+        catch (Exception problem)
         {
-            host.log.LogCritical("the instance cannot start: {Reason}", problem.Message);
+            host.log.LogCritical("the instance {What}: {Reason}", host.hasStarted ? "ends" : "cannot start", Failure.Describe(problem));
+            host.log.LogDebug("where that happened: {Trace}", problem);
             if (problem is Core.CorruptionException)
             {
                 audit.Tell(new AuditEvent("integrity_violation", AuditSeverity.High, "admin", "data of the instance are damaged") { Fields = [("error", problem.Message)] });
@@ -94,6 +93,11 @@ internal sealed class InstanceHost
             log.LogWarning("{Warning}", warning);
         }
 
+        if (MachineMemory.Own.Warn(config.MemtxMemory) is { } tooMuch)
+        {
+            log.LogWarning("{Warning}", tooMuch);
+        }
+
         foreach (string path in config.WithoutEffect)
         {
             log.LogWarning("`{Path}` is set, but this release does not use it yet", path);
@@ -120,13 +124,22 @@ internal sealed class InstanceHost
         audit.Tell(new AuditEvent("local_startup", AuditSeverity.Low, "admin", "instance is starting"));
         bool isNew;
         await using var instance = new ClusterInstance(config, recovery, loggers, metrics, Die, audit);
+        reloading = instance.Reloading;
         using (new RealFileSystem().LockDirectory(config.InstanceDir))
         {
             // a second process in the directory is told of the first, not of a port that is taken
             RestorePlace.FinishInterrupted(new RealFileSystem(), config.InstanceDir, InstanceFiles.Identity);
-            isNew = !Directory.EnumerateFiles(config.InstanceDir, "*.snap").Any();
+            isNew = !InstanceData.IsIn(new RealFileSystem(), config.InstanceDir);
+            if (isNew)
+            {
+                InstanceData.RequireNoneBelow(new RealFileSystem(), config.InstanceDir);
+            }
+            FileRights.Settle(config, isNew, log);
         }
 
+        // refused before anything is written
+        using var socket = new SocketPath(config.AdminSocket);
+        ListenAddress.Check(config.Doors);
         var http = new HttpDoor(instance, metrics, config.KubernetesProbes);
         await using WebApplication? monitoring = config.HttpEnabled ? await http.OpenAsync(config.HttpListen, loggers, stop) : null;
         try
@@ -142,9 +155,14 @@ internal sealed class InstanceHost
             instance.Sessions, TlsFiles.Options(config) with { Router = instance.Router }, TimeProvider.System, loggers.CreateLogger("PgProto"));
         var admin = new PgConnectionService(
             instance.Sessions, new PgWireOptions { TrustedUser = "admin", Router = instance.Router }, TimeProvider.System, loggers.CreateLogger("Admin"));
+        if (config.TlsEnabled)
+        {
+            instance.Reloading.Add("the certificate for clients", () => pg.RenewTls(TlsFiles.Options(config)));
+        }
+
         instance.AddDoor(pg);
         instance.AddDoor(admin);
-        await using WebApplication doors = BuildDoors(pg, admin);
+        await using WebApplication doors = BuildDoors(pg, admin, socket.Text);
         try
         {
             await doors.StartAsync(stop);
@@ -154,7 +172,7 @@ internal sealed class InstanceHost
             throw ListenAddress.Refused(config.PgListen, "pg", taken);
         }
 
-        http.IsServing = true;
+        http.IsServing = hasStarted = true;
         AnnounceDoors(instance.Name, isNew);
         Task<string> end = instance.MustEnd;
         await UntilStopped(end, stop);
@@ -176,7 +194,7 @@ internal sealed class InstanceHost
         Environment.Exit(1);
     }
 
-    private WebApplication BuildDoors(PgConnectionService pg, PgConnectionService admin)
+    private WebApplication BuildDoors(PgConnectionService pg, PgConnectionService admin, string socket)
     {
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggers);
@@ -199,7 +217,7 @@ internal sealed class InstanceHost
 
             // a socket file of a killed predecessor; the directory's lock says that nobody uses it
             File.Delete(config.AdminSocket);
-            kestrel.ListenUnixSocket(config.AdminSocket, listen => listen.Run(admin.RunAsync));
+            kestrel.ListenUnixSocket(socket, listen => listen.Run(admin.RunAsync));
         });
         WebApplication doors = builder.Build();
         doors.Run(static _ => Task.CompletedTask);

@@ -12,7 +12,7 @@ internal static class ProgramFiles
     /// <summary>Names of the archives in a backup.</summary>
     public const string Program = "program.tar.gz", Share = "share.tar.gz";
 
-    private static readonly Lazy<string> Sum = new(() => SumOf(AppContext.BaseDirectory));
+    private static readonly Lazy<string> Sum = new(() => SumOf(AppContext.BaseDirectory), LazyThreadSafetyMode.PublicationOnly); // a failure is not kept
 
     /// <summary>
     /// SHA-256 over all files of the program, which tells two builds of one version apart: of the lines that <c>sha256sum</c> prints for them, sorted by their paths (from the program's folder on, with <c>/</c>).
@@ -27,7 +27,7 @@ internal static class ProgramFiles
         .. Directory.Exists(shareDirectory) && Directory.EnumerateFiles(shareDirectory, "*", SearchOption.AllDirectories).Any() ? [Packed(Share, shareDirectory)] : Array.Empty<BackedFolder>(),
     ];
 
-    private static BackedFolder Packed(string name, string directory) => new(name, target =>
+    private static BackedFolder Packed(string name, string directory) => new(name, PathsIn(directory).Sum(path => new FileInfo(Path.Combine(directory, path)).Length), target =>
     {
         using var packed = new GZipStream(target, CompressionLevel.Fastest, leaveOpen: true);
         using var archive = new TarWriter(packed);

@@ -5,6 +5,8 @@ namespace Picodata.Server;
 /// <summary>Turns SIGTERM and SIGINT into a token; a second signal of the kind ends the process as the system does.</summary>
 internal sealed class StopSignal : IDisposable
 {
+    private static volatile int heard;
+
     private readonly CancellationTokenSource source;
     private readonly PosixSignalRegistration[] registrations;
 
@@ -13,6 +15,9 @@ internal sealed class StopSignal : IDisposable
         source = CancellationTokenSource.CreateLinkedTokenSource(outer);
         registrations = [PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal), PosixSignalRegistration.Create(PosixSignal.SIGINT, OnSignal)];
     }
+
+    /// <summary>Number of the newest signal that asked this process to end; null: none did.</summary>
+    public static int? Heard => heard == 0 ? null : heard;
 
     public CancellationToken Token => source.Token;
 
@@ -28,6 +33,7 @@ internal sealed class StopSignal : IDisposable
 
     private void OnSignal(PosixSignalContext context)
     {
+        heard = context.Signal == PosixSignal.SIGINT ? 2 : 15;
         context.Cancel = !source.IsCancellationRequested;
         source.Cancel();
     }

@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
+using Picodata.Core;
 
 namespace Picodata.Server;
 
@@ -23,6 +24,15 @@ internal sealed class LineLogging(LogDestination destination, LogLevel minimum, 
         _ => LogLevel.Trace,
     };
 
+    /// <summary>Loggers that write here. Of libraries only what nobody else tells: a connection between voters of the catalog that ends with an instance is an error to them, and to a cluster none.</summary>
+    public ILoggerFactory CreateFactory() => LoggerFactory.Create(builder => builder
+        .SetMinimumLevel(LogLevel.Trace)
+        .AddFilter("Microsoft", LogLevel.Warning)
+        .AddFilter("Microsoft.Extensions.Hosting", LogLevel.Critical) // its errors are thrown, too, and told in a sentence
+        .AddFilter("DotNext", LogLevel.Error)
+        .AddFilter("DotNext*GenericServer", minimum <= LogLevel.Debug ? LogLevel.Error : LogLevel.Critical)
+        .AddProvider(this));
+
     public ILogger CreateLogger(string categoryName) => new LineLogger(this, categoryName);
 
     public void Dispose()
@@ -41,8 +51,8 @@ internal sealed class LineLogging(LogDestination destination, LogLevel minimum, 
 
     private string Plain(string category, LogLevel level, string message, Exception? problem)
     {
-        string line = $"{time.GetLocalNow():yyyy-MM-dd HH:mm:ss.fff} [{Environment.ProcessId}] {category} {Word(level)[0]}> {message}";
-        return problem is null ? line : line + "\n" + problem;
+        string line = $"{time.GetLocalNow():yyyy-MM-dd HH:mm:ss.fff} [{Environment.ProcessId}] {category} {Word(level)[0]}> {PlainText.Of(message)}";
+        return problem is null ? line : $"{line}{(HasTrace(problem) ? "\n" : ": ")}{PlainText.Lines(Text(problem))}";
     }
 
     private string Json<TState>(string category, LogLevel level, string message, TState state, Exception? problem)
@@ -66,14 +76,19 @@ internal sealed class LineLogging(LogDestination destination, LogLevel minimum, 
 
             if (problem is not null)
             {
-                writer.WriteString("exception", problem.ToString());
+                writer.WriteString("exception", Text(problem));
             }
 
             writer.WriteEndObject();
         }
 
-        return System.Text.Encoding.UTF8.GetString(buffer.GetBuffer(), 0, (int)buffer.Length);
+        return PlainText.Of(System.Text.Encoding.UTF8.GetString(buffer.GetBuffer(), 0, (int)buffer.Length));
     }
+
+    /// <summary>Of what comes from outside a trace tells an operator nothing, and looks like a fault of the program.</summary>
+    private bool HasTrace(Exception problem) => minimum <= LogLevel.Debug || !Failure.IsFromOutside(problem);
+
+    private string Text(Exception problem) => HasTrace(problem) ? problem.ToString() : Failure.Describe(problem);
 
     private sealed class LineLogger(LineLogging owner, string category) : ILogger
     {

@@ -54,11 +54,12 @@ internal sealed class LogDestination : IDisposable
             : null;
         if (command is not null)
         {
-            Process shell = Hangup.Start(new ProcessStartInfo("/bin/sh", ["-c", command.Trim()]) { RedirectStandardInput = true });
+            Process shell = Hangup.Start(new ProcessStartInfo("/bin/sh", ["-c", $"umask {Convert.ToString(FileRights.Given, 8)}; {command.Trim()}"]) { RedirectStandardInput = true });
             return new LogDestination(shell.StandardInput.BaseStream, process: shell);
         }
 
-        string file = Path.GetFullPath(text.StartsWith("file:", StringComparison.Ordinal) ? text["file:".Length..] : text);
+        string written = text.StartsWith("file:", StringComparison.Ordinal) ? text["file:".Length..] : text;
+        string file = Path.GetFullPath(ConfigPath.Expand(parameter, written.Trim(), Environment.GetEnvironmentVariable));
         return new LogDestination(OpenFile(file), file);
     }
 
@@ -115,7 +116,13 @@ internal sealed class LogDestination : IDisposable
     {
         const int writeOnly = 1, create = 0x40, append = 0x400, readableByGroup = 0b110_100_000;
         Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+        bool isNew = !File.Exists(file);
         int descriptor = Posix.Retry(() => Posix.open(file, writeOnly | create | append | Posix.CloseOnExec, readableByGroup), "open", file);
+        if (isNew)
+        {
+            FileRights.Share(file, (UnixFileMode)readableByGroup);
+        }
+
         return new FileStream(new SafeFileHandle(descriptor, ownsHandle: true), FileAccess.Write, bufferSize: 0);
     }
 

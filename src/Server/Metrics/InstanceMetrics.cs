@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Connections;
+using Picodata.Core;
 using Prometheus;
 
 namespace Picodata.Server;
@@ -61,5 +62,5 @@ internal sealed class Gauges(MetricFactory make)
 
     /// <summary>One series of several with the same labels.</summary>
     public void Set(string name, string help, double value, params (string Name, string Value)[] labels) =>
-        make.CreateGauge(name, help, [.. labels.Select(label => label.Name)]).WithLabels([.. labels.Select(label => label.Value)]).Set(value);
+        make.CreateGauge(name, help, [.. labels.Select(label => label.Name)]).WithLabels([.. labels.Select(label => PlainText.Of(label.Value))]).Set(value);
 }

@@ -51,6 +51,9 @@ internal static class Iproto
     /// <summary>Error code of everything that has none of its own.</summary>
     public const int OtherError = 10000;
 
+    /// <summary>What is said to who has another password than the cluster.</summary>
+    public const string WrongPassword = "User not found or supplied credentials are invalid";
+
     /// <summary>User that instances act as.</summary>
     public const string ServiceUser = "pico_service";
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Logging;
+using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Storage.Files;
 
@@ -15,9 +16,6 @@ internal sealed record PeerIdentity(string ClusterName, Guid ClusterUuid, Guid I
 
     /// <summary>UUIDs that the cluster had before it was rescued, joined by commas: whoever comes with one of them is told what happened.</summary>
     public string FormerClusters { get; init; } = "";
-
-    /// <summary>What a member of a cluster that was given up is told when it comes back; part of the message of the refusal.</summary>
-    public const string GivenUp = "was given up by its operator";
 }
 
 /// <summary>
@@ -151,7 +149,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
             if (!isProved)
             {
                 door.Log.LogWarning("peer {Address} does not know the service password of this cluster", address);
-                throw new PeerException(PeerFailure.Refused, "User not found or supplied credentials are invalid", 47);
+                throw new PeerException(PeerFailure.Refused, Iproto.WrongPassword, 47);
             }
 
             return null;
@@ -183,7 +181,8 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
             if (uuid.Length > 0 && own.ClusterUuid != Guid.Empty && !Guid.TryParse(uuid, out Guid theirs) | theirs != own.ClusterUuid)
             {
                 string past = theirs != Guid.Empty && own.FormerClusters.Contains(theirs.ToString("D"), StringComparison.OrdinalIgnoreCase)
-                    ? $"; cluster {theirs:D} {PeerIdentity.GivenUp}, and begun anew as {own.ClusterUuid:D} by instance {own.InstanceName}: start a new instance in an empty directory"
+                    ? $"; cluster {theirs:D} {RescueRules.GivenUp}, and begun anew as {own.ClusterUuid:D} by instance {own.InstanceName}, without this directory. Nothing in it is changed, and it may hold rows that nobody else has: keep it. To take part, start a new instance in another directory"
+                    : theirs != Guid.Empty ? "; who comes belongs to another cluster, or to this one before it was restored: to take part, start it in an empty directory, or make its own ready with `picodata restore --join`"
                     : "";
                 throw new PeerException(PeerFailure.Refused, $"cluster UUID mismatch: expected {own.ClusterUuid:D}, actual {uuid}{past}");
             }

@@ -58,7 +58,7 @@ internal sealed class PeerLine : IAsyncDisposable
 
             bool isSilent = failed is OperationCanceledException && !cancel.IsCancellationRequested;
             throw failed is SocketException or IOException || isSilent
-                ? new PeerException(PeerFailure.Unreachable, $"{address} cannot be reached: {(isSilent ? $"no greeting within {patience.TotalSeconds:0.#} s" : failed.Message)}", cause: failed)
+                ? new PeerException(PeerFailure.Unreachable, $"{address} cannot be reached: {(isSilent ? $"no greeting within {patience.TotalSeconds:0.#} s" : failed is EndOfStreamException ? "it closes the connection" : failed.Message)}", cause: failed)
                 : failed;
         }
     }
@@ -122,7 +122,7 @@ internal sealed class PeerLine : IAsyncDisposable
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(address[..colon], port, cancel).ConfigureAwait(false);
+            await socket.ConnectAsync(address[..colon].Trim('[', ']'), port, cancel).ConfigureAwait(false);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch

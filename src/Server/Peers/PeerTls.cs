@@ -21,49 +21,58 @@ internal sealed record PeerProof(string? Password, PeerTls? Tls = null);
 /// </summary>
 internal sealed class PeerTls
 {
-    /// <summary>A client that says nothing for so long waits for a greeting: it does not speak TLS.</summary>
-    private static readonly TimeSpan FirstWordLimit = TimeSpan.FromSeconds(1), HandshakeLimit = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HandshakeLimit = TimeSpan.FromSeconds(10);
 
-    private readonly SslStreamCertificateContext own;
-    private readonly X509Certificate2Collection roots = [];
+    /// <summary>How long a peer may take for its first word: after that it is greeted in clear, and no TLS can follow. Loaded machines take seconds.</summary>
+    private readonly TimeSpan firstWordLimit;
+    private readonly Func<Proof> read;
+    private volatile Proof proof;
 
-    private PeerTls(X509Certificate2 certificate, string caFile)
+    private PeerTls(Func<Proof> read, TimeSpan firstWordLimit)
     {
-        own = SslStreamCertificateContext.Create(certificate, null, offline: true);
-        roots.ImportFromPemFile(caFile);
+        this.read = read;
+        this.firstWordLimit = firstWordLimit;
+        proof = read();
     }
+
+    /// <summary>What this side shows, and what it judges others by.</summary>
+    private sealed record Proof(SslStreamCertificateContext Own, X509Certificate2Collection Roots);
 
     /// <summary>Reads the three files; <see cref="ConfigException"/> names the one that cannot be used.</summary>
     /// <param name="passwordFile">File with the password of the key, or null.</param>
-    public static PeerTls Read(string certificateFile, string keyFile, string caFile, string? passwordFile = null)
+    /// <param name="firstWord">How long a peer may take for its first word: 5 s.</param>
+    public static PeerTls Read(string certificateFile, string keyFile, string caFile, string? passwordFile = null, TimeSpan? firstWord = null)
     {
-        try
-        {
-            return new PeerTls(TlsFiles.Certificate(certificateFile, keyFile, passwordFile), caFile);
-        }
-        catch (Exception problem) when (problem is IOException or CryptographicException or UnauthorizedAccessException)
-        {
-            throw new ConfigException($"cannot use `ca_file` '{caFile}': {problem.Message}");
-        }
+        return new PeerTls(() => ReadProof(certificateFile, keyFile, caFile, passwordFile), firstWord ?? TimeSpan.FromSeconds(5));
+    }
+
+    /// <summary>Reads the files again: connections that begin from here on go by them. <see cref="ConfigException"/> when they cannot be used; the former ones stay then.</summary>
+    public void Renew() => proof = read();
+
+    private static Proof ReadProof(string certificateFile, string keyFile, string caFile, string? passwordFile)
+    {
+        (X509Certificate2 certificate, X509Certificate2Collection between) = TlsFiles.Certificate(certificateFile, keyFile, passwordFile);
+        return new Proof(SslStreamCertificateContext.Create(certificate, between, offline: true), TlsFiles.Roots(caFile));
     }
 
     /// <summary>The client's side. Throws <see cref="PeerException"/> when the peer speaks no TLS or shows a certificate that does not count.</summary>
     public async Task<Stream> ConnectAsync(Stream inner, string address, CancellationToken cancel)
     {
         string? refusal = null;
+        Proof mine = proof;
         var stream = new SslStream(inner, leaveInnerStreamOpen: false);
         try
         {
             await stream.AuthenticateAsClientAsync(
                 new SslClientAuthenticationOptions
                 {
-                    TargetHost = address[..address.LastIndexOf(':')],
+                    TargetHost = address[..address.LastIndexOf(':')].Trim('[', ']'),
                     EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
-                    ClientCertificateContext = own,
+                    ClientCertificateContext = mine.Own,
                     CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
                     RemoteCertificateValidationCallback = (_, shown, chain, _) =>
                     {
-                        string? flaw = CertificateTrust.WhyNot(roots, shown!, chain);
+                        string? flaw = CertificateTrust.WhyNot(mine.Roots, shown!, chain);
                         refusal = flaw is null ? null : $"this side's `ca_file` does not vouch for its certificate ({shown!.Subject}): {flaw}";
                         return refusal is null;
                     },
@@ -95,7 +104,7 @@ internal sealed class PeerTls
             await stream.AuthenticateAsServerAsync(
                 new SslServerAuthenticationOptions
                 {
-                    ServerCertificateContext = own,
+                    ServerCertificateContext = proof.Own,
                     EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
                     ClientCertificateRequired = true,
                     AllowRenegotiation = false,
@@ -116,10 +125,10 @@ internal sealed class PeerTls
         }
     }
 
-    private static async Task<bool> SpeaksFirstAsync(PipeReader input, CancellationToken cancel)
+    private async Task<bool> SpeaksFirstAsync(PipeReader input, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(FirstWordLimit);
+        limit.CancelAfter(firstWordLimit);
         try
         {
             ReadResult first = await input.ReadAsync(limit.Token).ConfigureAwait(false);
@@ -139,7 +148,7 @@ internal sealed class PeerTls
             return new PeerPass(false, "you show no certificate, and one that this cluster's `ca_file` has signed is needed");
         }
 
-        if (CertificateTrust.WhyNot(roots, shown, chain) is { } flaw)
+        if (CertificateTrust.WhyNot(proof.Roots, shown, chain) is { } flaw)
         {
             return new PeerPass(false, $"this cluster's `ca_file` does not vouch for your certificate ({shown.Subject}): {flaw}");
         }

@@ -25,13 +25,15 @@ internal static class ServiceCookie
             log.LogWarning("service password file {Path} can be read by others than its owner; chmod 600 it", path);
         }
 
+        return ReadFile(path);
+    }
+
+    /// <summary>The password in a file of any name; errors as of <see cref="Read"/>.</summary>
+    public static string ReadFile(string path)
+    {
         try
         {
-            return Check(new UTF8Encoding(false, throwOnInvalidBytes: true).GetString(File.ReadAllBytes(path)));
-        }
-        catch (DecoderFallbackException)
-        {
-            throw new ConfigException($"{path}: service password must be encoded as utf-8");
+            return Check(SavedText.Read(path));
         }
         catch (ConfigException wrong)
         {
@@ -39,7 +41,7 @@ internal static class ServiceCookie
         }
     }
 
-    /// <summary>The password that a file's text holds; one newline at its end does not count.</summary>
+    /// <summary>The password that a file's text holds; spaces and line ends behind it do not count.</summary>
     internal static string Check(string text)
     {
         if (text.StartsWith('\n'))
@@ -47,13 +49,14 @@ internal static class ServiceCookie
             throw new ConfigException("service password cannot start with a newline character");
         }
 
-        string password = text.EndsWith('\n') ? text[..^1] : text;
+        string password = text.TrimEnd();
+        int place = password.TakeWhile(char.IsAsciiLetterOrDigit).Count() + 1;
         return password switch
         {
             "" => throw new ConfigException("service password cannot be empty"),
             _ when password.Contains('\n') => throw new ConfigException("service password cannot be split into multiple lines"),
-            _ when !Ascii.IsValid(password) => throw new ConfigException("service password characters must be within ascii range"),
-            _ when !password.All(char.IsAsciiLetterOrDigit) => throw new ConfigException("service password characters must be alphanumeric"),
+            _ when !Ascii.IsValid(password) => throw new ConfigException($"service password characters must be within ascii range: character {place} is no Latin letter or digit"),
+            _ when !password.All(char.IsAsciiLetterOrDigit) => throw new ConfigException($"service password characters must be alphanumeric: character {place} is {(char.IsWhiteSpace(password[place - 1]) ? "a space" : "not")}"),
             _ => password,
         };
     }

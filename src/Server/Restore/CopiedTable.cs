@@ -13,7 +13,7 @@ internal sealed record CopiedTable(string Name, IReadOnlyList<string> Columns)
 
     public static async Task<CopiedTable> OfAsync(PgClient source, string name, CancellationToken cancel)
     {
-        IReadOnlyList<PgResult> found = await source.QueryAsync($"SELECT attname FROM pg_attribute WHERE attrelid = {Text(Quoted(name))}::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum", cancel);
+        IReadOnlyList<PgResult> found = await source.QueryAsync($"SELECT attname FROM pg_attribute WHERE attrelid = {Text(Quoted(name))}::regclass AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum", cancel);
         return new CopiedTable(name, [.. found[0].Rows.Select(row => Quoted(row[0]!))]);
     }
 

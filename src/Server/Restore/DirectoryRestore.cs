@@ -1,21 +1,32 @@
 using System.Globalization;
+using System.Text;
 using Picodata.Backup;
 using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Storage;
+using Picodata.Storage.Files;
 
 namespace Picodata.Server;
 
 /// <summary>What is to be restored.</summary>
 /// <param name="Source">A backup, a directory of backups, or a copy of an instance's directory.</param>
-/// <param name="Moment">Null: the backup's own.</param>
+/// <param name="Moment">Null: the backup's own, of several the newest one's.</param>
 internal sealed record RestoreWish(string Source, IReadOnlyList<string> Archives, RecoveryTarget? Moment, BackupKeys Keys)
 {
-    /// <summary>The instance joins the restored cluster, or begins it; null: as its identity says.</summary>
+    /// <summary>The instance joins the restored cluster, or begins it; null: <see cref="RestoreRole"/> decides.</summary>
     public bool? Joins { get; init; }
 
     /// <summary>The rows of sharded tables come later (<see cref="LaterRows"/>).</summary>
     public bool LeavesRows { get; init; }
+
+    /// <summary>Name or UUID of the cluster whose backups are meant; null: it is found out.</summary>
+    public string? Cluster { get; init; }
+
+    /// <summary>When not all can be had, what there is will do.</summary>
+    public bool AcceptsLess { get; init; }
+
+    /// <summary>The name of the cluster that the instance is configured for, and what else is said of it; null: nobody has named a configuration.</summary>
+    public (string ClusterName, ConfiguredMember Member)? Self { get; init; }
 }
 
 /// <summary>What has become of a directory.</summary>
@@ -29,6 +40,9 @@ internal sealed record DirectoryOutcome(bool Joins, bool IsKept, string Text, IR
     public Guid? Cluster { get; init; }
 
     public long LastLsn { get; init; }
+
+    /// <summary>What was asked for and is not there, or may be missing; nothing: all is there.</summary>
+    public IReadOnlyList<string> LeftOut { get; init; } = [];
 }
 
 /// <summary>
@@ -37,46 +51,96 @@ internal sealed record DirectoryOutcome(bool Joins, bool IsKept, string Text, IR
 /// </summary>
 internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, string directory, Action<string, long, long> progress, CancellationToken stop)
 {
+    private readonly InstanceIdentity former = InstanceIdentity.Load(files, directory);
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    public Func<Guid> NewUuid { get; init; } = Guid.NewGuid;
+
+    private StorageEnvironment Environment => new(files) { Time = Time };
+
     /// <summary>Finds the moment; with <paramref name="verifies"/> every byte that leads there was read then.</summary>
-    public PointInTime Find(bool verifies) => new PointInTimeSearch(files, wish.Source, wish.Archives, progress, stop) { Keys = wish.Keys, Verifies = verifies }.Find(wish.Moment);
+    public PointInTime Find(bool verifies) => new PointInTimeSearch(files, wish.Source, wish.Archives, progress, stop)
+    {
+        Keys = wish.Keys, Verifies = verifies, AcceptsLess = wish.AcceptsLess, Time = Time,
+        Whose = new ClusterWish(wish.Cluster, former.ClusterUuid == Guid.Empty ? null : former.ClusterUuid, wish.Self?.ClusterName),
+    }.Find(wish.Moment);
 
     /// <summary>Throws <see cref="BackupException"/> when it cannot be done; then nothing has happened.</summary>
     public async Task<DirectoryOutcome> RunAsync(bool replaces)
     {
-        InstanceIdentity former = InstanceIdentity.Load(files, directory);
-        bool isKept = Directory.Exists(directory) && Directory.EnumerateFiles(directory, "*.snap").Any();
-        using RestorePlace place = RestorePlace.Open(files, directory, wish.Source, replaces, InstanceFiles.Identity);
-        long? formerLsn = RestorePlace.LastLsn(files, directory);
-        var order = new RestoreOrder(wish.Source, place.Path);
-        var restoration = new Restoration(new StorageEnvironment(files), Guid.NewGuid, progress) { Keys = wish.Keys };
-        DirectoryOutcome done;
-        if (Restoration.IsCopy(files, wish.Source))
+        BackupSourceKind kind = BackupSource.KindOf(files, wish.Source);
+        if (kind == BackupSourceKind.Nothing)
         {
-            done = wish.Joins == true ? Join(place, "the copy") : Tell(await restoration.RunCopyAsync(order, stop));
-        }
-        else if (wish.Moment is not null)
-        {
-            PointInTime point = Find(verifies: true);
-            done = IsToJoin(former, point.Manifest) ? Join(place, $"instance {point.Manifest.Instance}") : Tell(point, await restoration.RunAsync(order, point, stop));
-        }
-        else if (ReadManifest() is { } manifest && IsToJoin(former, manifest))
-        {
-            Verify();
-            done = Join(place, $"instance {manifest.Instance}");
-        }
-        else
-        {
-            done = await RestoreAsync(restoration, order with { Later = wish.LeavesRows ? new LaterTables() : null });
+            throw new BackupException(BackupSource.WhyNothing(files, wish.Source));
         }
 
+        if (kind == BackupSourceKind.Copy && wish.Keys.Signers.Count > 0)
+        {
+            throw new BackupException($"{wish.Source} has no {BackupManifest.FileName}, so nobody has signed it, and --signed-by asks for a signature; nothing was touched");
+        }
+
+        bool isKept = InstanceData.IsIn(files, directory);
+        using RestorePlace place = RestorePlace.Open(files, directory, wish.Source, replaces, InstanceFiles.Identity);
+        long? formerLsn = RestorePlace.LastLsn(files, directory);
+        DirectoryOutcome done = kind == BackupSourceKind.Copy ? await RestoreCopyAsync(place)
+            : kind == BackupSourceKind.Shelf || wish.Moment is not null ? await RestoreMomentAsync(place)
+            : await RestoreBackupAsync(place);
         place.Complete();
-        return GiveUp(done, former, formerLsn) with { IsKept = isKept };
+        return GiveUp(done, formerLsn) with { IsKept = isKept };
+    }
+
+    private Restoration Restoration() => new(Environment, NewUuid, progress) { Keys = wish.Keys };
+
+    private async Task<DirectoryOutcome> RestoreCopyAsync(RestorePlace place)
+    {
+        RestoreRole role = RestoreRole.Decide(wish.Joins, null, null, wish.Self?.Member, new Dictionary<Guid, ConfiguredMember>());
+        if (role.Joins)
+        {
+            return Join(place, role);
+        }
+
+        Guid cluster = InstanceIdentity.Load(files, wish.Source).ClusterUuid;
+        return Tell(await Restoration().RunCopyAsync(new RestoreOrder(wish.Source, place.Path) { Cluster = cluster == Guid.Empty ? null : cluster }, stop));
+    }
+
+    private async Task<DirectoryOutcome> RestoreMomentAsync(RestorePlace place)
+    {
+        PointInTime point = Find(verifies: true);
+        RestoreRole role = RoleIn(place, point.Manifest, point.Backup);
+        if (role.Joins)
+        {
+            return Join(place, role);
+        }
+
+        if (!wish.AcceptsLess)
+        {
+            point.RequireAll(RestoreCommand.AskForLess);
+        }
+
+        var order = new RestoreOrder(point.Backup, place.Path) { IsVerified = true };
+        DirectoryOutcome done = point.Place == point.Manifest.Place && point.Cluster == point.Manifest.ClusterUuid
+            ? await RestoreAsync(order, point.Backup)
+            : Tell(point, await Restoration().RunAsync(order, point, stop));
+        return done with { Remarks = [.. point.Remarks.Except(point.LeftOut)], LeftOut = point.LeftOut };
+    }
+
+    private async Task<DirectoryOutcome> RestoreBackupAsync(RestorePlace place)
+    {
+        if (ReadManifest() is { } manifest && RoleIn(place, manifest, wish.Source) is { Joins: true } role)
+        {
+            Verify();
+            return Join(place, role);
+        }
+
+        return await RestoreAsync(new RestoreOrder(wish.Source, place.Path), wish.Source);
     }
 
     /// <summary>Lays the backup's rows down; those that come later are marked.</summary>
-    private async Task<DirectoryOutcome> RestoreAsync(Restoration restoration, RestoreOrder order)
+    private async Task<DirectoryOutcome> RestoreAsync(RestoreOrder order, string backup)
     {
-        BackupManifest manifest = await restoration.RunAsync(order, stop);
+        order = order with { Later = wish.LeavesRows ? new LaterTables() : null };
+        BackupManifest manifest = await Restoration().RunAsync(order, stop);
         IReadOnlyList<BackedTable> later = order.Later?.Of(manifest) ?? [];
         long rows = later.Sum(table => table.Rows);
         DirectoryOutcome done = Tell(manifest, manifest.Rows - rows);
@@ -85,24 +149,62 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
             return done;
         }
 
-        await new LaterRows(files, wish.Source, wish.Keys, progress).SetAsideAsync(order.Directory, manifest.Name, later, stop);
+        await new LaterRows(files, backup, wish.Keys, progress).SetAsideAsync(order.Directory, manifest.Name, later, stop);
         return done with
         {
-            Text = $"{done.Text}\nWITHOUT {rows} rows of {string.Join(", ", later.Select(table => table.Name))}: when all replicasets have joined, bring them with: picodata restore --path {wish.Source} --rows --peer ADDRESS",
+            Text = $"{done.Text}\nWITHOUT {rows} rows of {string.Join(", ", later.Select(table => table.Name))}: when all replicasets have joined, bring them with: picodata restore --path {backup} --rows --peer ADDRESS",
             Facts = [.. done.Facts, ("rows_later", string.Join(", ", later.Select(table => table.Name)))],
         };
     }
 
     /// <summary>Says which commits of the same log are not there any more.</summary>
-    private static DirectoryOutcome GiveUp(DirectoryOutcome done, InstanceIdentity former, long? formerLsn) => done.Cluster != former.ClusterUuid || formerLsn is not { } last || last <= done.LastLsn ? done : done with
+    private DirectoryOutcome GiveUp(DirectoryOutcome done, long? formerLsn) => done.Cluster != former.ClusterUuid || formerLsn is not { } last || last <= done.LastLsn ? done : done with
     {
         Text = $"{done.Text}\nGIVEN UP: what was committed behind that, LSN {done.LastLsn + 1} to {last} as far as this machine knows",
         Facts = [.. done.Facts, ("given_up_from_lsn", (done.LastLsn + 1).ToString(CultureInfo.InvariantCulture)), ("given_up_to_lsn", last.ToString(CultureInfo.InvariantCulture))],
     };
 
-    /// <summary>Who has made the backup begins the cluster that is restored from it; the others that were members then join.</summary>
-    private bool IsToJoin(InstanceIdentity former, BackupManifest manifest) => wish.Joins
-        ?? (former.ClusterUuid == manifest.ClusterUuid && manifest.Instances.FirstOrDefault(instance => instance.Uuid == former.InstanceUuid) is { } self && self.Name != manifest.Instance);
+    private RestoreRole RoleIn(RestorePlace place, BackupManifest manifest, string backup)
+    {
+        Dictionary<Guid, ConfiguredMember> members = wish.Self is null ? [] : MembersOf(manifest, backup);
+        Guid? instance = former.ClusterUuid == manifest.ClusterUuid ? former.InstanceUuid : null;
+        if (wish.Self?.Member is { Name: null } self)
+        {
+            // who was called what is what people and monitoring know: it stays so, unless the cluster gets another shape
+            Guid? same = instance ?? members.Where(member => member.Value.Address is not null && member.Value.Address == self.Address).Select(member => (Guid?)member.Key).FirstOrDefault();
+            if (manifest.Instances.FirstOrDefault(known => known.Uuid == same) is { } known && members.GetValueOrDefault(known.Uuid)?.Shape == self.Shape)
+            {
+                InstanceFiles.KeepName(files, place.Path, known.Name);
+            }
+        }
+
+        return RestoreRole.Decide(wish.Joins, manifest, instance, wish.Self?.Member, members);
+    }
+
+    /// <summary>The configurations in a backup, as far as they can be read.</summary>
+    private Dictionary<Guid, ConfiguredMember> MembersOf(BackupManifest manifest, string backup)
+    {
+        var found = new Dictionary<Guid, ConfiguredMember>();
+        foreach (BackedInstance instance in manifest.Instances.Where(instance => instance.Configuration is not null))
+        {
+            var text = new MemoryStream();
+            try
+            {
+                BackedBytes.Copy(files, backup, instance.Configuration!, wish.Keys, text, stop);
+            }
+            catch (Exception unreadable) when (unreadable is BackupException or CorruptionException or InvalidDataException)
+            {
+                continue; // damage is told by who verifies; what is encrypted cannot be asked
+            }
+
+            if (ConfiguredMember.Parse(Encoding.UTF8.GetString(text.ToArray())) is { } member)
+            {
+                found[instance.Uuid] = member;
+            }
+        }
+
+        return found;
+    }
 
     /// <summary>Null when it cannot be read: the restore says why.</summary>
     private BackupManifest? ReadManifest()
@@ -126,33 +228,36 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
         }
     }
 
-    private DirectoryOutcome Join(RestorePlace place, string first)
+    private DirectoryOutcome Join(RestorePlace place, RestoreRole role)
     {
-        InstanceFiles.LetJoin(files, place.Path);
+        InstanceFiles.LetJoin(files, place.Path, NewUuid());
         return new DirectoryOutcome(
-            true, false, $"{directory} is ready for an instance that joins the restored cluster and gets its rows there. It is begun by {first}, restored with the same command on its machine (with --first another one begins it)",
+            true, false, $"{directory} is ready for an instance that joins the restored cluster and gets its rows there. It is begun by {role.First}, restored with the same command on its machine (with --first another one begins it)",
             [("role", "joins")], []);
     }
 
+    /// <summary>Who has named the wrong backup may see it here.</summary>
+    private string Rename(BackupManifest manifest) => wish.Self is { } self && self.ClusterName != manifest.ClusterName ? $" (the configuration calls it {self.ClusterName})" : "";
+
     private DirectoryOutcome Tell(BackupManifest manifest, long rows) => Begin(
-        $"{directory} holds backup {manifest.Name} of cluster {manifest.ClusterName}: {rows} rows, compared with the backup's own count", manifest.Lsn, manifest.Moment, manifest.Instances.Select(instance => instance.Name), manifest.Instance, [])
+        $"{directory} holds backup {manifest.Name} of cluster {manifest.ClusterName}{Rename(manifest)}: {rows} rows, compared with the backup's own count", manifest.Lsn, manifest.Moment, manifest.Instances.Select(instance => instance.Name), manifest.Instance)
         with { Cluster = manifest.ClusterUuid };
 
     private DirectoryOutcome Tell(PointInTime point, long rows) => Begin(
-        $"{directory} holds cluster {point.Manifest.ClusterName} as it was behind LSN {point.Place.Lsn} of {RecoveryTarget.Format(point.Time)}, "
+        $"{directory} holds cluster {point.Manifest.ClusterName}{Rename(point.Manifest)} as it was behind LSN {point.Place.Lsn} of {RecoveryTarget.Format(point.Time)}, "
         + $"from backup {point.Manifest.Name} and {point.Place.Lsn - point.Manifest.Lsn} rows of the log: {rows} rows, compared with what was replayed",
-        point.Place.Lsn, point.Time, point.Manifest.Instances.Select(instance => instance.Name), point.Manifest.Instance, point.Remarks) with { Cluster = point.Manifest.ClusterUuid };
+        point.Place.Lsn, point.Time, point.Manifest.Instances.Select(instance => instance.Name), point.Manifest.Instance) with { Cluster = point.Cluster };
 
     private DirectoryOutcome Tell(RestoredCopy copy) => Begin(
-        $"{directory} holds what the copy {wish.Source} leads to: {copy.Rows} rows up to LSN {copy.Lsn}{(copy.Time is { } time ? $" of {RecoveryTarget.Format(time)}" : "")}, compared with what a start finds there", copy.Lsn, copy.Time, copy.Others, copy.Instance, []);
+        $"{directory} holds what the copy {wish.Source} leads to: {copy.Rows} rows up to LSN {copy.Lsn}{(copy.Time is { } time ? $" of {RecoveryTarget.Format(time)}" : "")}, compared with what a start finds there", copy.Lsn, copy.Time, copy.Others, copy.Instance);
 
     /// <param name="lsn">What was committed behind it is given up.</param>
-    private static DirectoryOutcome Begin(string text, long lsn, DateTimeOffset? time, IEnumerable<string> instances, string self, IReadOnlyList<string> remarks)
+    private static DirectoryOutcome Begin(string text, long lsn, DateTimeOffset? time, IEnumerable<string> instances, string self)
     {
         string[] others = [.. instances.Where(name => name != self)];
-        string more = others.Length == 0 ? "" : $"\nThe cluster had other instances: restore on their machines with the same command, and --join where no data of theirs are left ({string.Join(", ", others)})";
+        string more = others.Length == 0 ? "" : $"\nThe cluster had other instances: restore on their machines with the same command, and --join where neither data of theirs nor a configuration with peers are left ({string.Join(", ", others)})";
         return new DirectoryOutcome(
-            false, false, text + more, [("role", "begins"), ("last_lsn", lsn.ToString(CultureInfo.InvariantCulture)), ("moment", time is { } known ? RecoveryTarget.Format(known) : "")], remarks)
+            false, false, text + more, [("role", "begins"), ("last_lsn", lsn.ToString(CultureInfo.InvariantCulture)), ("moment", time is { } known ? RecoveryTarget.Format(known) : "")], [])
         {
             LastLsn = lsn,
         };

@@ -21,6 +21,9 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
 
     private readonly StorageEnvironment environment = new(files);
 
+    /// <summary>Directory for what is needed meanwhile.</summary>
+    public string Temporary { get; init; } = Path.GetTempPath();
+
     /// <summary>Bytes of rows that are held at once.</summary>
     public int PieceBytes { get; init; } = 32 << 20;
 
@@ -50,7 +53,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         string names = string.Join(", ", waiting.Select(table => table.Name));
         await HiddenTable.LogAsync(cluster, $"rows of backup {backup} are being loaded: {names}", cancel);
         var restoration = new Restoration(environment, Guid.NewGuid, (_, _, _) => { }) { Keys = keys };
-        await using PastTables past = await PastTables.OpenAsync(directory => restoration.OpenDefinitionsAsync(directory, path, cancel), cancel);
+        await using PastTables past = await PastTables.OpenAsync(files, Temporary, directory => restoration.OpenDefinitionsAsync(directory, path, cancel), cancel);
         var loads = new Dictionary<uint, TableRows>();
         foreach (BackedTable table in waiting)
         {

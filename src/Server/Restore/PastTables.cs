@@ -1,32 +1,47 @@
 using Picodata.Backup;
+using Picodata.Core;
 using Picodata.Storage;
 
 namespace Picodata.Server;
 
 /// <summary>
-/// Tables as they were at a moment of the past, with a SQL engine over them in this process: they are asked like any others. They stand in a directory below that for temporary files, which goes with them;
+/// Tables as they were at a moment of the past, with a SQL engine over them in this process: they are asked like any others. They stand in a directory of their own, which goes with them;
 /// what a killed process leaves there goes with the next of the kind.
 /// </summary>
 internal sealed class PastTables : IAsyncDisposable
 {
     private const string Prefix = "picodata-restore-";
 
+    private readonly IFileSystem disk;
     private readonly string directory;
     private readonly IDisposable held;
     private LocalSql? sql;
 
-    private PastTables(string directory, IDisposable held) => (this.directory, this.held) = (directory, held);
+    private PastTables(IFileSystem disk, string directory)
+    {
+        this.disk = disk;
+        this.directory = directory;
+        held = disk.LockDirectory(directory);
+    }
 
     public PgClient Session => sql!.Session;
 
     public Database Database => sql!.Database;
 
+    /// <param name="place">Where the directory is made: that for temporary files.</param>
     /// <param name="open">Makes the database in a directory that is not there yet.</param>
-    public static async Task<PastTables> OpenAsync(Func<string, Task<Database>> open, CancellationToken cancel)
+    public static async Task<PastTables> OpenAsync(IFileSystem disk, string place, Func<string, Task<Database>> open, CancellationToken cancel)
     {
-        RemoveLeftovers(Path.GetTempPath());
-        string directory = Directory.CreateTempSubdirectory(Prefix).FullName; // for this user's eyes alone: the backup may have been encrypted
-        var past = new PastTables(directory, new RealFileSystem().LockDirectory(directory));
+        RemoveLeftovers(disk, place);
+        string directory = Path.Combine(place, $"{Prefix}{Guid.NewGuid():N}");
+        disk.CreateDirectory(directory);
+        if (!OperatingSystem.IsWindows() && Directory.Exists(directory))
+        {
+            // for this user's eyes alone: the backup may have been encrypted
+            File.SetUnixFileMode(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        }
+
+        var past = new PastTables(disk, directory);
         try
         {
             past.sql = await LocalSql.OpenAsync(await open(Path.Combine(directory, "tables")), cancel);
@@ -47,20 +62,20 @@ internal sealed class PastTables : IAsyncDisposable
         }
 
         held.Dispose();
-        Directory.Delete(directory, recursive: true);
+        FileTree.Remove(disk, directory);
     }
 
     /// <summary>Directories whose process is gone: nobody holds their locks.</summary>
-    private static void RemoveLeftovers(string root)
+    private static void RemoveLeftovers(IFileSystem disk, string place)
     {
-        foreach (string left in Directory.EnumerateDirectories(root, Prefix + "*"))
+        foreach (string left in disk.List(place).Where(entry => entry.IsDirectory && entry.Name.StartsWith(Prefix, StringComparison.Ordinal)).Select(entry => Path.Combine(place, entry.Name)))
         {
             try
             {
-                new RealFileSystem().LockDirectory(left).Dispose();
-                Directory.Delete(left, recursive: true);
+                disk.LockDirectory(left).Dispose();
+                FileTree.Remove(disk, left);
             }
-            catch (Exception kept) when (kept is IOException or UnauthorizedAccessException or Core.DirectoryLockedException)
+            catch (IOException)
             {
                 // it is in use, or another user's
             }

@@ -32,7 +32,8 @@ internal sealed class RestorePlan(IFileSystem files, PointInTime point, BackupKe
             "",
             .. steps.Select((step, i) => $" {i + 1}. {step.What.PadRight(width)}{Duration(pace.ReadTime * step.Cost)}"),
             $"    {"together about".PadRight(width)}{Duration(pace.ReadTime * steps.Sum(step => step.Cost))}",
-            .. point.Remarks.Select(remark => $" it will be done without this: {remark}"),
+            .. point.Remarks.Except(point.LeftOut).Select(remark => $" it will be done without this: {remark}"),
+            .. point.LeftOut.Select(finding => $" NOT ALL, and done with --incomplete only: LEFT OUT is {finding}"),
         ];
         return string.Join('\n', lines);
     }

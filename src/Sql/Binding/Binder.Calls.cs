@@ -15,14 +15,20 @@ public sealed partial class Binder
             throw Error(SqlStates.InvalidSchemaName, $"schema \"{schema}\" does not exist", x.Position);
         }
 
-        if (x.Name.Schema is null && x.Over is null && BindForm(x, name, frame) is { } form)
+        x = NamedParameters.Arrange(x);
+        if ((x is { Name.Schema: null, Over: null, IsVariadic: false } || MakesRowsOfJson(x)) && BindForm(x, name, frame) is { } form)
         {
             return form;
         }
 
-        if (x.IsVariadic || x.ArgumentNames is not null)
+        if (x.IsVariadic)
         {
-            throw Error(SqlStates.FeatureNotSupported, "VARIADIC and named arguments are not supported", x.Position);
+            return BindVariadic(x, frame);
+        }
+
+        if (x.IsWithinGroup && HypotheticalRanks.Has(name))
+        {
+            return BindHypothetical(x, frame);
         }
 
         bool hadAggregates = frame.HasAggregates, hadWindows = frame.HasWindows;
@@ -46,6 +52,7 @@ public sealed partial class Binder
 
         function ??= AtPosition(() => functions.Resolve(name, types), x.Position);
         CheckOrderedSet(x, function);
+        CheckCallClauses(x, function, arguments);
         arguments = CoerceArguments(function, arguments, x.Position);
         if (x.Over is not null)
         {
@@ -60,7 +67,7 @@ public sealed partial class Binder
         return function.Kind switch
         {
             FunctionKind.Aggregate => MakeAggregate(x, function, arguments, frame),
-            FunctionKind.Window => throw Error(SqlStates.WindowingError, $"window function {name} requires an OVER clause", x.Position),
+            FunctionKind.Window => throw Error(SqlStates.WrongObjectType, $"window function {name} requires an OVER clause", x.Position),
             FunctionKind.Set => MakeSet(function, arguments, frame, x.Position),
             _ => MakeScalar(x, function, arguments),
         };
@@ -92,7 +99,22 @@ public sealed partial class Binder
             throw Error(SqlStates.WrongObjectType, $"{function.Name} is not an aggregate function", x.Position);
         }
 
-        return FoldCall(new BoundCall(function, arguments, function.ResultType));
+        return FoldArithmetic(new BoundCall(function, arguments, function.ResultType), x);
+    }
+
+    private BoundExpression BindVariadic(FunctionCallExpr x, ExpressionFrame frame)
+    {
+        BoundExpression[] given = BindArguments(x, frame);
+        SqlType element = given[^1].Type.Element ?? SqlType.Unknown;
+        ResolvedFunction function = AtPosition(() => functions.Resolve(x.Name.Name, [.. given[..^1].Select(e => e.Type), element]), x.Position);
+        if (x.Over is not null || function.Kind != FunctionKind.Scalar || function.Definition.Parameters.Count != given.Length - 1)
+        {
+            throw Error(SqlStates.UndefinedFunction, $"function {function.Name} takes no VARIADIC array as argument {given.Length}", x.Position);
+        }
+
+        BoundExpression array = CoerceTo(given[^1], SqlType.ArrayOf(function.ArgumentTypes[^1]), -1, CastContext.Implicit, x.Position, "VARIADIC argument must be an array");
+        BoundExpression[] arguments = [.. CoerceArguments(function, given[..^1], x.Position), array];
+        return MakeScalar(x, CallFunctions.Variadic(function, arguments).Function, arguments);
     }
 
     private static BoundSetReturning MakeSet(ResolvedFunction function, BoundExpression[] arguments, ExpressionFrame frame, int position)
@@ -117,9 +139,7 @@ public sealed partial class Binder
         var arguments = new BoundExpression[x.Arguments.Count];
         for (int i = 0; i < arguments.Length; i++)
         {
-            arguments[i] = x.Arguments[i] is StarExpr { Qualifier: [.., var alias] } star
-                ? WholeRow(FindRange(frame.Scope, alias) ?? throw Error(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{alias}\"", star.Position))
-                : BindExpression(x.Arguments[i], frame);
+            arguments[i] = BindExpression(x.Arguments[i], frame);
         }
 
         return arguments;
@@ -195,7 +215,7 @@ public sealed partial class Binder
             case "grouping" when x.Arguments.Count > 0:
                 return BindGrouping(x, frame);
             default:
-                return null;
+                return MakesRowsOfJson(x) ? BindRowsOfJson(x, null, frame) : null;
         }
     }
 
@@ -220,42 +240,42 @@ public sealed partial class Binder
         }
 
         var local = new BoundLocal(value.Type);
-        return new BoundNullIf(value, local, MakeOperator("=", local, other, x.Position));
-    }
-
-    private BoundGrouping BindGrouping(FunctionCallExpr x, ExpressionFrame frame)
-    {
-        if (!frame.AllowAggregates)
+        BoundExpression equal = MakeOperator("=", local, other, x.Position);
+        if (equal is BoundComparison { Left: BoundCast { Type: var compared } } && compared.Category == 'N')
         {
-            throw Error(SqlStates.GroupingError, $"grouping operations are not allowed in {frame.Place}", x.Position);
+            // a number that had to be converted for the comparison is the result as it was compared
+            value = CoerceTo(value, compared, -1, CastContext.Implicit, x.Position);
+            local = new BoundLocal(compared);
+            equal = MakeOperator("=", local, other, x.Position);
         }
 
+        return new BoundNullIf(value, local, equal);
+    }
+
+    private BoundExpression BindGrouping(FunctionCallExpr x, ExpressionFrame frame)
+    {
         if (x.Arguments.Count > 31)
         {
             throw Error(SqlStates.TooManyArguments, "GROUPING must have fewer than 32 arguments", x.Position);
         }
 
         BoundExpression[] arguments = BindArguments(x, frame);
-        frame.HasAggregates = true;
-        return new BoundGrouping(arguments, x.Position);
+        return PlaceAggregate(new BoundGrouping(arguments, x.Position), frame, x.Position);
     }
 
-    private BoundAggregate MakeAggregate(FunctionCallExpr x, ResolvedFunction function, BoundExpression[] arguments, ExpressionFrame frame)
+    private BoundExpression MakeAggregate(FunctionCallExpr x, ResolvedFunction function, BoundExpression[] arguments, ExpressionFrame frame)
     {
-        if (!frame.AllowAggregates)
-        {
-            throw Error(SqlStates.GroupingError, $"aggregate functions are not allowed in {frame.Place}", x.Position);
-        }
-
-        frame.HasAggregates = true;
         IReadOnlyList<BoundSortKey> order = BindSortKeys(x.OrderBy, frame);
         BoundExpression? filter = x.Filter is null ? null : CoerceBool(BindExpression(x.Filter, frame), "FILTER", x.Filter.Position);
+        RefuseOutsideOfViews(
+            x.IsDistinct && order.Any(key => !arguments.Any(argument => Conditions.Bare(argument).Equals(Conditions.Bare(key.Expression)))),
+            SqlStates.InvalidColumnReference, "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list", x.Position);
         if (x.IsDistinct && arguments.Length > 0 && !OperatorTable.IsOrdered(arguments[0].Type))
         {
             throw Error(SqlStates.UndefinedFunction, $"could not identify an equality operator for type {TypeNames.Display(arguments[0].Type)}", x.Position);
         }
 
-        return new BoundAggregate(function, arguments, x.IsDistinct, order, filter, function.ResultType);
+        return PlaceAggregate(new BoundAggregate(function, arguments, x.IsDistinct, order, filter, function.ResultType), frame, x.Position);
     }
 
     private BoundSortKey[] BindSortKeys(IReadOnlyList<OrderItem> items, ExpressionFrame frame)
@@ -272,7 +292,12 @@ public sealed partial class Binder
         return keys;
     }
 
-    private static bool IsDescending(OrderItem item) => item.IsDescending || item.Operator is ">" or ">=";
+    private bool IsDescending(OrderItem item)
+    {
+        RefuseOutsideOfViews(
+            item.Operator is not (null or "<" or "<=" or ">" or ">=" or "~<~" or "~>~"), SqlStates.WrongObjectType, "the operator behind USING is not a valid ordering operator", item.Position);
+        return item.IsDescending || item.Operator is ">" or ">=" or "~>~";
+    }
 
     /// <summary>NULL sorts lowest unless the user says where it goes.</summary>
     private static bool NullsFirst(OrderItem item, bool descending) => item.Nulls switch
@@ -323,11 +348,15 @@ public sealed partial class Binder
 
     private BoundWindow BindWindow(WindowSpec spec, ExpressionFrame frame)
     {
+        RefuseOutsideOfViews(
+            spec is { BaseName: { } copied, Frame: null } && frame.Windows?.GetValueOrDefault(copied)?.Frame is not null,
+            SqlStates.WindowingError, "cannot copy a window that has a frame clause; write OVER name, without parentheses", spec.Position);
         spec = Inherit(spec, frame);
-        var inner = new ExpressionFrame(frame.Scope, "window definitions") { AllowAggregates = frame.AllowAggregates, Windows = frame.Windows };
+        var inner = new ExpressionFrame(frame.Scope, "window definitions") { AllowAggregates = frame.AllowAggregates, AllowSets = frame.AllowSets, Windows = frame.Windows };
         BoundExpression[] partition = spec.PartitionBy.Select(e => ResolveUnknown(BindExpression(e, inner))).ToArray();
         BoundSortKey[] order = BindSortKeys(spec.OrderBy, inner);
         frame.HasAggregates |= inner.HasAggregates;
+        frame.HasSets |= inner.HasSets;
         WindowFrame? f = spec.Frame;
         if (f is null)
         {
@@ -336,6 +365,12 @@ public sealed partial class Binder
 
         FrameMode mode = f.Unit switch { FrameUnit.Rows => FrameMode.Rows, FrameUnit.Groups => FrameMode.Groups, _ => FrameMode.Range };
         CheckFrame(f, mode, order);
+        if (mode == FrameMode.Range && (f.Start.Offset ?? f.End.Offset) is not null && order[0].Expression.Type == SqlType.Date)
+        {
+            // a date with an interval added is a timestamp, which is what the bounds are compared with
+            order[0] = order[0] with { Expression = CoerceTo(order[0].Expression, SqlType.Timestamp, -1, CastContext.Implicit, f.Position) };
+        }
+
         return new BoundWindow(partition, order, mode, BindBound(f.Start, mode, order, inner), BindBound(f.End, mode, order, inner), (FrameExclusion)(int)f.Exclusion);
     }
 
@@ -374,32 +409,33 @@ public sealed partial class Binder
             return new BoundFrameBound((FrameBoundKind)(int)bound.Kind, null);
         }
 
-        SqlType type = SqlType.Int8;
-        if (mode == FrameMode.Range)
+        BoundExpression offset = BindExpression(bound.Offset, frame);
+        if (ExpressionRewriter.Any(offset, node => node is BoundColumn column && frame.Scope.Gives(column.Range)))
         {
-            SqlType key = order[0].Expression.Type;
-            type = key.Category == 'D' ? SqlType.Interval : key;
+            throw Error(SqlStates.InvalidColumnReference, "the offset of a frame must not contain variables", bound.Offset.Position);
         }
 
-        BoundExpression offset = CoerceTo(BindExpression(bound.Offset, frame), type, -1, CastContext.Assignment, bound.Offset.Position);
+        SqlType type = mode == FrameMode.Range ? RangeOffsetType(order[0].Expression.Type, offset.Type, bound.Offset.Position) : SqlType.Int8;
+        offset = CoerceTo(offset, type, -1, CastContext.Assignment, bound.Offset.Position);
         return new BoundFrameBound((FrameBoundKind)(int)bound.Kind, offset);
     }
 
     /// <summary>Fills in what a window takes over from a named one.</summary>
-    private static WindowSpec Inherit(WindowSpec spec, ExpressionFrame frame)
+    private static WindowSpec Inherit(WindowSpec spec, ExpressionFrame frame, int steps = 0)
     {
+        Execution.StackGuardEvaluator.Ensure();
         string? name = spec.Name ?? spec.BaseName;
         if (name is null)
         {
             return spec;
         }
 
-        if (frame.Windows is null || !frame.Windows.TryGetValue(name, out WindowSpec? named))
+        if (frame.Windows is null || steps >= frame.Windows.Count || !frame.Windows.TryGetValue(name, out WindowSpec? named))
         {
             throw Error(SqlStates.UndefinedObject, $"window \"{name}\" does not exist", spec.Position);
         }
 
-        named = Inherit(named, frame);
+        named = Inherit(named, frame, steps + 1);
         if (spec.Name is not null)
         {
             return named;

@@ -54,10 +54,10 @@ public sealed partial class Binder
 
         if (cast.Apply is null && modifier < 0)
         {
-            return e.Type == target ? e : new BoundRelabel(e, target);
+            return e.Type == target ? e : e is BoundConstant { Type.IsInteger: true } ? e with { Type = target } : new BoundRelabel(e, target);
         }
 
-        return Fold(new BoundCast(e, target, cast, modifier, how == CastContext.Explicit));
+        return Fold(new BoundCast(e, target, CastTable.For(cast, modifier), modifier, how == CastContext.Explicit));
     }
 
     /// <summary>A cast of a constant is done here when its result can never change.</summary>
@@ -99,7 +99,7 @@ public sealed partial class Binder
 
         try
         {
-            Datum value = TypeCodec.For(target).ParseText(literal.Value.AsText, context.Types);
+            Datum value = ReadLiteral(literal.Value.AsText, target, modifier, how);
             if (modifier >= 0)
             {
                 value = CastTable.ApplyModifier(target, modifier, value, how == CastContext.Explicit);
@@ -124,6 +124,10 @@ public sealed partial class Binder
         if (known is null)
         {
             parameters[parameter.Index] = known = target;
+            if (how != CastContext.Explicit && NarrowIntegers.IsNarrow(target))
+            {
+                (narrowParameters ??= []).Add(parameter.Index);
+            }
         }
 
         var typed = new BoundParameter(parameter.Index, known);
@@ -168,7 +172,7 @@ public sealed partial class Binder
     private BoundExpression CoerceAssignment(BoundExpression e, ColumnDef column, int position)
     {
         string failure = $"column \"{column.Name}\" is of type {TypeNames.Display(column.Type)} but expression is of type {TypeNames.Display(e.Type)}";
-        return CoerceTo(e, column.Type, column.TypeModifier, CastContext.Assignment, position, failure);
+        return CoerceStored(e, column.Type, column.TypeModifier, position, failure);
     }
 
     private SqlType CommonType(IReadOnlyList<BoundExpression> items, string construct, int position)

@@ -17,7 +17,10 @@ public sealed partial class Binder
 
     private BoundExpression BindNode(Expr e, ExpressionFrame frame) => e switch
     {
-        LiteralExpr x => new BoundConstant(x.Value, x.Type),
+        LiteralExpr x => BindLiteral(x),
+        ColumnExpr { Variable: > 0 } x => BindVariable(x, frame),
+        SubscriptExpr x when IsOfJsonColumn(x, frame) => BindMember(x, "->", frame),
+        CastExpr { Operand: SubscriptExpr member } x when IsOfJsonColumn(member, frame) => BindMemberCast(x, member, frame),
         ColumnExpr x => BindColumn(x, frame),
         ParameterExpr x => BindParameter(x),
         BinaryExpr x => BindBinary(x, frame),
@@ -33,7 +36,7 @@ public sealed partial class Binder
         BetweenExpr x => BindBetween(x, frame),
         LikeExpr x => BindLike(x, frame),
         CaseExpr x => BindCase(x, frame),
-        RowExpr x => new BoundRow(x.Items.Select(i => ResolveUnknown(BindExpression(i, frame))).ToArray()),
+        RowExpr x => new BoundRow(Array.ConvertAll(BindRowFields(x, frame), ResolveUnknown)),
         ArrayExpr x => BindArray(x, frame),
         SubscriptExpr x => BindSubscript(x, frame),
         FieldExpr x => BindField(x, frame),
@@ -43,6 +46,7 @@ public sealed partial class Binder
         ExistsExpr x => BindSubquery(SubqueryKind.Exists, x.Query, frame, x.Position),
         SubqueryExpr x => BindSubquery(SubqueryKind.Scalar, x.Query, frame, x.Position),
         ArrayQueryExpr x => BindSubquery(SubqueryKind.Array, x.Query, frame, x.Position),
+        StarExpr { Qualifier: [.., var alias] } => WholeRow(FindRange(frame.Scope, alias) ?? throw Error(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{alias}\"", e.Position)),
         DefaultExpr => throw Error(SqlStates.SyntaxError, "DEFAULT is not allowed in this context", e.Position),
         GroupingSetExpr => throw Error(SqlStates.GroupingError, "grouping sets are only allowed in GROUP BY", e.Position),
         _ => throw Error(SqlStates.SyntaxError, "row expansion via \"*\" is not supported here", e.Position),
@@ -78,6 +82,11 @@ public sealed partial class Binder
     private BoundExpression BindColumn(ColumnExpr x, ExpressionFrame frame)
     {
         string name = x.Parts[^1];
+        if (!IsFragment && name.StartsWith(ColumnDef.DroppedPrefix, StringComparison.Ordinal))
+        {
+            throw Error(SqlStates.UndefinedColumn, $"column \"{name}\" does not exist", x.Position);
+        }
+
         if (x.Parts.Count == 1)
         {
             for (Scope? scope = frame.Scope; scope is not null; scope = scope.Parent)
@@ -90,12 +99,12 @@ public sealed partial class Binder
 
             if (FindRange(frame.Scope, name) is { } row)
             {
-                return WholeRow(row);
+                return row.IsScalar ? new BoundColumn(row, 0, row.Columns[0].Type) : WholeRow(row);
             }
 
             return frame.Scope.Ranges is [var only] && SystemColumn(only, name) is { } own
                 ? own
-                : throw Error(SqlStates.UndefinedColumn, $"column \"{name}\" does not exist", x.Position);
+                : NumberedColumn(frame.Scope.Ranges, x) ?? throw Error(SqlStates.UndefinedColumn, $"column \"{name}\" does not exist", x.Position);
         }
 
         string alias = x.Parts[^2];
@@ -105,18 +114,21 @@ public sealed partial class Binder
         {
             if (range.Columns[i].Name == name)
             {
-                return new BoundColumn(range, i, range.Columns[i].Type) { Position = x.Position };
+                return range.Join is not null && range.Columns.Count(column => column.Name == name) > 1
+                    ? throw Error(SqlStates.AmbiguousColumn, $"column reference \"{name}\" is ambiguous", x.Position)
+                    : Positioned(range.ValueOf(i), x.Position);
             }
         }
 
         return SystemColumn(range, name) is { } system
-            ? system
-            : throw Error(SqlStates.UndefinedColumn, $"column {alias}.{name} does not exist", x.Position);
+            ? NullWhereMissing(range, system)
+            : NumberedColumn([range], x) ?? throw Error(SqlStates.UndefinedColumn, $"column {alias}.{name} does not exist", x.Position);
     }
 
     /// <summary>What a table has without having it as a column: tableoid, the same for all its rows, and the bucket of each row.</summary>
     private BoundExpression? SystemColumn(BoundRange range, string name) => name switch
     {
+        _ when range.Join is not null => null,
         "tableoid" when range.Columns.FirstOrDefault(c => c.TableOid != 0) is { } column => new BoundConstant(Datum.Int(column.TableOid), SqlType.Oid_),
         BucketFunction.Column => BucketFunction.ColumnOf(range, catalog),
         _ => null,
@@ -134,10 +146,19 @@ public sealed partial class Binder
             }
         }
 
+        // PostgreSQL hides the tables under the alias of a join; here they can be named where nothing else has the name
+        for (Scope? scope = start; scope is not null; scope = scope.Parent)
+        {
+            if (scope.AllRanges.Except(scope.Ranges).Where(range => range.Alias == alias).ToArray() is [var only])
+            {
+                return only;
+            }
+        }
+
         return null;
     }
 
-    private static BoundExpression WholeRow(BoundRange range)
+    private static BoundRow WholeRow(BoundRange range)
     {
         // A function with one scalar column is its value, as PostgreSQL has it: select g from generate_series(1, 3) g.
         var fields = new List<BoundExpression>();
@@ -146,33 +167,45 @@ public sealed partial class Binder
         {
             if (!range.Columns[i].IsHidden)
             {
-                fields.Add(new BoundColumn(range, i, range.Columns[i].Type));
+                fields.Add(range.ValueOf(i));
                 names.Add(range.Columns[i].Name);
             }
         }
 
-        return new BoundRow(fields, names);
+        return new BoundRow(fields, names) { Missing = range.CanBeMissing ? IsMissing(range) : null };
     }
+
+    /// <summary>True where an outer join found no row of a range.</summary>
+    private static BoundExpression IsMissing(BoundRange range) => range switch
+    {
+        { Join: not null } => BoundConstant.False, // the row of a join is made of its columns, as in PostgreSQL 15
+        { Table.PrimaryIndex: { } primary } => new BoundIsNull(range.ValueOf(primary.Parts[0].Ordinal), false),
+        { Table: not null } => BoundConstant.True, // without a key it has no rows
+        _ => new BoundIsNull(range.Presence ??= new BoundColumn(new BoundRange(range.Alias, [new RangeColumn("*", SqlType.Bool)]), 0, SqlType.Bool), false),
+    };
+
+    private static BoundExpression NullWhereMissing(BoundRange range, BoundExpression value) =>
+        range.CanBeMissing ? new BoundCase(null, null, [new BoundWhen(new BoundNot(IsMissing(range)), value)], null, value.Type) : value;
 
     private BoundExpression BindUnary(UnaryExpr x, ExpressionFrame frame)
     {
         BoundExpression operand = BindExpression(x.Operand, frame);
         ResolvedFunction function = AtPosition(() => OperatorTable.ResolvePrefix(x.Operator, operand.Type), x.Position);
         operand = CoerceTo(operand, function.ArgumentTypes[0], -1, CastContext.Implicit, x.Operand.Position);
-        return FoldCall(new BoundCall(function, [operand], function.ResultType) { Operator = x.Operator });
+        return FoldArithmetic(new BoundCall(function, [operand], function.ResultType) { Operator = x.Operator }, x);
     }
 
     private BoundExpression BindBinary(BinaryExpr x, ExpressionFrame frame)
     {
         BoundExpression left = BindOperand(x.Left, frame), right = BindOperand(x.Right, frame);
-        return MakeOperator(x.Operator, left, right, x.Position, x.Left.Position, x.Right.Position);
+        return MakeOperator(x.Operator, left, right, x.Position, x.Left.Position, x.Right.Position, x);
     }
 
     /// <summary>
     /// As <see cref="BindExpression"/>, but the fields of a written row stay without a type where they have none, so that each can take that of its partner in a comparison.
     /// </summary>
     private BoundExpression BindOperand(Expr e, ExpressionFrame frame) =>
-        e is RowExpr row ? new BoundRow(row.Items.Select(i => BindExpression(i, frame)).ToArray()) : BindExpression(e, frame);
+        e is RowExpr row ? new BoundRow(BindRowFields(row, frame)) : BindExpression(e, frame);
 
     /// <summary>A row that no other row gave types to: what has none is text.</summary>
     private BoundExpression Settled(BoundExpression e) =>
@@ -180,7 +213,7 @@ public sealed partial class Binder
 
     /// <summary>True when values of both types are compared by one order without conversion.</summary>
     private static bool SameOrder(SqlType left, SqlType right) =>
-        left == right ? left != SqlType.Unknown && left != SqlType.Json
+        left == right ? left != SqlType.Unknown && left != SqlType.Json && (left.Kind != DatumKind.Custom || OperatorTable.IsOrdered(left))
         : left.Kind == right.Kind && (left.Kind is DatumKind.Int or DatumKind.Double || (left.Category == 'S' && right.Category == 'S'));
 
     private static ComparisonOperator? ComparisonOf(string name) => name switch
@@ -195,30 +228,31 @@ public sealed partial class Binder
     };
 
     /// <summary>left op right with casts; rows are compared field by field.</summary>
-    private BoundExpression MakeOperator(string name, BoundExpression left, BoundExpression right, int position, int leftPosition = 0, int rightPosition = 0)
+    private BoundExpression MakeOperator(string name, BoundExpression left, BoundExpression right, int position, int leftPosition = 0, int rightPosition = 0, Expr? written = null)
     {
         ComparisonOperator? comparison = ComparisonOf(name);
         if (comparison is { } op && left is BoundRow leftRow && right is BoundRow rightRow)
         {
-            return CompareRows(op, leftRow, rightRow, position);
+            return CompareRows(op, leftRow, rightRow, areValues: (leftRow.Names ?? rightRow.Names) is not null, position);
         }
 
         (left, right) = (Settled(left), Settled(right));
 
         if (comparison is { } simple && left.Type == right.Type && (left.Type.Kind == DatumKind.Int || left.Type.Category == 'S'))
         {
-            return new BoundComparison(simple, left, right);
+            return MakeComparison(simple, left, right);
         }
 
+        left = ForPattern(name, left);
         ResolvedFunction function = SameTyped(name, left.Type, right.Type) ?? AtPosition(() => OperatorTable.Resolve(name, left.Type, right.Type), position);
         left = CoerceTo(left, function.ArgumentTypes[0], -1, CastContext.Implicit, leftPosition > 0 ? leftPosition : position);
         right = CoerceTo(right, function.ArgumentTypes[1], -1, CastContext.Implicit, rightPosition > 0 ? rightPosition : position);
-        if (comparison is { } same && SameOrder(left.Type, right.Type) && (left.Type != SqlType.Jsonb || same <= ComparisonOperator.NotEqual))
+        if (comparison is { } same && SameOrder(left.Type, right.Type))
         {
-            return new BoundComparison(same, left, right);
+            return left.Type == SqlType.Record ? CompareRecords(same, left, right) : MakeComparison(same, left, right);
         }
 
-        return FoldCall(new BoundCall(function, [left, right], function.ResultType) { Operator = name });
+        return FoldArithmetic(new BoundCall(function, [left, right], function.ResultType) { Operator = name }, written);
     }
 
     /// <summary>An untyped side is first taken to be of the other side's type.</summary>
@@ -247,11 +281,17 @@ public sealed partial class Binder
         }
     }
 
-    private BoundExpression CompareRows(ComparisonOperator op, BoundRow left, BoundRow right, int position)
+    /// <param name="areValues">False for two written rows, where a NULL field makes the answer unknown.</param>
+    private BoundExpression CompareRows(ComparisonOperator op, BoundRow left, BoundRow right, bool areValues, int position)
     {
         if (left.Fields.Count != right.Fields.Count)
         {
             throw Error(SqlStates.SyntaxError, "unequal number of entries in row expressions", position);
+        }
+
+        if (left.Fields.Count == 0)
+        {
+            throw Error(SqlStates.FeatureNotSupported, "cannot compare rows of zero length", position);
         }
 
         var pairs = new BoundExpression[left.Fields.Count];
@@ -259,8 +299,16 @@ public sealed partial class Binder
         var rightFields = new BoundExpression[pairs.Length];
         for (int i = 0; i < pairs.Length; i++)
         {
-            pairs[i] = MakeOperator("=", left.Fields[i], right.Fields[i], position);
-            (leftFields[i], rightFields[i]) = pairs[i] is BoundComparison c ? (c.Left, c.Right) : (ResolveUnknown(left.Fields[i]), ResolveUnknown(right.Fields[i]));
+            (BoundExpression first, BoundExpression second) = (left.Fields[i], right.Fields[i]);
+            pairs[i] = first is BoundRow inner && second is BoundRow other
+                ? CompareRows(ComparisonOperator.Equal, inner, other, areValues: true, position)
+                : MakeOperator("=", first, second, position);
+            (leftFields[i], rightFields[i]) = pairs[i] is BoundComparison c ? (c.Left, c.Right) : OfOneType(first, second, position);
+        }
+
+        if (areValues)
+        {
+            return CompareRecords(op, left with { Fields = leftFields }, right with { Fields = rightFields });
         }
 
         return op switch
@@ -273,11 +321,16 @@ public sealed partial class Binder
 
     private BoundExpression BindCast(CastExpr x, ExpressionFrame frame)
     {
+        if (RowTypeColumns(x.Type, frame) is { } columns)
+        {
+            return CastToRowType(x, columns, frame);
+        }
+
         (SqlType type, int modifier) = TypeNames.Resolve(x.Type);
         BoundExpression operand = x.Operand is ArrayExpr array && type.IsArray
-            ? BindArray(array, frame, type)
+            ? BindArray(array, frame, type, modifier)
             : BindExpression(x.Operand, frame);
-        return CoerceTo(operand, type, modifier, CastContext.Explicit, x.Position);
+        return CoerceTo(ForRangeCheck(operand, type), type, modifier, CastContext.Explicit, x.Position);
     }
 
     private BoundExpression BindIs(IsExpr x, ExpressionFrame frame)
@@ -293,14 +346,32 @@ public sealed partial class Binder
         return new BoundIsBool(operand, x.Test switch { IsTest.True => true, IsTest.False => false, _ => null }, x.IsNegated);
     }
 
-    private BoundDistinctFrom BindDistinct(IsDistinctExpr x, ExpressionFrame frame)
+    private BoundExpression BindDistinct(IsDistinctExpr x, ExpressionFrame frame)
     {
-        BoundExpression left = BindExpression(x.Left, frame), right = BindExpression(x.Right, frame);
-        return MakeOperator("=", left, right, x.Position) switch
+        BoundExpression distinct = Distinct(BindOperand(x.Left, frame), BindOperand(x.Right, frame), x.Position);
+        return x.IsNegated ? Negated(distinct) : distinct;
+    }
+
+    private static BoundExpression Negated(BoundExpression e) => e is BoundDistinctFrom one ? one with { Negated = true } : new BoundNot(e);
+
+    /// <summary>Written rows field by field; others by the type in which = compares them.</summary>
+    private BoundExpression Distinct(BoundExpression left, BoundExpression right, int position)
+    {
+        if (left is BoundRow { Missing: null } first && right is BoundRow { Missing: null } second)
         {
-            BoundComparison c => new BoundDistinctFrom(c.Left, c.Right, x.IsNegated),
-            _ => new BoundDistinctFrom(ResolveUnknown(left), ResolveUnknown(right), x.IsNegated),
-        };
+            return first.Fields.Count == second.Fields.Count
+                ? new BoundOr(first.Fields.Zip(second.Fields, (l, r) => Distinct(l, r, position)).ToArray())
+                : throw Error(SqlStates.SyntaxError, "unequal number of entries in row expressions", position);
+        }
+
+        (left, right) = (Settled(left), Settled(right));
+        if (MakeOperator("=", left, right, position) is BoundComparison comparison)
+        {
+            return new BoundDistinctFrom(comparison.Left, comparison.Right, false);
+        }
+
+        SqlType common = CommonType([left, right], "IS DISTINCT FROM", position);
+        return new BoundDistinctFrom(CoerceTo(left, common, -1, CastContext.Implicit, position), CoerceTo(right, common, -1, CastContext.Implicit, position), false);
     }
 
     private BoundExpression BindInList(InListExpr x, ExpressionFrame frame)
@@ -323,7 +394,7 @@ public sealed partial class Binder
             return Alternatives(operand, items, x);
         }
 
-        return new BoundInList(CoerceTo(operand, common, -1, CastContext.Implicit, x.Position), CoerceAll(items, common, x.Position), x.IsNegated);
+        return MakeInList(CoerceTo(operand, common, -1, CastContext.Implicit, x.Position), CoerceAll(items, common, x.Position), x.IsNegated);
     }
 
     private static SqlType? CommonInType(BoundExpression operand, BoundExpression[] items)
@@ -436,7 +507,7 @@ public sealed partial class Binder
         return new BoundCase(operand, local, whens, x.Else is null ? null : values[^1], type);
     }
 
-    private BoundExpression BindArray(ArrayExpr x, ExpressionFrame frame, SqlType? wanted = null)
+    private BoundExpression BindArray(ArrayExpr x, ExpressionFrame frame, SqlType? wanted = null, int modifier = -1)
     {
         if (x.Items.Count == 0)
         {
@@ -445,42 +516,14 @@ public sealed partial class Binder
                 : new BoundArray([], false, wanted);
         }
 
-        BoundExpression[] items = x.Items.Select(i => i is ArrayExpr nested ? BindArray(nested, frame, wanted) : BindExpression(i, frame)).ToArray();
+        BoundExpression[] items = x.Items.Select(i => i is ArrayExpr nested ? BindArray(nested, frame, wanted, modifier) : BindExpression(i, frame)).ToArray();
         bool isNested = items.Any(i => i.Type.IsArray);
         SqlType element = wanted is null ? CommonType(items, "ARRAY", x.Position) : isNested ? wanted : wanted.Element!;
         BoundExpression[] values = items
-            .Select(i => CoerceTo(i, element, -1, wanted is null ? CastContext.Implicit : CastContext.Explicit, x.Position)).ToArray();
+            .Select(i => CoerceTo(i, element, modifier, wanted is null ? CastContext.Implicit : CastContext.Explicit, x.Position)).ToArray();
         SqlType type = isNested ? element : SqlType.ArrayOf(element);
         return new BoundArray(values, isNested, type);
     }
-
-    private BoundExpression BindSubscript(SubscriptExpr x, ExpressionFrame frame)
-    {
-        var indexes = new List<BoundIndex>();
-        Expr inner = x;
-        while (inner is SubscriptExpr subscript)
-        {
-            indexes.Insert(0, new BoundIndex(subscript.IsSlice, subscript.IsSlice ? Subscript(subscript.Index, frame) : null, Subscript(subscript.IsSlice ? subscript.Upper : subscript.Index, frame)));
-            inner = subscript.Operand;
-        }
-
-        BoundExpression array = ResolveUnknown(BindExpression(inner, frame));
-        if (array.Type == SqlType.Jsonb || array.Type == SqlType.Json)
-        {
-            throw Error(SqlStates.DatatypeMismatch, "json values are read by the operators -> and ->>, not by subscripts", x.Position);
-        }
-
-        if (!array.Type.IsArray)
-        {
-            throw Error(SqlStates.DatatypeMismatch, $"cannot subscript type {TypeNames.Display(array.Type)} because it does not support subscripting", x.Position);
-        }
-
-        bool isSlice = indexes.Any(i => i.IsSlice);
-        return new BoundSubscript(array, indexes, isSlice ? array.Type : array.Type.Element!);
-    }
-
-    private BoundExpression? Subscript(Expr? e, ExpressionFrame frame) =>
-        e is null ? null : CoerceTo(BindExpression(e, frame), SqlType.Int8, -1, CastContext.Assignment, e.Position);
 
     private BoundExpression BindField(FieldExpr x, ExpressionFrame frame)
     {
@@ -502,7 +545,7 @@ public sealed partial class Binder
     {
         BoundRow { Names: { } names } row => row.Fields.Select((f, i) => (names[i], f.Type)).ToArray(),
         BoundRow row => row.Fields.Select((f, i) => ($"f{i + 1}", f.Type)).ToArray(),
-        BoundSetReturning { Type: var type } set when type == SqlType.Record => set.Function.Columns,
+        BoundSetReturning { Type: var type, Function.Definition.Columns: not null } set when type == SqlType.Record => set.Function.Columns,
         BoundCall { Type: var type, Function: { Definition.Columns: { } columns } } when type == SqlType.Record => columns,
         BoundColumn column when column.Type == SqlType.Record => RecordColumns(column),
         _ => null,
@@ -520,7 +563,9 @@ public sealed partial class Binder
             : BindExpression(x.Array!, frame);
         if (array.Type == SqlType.Unknown)
         {
-            SqlType element = left.Type == SqlType.Unknown ? SqlType.Text : left.Type;
+            SqlType element = left.Type == SqlType.Unknown ? SqlType.Text
+                : OperatorTable.TryResolve(x.Operator, left.Type, left.Type) is not null ? left.Type
+                : OperatorTable.TryResolve(x.Operator, left.Type, SqlType.Unknown)?.ArgumentTypes[1] ?? left.Type;
             array = CoerceTo(array, SqlType.ArrayOf(element), -1, CastContext.Implicit, x.Position);
         }
 
@@ -532,6 +577,11 @@ public sealed partial class Binder
         SqlType items = array.Type.Element!;
         ResolvedFunction function = AtPosition(() => OperatorTable.Resolve(x.Operator, left.Type, items), x.Position);
         left = CoerceTo(left, function.ArgumentTypes[0], -1, CastContext.Implicit, x.Position);
+        if (left.Type == SqlType.Bpchar && items == SqlType.Bpchar && ComparisonOf(x.Operator) is { } padded)
+        {
+            return QuantifyPadded(padded, left, array, x.IsAll);
+        }
+
         var leftLocal = new BoundLocal(left.Type);
         var elementLocal = new BoundLocal(items);
         BoundExpression condition = CoerceBool(MakeOperator(x.Operator, leftLocal, elementLocal, x.Position), "ANY", x.Position);

@@ -30,7 +30,7 @@ public sealed partial class Binder
             QuerySource query => BindQuerySource(query, target, visible),
             FunctionSource function => BindFunctionSource(function, target, visible),
             JoinSource join => BindJoin(join, target, visible),
-            _ => throw Error(SqlStates.FeatureNotSupported, "ROWS FROM is not supported", source.Position),
+            _ => BindRowsFrom((RowsFromSource)source, target, visible),
         };
         Leave();
         return bound;
@@ -42,7 +42,7 @@ public sealed partial class Binder
         if (source.Name.Schema is null && target.FindCte(name) is { } cte)
         {
             cte.References++;
-            BoundRange cteRange = MakeRange(source, name, cte.Columns);
+            BoundRange cteRange = MakeRange(source, name, cte.Columns, i => cte.Query is BoundQuery query ? RecordOf(query, i) : null);
             target.Add(cteRange, source.Position);
             return new BoundCteSource(cteRange, cte);
         }
@@ -56,14 +56,15 @@ public sealed partial class Binder
 
         if (relation is ViewDef view)
         {
-            return BindView(view, source, target);
+            return BindOrShareView(view, source, target);
         }
 
         BoundRange range = MakeRange(source, name, RangeColumns(relation));
+        range.Table = relation as TableDef;
         target.Add(range, source.Position);
         return relation switch
         {
-            TableDef table => new BoundTableSource(range, table) { IndexedBy = FindIndexedBy(table, source.IndexedBy, source.Position) },
+            TableDef table => Guard(new BoundTableSource(range, table) { IndexedBy = FindIndexedBy(table, source.IndexedBy, source.Position) }, PolicyCommand.Select),
             VirtualTableDef virtualTable => new BoundVirtualSource(range, virtualTable),
             SequenceDef sequence => new BoundSequenceSource(range, sequence),
             _ => throw Error(SqlStates.WrongObjectType, $"\"{name}\" cannot be read", source.Position),
@@ -78,12 +79,12 @@ public sealed partial class Binder
 
     private BoundSubquerySource BindView(ViewDef view, NamedSource source, Scope target)
     {
-        if (openViews.Contains(view.Name))
+        if (openViews.Contains(view))
         {
             throw Error(SqlStates.InvalidObjectDefinition, $"infinite recursion detected in rules for relation \"{view.Name}\"", source.Position);
         }
 
-        openViews.Add(view.Name);
+        openViews.Add(view);
         BoundQuery query = BindQuery(SqlParser.ParseQuery(view.Text), null, true);
         openViews.RemoveAt(openViews.Count - 1);
         IReadOnlyList<ResultColumn> inner = query.ResultColumns;
@@ -92,6 +93,8 @@ public sealed partial class Binder
             throw Error(SqlStates.InvalidObjectDefinition, $"view \"{view.Name}\" does not fit its tables any more", source.Position);
         }
 
+        query = CoerceOutputs(query, [.. inner.Select((column, i) => ViewColumnType(view.Columns[i].Type, column.Type))], source.Position);
+        inner = query.ResultColumns;
         var columns = new RangeColumn[view.Columns.Count];
         for (int i = 0; i < columns.Length; i++)
         {
@@ -100,7 +103,7 @@ public sealed partial class Binder
 
         BoundRange range = MakeRange(source, view.Name, columns);
         target.Add(range, source.Position);
-        return new BoundSubquerySource(range, query) { View = view };
+        return new BoundSubquerySource(range, view.Options.IsBarrier ? Fenced(query) : query) { View = view };
     }
 
     /// <summary>A range under the source's alias, with its column aliases.</summary>
@@ -138,7 +141,7 @@ public sealed partial class Binder
     {
         BoundQuery query = BindQuery(source.Query, source.IsLateral ? visible : Hidden(visible), true);
         IReadOnlyList<ResultColumn> inner = query.ResultColumns;
-        RangeColumn[] columns = inner.Select(c => new RangeColumn(c.Name, c.Type, c.TypeModifier, false, c.TableOid, c.ColumnNumber)).ToArray();
+        RangeColumn[] columns = inner.Select(c => new RangeColumn(c.Name, c.Type, c.TypeModifier, false, c.TableOid, c.ColumnNumber) { IsUnnamed = c.IsUnnamed }).ToArray();
         BoundRange range = MakeRange(source, source.Alias ?? "", columns, i => RecordOf(query, i));
         target.Add(range, source.Position);
         return new BoundSubquerySource(range, query);
@@ -149,43 +152,6 @@ public sealed partial class Binder
 
     /// <summary>The scope as a derived table without LATERAL sees it: enclosing queries and CTEs, but not its neighbours.</summary>
     private static Scope Hidden(Scope scope) => new(scope.Parent) { Ctes = scope.Ctes };
-
-    private BoundFunctionSource BindFunctionSource(FunctionSource source, Scope target, Scope visible)
-    {
-        if (source.Definitions.Count > 0)
-        {
-            throw Error(SqlStates.FeatureNotSupported, "column definition lists are not supported", source.Position);
-        }
-
-        var frame = new ExpressionFrame(visible, "functions in FROM") { AllowSets = true };
-        BoundExpression call = source.Call is FunctionCallExpr { Name: { Schema: null, Name: "unnest" }, Arguments.Count: > 1 } several
-            ? AtPosition(() => SetFunctions.UnnestTogether(Array.ConvertAll(BindArguments(several, frame), ResolveUnknown)), source.Position)
-            : ResolveUnknown(BindExpression(source.Call, frame));
-        string name = source.Call is FunctionCallExpr f ? f.Name.Name : NameOf(source.Call);
-        var columns = new List<RangeColumn>();
-        if (call is BoundSetReturning set)
-        {
-            // A single column of a function takes the alias of the table, as PostgreSQL has it.
-            columns.AddRange(set.Function.Columns.Count == 1
-                ? [new RangeColumn(set.Function.Definition.Columns is null ? source.Alias ?? name : set.Function.Columns[0].Name, set.Function.Columns[0].Type)]
-                : set.Function.Columns.Select(c => new RangeColumn(c.Name, c.Type)));
-        }
-        else
-        {
-            columns.Add(new RangeColumn(source.Alias ?? name, call.Type));
-        }
-
-        if (source.WithOrdinality)
-        {
-            columns.Add(new RangeColumn("ordinality", SqlType.Int8));
-        }
-
-        BoundRange range = MakeRange(source, name, columns);
-        target.Add(range, source.Position);
-        return call is BoundSetReturning rows
-            ? new BoundFunctionSource(range) { Function = rows.Function, Arguments = rows.Arguments, WithOrdinality = source.WithOrdinality }
-            : new BoundFunctionSource(range) { Scalar = call, WithOrdinality = source.WithOrdinality };
-    }
 
     private BoundJoin BindJoin(JoinSource join, Scope target, Scope visible)
     {
@@ -214,10 +180,49 @@ public sealed partial class Binder
                 : CoerceBool(BindExpression(join.On, new ExpressionFrame(both, "JOIN conditions")), "JOIN/ON", join.On.Position);
         }
 
+        foreach (BoundRange range in MissingSides(kind, left, right))
+        {
+            range.CanBeMissing = true;
+        }
+
+        both = WithAliases(join, both, shared.Count);
         AddRanges(target, both, join.Position);
         target.Columns.AddRange(both.Columns);
         return new BoundJoin(condition is null && kind == JoinKind.Inner ? JoinKind.Cross : kind, leftSource, rightSource, condition);
     }
+
+    /// <summary>The names of a join: <c>USING (a) AS u</c> adds one for the merged columns, <c>(...) AS j</c> stands for all.</summary>
+    private static Scope WithAliases(JoinSource join, Scope both, int merged)
+    {
+        BoundRange Range(TableSource named, List<ScopeColumn> columns)
+        {
+            BoundRange range = MakeRange(named, "", columns.ConvertAll(c => c.Origin with { Name = c.Name, Type = c.Value.Type }));
+            range.Join = (columns.ConvertAll(c => c.Value), [.. both.AllRanges]);
+            return range;
+        }
+
+        if (join.UsingAlias is { } alias)
+        {
+            AddRanges(both, new Scope(null) { Ranges = { Range(join with { Alias = alias, ColumnAliases = [] }, both.Columns[..merged]) } }, join.Position);
+        }
+
+        if (join.Alias is null)
+        {
+            return both;
+        }
+
+        var aliased = new Scope(null);
+        aliased.Add(Range(join, both.Columns), join.Position);
+        return aliased;
+    }
+
+    private static IEnumerable<BoundRange> MissingSides(JoinKind kind, Scope left, Scope right) => kind switch
+    {
+        JoinKind.Left => right.AllRanges,
+        JoinKind.Right => left.AllRanges,
+        JoinKind.Full => left.AllRanges.Concat(right.AllRanges),
+        _ => [],
+    };
 
     /// <summary>What a lateral item inside of a join sees: what the join sees, and the sides to its left.</summary>
     private static Scope Beside(Scope visible, params Scope[] sides)
@@ -237,6 +242,7 @@ public sealed partial class Binder
 
     private static void AddRanges(Scope target, Scope from, int position)
     {
+        RunningStatement.ThrowIfCancelled();
         foreach (BoundRange range in from.Ranges)
         {
             if (range.Alias.Length > 0 && target.FindRange(range.Alias) is not null)

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql;
@@ -13,6 +14,8 @@ public sealed partial class Binder
 
         public List<IReadOnlyList<int>> Sets { get; set; } = [];
 
+        public bool IsInAllSets(BoundExpression key) => Keys.IndexOf(key) is var place and >= 0 && Sets.TrueForAll(set => set.Contains(place));
+
         public int Add(BoundExpression key)
         {
             int place = Keys.FindIndex(k => k.Equals(key));
@@ -26,9 +29,9 @@ public sealed partial class Binder
         }
     }
 
-    private void BindGroupBy(IReadOnlyList<Expr> items, Scope scope, IReadOnlyList<SelectItem> select, List<BoundTarget> targets, Grouping grouping)
+    private void BindGroupBy(SelectBody body, Scope scope, List<BoundTarget> targets, Grouping grouping)
     {
-        if (items.Count == 0)
+        if (body.GroupBy.Count == 0)
         {
             return;
         }
@@ -36,7 +39,7 @@ public sealed partial class Binder
         var frame = new ExpressionFrame(scope, "GROUP BY") { AllowSets = true };
         var sets = new List<IReadOnlyList<int>> { Array.Empty<int>() };
         bool hasSets = false;
-        foreach (Expr item in items)
+        foreach (Expr item in body.GroupBy)
         {
             List<IReadOnlyList<int>> parts = BindGroupItem(item, frame, targets, grouping);
             hasSets |= item is GroupingSetExpr;
@@ -49,7 +52,7 @@ public sealed partial class Binder
 
         if (hasSets)
         {
-            grouping.Sets = sets;
+            grouping.Sets = body.IsGroupByDistinct ? [.. sets.DistinctBy(set => string.Join(',', set.Order()))] : sets;
         }
     }
 
@@ -115,7 +118,7 @@ public sealed partial class Binder
             e = ResolveUnknown(BindExpression(key, frame));
         }
 
-        if (ExpressionRewriter.Any(e, n => n is BoundAggregate))
+        if (ExpressionRewriter.Any(e, n => n is BoundAggregate or BoundGrouping) || ReadsOuterAggregate(e, frame.Scope))
         {
             throw Error(SqlStates.GroupingError, "aggregate functions are not allowed in GROUP BY", key.Position);
         }
@@ -133,13 +136,13 @@ public sealed partial class Binder
     /// Every column outside of aggregates must be a grouping expression or depend on one: columns of a table whose whole primary key
     /// is grouped by become further keys, which changes no group.
     /// </summary>
-    private static void CheckGrouping(BoundSource? from, List<BoundTarget> targets, BoundExpression? having, Grouping grouping)
+    private static void CheckGrouping(BoundSource? from, List<BoundExpression> outputs, BoundExpression? having, Grouping grouping)
     {
         var leaves = new List<BoundLeaf>();
         CollectLeaves(from, leaves);
-        foreach (BoundTarget target in targets)
+        foreach (BoundExpression output in outputs)
         {
-            CheckGrouped(target.Expression, leaves, grouping);
+            CheckGrouped(output, leaves, grouping);
         }
 
         if (having is not null)
@@ -164,6 +167,12 @@ public sealed partial class Binder
     private static void CheckGrouped(BoundExpression e, List<BoundLeaf> leaves, Grouping grouping) =>
         ExpressionRewriter.Visit(e, node =>
         {
+            if (node is BoundAggregate { Function.Definition.IsOrderedSet: true } ordered && (grouping.Sets.Count > 0 || HypotheticalRanks.Has(ordered.Function.Name)))
+            {
+                // the arguments in front of WITHIN GROUP are the same for the whole group
+                CheckGrouped(new BoundRow([.. ordered.Arguments.SkipLast(ordered.OrderBy.Count)]), leaves, grouping);
+            }
+
             if (node is BoundAggregate || grouping.Keys.Contains(node))
             {
                 return false;
@@ -196,16 +205,17 @@ public sealed partial class Binder
 
     private static void CheckColumn(BoundColumn column, List<BoundLeaf> leaves, Grouping grouping, string message)
     {
-        BoundLeaf? leaf = leaves.Find(l => ReferenceEquals(l.Range, column.Range));
+        BoundLeaf? leaf = leaves.Find(l => ReferenceEquals(l.Range, column.Range) || column.Equals(l.Range.Presence));
         if (leaf is null)
         {
             return;
         }
 
-        if (grouping.Sets.Count == 0 && leaf is BoundTableSource { Table.PrimaryIndex: { } primary }
-            && primary.Parts.All(p => grouping.Keys.Exists(k => k is BoundColumn key && ReferenceEquals(key.Range, column.Range) && key.Column == p.Ordinal)))
+        if (leaf is BoundTableSource { Table.PrimaryIndex: { } primary }
+            && primary.Parts.All(p => grouping.IsInAllSets(column.Range.ValueOf(p.Ordinal))))
         {
-            grouping.Keys.Add(column);
+            int place = grouping.Add(column);
+            grouping.Sets = grouping.Sets.ConvertAll(set => (IReadOnlyList<int>)[.. set, place]);
             return;
         }
 

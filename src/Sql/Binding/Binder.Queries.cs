@@ -11,6 +11,9 @@ public sealed partial class Binder
     private BoundQuery BindQuery(Query syntax, Scope? parent, bool resolveUnknown)
     {
         Enter(syntax.Position);
+        RefuseOutsideOfViews(syntax is { WithTies: true, OrderBy.Count: 0 }, SqlStates.SyntaxError, "WITH TIES cannot be specified without ORDER BY clause", syntax.Position);
+        RefuseOutsideOfViews(
+            syntax.WithTies && syntax.Locking.Any(clause => clause.Wait == LockWait.SkipLocked), SqlStates.SyntaxError, "SKIP LOCKED and WITH TIES cannot be used together", syntax.Position);
         var scope = new Scope(parent);
         IReadOnlyList<BoundCte> ctes = syntax.With is null ? [] : BindWith(syntax.With, scope);
         BoundQuery query = syntax.Body is SelectBody select
@@ -27,6 +30,11 @@ public sealed partial class Binder
         if (syntax.Body is NestedBody nested && isBare)
         {
             return BindQuery(nested.Query, scope, resolveUnknown);
+        }
+
+        if (syntax.Locking.Count > 0)
+        {
+            throw Error(SqlStates.FeatureNotSupported, "FOR UPDATE is not allowed with UNION/INTERSECT/EXCEPT, VALUES or a bracketed query", syntax.Locking[0].Position);
         }
 
         BoundBody body = syntax.Body is NestedBody inner ? Wrap(BindQuery(inner.Query, scope, resolveUnknown)) : BindBody(syntax.Body, scope, resolveUnknown);
@@ -87,7 +95,7 @@ public sealed partial class Binder
     private static BoundSelect Wrap(BoundQuery query)
     {
         IReadOnlyList<ResultColumn> inner = query.ResultColumns;
-        var range = new BoundRange("", inner.Select(c => new RangeColumn(c.Name, c.Type, c.TypeModifier, false, c.TableOid, c.ColumnNumber)).ToArray());
+        var range = new BoundRange("", inner.Select(c => new RangeColumn(c.Name, c.Type, c.TypeModifier, false, c.TableOid, c.ColumnNumber) { IsUnnamed = c.IsUnnamed }).ToArray());
         return new BoundSelect
         {
             From = new BoundSubquerySource(range, query),
@@ -121,7 +129,7 @@ public sealed partial class Binder
                 throw Error(SqlStates.SyntaxError, "VALUES lists must all be the same length", body.Rows[r].Count > 0 ? body.Rows[r][0].Position : body.Position);
             }
 
-            rows[r] = body.Rows[r].Select(e => BindExpression(e, frame)).ToArray();
+            rows[r] = body.Rows[r].Select((e, c) => BindInValues(e, body, c, frame)).ToArray();
         }
 
         var targets = new BoundTarget[width];
@@ -168,7 +176,7 @@ public sealed partial class Binder
             }
 
             int modifier = l[i].TypeModifier == r[i].TypeModifier ? l[i].TypeModifier : -1;
-            targets[i] = new BoundTarget(BoundConstant.NullOf(types[i]), new ResultColumn(l[i].Name, types[i], modifier));
+            targets[i] = new BoundTarget(BoundConstant.NullOf(types[i]), new ResultColumn(l[i].Name, types[i], modifier) { IsUnnamed = l[i].IsUnnamed });
         }
 
         return new BoundSetOperation
@@ -201,7 +209,7 @@ public sealed partial class Binder
 
         switch (query.Body)
         {
-            case BoundSelect { IsDistinct: false, DistinctOn.Count: 0 } select:
+            case BoundSelect { IsDistinct: false, DistinctOn.Count: 0 } select when query.OrderBy.Count == 0 || columns.Any(c => c.Type == SqlType.Unknown):
                 return WithBody(query, WithTargets(select, [.. select.Targets.Select((t, i) => i < types.Count && !t.IsHidden ? Coerced(t, types[i], position, how) : t)]));
             case BoundSelect { IsDistinct: true } distinct when columns.Any(c => c.Type == SqlType.Unknown):
                 return WithBody(query, WithTargets(distinct, [.. distinct.Targets.Select((t, i) => i < types.Count && !t.IsHidden ? Coerced(t, types[i], position, how) : t)]));
@@ -220,18 +228,19 @@ public sealed partial class Binder
     private BoundTarget Coerced(BoundTarget target, SqlType type, int position, CastContext how) =>
         target.Expression.Type == type
             ? target
-            : new BoundTarget(CoerceTo(target.Expression, type, -1, how, position), new ResultColumn(target.Column.Name, type), target.IsHidden);
+            : new BoundTarget(CoerceTo(target.Expression, type, -1, how, position), new ResultColumn(target.Column.Name, type) { IsUnnamed = target.Column.IsUnnamed }, target.IsHidden);
 
-    private static BoundQuery WithBody(BoundQuery query, BoundBody body) => new()
+    private static BoundQuery WithBody(BoundQuery query, BoundBody body, IReadOnlyList<BoundTargetSort>? order = null) => new()
     {
         Body = body,
         Ctes = query.Ctes,
-        OrderBy = query.OrderBy,
+        OrderBy = order ?? query.OrderBy,
         Limit = query.Limit,
         Offset = query.Offset,
         WithTies = query.WithTies,
         LockedTables = query.LockedTables,
         LockWait = query.LockWait,
+        LockMode = query.LockMode,
     };
 
     private static BoundSelect WithTargets(BoundSelect select, IReadOnlyList<BoundTarget> targets) => new()
@@ -243,6 +252,7 @@ public sealed partial class Binder
         GroupingSets = select.GroupingSets,
         IsGrouped = select.IsGrouped,
         Having = select.Having,
+        OuterAggregates = select.OuterAggregates,
         IsDistinct = select.IsDistinct,
         DistinctOn = select.DistinctOn,
         HasWindows = select.HasWindows,
@@ -268,28 +278,26 @@ public sealed partial class Binder
     private List<BoundCte> BindWith(WithClause with, Scope scope)
     {
         scope.Ctes = new Dictionary<string, BoundCte>(StringComparer.Ordinal);
-        var list = new List<BoundCte>();
-        foreach (CommonTable table in with.Tables)
+        if (with.Tables.GroupBy(table => table.Name).SelectMany(same => same.Skip(1)).FirstOrDefault() is { } twice)
         {
-            if (scope.Ctes.ContainsKey(table.Name))
-            {
-                throw Error(SqlStates.DuplicateAlias, $"WITH query name \"{table.Name}\" specified more than once", table.Position);
-            }
-
-            BoundCte cte = with.IsRecursive && table.Statement is QueryStatement { Query: { With: null, Body: Parsing.SetBody { Operator: Parsing.SetOperator.Union } } } recursive
-                ? BindRecursive(table, recursive.Query, scope)
-                : BindCte(table, scope);
-            scope.Ctes[table.Name] = cte;
-            list.Add(cte);
+            throw Error(SqlStates.DuplicateAlias, $"WITH query name \"{twice.Name}\" specified more than once", twice.Position);
         }
 
-        return list;
+        List<BoundCte> list = with.IsRecursive ? BindRecursiveWith(with, scope) : [.. with.Tables.Select(table => scope.Ctes[table.Name] = BindCte(table, scope))];
+        return with.Tables.FirstOrDefault(table => table is not { Search: null, Cycle: null } && !scope.Ctes[table.Name].IsRecursive) is { } plain
+            ? throw Error(SqlStates.SyntaxError, $"WITH query \"{plain.Name}\" has SEARCH or CYCLE but is not recursive", plain.Position)
+            : list;
     }
 
     private BoundCte BindCte(CommonTable table, Scope scope)
     {
         BoundStatement statement = BindStatement(table.Statement, scope);
         IReadOnlyList<ResultColumn> columns = statement.ResultColumns ?? [];
+        if (statement is not BoundQuery)
+        {
+            writingCtes.Add((statement, table));
+        }
+
         return new BoundCte { Name = table.Name, Columns = CteColumns(table, columns), Query = statement, Materialized = table.IsMaterialized };
     }
 
@@ -303,28 +311,48 @@ public sealed partial class Binder
         }
 
         return columns
-            .Select((c, i) => new RangeColumn(i < table.Columns.Count ? table.Columns[i].Name : c.Name, c.Type, c.TypeModifier, false, c.TableOid, c.ColumnNumber))
+            .Select((c, i) => new RangeColumn(i < table.Columns.Count ? table.Columns[i].Name : c.Name, c.Type, c.TypeModifier, false, c.TableOid, c.ColumnNumber) { IsUnnamed = c.IsUnnamed })
             .ToArray();
     }
 
     private BoundCte BindRecursive(CommonTable table, Query syntax, Scope scope)
     {
         var set = (Parsing.SetBody)syntax.Body;
-        if (syntax.OrderBy.Count > 0 || syntax.Limit is not null)
-        {
-            throw Error(SqlStates.FeatureNotSupported, "ORDER BY and LIMIT in a recursive query are not implemented", syntax.Position);
-        }
-
-        BoundQuery first = BindOperand(set.Left, scope);
+        (int stars, int sources) = (Stars?.Count ?? 0, Sources?.Count ?? 0);
+        var inner = new Scope(scope);
+        IReadOnlyList<BoundCte> own = syntax.With is null ? [] : BindWith(syntax.With, inner);
+        BoundQuery first = BindOperand(set.Left, inner);
         SqlType[] types = first.ResultColumns.Select(c => c.Type == SqlType.Unknown ? SqlType.Text : c.Type).ToArray();
         first = CoerceOutputs(first, types, set.Left.Position);
-        var cte = new BoundCte { Name = table.Name, Columns = CteColumns(table, first.ResultColumns), Materialized = true };
-        scope.Ctes![table.Name] = cte;
-        BoundQuery step = BindOperand(set.Right, scope);
+        List<PathColumn> added = BindPathColumns(table, CteColumns(table, first.ResultColumns));
+        BoundCte Declare() => scope.Ctes![table.Name] = new BoundCte
+        {
+            Name = table.Name,
+            Columns = [.. CteColumns(table, first.ResultColumns), .. added.Select(column => new RangeColumn(column.Name, column.Type, IsHidden: true))],
+            Materialized = true,
+        };
+        BoundCte cte = Declare();
+        BoundQuery step = BindOperand(set.Right, inner);
+        bool hasTail = syntax is not { OrderBy.Count: 0, Limit: null, Offset: null, Locking.Count: 0 };
+        if (cte.References == 0 && hasTail)
+        {
+            Stars?.RemoveRange(stars, Stars.Count - stars);
+            Sources?.RemoveRange(sources, Sources.Count - sources);
+            return BindCte(table, scope);
+        }
+
+        RefuseOutsideOfViews(hasTail, SqlStates.FeatureNotSupported, "ORDER BY, LIMIT, OFFSET and FOR UPDATE in a recursive query are not implemented", syntax.Position);
         if (cte.References == 0)
         {
-            var plain = new BoundQuery { Body = MakeSetOperation(set, first, step) };
+            var plain = new BoundQuery { Body = MakeSetOperation(set, first, step), Ctes = own };
             return new BoundCte { Name = table.Name, Columns = CteColumns(table, plain.ResultColumns), Query = plain, Materialized = table.IsMaterialized };
+        }
+
+        while (WidenedByStep(types, step.ResultColumns) is { } wider)
+        {
+            first = CoerceOutputs(first, types = wider, set.Left.Position);
+            cte = Declare();
+            step = BindOperand(set.Right, inner);
         }
 
         IReadOnlyList<ResultColumn> outputs = step.ResultColumns;
@@ -339,9 +367,15 @@ public sealed partial class Binder
             }
         }
 
+        if (openViews.Count == 0)
+        {
+            CheckStep(step, cte, set.Right.Position);
+        }
+
         cte.IsRecursive = true;
         cte.References = 0;
-        cte.Query = new BoundQuery { Body = MakeSetOperation(set, first, step) };
+        BoundSetOperation union = MakeSetOperation(set, first, step);
+        cte.Query = new BoundQuery { Body = added.Count == 0 ? union : WithPathColumns(set, union, cte, added), Ctes = own };
         return cte;
     }
 }

@@ -7,26 +7,48 @@ namespace Picodata.Sql;
 // One SELECT with the ORDER BY, LIMIT and locks around it.
 public sealed partial class Binder
 {
+    /// <summary>As in PostgreSQL; the protocol counts columns with 16 bits.</summary>
+    private const int MostTargets = 1664;
+
     private BoundQuery BindSelect(SelectBody body, Query syntax, Scope parent, bool resolveUnknown, IReadOnlyList<BoundCte> ctes)
     {
+        if (body.Into is { } into)
+        {
+            throw Error(SqlStates.SyntaxError, "SELECT ... INTO is not allowed here", into.Position);
+        }
+
         var scope = new Scope(parent);
         BoundSource? from = BindFrom(body.From, scope);
         BoundExpression? where = body.Where is null
             ? null
             : CoerceBool(BindExpression(body.Where, new ExpressionFrame(scope, "WHERE")), "WHERE", body.Where.Position);
         var frame = new ExpressionFrame(scope, "SELECT") { AllowAggregates = true, AllowWindows = true, AllowSets = true, Windows = Windows(body) };
+        scope.Aggregates = [];
+        scope.Subqueries = body.GroupBy.Count > 0 || body.IsDistinct ? [] : null;
         List<BoundTarget> targets = BindTargets(body.Items, frame, resolveUnknown);
+        if (targets.Count > MostTargets)
+        {
+            throw Error(SqlStates.TooManyColumns, $"target lists can have at most {MostTargets} entries", 0);
+        }
+
         int visible = targets.Count;
         var grouping = new Grouping();
-        BindGroupBy(body.GroupBy, scope, body.Items, targets, grouping);
+        BindGroupBy(body, scope, targets, grouping);
         BoundExpression? having = BindHaving(body, scope, frame);
         List<int> distinctOn = body.DistinctOn.Select(e => FindTarget(e, targets, visible, frame, "DISTINCT ON")).ToList();
         List<BoundTargetSort> order = BindOrderBy(syntax.OrderBy, targets, visible, frame);
         CheckDistinct(body, targets, visible, distinctOn, order);
-        bool isGrouped = frame.HasAggregates || body.GroupBy.Count > 0 || having is not null;
+        if (frame.HasSets)
+        {
+            CheckConditionalSets(targets, body.Position);
+        }
+
+        List<OuterAggregate> outerAggregates = scope.Aggregates;
+        scope.Aggregates = null;
+        bool isGrouped = frame.HasAggregates || outerAggregates.Count > 0 || body.GroupBy.Count > 0 || having is not null;
         if (isGrouped)
         {
-            CheckGrouping(from, targets, having, grouping);
+            CheckGrouping(from, [.. targets.Select(t => t.Expression), .. outerAggregates.Select(a => a.Call)], having, grouping);
         }
 
         var select = new BoundSelect
@@ -38,6 +60,7 @@ public sealed partial class Binder
             GroupingSets = grouping.Sets,
             IsGrouped = isGrouped,
             Having = having,
+            OuterAggregates = outerAggregates,
             IsDistinct = body.IsDistinct && distinctOn.Count == 0,
             DistinctOn = distinctOn,
             HasWindows = frame.HasWindows,
@@ -53,6 +76,7 @@ public sealed partial class Binder
             WithTies = syntax.WithTies,
             LockedTables = BindLocks(syntax.Locking, from, isGrouped || body.IsDistinct),
             LockWait = syntax.Locking.Count == 0 ? RowLockWait.Wait : (RowLockWait)(int)syntax.Locking.Max(l => l.Wait),
+            LockMode = LockModeOf(syntax.Locking),
         };
     }
 
@@ -66,6 +90,11 @@ public sealed partial class Binder
         var windows = new Dictionary<string, WindowSpec>(StringComparer.Ordinal);
         foreach (NamedWindow window in body.Windows)
         {
+            if (window.Spec.BaseName is { } name && body.Windows.All(other => other.Name != name))
+            {
+                throw Error(SqlStates.UndefinedObject, $"window \"{name}\" does not exist", window.Position);
+            }
+
             if (!windows.TryAdd(window.Name, window.Spec))
             {
                 throw Error(SqlStates.WindowingError, $"window \"{window.Name}\" is already defined", window.Position);
@@ -109,7 +138,7 @@ public sealed partial class Binder
                     break;
                 default:
                     BoundExpression e = BindExpression(item.Expr, frame);
-                    targets.Add(MakeTarget(resolveUnknown ? ResolveUnknown(e) : e, item.Alias ?? NameOf(item.Expr)));
+                    targets.Add(MarkUnnamed(item, MakeTarget(resolveUnknown ? ResolveUnknown(e) : e, item.Alias ?? NameOf(item.Expr))));
                     break;
             }
         }
@@ -157,7 +186,7 @@ public sealed partial class Binder
         {
             if (!range.Columns[i].IsHidden)
             {
-                targets.Add(MakeTarget(new BoundColumn(range, i, range.Columns[i].Type) { Position = star.Position }, range.Columns[i].Name));
+                targets.Add(MakeTarget(Positioned(range.ValueOf(i), star.Position), range.Columns[i].Name));
             }
         }
     }
@@ -191,7 +220,7 @@ public sealed partial class Binder
     {
         ColumnExpr column => column.Parts[^1],
         FunctionCallExpr call => call.Name.Name,
-        CastExpr cast => OwnName(cast.Operand) ?? TypeNames.Resolve(cast.Type).Type.Name.TrimStart('_'),
+        CastExpr cast => OwnName(cast.Operand) ?? (TypeNames.IsBuiltIn(cast.Type) ? TypeNames.Resolve(cast.Type).Type.Name.TrimStart('_') : cast.Type.Name.Name),
         CaseExpr choice => OwnName(choice.Else) ?? "case",
         ExistsExpr => "exists",
         ArrayExpr or ArrayQueryExpr => "array",
@@ -321,7 +350,16 @@ public sealed partial class Binder
         }
     }
 
-    private static IReadOnlyList<BoundTableSource> BindLocks(IReadOnlyList<LockingClause> clauses, BoundSource? from, bool isGrouped)
+    private static Storage.RowLockMode LockModeOf(IReadOnlyList<LockingClause> clauses) => clauses.Max(clause => (LockStrength?)clause.Strength) switch
+    {
+        LockStrength.KeyShare => Storage.RowLockMode.KeyShare,
+        LockStrength.Share => Storage.RowLockMode.Share,
+        LockStrength.NoKeyUpdate => Storage.RowLockMode.NoKeyUpdate,
+        LockStrength.Update => Storage.RowLockMode.Update,
+        _ => Storage.RowLockMode.None,
+    };
+
+    private IReadOnlyList<BoundTableSource> BindLocks(IReadOnlyList<LockingClause> clauses, BoundSource? from, bool isGrouped)
     {
         if (clauses.Count == 0)
         {
@@ -333,36 +371,77 @@ public sealed partial class Binder
             throw Error(SqlStates.FeatureNotSupported, "FOR UPDATE is not allowed with DISTINCT, GROUP BY or aggregate functions", clauses[0].Position);
         }
 
-        var tables = new List<BoundTableSource>();
-        CollectTables(from, tables);
+        var leaves = new List<(BoundLeaf Leaf, bool IsInOuterJoin)>();
+        CollectLeaves(from, false, leaves);
         var locked = new List<BoundTableSource>();
         foreach (LockingClause clause in clauses)
         {
             foreach (Identifier name in clause.Tables)
             {
-                BoundTableSource? table = tables.Find(t => t.Range.Alias == name.Name);
-                locked.Add(table ?? throw Error(SqlStates.UndefinedTable, $"relation \"{name}\" in FOR UPDATE clause not found in FROM clause", name.Position));
+                int found = leaves.FindIndex(leaf => leaf.Leaf.Range.Alias == name.Name);
+                if (found < 0)
+                {
+                    throw Error(SqlStates.UndefinedTable, $"relation \"{name}\" in FOR UPDATE clause not found in FROM clause", name.Position);
+                }
+
+                if (leaves[found].Leaf is not (BoundTableSource or BoundSubquerySource))
+                {
+                    throw Error(SqlStates.FeatureNotSupported, $"FOR UPDATE cannot be applied to \"{name}\"", name.Position);
+                }
+
+                Lock(leaves[found], name.Position, locked);
             }
 
             if (clause.Tables.Count == 0)
             {
-                locked.AddRange(tables);
+                leaves.ForEach(leaf => Lock(leaf, clause.Position, locked));
             }
         }
 
-        return locked.Distinct().ToArray();
+        return locked;
     }
 
-    private static void CollectTables(BoundSource? source, List<BoundTableSource> tables)
+    /// <summary>Rows of a table are locked as they are found; of a view or a subquery those of its tables.</summary>
+    private void Lock((BoundLeaf Leaf, bool IsInOuterJoin) source, int position, List<BoundTableSource> locked)
     {
-        if (source is BoundTableSource table)
+        switch (source.Leaf)
         {
-            tables.Add(table);
+            case BoundTableSource table when !locked.Contains(table):
+                accesses.Add(new RelationAccess(table.Table, false, false) { Locks = true, ViewOwner = ViewOwner });
+                locked.Add(Guard(table, PolicyCommand.Update));
+                break;
+            case BoundSubquerySource { Query: { Body: BoundSelect select } query } subquery when !source.IsInOuterJoin && Planner.CanMerge(query, select):
+                if (subquery.View is { } view)
+                {
+                    accesses.Add(new RelationAccess(view, false, false) { Locks = true, ViewOwner = ViewOwner });
+                    openViews.Add(view);
+                }
+
+                var leaves = new List<(BoundLeaf Leaf, bool IsInOuterJoin)>();
+                CollectLeaves(select.From, false, leaves);
+                leaves.ForEach(leaf => Lock(leaf, position, locked));
+                if (subquery.View is not null)
+                {
+                    openViews.RemoveAt(openViews.Count - 1);
+                }
+
+                break;
+            case BoundSubquerySource or BoundCteSource { Cte.View: not null }:
+                throw Error(SqlStates.FeatureNotSupported, "FOR UPDATE cannot lock the rows of this view or subquery", position, "name the tables whose rows are to be locked: FOR UPDATE OF t");
+        }
+    }
+
+    private static void CollectLeaves(BoundSource? source, bool isInOuterJoin, List<(BoundLeaf Leaf, bool IsInOuterJoin)> leaves)
+    {
+        if (source is BoundLeaf leaf)
+        {
+            leaves.Add((leaf, isInOuterJoin));
         }
         else if (source is BoundJoin join)
         {
-            CollectTables(join.Left, tables);
-            CollectTables(join.Right, tables);
+            bool isOuter = isInOuterJoin || join.Kind is not (JoinKind.Inner or JoinKind.Cross);
+            CollectLeaves(join.Left, isOuter, leaves);
+            CollectLeaves(join.Right, isOuter, leaves);
         }
     }
 }

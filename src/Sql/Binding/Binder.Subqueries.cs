@@ -22,27 +22,35 @@ public sealed partial class Binder
             SubqueryKind.Array => columns[0].Type.IsArray ? columns[0].Type : SqlType.ArrayOf(columns[0].Type),
             _ => columns[0].Type,
         };
-        return new BoundSubquery(kind, query, [], [], null, null, type);
+        return frame.Scope.Intern(new BoundSubquery(kind, query, [], [], null, null, type));
     }
 
     private BoundExpression BindInQuery(InQueryExpr x, ExpressionFrame frame)
     {
-        BoundExpression any = Quantify(x.Operand, "=", false, x.Query, frame, x.Position);
+        BoundExpression any = frame.Scope.Intern(Quantify(x.Operand, "=", false, x.Query, frame, x.Position));
         return x.IsNegated ? new BoundNot(any) : any;
     }
 
     private BoundExpression BindQuantifiedQuery(QuantifiedExpr x, ExpressionFrame frame) =>
-        Quantify(x.Left, x.Operator, x.IsAll, x.Query!, frame, x.Position);
+        frame.Scope.Intern(Quantify(x.Left, x.Operator, x.IsAll, x.Query!, frame, x.Position));
 
     private BoundSubquery Quantify(Expr operand, string op, bool isAll, Query syntax, ExpressionFrame frame, int position)
     {
         BoundExpression bound = BindOperand(operand, frame);
         BoundQuery query = BindQuery(syntax, frame.Scope, true);
-        IReadOnlyList<BoundExpression> left = bound is BoundRow row ? row.Fields : [bound];
+        IReadOnlyList<BoundExpression> left = bound is BoundRow row && (row.Names is null || query.ResultColumns is not [{ Type.Kind: DatumKind.Record }]) ? row.Fields : [bound];
         IReadOnlyList<ResultColumn> columns = query.ResultColumns;
         if (left.Count != columns.Count)
         {
             throw Error(SqlStates.SyntaxError, columns.Count > left.Count ? "subquery has too many columns" : "subquery has too few columns", position);
+        }
+
+        if (left is [{ Type: var padded }] && padded == SqlType.Bpchar && columns[0].Type == padded && ComparisonOf(op) is not null)
+        {
+            // without their padding the values can be hashed and joined
+            left = [CoerceTo(left[0], SqlType.Text, -1, CastContext.Implicit, position)];
+            query = CoerceOutputs(query, [SqlType.Text], position);
+            columns = query.ResultColumns;
         }
 
         var locals = new BoundLocal[columns.Count];

@@ -7,36 +7,49 @@ namespace Picodata.Sql;
 // INSERT, UPDATE, DELETE.
 public sealed partial class Binder
 {
-    private TableDef WriteTarget(ObjectName name, string verb, bool reads)
-    {
-        Relation relation = catalog.GetRelation(name.Schema, name.Name, name.Position);
-        if (relation is not TableDef table)
-        {
-            throw Error(SqlStates.WrongObjectType, $"cannot {verb} {(relation is ViewDef ? "view" : "relation")} \"{relation.Name}\"", name.Position);
-        }
-
-        Touch(table, reads, true);
-        return table;
-    }
-
     private BoundInsert BindInsert(InsertStatement statement, Scope? parent)
     {
         var scope = new Scope(parent);
         IReadOnlyList<BoundCte> ctes = statement.With is null ? [] : BindWith(statement.With, scope);
-        TableDef table = WriteTarget(statement.Table, "insert into", statement.Returning.Count > 0 || statement.OnConflict?.Action == Parsing.ConflictAction.Update);
-        BoundTableSource target = TableSource(table, statement.Alias);
+        bool reads = statement.Returning.Count > 0 || statement.OnConflict?.Action == Parsing.ConflictAction.Update;
+        WrittenRelation written = WriteTarget(new NamedSource(statement.Table) { Alias = statement.Alias }, "insert into", reads);
+        (BoundTableSource target, TableDef table) = (written.Source, written.Source.Table);
+        statement = TableInsert(written, statement, scope);
         int[] columns = InsertColumns(statement, table);
         var insert = new BoundInsert
         {
             Target = target,
             Ctes = ctes,
-            Conflict = statement.OnConflict is null ? null : BindConflict(statement.OnConflict, table, target),
-            Checks = BindChecks(table, target.Range),
-            Returning = BindReturning(statement.Returning, [target.Range], [], scope),
+            Conflict = statement.OnConflict is null ? null : BindConflict(statement.OnConflict, statement.Table, written, scope),
+            Checks = [.. BehindViews(written, () => InsertGuards(statement, target)), .. BindChecks(written)],
+            Returning = BindReturning(statement.Returning, [written.Range], [], scope),
         };
         return statement.Source is null || statement.Source is { Body: ValuesBody, OrderBy.Count: 0, Limit: null, Offset: null, With: null }
             ? WithRows(insert, BindRows(statement, table, columns, scope))
             : BindInsertQuery(insert, statement, table, columns, scope);
+    }
+
+    /// <summary>What policies ask of rows that INSERT writes, shows, or changes in place of them.</summary>
+    private IEnumerable<BoundCheck> InsertGuards(InsertStatement statement, BoundTableSource target)
+    {
+        bool updates = statement.OnConflict?.Action == Parsing.ConflictAction.Update;
+        var guards = new List<BoundCheck>(GuardsOf(target, PolicyCommand.Insert, CheckKind.NewRow));
+        if (updates || statement.Returning.Count > 0)
+        {
+            guards.AddRange(GuardsOf(target, PolicyCommand.Select, CheckKind.NewRow));
+        }
+
+        if (updates)
+        {
+            guards.AddRange(GuardsOf(target, PolicyCommand.Select, CheckKind.TakenRow));
+            guards.AddRange(GuardsOf(target, PolicyCommand.Update, CheckKind.TakenRow));
+            guards.AddRange(GuardsOf(target, PolicyCommand.Select, CheckKind.ChangedRow));
+            guards.AddRange(GuardsOf(target, PolicyCommand.Update, CheckKind.ChangedRow));
+        }
+
+        return guards.Count > 0 && statement.OnConflict?.Action == Parsing.ConflictAction.Replace
+            ? throw Error(SqlStates.FeatureNotSupported, "ON CONFLICT DO REPLACE is not supported for tables with row-level security", statement.OnConflict.Position, "use ON CONFLICT ... DO UPDATE")
+            : guards;
     }
 
     private static BoundInsert WithRows(BoundInsert insert, IReadOnlyList<IReadOnlyList<BoundExpression>> rows) => new()
@@ -55,7 +68,7 @@ public sealed partial class Binder
         for (int i = 0; i < columns.Length; i++)
         {
             columns[i] = TargetColumn(table, statement.Columns[i]);
-            if (Array.IndexOf(columns, columns[i], 0, i) >= 0)
+            if (Array.IndexOf(columns, columns[i], 0, i) is >= 0 and var earlier && (statement.Columns[i].Part is null || statement.Columns[earlier].Part is null))
             {
                 throw Error(SqlStates.DuplicateColumn, $"column \"{statement.Columns[i]}\" specified more than once", statement.Columns[i].Position);
             }
@@ -99,6 +112,13 @@ public sealed partial class Binder
             BoundExpression[] row = rows[r] = Defaults(table);
             for (int i = 0; i < items.Count; i++)
             {
+                if (i < statement.Columns.Count && statement.Columns[i].Part is { } part)
+                {
+                    BoundExpression? before = Array.IndexOf(columns, columns[i]) < i ? row[columns[i]] : null;
+                    row[columns[i]] = AssignPart(table.Columns[columns[i]], before, part, BindPartValue(items[i], frame), frame);
+                    continue;
+                }
+
                 BindInsertValue(statement, table.Columns[columns[i]], items[i], frame, ref row[columns[i]]);
             }
         }
@@ -126,12 +146,17 @@ public sealed partial class Binder
             return;
         }
 
-        slot = CoerceAssignment(BindExpression(value, frame), column, value.Position);
+        slot = CoerceAssignment(BindForColumn(value, column, frame), column, value.Position);
     }
 
     /// <summary>True when OVERRIDING USER VALUE makes an identity column ignore what was given; 428C9 for GENERATED ALWAYS.</summary>
     private static bool UsesDefault(InsertStatement statement, ColumnDef column, int position)
     {
+        if (column.GeneratedText is not null)
+        {
+            throw new DbException(GeneratedAlways, $"cannot insert a non-DEFAULT value into column \"{column.Name}\"", $"Column \"{column.Name}\" is a generated column.", position: position);
+        }
+
         if (column.Identity == IdentityKind.None)
         {
             return false;
@@ -144,7 +169,7 @@ public sealed partial class Binder
 
         return column.Identity == IdentityKind.Always && statement.OverridingSystem != true
             ? throw new DbException(
-                "428C9", $"cannot insert a non-DEFAULT value into column \"{column.Name}\"",
+                GeneratedAlways, $"cannot insert a non-DEFAULT value into column \"{column.Name}\"",
                 $"Column \"{column.Name}\" is an identity column defined as GENERATED ALWAYS.", "Use OVERRIDING SYSTEM VALUE to override.", position)
             : false;
     }
@@ -163,7 +188,7 @@ public sealed partial class Binder
             ColumnDef column = table.Columns[i];
             defaults[i] = column.DefaultText is null
                 ? BoundConstant.NullOf(column.Type)
-                : BindConstantExpression(SqlParser.ParseExpression(column.DefaultText), column.Type, column.TypeModifier);
+                : BindConstantExpression(SqlParser.ParseExpression(column.DefaultText), column.Type, column.TypeModifier, column.Name);
         }
 
         return defaults;
@@ -175,13 +200,19 @@ public sealed partial class Binder
         IReadOnlyList<ResultColumn> outputs = query.ResultColumns;
         CheckCounts(statement, outputs.Count, columns.Length, statement.Source!.Position);
         SqlType[] types = outputs.Select((c, i) => c.Type == SqlType.Unknown ? table.Columns[columns[i]].Type : c.Type).ToArray();
+        types = [.. types.Select((type, i) => outputs[i].Type == SqlType.Unknown ? TypeOfPart(type, statement.Columns.ElementAtOrDefault(i).Part) : type)];
         query = CoerceOutputs(query, types, statement.Source.Position, CastContext.Assignment);
         var range = new BoundRange("*SELECT*", query.ResultColumns.Select(c => new RangeColumn(c.Name, c.Type)).ToArray());
         BoundExpression[] values = Defaults(table);
         for (int i = 0; i < types.Length; i++)
         {
             ColumnDef column = table.Columns[columns[i]];
-            if (!UsesDefault(statement, column, statement.Source.Position))
+            if (statement.Columns.ElementAtOrDefault(i).Part is { } part)
+            {
+                BoundExpression? before = Array.IndexOf(columns, columns[i]) < i ? values[columns[i]] : null;
+                values[columns[i]] = AssignPart(column, before, part, new BoundColumn(range, i, types[i]), new ExpressionFrame(scope, "INSERT"));
+            }
+            else if (!UsesDefault(statement, column, statement.Source.Position))
             {
                 values[columns[i]] = CoerceAssignment(new BoundColumn(range, i, types[i]), column, statement.Source.Position);
             }
@@ -194,19 +225,35 @@ public sealed partial class Binder
         };
     }
 
-    private BoundCheck[] BindChecks(TableDef table, BoundRange range) =>
-        table.Checks.Count == 0
-            ? []
-            : table.Checks.Select(c => new BoundCheck(c.Name, BindTableExpression(SqlParser.ParseExpression(c.Text), range, SqlType.Bool))).ToArray();
-
-    private BoundConflict BindConflict(Parsing.ConflictClause clause, TableDef table, BoundTableSource target)
+    private BoundCheck[] BindChecks(WrittenRelation written)
     {
+        (TableDef table, BoundRange range) = (written.Source.Table, written.Source.Range);
+        IEnumerable<BoundCheck> constraints = table.Checks.Where(c => !(c.IsNotValid && RewritesRows))
+            .Select(c => new BoundCheck(c.Name, BindTableExpression(SqlParser.ParseExpression(c.Text), OwnNames(table, range), SqlType.Bool)));
+        return [.. BindGenerated(table, range), .. constraints, .. ViewChecks(written)];
+    }
+
+    private BoundConflict BindConflict(Parsing.ConflictClause clause, ObjectName name, WrittenRelation written, Scope outer)
+    {
+        TableDef table = written.Source.Table;
+        var scope = new Scope(outer);
+        scope.Add(written.Range, clause.Position);
+
+        // every index has all rows, so it serves whatever the predicate is
+        _ = BindWriteWhere(clause.TargetWhere, scope);
         TableIndex? arbiter = clause.Constraint is not null
-            ? table.Indexes.FirstOrDefault(i => i.IsUnique && (i.Name == clause.Constraint || (i.IsPrimary && table.PrimaryKeyName == clause.Constraint)))
+            ? table.Indexes.FirstOrDefault(i => (i.IsUnique || i.IsDeferrable) && (i.Name == clause.Constraint || (i.IsPrimary && table.PrimaryKeyName == clause.Constraint)))
                 ?? throw Error(SqlStates.UndefinedObject, $"constraint \"{clause.Constraint}\" for table \"{table.Name}\" does not exist", clause.Position)
-            : clause.Target.Count == 0 ? null : FindArbiter(clause, table);
+            : clause.Target.Count == 0 ? null : FindArbiter(clause, written);
+        if (arbiter?.IsDeferrable ?? (clause.Action == Parsing.ConflictAction.Nothing && table.Indexes.Any(i => i.IsDeferrable)))
+        {
+            throw Error(SqlStates.ObjectNotInPrerequisiteState, "ON CONFLICT does not support deferrable unique constraints as arbiters", clause.Position);
+        }
+
         if (clause.Action != Parsing.ConflictAction.Update)
         {
+            // DO REPLACE without a target is about the row with the same primary key: another one that is in the way is an error
+            arbiter ??= clause.Action == Parsing.ConflictAction.Replace ? table.PrimaryIndex : null;
             return new BoundConflict { Action = clause.Action switch { Parsing.ConflictAction.Nothing => ConflictAction.Nothing, Parsing.ConflictAction.Replace => ConflictAction.Replace, _ => ConflictAction.Fail }, Arbiter = arbiter };
         }
 
@@ -217,30 +264,33 @@ public sealed partial class Binder
                 "For example, ON CONFLICT (column_name).");
         }
 
-        var excluded = new BoundRange("excluded", target.Range.Columns);
-        var scope = new Scope(null);
-        scope.Add(target.Range, clause.Position);
-        scope.Add(excluded, clause.Position);
+        WrittenRelation excluded = written.Views.Count > 0
+            ? WriteTarget(new NamedSource(name) { Alias = "excluded" }, "insert into", true)
+            : new WrittenRelation(TableSource(table, "excluded"), written.Range);
+        // a bare name means the row that is there, as in Picodata; the new one is named excluded
+        scope.Ranges.Add(written.Views.Count > 0 ? excluded.Range : excluded.Source.Range);
         BoundExpression? where = clause.Where is null
             ? null
             : CoerceBool(BindExpression(clause.Where, new ExpressionFrame(scope, "WHERE")), "WHERE", clause.Where.Position);
         return new BoundConflict
         {
-            Action = ConflictAction.Update, Arbiter = arbiter, Assignments = BindAssignments(clause.Set, table, scope), Where = where, Excluded = excluded,
+            Action = ConflictAction.Update, Arbiter = arbiter, Assignments = BindSet(written, clause.Set, scope), Where = where, Excluded = excluded.Source.Range,
         };
     }
 
-    private static TableIndex FindArbiter(Parsing.ConflictClause clause, TableDef table)
+    private static TableIndex FindArbiter(Parsing.ConflictClause clause, WrittenRelation written)
     {
+        TableDef table = written.Source.Table;
         var wanted = new HashSet<int>();
         foreach (Expr column in clause.Target)
         {
-            string? name = column is ColumnExpr { Parts: [.., var last] } ? last : null;
-            int ordinal = name is null ? -1 : table.FindColumn(name);
+            string name = (column is CollateExpr collate ? collate.Operand : column) is ColumnExpr { Parts: [.., var last] } ? last
+                : throw Error(SqlStates.InvalidColumnReference, "there is no unique constraint over an expression to match the ON CONFLICT specification", column.Position);
+            int ordinal = table.FindColumn(TableColumn(written, new Identifier(name, column.Position)).Name);
             wanted.Add(ordinal >= 0 ? ordinal : throw Error(SqlStates.UndefinedColumn, $"column \"{name}\" does not exist", column.Position));
         }
 
-        return table.Indexes.FirstOrDefault(i => i.IsUnique && wanted.SetEquals(i.Parts.Select(p => p.Ordinal)))
+        return table.Indexes.FirstOrDefault(i => (i.IsUnique || i.IsDeferrable) && wanted.SetEquals(i.Parts.Select(p => p.Ordinal)))
             ?? throw Error(SqlStates.InvalidColumnReference, "there is no unique or exclusion constraint matching the ON CONFLICT specification", clause.Position);
     }
 
@@ -251,7 +301,7 @@ public sealed partial class Binder
         {
             if (!assignment.IsMultiple)
             {
-                AddAssignment(result, table, assignment.Columns[0], e => BindAssigned(e, assignment.Value, scope));
+                AddWholeOrPart(result, table, assignment.Columns[0], assignment.Value, scope);
                 continue;
             }
 
@@ -264,8 +314,8 @@ public sealed partial class Binder
     private BoundExpression BindAssigned(ColumnDef column, Expr value, Scope scope) => value is DefaultExpr
         ? column.DefaultText is null
             ? BoundConstant.NullOf(column.Type)
-            : BindConstantExpression(SqlParser.ParseExpression(column.DefaultText), column.Type, column.TypeModifier)
-        : CoerceAssignment(BindExpression(value, new ExpressionFrame(scope, "UPDATE")), column, value.Position);
+            : BindConstantExpression(SqlParser.ParseExpression(column.DefaultText), column.Type, column.TypeModifier, column.Name)
+        : CoerceAssignment(BindForColumn(value, column, new ExpressionFrame(scope, "UPDATE")), column, value.Position);
 
     private static void AddAssignment(List<BoundAssignment> result, TableDef table, Identifier name, Func<ColumnDef, BoundExpression> value)
     {
@@ -290,8 +340,7 @@ public sealed partial class Binder
 
             for (int i = 0; i < count; i++)
             {
-                Expr item = row.Items[i];
-                AddAssignment(result, table, assignment.Columns[i], c => BindAssigned(c, item, scope));
+                AddWholeOrPart(result, table, assignment.Columns[i], row.Items[i], scope);
             }
 
             return;
@@ -313,32 +362,33 @@ public sealed partial class Binder
         for (int i = 0; i < count; i++)
         {
             var field = new BoundField(record, i, outputs[i].Type);
+            if (assignment.Columns[i].Part is not null)
+            {
+                AddPart(result, table, assignment.Columns[i], field, scope);
+                continue;
+            }
+
             AddAssignment(result, table, assignment.Columns[i], c => CoerceAssignment(field, c, assignment.Position));
         }
     }
 
     private BoundUpdate BindUpdate(UpdateStatement statement, Scope? parent)
     {
-        if (statement.CurrentOf is not null)
-        {
-            throw Error(SqlStates.FeatureNotSupported, "WHERE CURRENT OF is not supported", statement.Position);
-        }
-
         var outer = new Scope(parent);
         IReadOnlyList<BoundCte> ctes = statement.With is null ? [] : BindWith(statement.With, outer);
-        TableDef table = WriteTarget(statement.Table, "update", true);
-        BoundTableSource target = TableSource(table, statement.Alias, FindIndexedBy(table, statement.IndexedBy, statement.Position));
+        WrittenRelation written = WriteTarget(new NamedSource(statement.Table) { Alias = statement.Alias, IndexedBy = statement.IndexedBy, Position = statement.Position }, "update", true);
+        BoundTableSource target = written.Source;
         var scope = new Scope(outer);
-        scope.Add(target.Range, statement.Position);
+        scope.Add(written.Range, statement.Position);
         BoundSource? from = BindFrom(statement.From, scope);
         return new BoundUpdate
         {
             Target = target,
             Ctes = ctes,
             From = from,
-            Assignments = BindAssignments(statement.Set, table, scope),
-            Where = BindWriteWhere(statement.Where, scope),
-            Checks = BindChecks(table, target.Range),
+            Assignments = BindSet(written, statement.Set, scope),
+            Where = Restrict(written, PolicyCommand.Update, statement.CurrentOf is { } cursor ? BindCurrentOf(cursor, target) : BindWriteWhere(statement.Where, scope)),
+            Checks = [.. BehindViews(written, () => GuardsOf(target, PolicyCommand.Select, CheckKind.NewRow).Concat(GuardsOf(target, PolicyCommand.Update, CheckKind.NewRow))), .. BindChecks(written)],
             Returning = BindReturning(statement.Returning, scope.Ranges, scope.Columns, outer),
         };
     }
@@ -348,24 +398,19 @@ public sealed partial class Binder
 
     private BoundDelete BindDelete(DeleteStatement statement, Scope? parent)
     {
-        if (statement.CurrentOf is not null)
-        {
-            throw Error(SqlStates.FeatureNotSupported, "WHERE CURRENT OF is not supported", statement.Position);
-        }
-
         var outer = new Scope(parent);
         IReadOnlyList<BoundCte> ctes = statement.With is null ? [] : BindWith(statement.With, outer);
-        TableDef table = WriteTarget(statement.Table, "delete from", true);
-        BoundTableSource target = TableSource(table, statement.Alias, FindIndexedBy(table, statement.IndexedBy, statement.Position));
+        WrittenRelation written = WriteTarget(new NamedSource(statement.Table) { Alias = statement.Alias, IndexedBy = statement.IndexedBy, Position = statement.Position }, "delete from", true);
+        BoundTableSource target = written.Source;
         var scope = new Scope(outer);
-        scope.Add(target.Range, statement.Position);
+        scope.Add(written.Range, statement.Position);
         BoundSource? source = BindFrom(statement.Using, scope);
         return new BoundDelete
         {
             Target = target,
             Ctes = ctes,
             Using = source,
-            Where = BindWriteWhere(statement.Where, scope),
+            Where = Restrict(written, PolicyCommand.Delete, statement.CurrentOf is { } cursor ? BindCurrentOf(cursor, target) : BindWriteWhere(statement.Where, scope)),
             Returning = BindReturning(statement.Returning, scope.Ranges, scope.Columns, outer),
         };
     }

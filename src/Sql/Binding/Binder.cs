@@ -15,15 +15,16 @@ namespace Picodata.Sql;
 public sealed partial class Binder
 {
     /// <summary>Deepest nesting of expressions and queries; deeper ones get 54001 instead of overflowing the stack.</summary>
-    private const int MaxDepth = 1500;
+    private const int MaxDepth = SqlParser.MaxDepth + 700;
 
     private readonly CatalogSnapshot catalog;
     private readonly FunctionTable functions;
     private readonly EvaluationContext context;
     private readonly List<RelationAccess> accesses = [];
-    private readonly List<string> openViews = [];
+    private readonly List<ViewDef> openViews = [];
     private SqlType?[] parameters;
     private int depth;
+    private int entered;
 
     /// <param name="catalog">What names stand for.</param>
     /// <param name="functions">Functions, aggregates and window functions.</param>
@@ -46,12 +47,24 @@ public sealed partial class Binder
     /// <summary>Relations of a fragment that are in no catalog (<see cref="BroughtRows"/>).</summary>
     internal IReadOnlyList<VirtualTableDef> Brought { get; init; } = [];
 
+    /// <summary>Relations that were named so far, those inside of views and policies included.</summary>
+    internal IReadOnlyList<RelationAccess> Accesses => accesses;
+
     /// <summary>Binds SELECT, INSERT, UPDATE or DELETE; 0A000 for anything else.</summary>
     public BoundStatement Bind(Statement statement)
     {
+        if (parameters.Length < statement.ParameterCount)
+        {
+            Array.Resize(ref parameters, statement.ParameterCount);
+        }
+
         BoundStatement bound = BindStatement(statement, null);
+        StatementOptions.InferParameters(statement, parameters);
+        bound.Ctes = sharedViews.Count == 0 ? bound.Ctes : [.. sharedViews, .. bound.Ctes];
+        CheckWritingCtes(bound);
         bound.Accesses = accesses;
         bound.ParameterTypes = FinishParameters(statement.ParameterCount);
+        bound.WideParameterTypes = WideParameterTypes(bound.ParameterTypes);
         return bound;
     }
 
@@ -73,9 +86,9 @@ public sealed partial class Binder
     {
         var frame = new ExpressionFrame(new Scope(null), "DEFAULT expressions");
         BoundExpression bound = BindExpression(expression, frame);
-        return type is null ? ResolveUnknown(bound) : CoerceTo(
-            bound, type, modifier, CastContext.Assignment, expression.Position,
-            column is null ? null : $"column \"{column}\" is of type {TypeNames.Display(type)} but default expression is of type {TypeNames.Display(bound.Type)}");
+        return type is null ? ResolveUnknown(bound)
+            : column is null ? CoerceTo(bound, type, modifier, CastContext.Assignment, expression.Position)
+            : CoerceStored(bound, type, modifier, expression.Position, $"column \"{column}\" is of type {TypeNames.Display(type)} but default expression is of type {TypeNames.Display(bound.Type)}");
     }
 
     /// <summary>A table as a FROM item: its columns at their ordinals, hidden ones included.</summary>
@@ -100,6 +113,8 @@ public sealed partial class Binder
         InsertStatement insert => BindInsert(insert, parent),
         UpdateStatement update => BindUpdate(update, parent),
         DeleteStatement delete => BindDelete(delete, parent),
+        MergeStatement merge => BindMerge(merge, parent),
+        DeclareCursorStatement declare => BindCursor(declare),
         _ => throw new DbException(SqlStates.FeatureNotSupported, "this statement cannot be prepared as a query", position: statement.Position),
     };
 
@@ -118,6 +133,7 @@ public sealed partial class Binder
     /// <summary>Guards against stack overflow; every recursive entry pairs it with <see cref="Leave"/>.</summary>
     private void Enter(int position)
     {
+        RunningStatement.ThrowIfCancelled(++entered);
         if (++depth > MaxDepth || !System.Runtime.CompilerServices.RuntimeHelpers.TryEnsureSufficientExecutionStack())
         {
             throw new DbException(SqlStates.StatementTooComplex, "stack depth limit exceeded", position: position);
@@ -128,8 +144,11 @@ public sealed partial class Binder
 
     private void Touch(Relation relation, bool reads, bool writes)
     {
-        accesses.Add(new RelationAccess(relation, reads, writes) { IsThroughView = openViews.Count > 0 });
+        accesses.Add(new RelationAccess(relation, reads, writes) { ViewOwner = ViewOwner });
     }
+
+    /// <summary>With whose rights the query at hand reads; null for those of who runs the statement.</summary>
+    private uint? ViewOwner => openViews is [.., { Options.IsInvoker: false } view] ? view.Owner : null;
 
     private static DbException Error(string state, string message, int position, string? hint = null) => new(state, message, hint: hint, position: position);
 }

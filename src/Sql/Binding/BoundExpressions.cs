@@ -26,6 +26,16 @@ public sealed record BoundConstant(Datum Value, SqlType Type) : BoundExpression(
 
     /// <summary>A typed NULL.</summary>
     public static BoundConstant NullOf(SqlType type) => new(Datum.Null, type);
+
+    public bool Equals(BoundConstant? other) => other is not null && Type == other.Type && IsSame(Value, other.Value);
+
+    public override int GetHashCode() => HashCode.Combine(Type, Value.Kind == DatumKind.Array ? Value.AsArray.Elements.Length : Execution.RowEquality.Instance.GetHashCode([Value]));
+
+    /// <summary>Arrays are the same when their elements are: two literals with one text make one grouping key.</summary>
+    private static bool IsSame(Datum left, Datum right) => left.Kind == DatumKind.Array && right.Kind == DatumKind.Array
+        ? left.AsArray.Lengths.SequenceEqual(right.AsArray.Lengths) && left.AsArray.LowerBounds.SequenceEqual(right.AsArray.LowerBounds)
+            && left.AsArray.Elements.Zip(right.AsArray.Elements).All(pair => IsSame(pair.First, pair.Second))
+        : Execution.RowIdentity.Same(left, right);
 }
 
 /// <summary>$n of the statement; <paramref name="Index"/> counts from 0.</summary>
@@ -66,6 +76,10 @@ public sealed record BoundExecParameter(int Index, SqlType Type) : BoundExpressi
 /// </summary>
 public sealed record BoundLocal(SqlType Type) : BoundExpression(Type)
 {
+    /// <summary>The expression with one local in the place of another. Expressions that differ in their own locals only are equal.</summary>
+    internal static BoundExpression Rename(BoundExpression expression, BoundLocal? from, BoundLocal? to) =>
+        ReferenceEquals(from, to) ? expression : ExpressionRewriter.Rewrite(expression, node => ReferenceEquals(node, from) ? to : null);
+
     public bool Equals(BoundLocal? other) => ReferenceEquals(this, other);
 
     public override int GetHashCode() => System.Runtime.CompilerServices.RuntimeHelpers.GetHashCode(this);
@@ -91,7 +105,7 @@ public enum ComparisonOperator : byte { Equal, NotEqual, Less, LessOrEqual, Grea
 
 /// <summary>
 /// left op right; NULL when one is NULL. Both have values of one kind and are compared by that kind's order (records field by
-/// field).
+/// field: NULL fields are equal to each other for = and &lt;&gt;, and make an order unknown).
 /// </summary>
 public sealed record BoundComparison(ComparisonOperator Operator, BoundExpression Left, BoundExpression Right) : BoundExpression(SqlType.Bool);
 
@@ -102,7 +116,14 @@ public sealed record BoundDistinctFrom(BoundExpression Left, BoundExpression Rig
 /// <param name="Cast">The resolved conversion.</param>
 /// <param name="TypeModifier">The target's modifier (length, precision), -1 for none.</param>
 /// <param name="IsExplicit">Written by the user: over-long text is cut instead of refused.</param>
-public sealed record BoundCast(BoundExpression Operand, SqlType Type, Cast Cast, int TypeModifier = -1, bool IsExplicit = false) : BoundExpression(Type);
+public sealed record BoundCast(BoundExpression Operand, SqlType Type, Cast Cast, int TypeModifier = -1, bool IsExplicit = false) : BoundExpression(Type)
+{
+    /// <summary>The cast follows from the types and the modifier. It may be made anew for each expression.</summary>
+    public bool Equals(BoundCast? other) => other is not null && (Type, TypeModifier, IsExplicit) == (other.Type, other.TypeModifier, other.IsExplicit)
+        && (TypeModifier >= 0 || Cast == other.Cast) && Operand.Equals(other.Operand);
+
+    public override int GetHashCode() => HashCode.Combine(Operand, Type, TypeModifier);
+}
 
 /// <summary>The same value under another type name; no run-time work.</summary>
 public sealed record BoundRelabel(BoundExpression Operand, SqlType Type) : BoundExpression(Type);
@@ -143,7 +164,8 @@ public sealed record BoundCase(BoundExpression? Operand, BoundLocal? Local, IRea
     : BoundExpression(Type)
 {
     public bool Equals(BoundCase? other) =>
-        other is not null && Equals(Operand, other.Operand) && Equals(Local, other.Local) && Equals(Else, other.Else) && Whens.SequenceEqual(other.Whens);
+        other is not null && Equals(Operand, other.Operand) && Equals(Else, other.Else)
+        && Whens.SequenceEqual(other.Whens.Select(when => when with { Condition = BoundLocal.Rename(when.Condition, other.Local, Local) }));
 
     public override int GetHashCode() => HashCode.Combine(Operand, Else, Whens.Count);
 }
@@ -165,7 +187,13 @@ public sealed record BoundGreatest(IReadOnlyList<BoundExpression> Operands, bool
 }
 
 /// <summary>NULLIF: NULL when <paramref name="Condition"/> (which reads <paramref name="Local"/>, the value) is true, else the value.</summary>
-public sealed record BoundNullIf(BoundExpression Value, BoundLocal Local, BoundExpression Condition) : BoundExpression(Value.Type);
+public sealed record BoundNullIf(BoundExpression Value, BoundLocal Local, BoundExpression Condition) : BoundExpression(Value.Type)
+{
+    public bool Equals(BoundNullIf? other) =>
+        other is not null && Value.Equals(other.Value) && Condition.Equals(BoundLocal.Rename(other.Condition, other.Local, Local));
+
+    public override int GetHashCode() => Value.GetHashCode() + 6;
+}
 
 /// <summary>
 /// operand [NOT] IN (items): all of one kind of value. Three-valued: NULL items count. Large lists of constants should be
@@ -186,7 +214,14 @@ public sealed record BoundInList(BoundExpression Operand, IReadOnlyList<BoundExp
 /// </summary>
 public sealed record BoundQuantified(
     BoundExpression Left, BoundLocal LeftLocal, BoundExpression Array, BoundLocal ElementLocal, BoundExpression Condition, bool IsAll,
-    ComparisonOperator? Comparison) : BoundExpression(SqlType.Bool);
+    ComparisonOperator? Comparison) : BoundExpression(SqlType.Bool)
+{
+    public bool Equals(BoundQuantified? other) =>
+        other is not null && IsAll == other.IsAll && Left.Equals(other.Left) && Array.Equals(other.Array)
+        && Condition.Equals(BoundLocal.Rename(BoundLocal.Rename(other.Condition, other.LeftLocal, LeftLocal), other.ElementLocal, ElementLocal));
+
+    public override int GetHashCode() => HashCode.Combine(Left, Array);
+}
 
 /// <summary>ARRAY[...]; nested ones make dimensions: then <paramref name="IsNested"/> and elements are arrays of <see cref="BoundExpression.Type"/>.</summary>
 public sealed record BoundArray(IReadOnlyList<BoundExpression> Elements, bool IsNested, SqlType Type) : BoundExpression(Type)
@@ -211,6 +246,9 @@ public sealed record BoundSubscript(BoundExpression Array, IReadOnlyList<BoundIn
 /// <param name="Names">Names of the fields where they have any (whole rows), for (r).name and to json.</param>
 public sealed record BoundRow(IReadOnlyList<BoundExpression> Fields, IReadOnlyList<string>? Names = null) : BoundExpression(SqlType.Record)
 {
+    /// <summary>True where there is no row, only the NULLs of an outer join: the value is NULL then. Null when that cannot be.</summary>
+    public BoundExpression? Missing { get; init; }
+
     public bool Equals(BoundRow? other) => other is not null && ExpressionLists.Same(Fields, other.Fields) && (Names ?? []).SequenceEqual(other.Names ?? []);
 
     public override int GetHashCode() => ExpressionLists.Hash(Fields) + 5;
@@ -312,9 +350,12 @@ public sealed record BoundWindowCall(
     ResolvedFunction? Function, ResolvedFunction? Aggregate, IReadOnlyList<BoundExpression> Arguments, BoundExpression? Filter,
     BoundWindow Window, SqlType Type) : BoundExpression(Type)
 {
-    public bool Equals(BoundWindowCall? other) => ReferenceEquals(this, other);
+    public bool Equals(BoundWindowCall? other) =>
+        other is not null && (Function ?? Aggregate)!.Definition == (other.Function ?? other.Aggregate)!.Definition
+        && ExpressionLists.Same(Arguments, other.Arguments) && Equals(Filter, other.Filter) && Window.SameOrder(other.Window)
+        && (Window.Mode, Window.Start, Window.End, Window.Exclusion) == (other.Window.Mode, other.Window.Start, other.Window.End, other.Window.Exclusion);
 
-    public override int GetHashCode() => System.Runtime.CompilerServices.RuntimeHelpers.GetHashCode(this);
+    public override int GetHashCode() => HashCode.Combine((Function ?? Aggregate)!.Definition, ExpressionLists.Hash(Arguments));
 }
 
 /// <summary>A set-returning call in a select list; the planner puts a project-set operator below.</summary>

@@ -8,7 +8,11 @@ namespace Picodata.Sql;
 /// <param name="IsHidden">Left out of <c>*</c>.</param>
 /// <param name="TableOid">Table that it comes from, 0 when computed.</param>
 /// <param name="ColumnNumber">Attribute number there.</param>
-public sealed record RangeColumn(string Name, SqlType Type, int TypeModifier = -1, bool IsHidden = false, uint TableOid = 0, short ColumnNumber = 0);
+public sealed record RangeColumn(string Name, SqlType Type, int TypeModifier = -1, bool IsHidden = false, uint TableOid = 0, short ColumnNumber = 0)
+{
+    /// <inheritdoc cref="ResultColumn.IsUnnamed"/>
+    internal bool IsUnnamed { get; init; }
+}
 
 /// <summary>A FROM item as expressions see it. Compared by identity.</summary>
 /// <param name="Alias">Alias or name.</param>
@@ -22,6 +26,31 @@ public sealed class BoundRange(string alias, IReadOnlyList<RangeColumn> columns)
     /// <summary>For columns of type record: the expression that a subquery computes there, which knows the fields; else null.</summary>
     public Func<int, BoundExpression?>? RecordSource { get; init; }
 
+    /// <summary>A function that gives plain values: its alias means the value, not a row of one field.</summary>
+    public bool IsScalar { get; set; }
+
+    /// <summary>The table, where it is one itself and no query.</summary>
+    public TableDef? Table { get; internal set; }
+
+    /// <summary>It stands on a side of an outer join that may find no partner: its columns are NULL then, and so is its whole row.</summary>
+    public bool CanBeMissing { get; internal set; }
+
+    /// <summary>
+    /// A column that is true in each of its rows, and so NULL just where an outer join found none. It has a range of its own.
+    /// Null unless an expression needs it; tables have their key for that.
+    /// </summary>
+    public BoundColumn? Presence { get; internal set; }
+
+    /// <summary>For the alias of a join: what its columns stand for, and the ranges that are joined. Else null.</summary>
+    internal (IReadOnlyList<BoundExpression> Values, IReadOnlyList<BoundRange> Ranges)? Join { get; set; }
+
+    internal List<BoundRange> WithPresence() => Presence is null ? [this] : [this, Presence.Range];
+
+    internal BoundExpression ValueOf(int column) => Join?.Values[column] ?? StandsFor?[column] ?? new BoundColumn(this, column, Columns[column].Type);
+
+    /// <summary>For a view that is written: what its columns stand for, over the range of its table. Else null.</summary>
+    internal IReadOnlyList<BoundExpression>? StandsFor { get; init; }
+
     public override string ToString() => Alias;
 }
 
@@ -30,8 +59,11 @@ public sealed class BoundRange(string alias, IReadOnlyList<RangeColumn> columns)
 /// <param name="Reads">Rows of it are looked at.</param>
 public sealed record RelationAccess(Relation Relation, bool Reads, bool Writes)
 {
-    /// <summary>Inside of a view, which is read with its owner's rights: locked like the others, but no privilege is asked for.</summary>
-    public bool IsThroughView { get; init; }
+    /// <summary>FOR UPDATE or FOR SHARE: rows of it are locked.</summary>
+    public bool Locks { get; init; }
+
+    /// <summary>Inside of a view, which is read with its owner's rights: the owner's id. Null for what the statement itself names.</summary>
+    public uint? ViewOwner { get; init; }
 }
 
 /// <summary>A bound statement.</summary>
@@ -46,8 +78,14 @@ public abstract class BoundStatement
     /// <summary>Types of $1..$n.</summary>
     public IReadOnlyList<SqlType> ParameterTypes { get; set; } = [];
 
+    /// <summary>The same with bigint for parameters that their place made smallint or integer; null when there are none.</summary>
+    public IReadOnlyList<SqlType>? WideParameterTypes { get; set; }
+
     /// <summary>CTEs of the statement's outermost WITH, in order.</summary>
-    public IReadOnlyList<BoundCte> Ctes { get; init; } = [];
+    public IReadOnlyList<BoundCte> Ctes { get; set; } = [];
+
+    /// <summary>One of them is an INSERT, UPDATE or DELETE.</summary>
+    public bool HasWritingCtes => Ctes.Count > 0 && Ctes.Any(cte => cte.Query is not BoundQuery);
 }
 
 /// <summary>One WITH item.</summary>
@@ -56,7 +94,7 @@ public sealed class BoundCte
     public required string Name { get; init; }
 
     /// <summary>Its columns, under the names of the column list.</summary>
-    public required IReadOnlyList<RangeColumn> Columns { get; init; }
+    public required IReadOnlyList<RangeColumn> Columns { get; set; }
 
     /// <summary>The query; for a recursive CTE set after the binding of its first part. INSERT/UPDATE/DELETE RETURNING are allowed at the top.</summary>
     public BoundStatement? Query { get; set; }
@@ -66,6 +104,14 @@ public sealed class BoundCte
 
     /// <summary>MATERIALIZED true, NOT MATERIALIZED false, neither null.</summary>
     public bool? Materialized { get; init; }
+
+    /// <summary>The view that it stands for; null when the statement wrote it.</summary>
+    public ViewDef? View { get; init; }
+
+    /// <summary>True when its query calls a volatile function.</summary>
+    internal bool IsVolatile => isVolatile ??= Query is BoundQuery query && Conditions.IsVolatile(query);
+
+    private bool? isVolatile;
 
     /// <summary>How many times it is read.</summary>
     public int References { get; set; }
@@ -94,6 +140,12 @@ public sealed class BoundQuery : BoundStatement
     /// <summary>FOR UPDATE ... NOWAIT (55P03) or SKIP LOCKED.</summary>
     public RowLockWait LockWait { get; init; }
 
+    /// <summary>The strongest that its locking clauses ask for.</summary>
+    public Storage.RowLockMode LockMode { get; init; }
+
+    /// <summary>Of a cursor: tables whose primary keys are its last columns, for WHERE CURRENT OF.</summary>
+    public IReadOnlyList<TableDef> CursorTables { get; set; } = [];
+
     public override IReadOnlyList<ResultColumn> ResultColumns => Body.Targets.Where(t => !t.IsHidden).Select(t => t.Column).ToArray();
 }
 
@@ -115,6 +167,9 @@ public abstract class BoundBody
     public required IReadOnlyList<BoundTarget> Targets { get; init; }
 }
 
+/// <summary>An aggregate or GROUPING call of a query that stands in one of its subqueries, which reads it as <paramref name="Column"/>.</summary>
+public sealed record OuterAggregate(BoundColumn Column, BoundExpression Call);
+
 /// <summary>One SELECT.</summary>
 public sealed class BoundSelect : BoundBody
 {
@@ -133,6 +188,9 @@ public sealed class BoundSelect : BoundBody
     public bool IsGrouped { get; init; }
 
     public BoundExpression? Having { get; init; }
+
+    /// <summary>Its aggregates that subqueries in the targets or in HAVING read.</summary>
+    public IReadOnlyList<OuterAggregate> OuterAggregates { get; init; } = [];
 
     /// <summary>SELECT DISTINCT: over all targets that are not hidden.</summary>
     public bool IsDistinct { get; init; }
@@ -182,8 +240,14 @@ public sealed class BoundTableSource(BoundRange range, TableDef table) : BoundLe
 {
     public TableDef Table { get; } = table;
 
+    /// <summary>The columns of its primary key, in the key's order.</summary>
+    public IEnumerable<BoundColumn> KeyColumns => Table.PrimaryIndex!.Parts.Select(part => new BoundColumn(Range, part.Ordinal, Range.Columns[part.Ordinal].Type));
+
     /// <summary>INDEXED BY, or null.</summary>
     public TableIndex? IndexedBy { get; init; }
+
+    /// <summary>What policies let the statement see of it: true before any other condition is looked at, or the row is not there. Null for all.</summary>
+    public BoundExpression? Policy { get; internal set; }
 }
 
 /// <summary>A relation of pg_catalog or information_schema.</summary>
@@ -250,8 +314,34 @@ public sealed class BoundJoin(JoinKind kind, BoundSource left, BoundSource right
 /// <param name="Value">Of the column's type.</param>
 public sealed record BoundAssignment(int Ordinal, BoundExpression Value);
 
-/// <summary>A CHECK, bound over the statement's target range.</summary>
-public sealed record BoundCheck(string Name, BoundExpression Condition);
+/// <summary>Which rows a check is for.</summary>
+public enum CheckKind : byte
+{
+    /// <summary>A CHECK of the table, for all that is written: it refuses what is false.</summary>
+    Constraint,
+
+    /// <summary>A policy, for what INSERT or UPDATE writes: it refuses what is not true, as those below.</summary>
+    NewRow,
+
+    /// <summary>A policy, for the row in the way that ON CONFLICT DO UPDATE is about to change.</summary>
+    TakenRow,
+
+    /// <summary>A policy, for what ON CONFLICT DO UPDATE makes of that.</summary>
+    ChangedRow,
+
+    /// <summary>WITH CHECK OPTION of the view of that name: it refuses what is not true.</summary>
+    View,
+
+    /// <summary>No condition, but the value of the generated column of that name. It is computed before all checks.</summary>
+    Generated,
+}
+
+/// <summary>A check, bound over the statement's target range.</summary>
+/// <param name="Name">Of the constraint or the restrictive policy; empty for permissive ones together.</param>
+public sealed record BoundCheck(string Name, BoundExpression Condition)
+{
+    public CheckKind Kind { get; init; }
+}
 
 /// <summary>What INSERT does when a unique key is taken.</summary>
 public enum ConflictAction : byte
@@ -272,7 +362,7 @@ public sealed class BoundConflict
 {
     public required ConflictAction Action { get; init; }
 
-    /// <summary>The unique index whose conflicts are handled; null: of all (DO NOTHING without a target, REPLACE).</summary>
+    /// <summary>The unique index whose conflicts are handled; null: of all (DO NOTHING without a target).</summary>
     public TableIndex? Arbiter { get; init; }
 
     /// <summary>DO UPDATE SET: over the target range (old row) and <see cref="Excluded"/>.</summary>

@@ -7,8 +7,11 @@ public static class ExpressionRewriter
     /// Replaces parts of an expression. <paramref name="replace"/> is asked for every node from the root down: what it
     /// returns stands instead of the node and is not entered; null means the node is kept and its operands are looked at.
     /// </summary>
-    public static BoundExpression Rewrite(BoundExpression expression, Func<BoundExpression, BoundExpression?> replace) =>
-        replace(expression) ?? RewriteOperands(expression, replace);
+    public static BoundExpression Rewrite(BoundExpression expression, Func<BoundExpression, BoundExpression?> replace)
+    {
+        Execution.StackGuardEvaluator.Ensure();
+        return replace(expression) ?? RewriteOperands(expression, replace);
+    }
 
     private static BoundExpression RewriteOperands(BoundExpression e, Func<BoundExpression, BoundExpression?> f) => e switch
     {
@@ -30,7 +33,7 @@ public static class ExpressionRewriter
         BoundQuantified x => RewriteQuantified(x, f),
         BoundArray x => Changed(x.Elements, f, out var list) ? x with { Elements = list } : x,
         BoundSubscript x => RewriteSubscript(x, f),
-        BoundRow x => Changed(x.Fields, f, out var list) ? x with { Fields = list } : x,
+        BoundRow x => RewriteRow(x, f),
         BoundField x => One(x.Record, f, out var o) ? x with { Record = o } : x,
         BoundSubquery x => RewriteSubquery(x, f),
         BoundAggregate x => RewriteAggregate(x, f),
@@ -82,6 +85,12 @@ public static class ExpressionRewriter
     {
         bool changed = One(x.Operand, f, out BoundExpression operand);
         return Changed(x.Items, f, out IReadOnlyList<BoundExpression> items) | changed ? x with { Operand = operand, Items = items } : x;
+    }
+
+    private static BoundExpression RewriteRow(BoundRow x, Func<BoundExpression, BoundExpression?> f)
+    {
+        BoundExpression? missing = Optional(x.Missing, f);
+        return Changed(x.Fields, f, out IReadOnlyList<BoundExpression> fields) | !ReferenceEquals(missing, x.Missing) ? x with { Fields = fields, Missing = missing } : x;
     }
 
     private static BoundQuantified RewriteQuantified(BoundQuantified x, Func<BoundExpression, BoundExpression?> f) => x with

@@ -6,6 +6,7 @@ public static class QueryWalker
     /// <summary>Calls <paramref name="visit"/> for every expression node of the query at any depth.</summary>
     public static void Visit(BoundQuery query, Action<BoundExpression> visit)
     {
+        Execution.StackGuardEvaluator.Ensure();
         foreach (BoundCte cte in query.Ctes)
         {
             if (cte.Query is BoundQuery inner)
@@ -50,6 +51,7 @@ public static class QueryWalker
         VisitOptional(select.Where, visit);
         VisitAll(select.GroupBy, visit);
         VisitOptional(select.Having, visit);
+        VisitAll([.. select.OuterAggregates.Select(aggregate => aggregate.Call)], visit);
         foreach (BoundTarget target in select.Targets)
         {
             VisitExpression(target.Expression, visit);
@@ -65,6 +67,9 @@ public static class QueryWalker
                 VisitSource(join.Left, visit);
                 VisitSource(join.Right, visit);
                 VisitOptional(join.Condition, visit);
+                break;
+            case BoundTableSource table:
+                VisitOptional(table.Policy, visit);
                 break;
             case BoundSubquerySource subquery:
                 Visit(subquery.Query, visit);

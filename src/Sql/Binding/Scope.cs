@@ -18,12 +18,47 @@ internal sealed class Scope(Scope? parent)
     /// <summary>The enclosing query's scope; null at the top.</summary>
     public Scope? Parent { get; } = parent;
 
+    /// <summary>Another name of the one range here: a policy names its table, whatever alias the statement gives it.</summary>
+    public string? TableName { get; init; }
+
     public List<BoundRange> Ranges { get; } = [];
+
+    /// <summary>The table that SET writes, also through a view; null where there is no SET.</summary>
+    public BoundRange? Written { get; set; }
 
     public List<ScopeColumn> Columns { get; } = [];
 
+    /// <summary>Aggregates of this level that subqueries hold; null while a clause is bound that cannot have aggregates.</summary>
+    public List<OuterAggregate>? Aggregates { get; set; }
+
+    /// <summary>The subqueries so far, where GROUP BY or DISTINCT must know one that is written twice; else null.</summary>
+    public List<BoundSubquery>? Subqueries { get; set; }
+
+    /// <summary>The ranges of this level, with those under the alias of a join.</summary>
+    public IEnumerable<BoundRange> AllRanges => Ranges.Concat(Ranges.SelectMany(range => range.Join?.Ranges ?? [])).Distinct();
+
+    /// <summary>True when the columns of a range come from this level.</summary>
+    public bool Gives(BoundRange range) => AllRanges.Contains(range) || Aggregates?.Exists(known => known.Column.Range == range) == true;
+
+    /// <summary>An equal subquery that was bound before, or this one.</summary>
+    public BoundSubquery Intern(BoundSubquery subquery)
+    {
+        if (Subqueries is null || Conditions.IsVolatile(subquery))
+        {
+            return subquery;
+        }
+
+        RunningStatement.ThrowIfCancelled(Subqueries.Count);
+        BoundSubquery same = Subqueries.Find(known => QueryEquality.Holds(known, subquery)) ?? subquery;
+        Subqueries.Add(same);
+        return same;
+    }
+
     /// <summary>CTEs that can be named at this level.</summary>
     public Dictionary<string, BoundCte>? Ctes { get; set; }
+
+    /// <summary>WITH RECURSIVE: called with a name before it is looked up in <see cref="Ctes"/>, so that a later item can be bound first.</summary>
+    public Action<string>? BeforeCte { get; set; }
 
     /// <summary>Adds a FROM item under its alias; 42712 when the alias is taken.</summary>
     public void Add(BoundRange range, int position)
@@ -45,7 +80,7 @@ internal sealed class Scope(Scope? parent)
         for (int i = 0; i < range.Columns.Count; i++)
         {
             RangeColumn column = range.Columns[i];
-            Columns.Add(new ScopeColumn(column.Name, new BoundColumn(range, i, column.Type), column.IsHidden, column));
+            Columns.Add(new ScopeColumn(column.Name, range.ValueOf(i), column.IsHidden, column));
         }
     }
 
@@ -54,7 +89,7 @@ internal sealed class Scope(Scope? parent)
     {
         foreach (BoundRange range in Ranges)
         {
-            if (range.Alias == alias)
+            if ((TableName ?? range.Alias) == alias)
             {
                 return range;
             }
@@ -90,6 +125,7 @@ internal sealed class Scope(Scope? parent)
     {
         for (Scope? scope = this; scope is not null; scope = scope.Parent)
         {
+            scope.BeforeCte?.Invoke(name);
             if (scope.Ctes is not null && scope.Ctes.TryGetValue(name, out BoundCte? cte))
             {
                 return cte;

@@ -1,12 +1,10 @@
 using Picodata.Core;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 
-/// <summary>
-/// Type names as users write them. In casts <c>int</c> is PostgreSQL's int4, which clients expect; as the type of a column every
-/// integer type is int8, which is Picodata's rule.
-/// </summary>
+/// <summary>Type names as users write them.</summary>
 public static class TypeNames
 {
     private static readonly Dictionary<string, SqlType> Aliases = new(StringComparer.Ordinal)
@@ -33,6 +31,9 @@ public static class TypeNames
         return table;
     }
 
+    /// <summary>False for a name that can only be that of a table's row type.</summary>
+    internal static bool IsBuiltIn(TypeName name) => ByName.ContainsKey(name.Name.Name);
+
     /// <summary>The type of a cast or a declared parameter with its modifier (-1 when none); 42704 for unknown names.</summary>
     public static (SqlType Type, int Modifier) Resolve(TypeName name)
     {
@@ -56,9 +57,9 @@ public static class TypeNames
     }
 
     /// <summary>
-    /// The type of a table's column: all integers are int8, modifiers of text and numbers are dropped as Picodata does, float4 is float8.
+    /// A type by Picodata's rule: all integers are int8, float4 is float8.
     /// </summary>
-    public static SqlType ResolveColumn(TypeName name)
+    public static SqlType ResolveWide(TypeName name)
     {
         (SqlType type, _) = Resolve(name);
         return type.IsArray ? SqlType.ArrayOf(Widen(type.Element!)) : Widen(type);
@@ -74,8 +75,21 @@ public static class TypeNames
         return type == SqlType.Float4 ? SqlType.Float8 : type;
     }
 
+    /// <summary>The modifier of a table's column: times are rounded and intervals cut as declared; those of text and numbers are dropped as Picodata does.</summary>
+    public static int ColumnModifier(TypeName name)
+    {
+        (SqlType type, int modifier) = Resolve(name);
+        SqlType single = type.IsArray ? type.Element! : type;
+        return single == SqlType.Timestamp || single == SqlType.TimestampTz || single == SqlType.Time || single == SqlType.Interval || single.Kind == DatumKind.Custom ? modifier : -1;
+    }
+
     private static int Modifier(SqlType type, TypeName name)
     {
+        if (type == SqlType.Interval)
+        {
+            return IntervalFields.Modifier(name.IntervalFields, name.Modifiers.Count == 0 ? null : Digits(name));
+        }
+
         if (name.Modifiers.Count == 0)
         {
             return -1;
@@ -87,19 +101,29 @@ public static class TypeNames
             return first >= 1 ? first + 4 : throw Invalid($"length for type {name.Name.Name} must be at least 1", name);
         }
 
+        if (type == SqlType.Bit || type == SqlType.VarBit)
+        {
+            return first is >= 1 and <= BitString.MaxLength ? first : throw Invalid($"length for type {type.Name} must be between 1 and {BitString.MaxLength}", name);
+        }
+
         if (type == SqlType.Numeric)
         {
             int scale = name.Modifiers.Count > 1 ? name.Modifiers[1] : 0;
-            return first is >= 1 and <= 1000 && scale >= 0 && scale <= first
-                ? ((first << 16) | scale) + 4
-                : throw Invalid($"NUMERIC precision {first} must be between 1 and 1000", name);
+            return first is >= 1 and <= 1000 && scale is >= -1000 and <= 1000
+                ? ((first << 16) | (scale & 0x7ff)) + 4
+                : throw Invalid(first is >= 1 and <= 1000 ? $"NUMERIC scale {scale} must be between -1000 and 1000" : $"NUMERIC precision {first} must be between 1 and 1000", name);
         }
 
-        return type == SqlType.Timestamp || type == SqlType.TimestampTz || type == SqlType.Time ? Math.Min(first, 6) : -1;
+        return type == SqlType.Timestamp || type == SqlType.TimestampTz || type == SqlType.Time || type == SqlType.TimeTz ? Digits(name) : -1;
     }
 
-    private static DbException Undefined(TypeName name) =>
-        new(SqlStates.UndefinedObject, $"type \"{name.Name}\" does not exist", position: name.Position);
+    /// <summary>Digits of a second's fraction; more than there are mean all.</summary>
+    private static int Digits(TypeName name) =>
+        name.Modifiers[0] >= 0 ? Math.Min(name.Modifiers[0], 6) : throw Invalid($"{name.Name.Name.ToUpperInvariant()}({name.Modifiers[0]}) precision must not be negative", name);
+
+    private static DbException Undefined(TypeName name) => name.Name.Schema is null or "pg_catalog" && Functions.PostgresNames.HasType(name.Name.Name)
+        ? new(SqlStates.FeatureNotSupported, $"type {name.Name.Name} is not supported", position: name.Position)
+        : new(SqlStates.UndefinedObject, $"type \"{name.Name}\" does not exist", position: name.Position);
 
     private static DbException Invalid(string message, TypeName name) =>
         new(SqlStates.InvalidParameterValue, message, position: name.Position);
@@ -117,6 +141,8 @@ public static class TypeNames
         "bpchar" => "character",
         "timestamptz" => "timestamp with time zone",
         "timestamp" => "timestamp without time zone",
+        "varbit" => "bit varying",
+        "timetz" => "time with time zone",
         "time" => "time without time zone",
         "char" => "\"char\"",
         _ => type.Name,

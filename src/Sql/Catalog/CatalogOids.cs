@@ -37,6 +37,9 @@ public static class CatalogOids
     /// <summary>pg_constraint.oid of the n-th CHECK of a table.</summary>
     public static uint CheckConstraint(uint tableOid, int place) => tableOid + 0x30000000 + 200 + (uint)place;
 
+    /// <summary>pg_policy.oid of a table's n-th policy: unique there.</summary>
+    public static uint Policy(uint tableOid, int place) => tableOid + 1 + (uint)place;
+
     /// <summary>The space of a table oid, 0 when it is not one.</summary>
     public static uint SpaceOf(uint tableOid) =>
         tableOid >= FirstUser && ((tableOid - FirstUser) & 0xFF) == 0 && tableOid - FirstUser < (1u << 30) ? (tableOid - FirstUser) >> 8 : 0;

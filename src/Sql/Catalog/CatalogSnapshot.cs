@@ -60,6 +60,12 @@ public sealed class CatalogSnapshot
     /// </summary>
     public Relation? FindRelation(string? schema, string name)
     {
+        if (schema == "pg_temp")
+        {
+            // temporary tables are the unlogged ones of public; no lasting table is reached by this name
+            return byName.GetValueOrDefault(("public", name)) is { } found and not TableDef { IsUnlogged: false } ? found : null;
+        }
+
         if (schema is not null)
         {
             return byName.GetValueOrDefault((schema, name));
@@ -78,10 +84,16 @@ public sealed class CatalogSnapshot
     public (TableDef Table, TableIndex Index)? FindIndex(string name) =>
         indexes.TryGetValue(name, out var found) ? found : null;
 
+    /// <summary>An index is in its table's schema.</summary>
+    public (TableDef Table, TableIndex Index)? FindIndex(string? schema, string name) =>
+        FindIndex(name) is { } found && (schema is null || FindRelation(schema, found.Table.Name) is TableDef) ? found : null;
+
     public (TableDef Table, TableIndex Index)? FindIndex(uint oid) =>
         indexesByOid.TryGetValue(oid, out var found) ? found : null;
 
     public RoutineDef? FindRoutine(string name) => routines.GetValueOrDefault(name);
+
+    public RoutineDef? FindRoutine(string? schema, string name) => schema is null or "public" or "pg_temp" ? FindRoutine(name) : null;
 
     /// <summary>True for the schemas that exist; objects of users are all in public.</summary>
     public static bool SchemaExists(string name) => CatalogOids.Namespace(name) != 0;

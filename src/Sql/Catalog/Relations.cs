@@ -34,6 +34,12 @@ public sealed record ColumnDef(string Name, SqlType Type)
 
     public IdentityKind Identity { get; init; }
 
+    /// <summary>The expression of GENERATED ALWAYS AS (...) STORED as SQL text, or null.</summary>
+    public string? GeneratedText { get; init; }
+
+    /// <summary>What the name of a dropped column begins with. Its field stays in the rows.</summary>
+    public const string DroppedPrefix = "........pg.dropped.";
+
     /// <summary>Field of the tuple that holds it, from 0. The attribute number is this plus one.</summary>
     public int Ordinal { get; init; }
 
@@ -80,7 +86,7 @@ public abstract class Relation
     {
         for (int i = 0; i < Columns.Count; i++)
         {
-            if (Columns[i].Name == name)
+            if (Columns[i].Name == name && !(Columns[i].IsHidden && name.StartsWith(ColumnDef.DroppedPrefix, StringComparison.Ordinal)))
             {
                 return i;
             }
@@ -110,7 +116,16 @@ public sealed class TableIndex
 
     public required IReadOnlyList<IndexPart> Parts { get; init; }
 
+    /// <summary>No two rows have the same key, at any moment.</summary>
     public required bool IsUnique { get; init; }
+
+    public IndexOptions Options { get; init; } = IndexOptions.None;
+
+    /// <summary>A UNIQUE constraint that may be broken until it is checked.</summary>
+    public bool IsDeferrable => Options.Deferral != Parsing.Deferral.None;
+
+    /// <summary>Ordinals of its parts, then those of INCLUDE.</summary>
+    public IReadOnlyList<int> Ordinals => [.. Parts.Select(part => part.Ordinal), .. Options.Include];
 
     /// <summary>True for index 0.</summary>
     public required bool IsPrimary { get; init; }
@@ -123,7 +138,8 @@ public sealed class TableIndex
 }
 
 /// <summary>A CHECK constraint; the expression is SQL text over the table's columns.</summary>
-public sealed record CheckDef(string Name, string Text);
+/// <param name="IsNotValid">Rows that are older than the constraint may break it.</param>
+public sealed record CheckDef(string Name, string Text, bool IsNotValid = false, string? Comment = null);
 
 /// <summary>Where the rows of a table live.</summary>
 public enum DistributionKind : byte { Global, ShardedByColumns, Local }
@@ -150,6 +166,8 @@ public sealed class TableDef : Relation
 
     public IReadOnlyList<CheckDef> Checks { get; init; } = [];
 
+    public RowSecurity RowSecurity { get; init; } = RowSecurity.None;
+
     public Distribution Distribution { get; init; } = Distribution.Global;
 
     /// <summary>Tier that a sharded table is in: the one that it was made in, or the default tier in a cluster that has no such tier.</summary>
@@ -171,6 +189,9 @@ public sealed class TableDef : Relation
 
     public bool IsUnlogged { get; init; }
 
+    /// <summary>ON COMMIT DELETE ROWS.</summary>
+    public bool IsEmptiedAtCommit { get; init; }
+
     /// <summary>Name of the PRIMARY KEY constraint when the user declared one, else null (hidden row id).</summary>
     public string? PrimaryKeyName { get; init; }
 
@@ -187,6 +208,8 @@ public sealed class ViewDef : Relation
 {
     /// <summary>The query, without CREATE VIEW.</summary>
     public required string Text { get; init; }
+
+    public ViewOptions Options { get; init; } = ViewOptions.None;
 
     public override RelationKind Kind => RelationKind.View;
 }
@@ -212,6 +235,12 @@ public sealed class SequenceDef : Relation
     /// <summary>Oid of the table whose column owns it, 0 when none.</summary>
     public uint OwnerTableOid { get; init; }
 
+    /// <summary>Tables of the same owner with a column that draws from it by default. Complete when the catalog is.</summary>
+    internal List<uint> FilledSpaces { get; } = [];
+
+    /// <summary>Made by an earlier release, which did not keep who it was.</summary>
+    internal bool IsOwnerUnknown { get; init; }
+
     /// <summary>Attribute number (from 1) of that column, 0 when none.</summary>
     public short OwnerColumnNumber { get; init; }
 
@@ -234,6 +263,9 @@ public sealed class VirtualScanContext
     public string DatabaseName { get; init; } = "postgres";
 
     public CancellationToken Cancel { get; init; }
+
+    /// <summary>Start of the transaction, microseconds since 2000-01-01 UTC.</summary>
+    public long Now { get; init; }
 
     /// <summary>Rows that came with the fragment that runs.</summary>
     internal IReadOnlyList<BroughtRows> Brought { get; init; } = [];

@@ -4,7 +4,7 @@ using Picodata.Sql.Plans;
 namespace Picodata.Sql.Execution;
 
 /// <summary>A plan node whose expressions are compiled: makes the running form for an execution. Immutable.</summary>
-internal sealed class CompiledNode(PlanNode node, Func<ExecutionContext, RowSource> open, int[] freeCells, bool isVolatile, bool dependsOnRound)
+internal sealed class CompiledNode(PlanNode node, Func<ExecutionContext, RowSource> open, int[] freeCells, bool isVolatile, int[] workTables)
 {
     public PlanNode Node { get; } = node;
 
@@ -15,7 +15,10 @@ internal sealed class CompiledNode(PlanNode node, Func<ExecutionContext, RowSour
     public bool IsVolatile { get; } = isVolatile;
 
     /// <summary>True when it reads the work table of a recursive union that stands around it.</summary>
-    public bool DependsOnRound { get; } = dependsOnRound;
+    public bool DependsOnRound => WorkTables.Length > 0;
+
+    /// <summary>Ids of those recursive unions.</summary>
+    public int[] WorkTables { get; } = workTables;
 
     /// <summary>True when running it again gives the same rows, so that they may be kept over rescans.</summary>
     public bool IsFixed => FreeCells.Length == 0 && !DependsOnRound;

@@ -56,10 +56,11 @@ public sealed class ExecutablePlan
         }
 
         WriteRun run = program.Write!(context);
-        Task? wait = context.Statistics is null ? run.Run() : Measured(run, context.Statistics);
+        Task? wait = context.Statistics is null ? run.Run() : Measured(run, Root, context.Statistics);
         if (wait is null)
         {
             context.Spread?.Transaction.Settle();
+            context.WidenOutgrown();
         }
 
         return Finish(wait, run);
@@ -69,9 +70,9 @@ public sealed class ExecutablePlan
         ? new StatementOutcome(wait, 0, null)
         : new StatementOutcome(null, run.AffectedRows, run.Returned is null ? null : new ListSource(run.ReturnWidth, run.Returned));
 
-    private Task? Measured(WriteRun run, PlanStatistics statistics)
+    internal static Task? Measured(WriteRun run, PlanNode plan, PlanStatistics statistics)
     {
-        NodeStatistics node = statistics.Of(Root);
+        NodeStatistics node = statistics.Of(plan);
         long start = statistics.Time.GetTimestamp();
         Task? wait = run.Run();
         node.Ticks += statistics.Time.GetTimestamp() - start;
@@ -124,7 +125,11 @@ public sealed class BulkInsert
     }
 
     /// <summary>Sees to it that all rows are written. As for <see cref="Add"/>, not null: to be called again behind that.</summary>
-    public Task? Complete() => run.Complete();
+    public Task? Complete()
+    {
+        context.WidenOutgrown();
+        return run.Complete();
+    }
 
     /// <summary>Behind an error: place of the row that it is about, from 0.</summary>
     public int FailedAt => run.FailedAt;

@@ -65,18 +65,19 @@ public sealed partial class ExecutionContext
             : new WriteResult(WriteOutcome.Gone);
     }
 
-    /// <summary>Gives up the wait for a row of this table.</summary>
-    internal void StopWaiting(uint spaceId)
-    {
-        if (Spread?.Find(spaceId) is not null)
-        {
-            Spread.Transaction.StopWaiting();
-        }
-        else
-        {
-            Transaction.StopWaiting();
-        }
-    }
+    /// <summary>As <see cref="LockFound"/>, for a row that is locked in a shared mode already. Such locks are held at home alone.</summary>
+    internal WriteResult CheckFound(uint spaceId, ReadOnlySpan<byte> primaryKey) =>
+        TryGetLatest(spaceId, 0, primaryKey, out ReadOnlySpan<byte> latest) && TryGet(spaceId, 0, primaryKey, out ReadOnlySpan<byte> seen) && latest.SequenceEqual(seen)
+            ? default
+            : new WriteResult(Transaction.KeepsView ? WriteOutcome.Conflict : WriteOutcome.Gone);
+
+    /// <summary>Keys of the rows that the statement has updated or deleted, by space; null unless several of its parts may come to one row.</summary>
+    internal Dictionary<uint, FoundKeys>? ChangedRows { get; set; }
+
+    /// <summary>True for a row that is neither locked nor changed: this statement has changed it, or it stands in the place of one that was waited for.</summary>
+    internal bool LeavesAlone(uint spaceId, ReadOnlySpan<byte> primaryKey) => HasChanged(spaceId, primaryKey) || Transaction.WasDeletedMeanwhile(spaceId, primaryKey);
+
+    internal bool HasChanged(uint spaceId, ReadOnlySpan<byte> primaryKey) => ChangedRows?.GetValueOrDefault(spaceId)?.Contains(primaryKey.ToArray()) == true;
 
     internal bool TryGetLatest(uint spaceId, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple) => Spread?.Find(spaceId) is { } table
         ? Spread.Transaction.TryGetLatest(table, indexId, key, out tuple)
@@ -86,11 +87,38 @@ public sealed partial class ExecutionContext
         ? Spread.Transaction.Insert(table, tuple)
         : Transaction.Insert(spaceId, tuple);
 
-    internal WriteResult Update(uint spaceId, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple) => Spread?.Find(spaceId) is { } table
-        ? Spread.Transaction.Update(table, oldPrimaryKey, newTuple)
-        : Transaction.Update(spaceId, oldPrimaryKey, newTuple);
+    internal WriteResult Update(uint spaceId, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple)
+    {
+        NoteChanged(spaceId, oldPrimaryKey);
+        return Spread?.Find(spaceId) is { } table ? Spread.Transaction.Update(table, oldPrimaryKey, newTuple) : Transaction.Update(spaceId, oldPrimaryKey, newTuple);
+    }
 
-    internal WriteResult Delete(uint spaceId, ReadOnlySpan<byte> primaryKey) => Spread?.Find(spaceId) is { } table
-        ? Spread.Transaction.Delete(table, primaryKey)
-        : Transaction.Delete(spaceId, primaryKey);
+    internal WriteResult Delete(uint spaceId, ReadOnlySpan<byte> primaryKey)
+    {
+        NoteChanged(spaceId, primaryKey);
+        WriteResult result = Spread?.Find(spaceId) is { } table ? Spread.Transaction.Delete(table, primaryKey) : Transaction.Delete(spaceId, primaryKey);
+        if (result.Outcome == WriteOutcome.Done)
+        {
+            Transaction.NoteDeleted(spaceId, primaryKey);
+        }
+
+        return result;
+    }
+
+    private void NoteChanged(uint spaceId, ReadOnlySpan<byte> primaryKey)
+    {
+        const int entryBytes = 48;
+        if (ChangedRows is null)
+        {
+            return;
+        }
+
+        if (!ChangedRows.TryGetValue(spaceId, out FoundKeys? keys))
+        {
+            ChangedRows.Add(spaceId, keys = new FoundKeys(unique: true));
+        }
+
+        Memory.Charge(entryBytes + primaryKey.Length);
+        keys.Add(primaryKey.ToArray());
+    }
 }

@@ -11,10 +11,8 @@ namespace Picodata.Sql.Execution;
 /// </summary>
 public sealed partial class ExecutionContext
 {
-    private const int RowsBetweenChecks = 256;
-
     private readonly List<RowSource> toDispose = [];
-    private int untilCheck = RowsBetweenChecks;
+    private long steps;
 
     /// <param name="transaction">The transaction; its statement has begun.</param>
     /// <param name="evaluation">What functions may know; its token ends the execution with 57014.</param>
@@ -41,6 +39,9 @@ public sealed partial class ExecutionContext
     /// <summary>Set to count rows and time per node (EXPLAIN ANALYZE); null otherwise.</summary>
     public PlanStatistics? Statistics { get; set; }
 
+    /// <summary>Most calls of <see cref="CheckCancelled"/> in one execution (<c>sql_vdbe_opcode_max</c>); 0 for any number.</summary>
+    internal long StepLimit { get; set; }
+
     /// <summary>Cells that <see cref="BoundExecParameter"/> reads.</summary>
     internal Datum[] Cells { get; private set; } = [];
 
@@ -60,7 +61,8 @@ public sealed partial class ExecutionContext
     {
         End();
         Memory.Reset();
-        untilCheck = RowsBetweenChecks;
+        outgrown = null;
+        steps = 0;
         Cells = cells == 0 ? [] : new Datum[cells];
         Locals = locals == 0 ? [] : new Datum[locals];
         States = states == 0 ? [] : new object?[states];
@@ -80,22 +82,37 @@ public sealed partial class ExecutionContext
         States = [];
     }
 
-    /// <summary>To be called once per row by everything that loops; looks at the token every few hundred calls.</summary>
+    /// <summary>To be called once per row by everything that loops, and before each function: either may take long.</summary>
     internal void CheckCancelled()
     {
-        if (--untilCheck <= 0)
+        Evaluation.ThrowIfCancelled();
+        if (StepLimit > 0 && ++steps > StepLimit)
         {
-            untilCheck = RowsBetweenChecks;
-            Evaluation.ThrowIfCancelled();
+            throw TooManySteps();
         }
     }
+
+    private DbException TooManySteps() => new(
+        SqlStates.ProgramLimitExceeded, $"Reached a limit on max executed vdbe opcodes. Limit: {StepLimit}",
+        hint: "each row that an operator handles and each call of a function counts; OPTION (SQL_VDBE_OPCODE_MAX = n) allows more, 0 any number");
 }
 
-/// <summary>Memory that one statement holds for sorts, hash tables and kept rows; an estimate, checked against a limit.</summary>
+/// <summary>Memory that one statement holds for sorts, hash tables and kept rows; an estimate, checked against a limit, and taken from the session's share in large portions.</summary>
 public sealed class StatementMemory
 {
+    /// <summary>Statements that hold less are not worth a look at what others have.</summary>
+    private const long Portion = 64 << 10;
+
+    private readonly MemoryShare share;
+    private long taken;
+
     /// <param name="limit">Bytes; 0 or less means no limit.</param>
-    public StatementMemory(long limit) => Limit = limit;
+    /// <param name="share">Of the session; null: nobody counts.</param>
+    public StatementMemory(long limit, MemoryShare? share = null)
+    {
+        Limit = limit;
+        this.share = share ?? MemoryShare.Free;
+    }
 
     /// <summary>Bytes; 0 or less means no limit.</summary>
     public long Limit { get; set; }
@@ -112,18 +129,45 @@ public sealed class StatementMemory
         Peak = 0;
     }
 
-    /// <summary>Counts memory; 53200 when it would be over the limit.</summary>
+    /// <summary>Between two calls of the session: what is not held any more goes back to the share.</summary>
+    internal void Settle()
+    {
+        long held = Used <= Portion ? 0 : Used;
+        if (taken > held)
+        {
+            share.GiveBack(taken - held);
+            taken = held;
+        }
+    }
+
+    /// <summary>The session is over.</summary>
+    internal void End()
+    {
+        Reset();
+        Settle();
+    }
+
+    /// <summary>Counts memory; 53200 when it would be over the limit, or more than the session's share has left.</summary>
     public void Charge(long bytes)
     {
         Used += bytes;
-        if (Used > Peak)
+        if (Used <= Peak)
         {
-            Peak = Used;
-            if (Limit > 0 && Used > Limit)
-            {
-                throw new DbException(SqlStates.OutOfMemory, $"statement needs more than its limit of {Limit} bytes of memory",
-                    hint: "reduce the rows that are sorted, grouped, joined or kept, or raise the limit");
-            }
+            return;
+        }
+
+        Peak = Used;
+        if (Limit > 0 && Used > Limit)
+        {
+            throw new DbException(SqlStates.OutOfMemory, $"statement needs more than its limit of {Limit} bytes of memory",
+                hint: "reduce the rows that are sorted, grouped, joined or kept, or raise the limit");
+        }
+
+        if (Used > taken + Portion)
+        {
+            long more = Math.Max(Used - taken, 4 * Portion);
+            share.Take(more);
+            taken += more;
         }
     }
 
@@ -141,6 +185,7 @@ public sealed class StatementMemory
                 DatumKind.Text => 24 + (2L * value.AsText.Length),
                 DatumKind.Bytes => 24 + value.AsBytes.Length,
                 DatumKind.Numeric => 64,
+                DatumKind.Custom => value.As<CustomValue>().Size,
                 DatumKind.Uuid or DatumKind.Interval => 32,
                 DatumKind.Array => 64 + SizeOf(value.AsArray.Elements),
                 DatumKind.Record => SizeOf(value.AsRecord),

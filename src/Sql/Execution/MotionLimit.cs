@@ -21,6 +21,34 @@ internal readonly record struct MotionLimit(long Max, bool IsWished)
     /// <summary>The same rows, counted.</summary>
     public IndexCursor Count(IndexCursor rows) => IsWished && Max > 0 ? new Counted(rows, this) : rows;
 
+    /// <summary>The same rows, counted.</summary>
+    public RowSource Count(RowSource rows) => new CountedRows(rows, this);
+
+    private sealed class CountedRows(RowSource rows, MotionLimit limit) : RowSource(rows.Width)
+    {
+        private long count;
+
+        public override bool MoveNext()
+        {
+            if (!rows.MoveNext())
+            {
+                return false;
+            }
+
+            limit.Check(++count);
+            Row = rows.Row;
+            return true;
+        }
+
+        internal override void Rescan()
+        {
+            count = 0;
+            rows.Rescan();
+        }
+
+        public override void Dispose() => rows.Dispose();
+    }
+
     private sealed class Counted(IndexCursor rows, MotionLimit limit) : IndexCursor
     {
         private long count;

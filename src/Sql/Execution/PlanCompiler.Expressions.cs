@@ -58,7 +58,7 @@ internal sealed partial class PlanCompiler
         BoundQuantified quantified => Quantified(quantified),
         BoundArray array => new ArrayEvaluator(Expressions(array.Elements), array.IsNested, array.Type),
         BoundSubscript subscript => Subscript(subscript),
-        BoundRow record => new RowEvaluator(Expressions(record.Fields), new RecordShape([.. record.Fields.Select(field => field.Type)], record.Names)),
+        BoundRow record => new RowEvaluator(Expressions(record.Fields), new RecordShape([.. record.Fields.Select(field => field.Type)], record.Names), record.Missing is null ? null : Expression(record.Missing)),
         BoundField field => new FieldEvaluator(Expression(field.Record), field.Field),
         SubPlanExpression subPlan => SubPlan(subPlan),
         _ => throw new InvalidOperationException($"{expression.GetType().Name} in a physical plan"),
@@ -164,6 +164,12 @@ internal sealed partial class PlanCompiler
         for (int i = 0; i < items.Length && hashed; i++)
         {
             hashed = items[i].TryConstant(out values[i]) && (values[i].IsNull || values[i].Kind == list.Operand.Type.Kind);
+        }
+
+        if (!hashed && items.Length >= HashedListFrom && list.Operand.Type.Kind != DatumKind.Record && list.Items.All(item => item.Type.Kind == list.Operand.Type.Kind
+            && !ExpressionRewriter.Any(item, part => part is not (BoundConstant or BoundParameter or BoundCast or BoundRelabel))))
+        {
+            return new ParameterSetEvaluator(operand, items, list.Negated, NextState());
         }
 
         return hashed ? new InSetEvaluator(operand, new ValueSet(values), list.Negated) : new InListEvaluator(operand, items, list.Negated);

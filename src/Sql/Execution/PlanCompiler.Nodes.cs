@@ -28,14 +28,32 @@ internal sealed partial class PlanCompiler
     private ScanShape Scan(TableDef table, uint indexId, IReadOnlyList<int> ordinals, BoundExpression? condition)
     {
         RowDecoder decoder = RowDecoder.ForColumns(table, ordinals);
-        Evaluator? filter = ScanFilter(condition, out HashSet<int> slots);
-        if (filter is null)
+        var steps = new List<(RowDecoder, Evaluator)>();
+        foreach (List<BoundExpression> terms in FilterSteps(condition))
         {
-            return new ScanShape(table.SpaceId, indexId, ordinals.Count, decoder, null, null);
+            Evaluator filter = ScanFilter(Conditions.Join(terms), out HashSet<int> slots)!;
+            (RowDecoder wanted, decoder) = decoder.Split(slots);
+            steps.Add((wanted, filter));
         }
 
-        (RowDecoder wanted, RowDecoder others) = decoder.Split(slots);
-        return new ScanShape(table.SpaceId, indexId, ordinals.Count, wanted, others.IsEmpty ? null : others, filter);
+        return new ScanShape(table.SpaceId, indexId, ordinals.Count, [.. steps], decoder);
+    }
+
+    /// <summary>The terms of a filter in their order. One that reads a value which must be allocated begins a new step.</summary>
+    private static List<List<BoundExpression>> FilterSteps(BoundExpression? condition)
+    {
+        var steps = new List<List<BoundExpression>>();
+        foreach (BoundExpression term in condition is BoundAnd and ? and.Operands : condition is null ? [] : [condition])
+        {
+            if (steps.Count == 0 || ExpressionRewriter.Any(term, part => part is BoundSlot && !IsBits(part.Type)))
+            {
+                steps.Add([]);
+            }
+
+            steps[^1].Add(term);
+        }
+
+        return steps;
     }
 
     private KeyShape Key(TableDef table, TableIndex index, IReadOnlyList<BoundExpression> values) =>
@@ -72,11 +90,11 @@ internal sealed partial class PlanCompiler
             next = new RangeShape.Next(TableCodecs.Of(column), part.Descending, column.IsNullable);
         }
 
+        BoundShape? Bound(ScanBound? bound) => bound is null ? null : new BoundShape(
+            Expression(bound.Value), bound.Inclusive, [.. Expressions(bound.Further).Zip(TableCodecs.OfKey(table, index).Skip(range.Equal.Count + 1))]);
         return new RangeShape(
             Key(table, index, range.Equal), range.In is null ? null : Expressions(range.In), Optional(range.InArray), Bound(range.Lower), Bound(range.Upper), next);
     }
-
-    private BoundShape? Bound(ScanBound? bound) => bound is null ? null : new BoundShape(Expression(bound.Value), bound.Inclusive);
 
     private Func<ExecutionContext, RowSource> FullScan(FullScanNode scan)
     {
@@ -206,7 +224,7 @@ internal sealed partial class PlanCompiler
         type.Kind is DatumKind.Int or DatumKind.Bool or DatumKind.Date or DatumKind.Time or DatumKind.Timestamp;
 
     private AggregateShape AggregateCallOf(AggregateCall call) =>
-        new(call.Function, Expressions(call.Arguments), call.Distinct, Optional(call.Filter), SortKeys(call.OrderBy));
+        new(call.Function, Expressions(call.Arguments), call.Distinct, Optional(call.Filter), SortKeys(call.OrderBy)) { KeyArguments = call.KeyArguments };
 
     private Func<ExecutionContext, RowSource> Aggregate(AggregateNode aggregate)
     {
@@ -255,6 +273,12 @@ internal sealed partial class PlanCompiler
             join.Kind, join.IsNullAware, Expressions(join.LeftKeys), Expressions(join.RightKeys),
             join.RightKeys.Count == 1 && IsBits(join.RightKeys[0].Type) && IsBits(join.LeftKeys[0].Type),
             Optional(join.Residual), right.IsFixed, left.Width, right.Width);
+        if (shape.BitsKey && join is { Kind: JoinKind.Inner or JoinKind.Semi, Left: TableScanNode scan, LeftKeys: [BoundSlot key] }
+            && join.Estimate.Rows * 2 <= scan.Estimate.Rows)
+        {
+            shape = shape with { ScanKey = RowDecoder.ForColumns(scan.Table, [scan.Ordinals[key.Slot]]) };
+        }
+
         return context => new HashJoinSource(shape, left.Open(context), right.Open(context), context);
     }
 
@@ -327,6 +351,7 @@ internal sealed partial class PlanCompiler
         else
         {
             scope.Cells.UnionWith(table.Plan.FreeCells);
+            scope.WorkTables.UnionWith(table.Plan.WorkTables);
         }
 
         int width = scan.Columns.Count;
@@ -341,7 +366,4 @@ internal sealed partial class PlanCompiler
         CompiledNode step = Inner(union.Step, [], union.Id);
         return context => new RecursiveUnionSource(initial.Open(context), step.Open(context), table.State, union.Distinct, context);
     }
-
-    private static Func<ExecutionContext, RowSource> NestedWrite(PlanNode node) => throw new DbException(
-        SqlStates.FeatureNotSupported, node is LockRowsNode ? "FOR UPDATE is not allowed here" : "INSERT, UPDATE and DELETE are not allowed here");
 }

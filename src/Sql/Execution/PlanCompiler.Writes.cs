@@ -18,13 +18,16 @@ internal sealed partial class PlanCompiler
                 return Update(update);
             case DeleteNode delete:
                 return Delete(delete);
+            case MergeNode merge:
+                return Merge(merge);
             case PointUpdateNode update:
                 return PointUpdate(update);
             case PointDeleteNode delete:
                 return PointDelete(delete);
             case LockRowsNode rows:
-                return LockRows(rows);
-            case WithNode with when with.Body is WriteNode or LockRowsNode || with.Tables.Any(table => table.Plan is WriteNode):
+                LockRowsShape locks = LockRows(rows);
+                return context => new LockRowsRun(locks, context);
+            case WithNode with when with.Body is WriteNode or LockRowsNode || with.Tables.Any(table => WithCountOf(table.Plan)):
                 return WithWrites(with);
             default:
                 query = Node(root);
@@ -34,7 +37,7 @@ internal sealed partial class PlanCompiler
 
     private Evaluator[] Returning(WriteNode node) => Expressions(node.Returning.Select(output => output.Expression));
 
-    private WriteTarget Target(WriteNode node) => new(node.Table, [.. node.Checks.Select(check => new CheckShape(check.Name, Expression(check.Condition)))]);
+    private WriteTarget Target(WriteNode node) => new(node.Table, [.. node.Checks.Select(check => new CheckShape(check.Name, check.Kind, Expression(check.Condition)))]);
 
     private AssignmentShape[] Assignments(IEnumerable<BoundAssignment> assignments) =>
         [.. assignments.OrderBy(assignment => assignment.Ordinal).Select(assignment => new AssignmentShape(assignment.Ordinal, Expression(assignment.Value)))];
@@ -94,7 +97,7 @@ internal sealed partial class PlanCompiler
     }
 
     /// <summary>SKIP LOCKED counts rows that it could lock, so a limit right below it becomes its own.</summary>
-    private Func<ExecutionContext, WriteRun> LockRows(LockRowsNode rows)
+    private LockRowsShape LockRows(LockRowsNode rows)
     {
         (PlanNode input, BoundExpression? count, BoundExpression? offset) = (rows.Wait, rows.Input) switch
         {
@@ -103,8 +106,7 @@ internal sealed partial class PlanCompiler
             _ => (rows.Input, null, null),
         };
         LockShape[] targets = [.. rows.Targets.Select(target => new LockShape(new WriteTarget(target.Table, []), [.. target.KeySlots]))];
-        var shape = new LockRowsShape(Node(input), targets, rows.Wait, rows.OutputCount, Optional(count), Optional(offset));
-        return context => new LockRowsRun(shape, context);
+        return new LockRowsShape(Node(input), targets, rows.Wait, rows.OutputCount, Optional(count), Optional(offset)) { Mode = rows.Mode };
     }
 
     private Func<ExecutionContext, WriteRun> WithWrites(WithNode with)
@@ -112,12 +114,13 @@ internal sealed partial class PlanCompiler
         var steps = new List<WithWritesRun.Step>();
         foreach (CommonTable table in with.Tables)
         {
-            if (table.Plan is WriteNode write)
+            if (table.Plan is var write && WithCountOf(write))
             {
+                hasInnerWrites = true;
                 Func<ExecutionContext, WriteRun> run = Write(write, out _)!;
-                var shape = new CommonTableShape(NextState(), new CompiledNode(write, _ => new EmptySource(write.Columns.Count), [], true, false));
+                var shape = new CommonTableShape(NextState(), new CompiledNode(write, _ => new EmptySource(write.Columns.Count), [], true, []));
                 commonTables[table.Id] = shape;
-                steps.Add(new WithWritesRun.Step(shape, run));
+                steps.Add(new WithWritesRun.Step(shape, run, table.IsRead));
             }
             else
             {
@@ -131,17 +134,20 @@ internal sealed partial class PlanCompiler
     }
 }
 
-/// <summary>WITH around writes: tables that write run first, in order; then the body.</summary>
+/// <summary>WITH around writes: tables that are read run first, in order; then the body; then the other writes, the last one first, as in PostgreSQL.</summary>
 internal sealed class WithWritesRun(
     WithWritesRun.Step[] steps, Func<ExecutionContext, WriteRun>? body, CompiledNode? query, int width, ExecutionContext context) : WriteRun(context, [], width)
 {
     /// <param name="Table">The common table.</param>
     /// <param name="Write">How to run it when it writes.</param>
-    internal sealed record Step(CommonTableShape Table, Func<ExecutionContext, WriteRun>? Write);
+    internal sealed record Step(CommonTableShape Table, Func<ExecutionContext, WriteRun>? Write, bool IsRead = true);
 
-    public override Task? Run()
+    public override Task? Run() =>
+        Run(steps.Where(step => step.IsRead)) ?? (body is null ? Query() : Body(body(Context))) ?? Run(steps.Where(step => !step.IsRead).Reverse());
+
+    private Task? Run(IEnumerable<Step> some)
     {
-        foreach (Step step in steps)
+        foreach (Step step in some)
         {
             if (step.Write is null)
             {
@@ -150,7 +156,7 @@ internal sealed class WithWritesRun(
             }
 
             WriteRun run = step.Write(Context);
-            if (run.Run() is { } wait)
+            if ((Context.Statistics is { } statistics ? ExecutablePlan.Measured(run, step.Table.Plan!.Node, statistics) : run.Run()) is { } wait)
             {
                 return wait;
             }
@@ -160,7 +166,7 @@ internal sealed class WithWritesRun(
             Context.States[step.Table.State] = rows;
         }
 
-        return body is null ? Query() : Body(body(Context));
+        return null;
     }
 
     private Task? Query()

@@ -27,6 +27,11 @@ internal sealed partial class PlanCompiler
     {
         var compiler = new PlanCompiler();
         Func<ExecutionContext, WriteRun>? write = compiler.Write(root, out CompiledNode? query);
+        if (compiler.hasInnerWrites)
+        {
+            (write, query) = (WithInnerWrites(write, query), null);
+        }
+
         return new PlanProgram(write, query, compiler.cells, compiler.locals.Count, compiler.states, WithCountOf(root));
     }
 
@@ -45,7 +50,7 @@ internal sealed partial class PlanCompiler
         Scope outer = scope;
         scope = new Scope();
         Func<ExecutionContext, RowSource> open = Open(node);
-        var compiled = new CompiledNode(node, open, [.. scope.Cells.Order()], scope.IsVolatile, scope.WorkTables.Count > 0);
+        var compiled = new CompiledNode(node, open, [.. scope.Cells.Order()], scope.IsVolatile, [.. scope.WorkTables]);
         outer.Cells.UnionWith(scope.Cells.Where(cell => bindings.All(binding => binding.Cell != cell)));
         outer.WorkTables.UnionWith(scope.WorkTables.Where(id => id != workTable));
         outer.IsVolatile |= scope.IsVolatile;
@@ -89,7 +94,8 @@ internal sealed partial class PlanCompiler
         WithNode with => With(with),
         CteScanNode scan => CteScan(scan),
         RecursiveUnionNode union => RecursiveUnion(union),
-        WriteNode or LockRowsNode => NestedWrite(node),
+        LockRowsNode rows => InnerLocks(rows),
+        WriteNode => throw new DbException(SqlStates.FeatureNotSupported, "INSERT, UPDATE and DELETE are not allowed here"),
         _ => throw new InvalidOperationException($"{node.GetType().Name} cannot be executed"),
     };
 }

@@ -5,7 +5,8 @@ using Picodata.Storage;
 namespace Picodata.Sql.Execution;
 
 /// <summary>A bound as an evaluator.</summary>
-internal sealed record BoundShape(Evaluator Value, bool Inclusive);
+/// <param name="Further">Values for the parts behind the bounded one.</param>
+internal sealed record BoundShape(Evaluator Value, bool Inclusive, (Evaluator Value, ColumnCodec Codec)[] Further);
 
 /// <summary>
 /// Compiled <see cref="Plans.IndexRange"/>: makes the storage's key ranges when the values are known.
@@ -59,7 +60,7 @@ internal sealed class RangeShape(KeyShape equal, Evaluator[]? items, Evaluator? 
             values.AddRange(elements.AsArray.Elements);
         }
 
-        values.RemoveAll(value => value.IsNull);
+        values.RemoveAll(value => KeyShape.FindsNothing(value, next!.Codec));
         values.Sort(DatumComparer.Instance);
         int kept = 0;
         for (int i = 0; i < values.Count; i++)
@@ -90,18 +91,36 @@ internal sealed class RangeShape(KeyShape equal, Evaluator[]? items, Evaluator? 
             yield break;
         }
 
-        (ReadOnlyMemory<byte> Key, bool Inclusive) bottom = lower is not null ? (Key(prefix, low), lower.Inclusive)
+        (ReadOnlyMemory<byte> Key, bool Inclusive) bottom = lower is not null ? End(prefix, low, lower, -1, context)
             : next!.IsNullable ? (Key(prefix, Datum.Null), false) : (whole, true);
-        (ReadOnlyMemory<byte> Key, bool Inclusive) top = upper is not null ? (Key(prefix, high), upper.Inclusive) : (whole, true);
+        (ReadOnlyMemory<byte> Key, bool Inclusive) top = upper is not null ? End(prefix, high, upper, 1, context) : (whole, true);
         yield return next!.Descending
             ? new KeyRange(top.Key, top.Inclusive, bottom.Key, bottom.Inclusive)
             : new KeyRange(bottom.Key, bottom.Inclusive, top.Key, top.Inclusive);
     }
 
-    private byte[] Key(Datum[] prefix, Datum? last)
+    /// <summary>One end of a range. A numeric that is not finite lies beyond the largest or the smallest that is stored.</summary>
+    /// <param name="side">-1 for the lower end, 1 for the upper.</param>
+    private (ReadOnlyMemory<byte>, bool) End(Datum[] prefix, Datum value, BoundShape bound, int side, ExecutionContext context)
+    {
+        if (!KeyShape.FindsNothing(value, next!.Codec))
+        {
+            return (Key(prefix, value, Further(bound, context)), bound.Inclusive);
+        }
+
+        Numeric largest = Numeric.Parse(new string('9', Numeric.MaxStoredDigits));
+        return (Key(prefix, Datum.Numeric(value.AsNumeric.Sign > 0 ? largest : -largest)), value.AsNumeric.Sign == side);
+    }
+
+    /// <summary>The further values of a bound up to the first NULL, which decides nothing.</summary>
+    private static (Datum Value, ColumnCodec Codec)[] Further(BoundShape bound, ExecutionContext context) => bound.Further.Length == 0
+        ? []
+        : [.. bound.Further.Select(part => (Value: part.Value.Evaluate([], context), part.Codec)).TakeWhile(part => !part.Value.IsNull)];
+
+    private byte[] Key(Datum[] prefix, Datum? last, ReadOnlySpan<(Datum Value, ColumnCodec Codec)> further = default)
     {
         var writer = new TupleWriter();
-        writer.Begin(prefix.Length + (last is null ? 0 : 1));
+        writer.Begin(prefix.Length + (last is null ? 0 : 1) + further.Length);
         for (int i = 0; i < prefix.Length; i++)
         {
             equal.Codecs[i].Write(prefix[i], writer.Output);
@@ -110,6 +129,11 @@ internal sealed class RangeShape(KeyShape equal, Evaluator[]? items, Evaluator? 
         if (last is { } value)
         {
             next!.Codec.Write(value, writer.Output);
+        }
+
+        foreach ((Datum part, ColumnCodec codec) in further)
+        {
+            codec.Write(part, writer.Output);
         }
 
         return writer.Written.ToArray();

@@ -14,6 +14,9 @@ public abstract class AggregateState
     /// <summary>Result so far; may be called again after more rows (running windows).</summary>
     public abstract Datum Finish();
 
+    /// <summary>For window frames that lose rows at their beginning: a new state of the same aggregate that can take rows back, or null where that cannot be done exactly.</summary>
+    public virtual SlidingState? Sliding() => null;
+
     /// <summary>Estimate of bytes held beyond a fixed small size, for the statement's memory limit (lists and strings grow).</summary>
     public virtual long HeldBytes => 0;
 }
@@ -43,4 +46,10 @@ public interface IWindowRows
 
     /// <summary>First row behind the row's frame; not above FrameStart when the frame is empty.</summary>
     int FrameEnd(int row);
+
+    /// <summary>Number of rows in the row's frame, without those that EXCLUDE leaves out.</summary>
+    int FrameCount(int row);
+
+    /// <summary>The row at a place of the row's frame, counted from 0; -1 when there is no such place.</summary>
+    int FrameRow(int row, long place);
 }

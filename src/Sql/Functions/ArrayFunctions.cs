@@ -39,7 +39,10 @@ internal static class ArrayFunctions
         builder.Generic("array_cat", [compatible, compatible], compatible, (_, _) => (a, _) => Concatenate(a[0], a[1]), isStrict: false);
         builder.Generic("array_remove", [compatible, element], compatible, (_, _) => (a, _) => a[0].IsNull ? Datum.Null : Remove(a[0].AsArray, a[1]), isStrict: false);
         builder.Generic("array_replace", [compatible, element, element], compatible, (_, _) => (a, _) => a[0].IsNull ? Datum.Null : Replace(a[0].AsArray, a[1], a[2]), isStrict: false);
-        builder.Generic("array_fill", [SqlType.AnyElement, SqlType.ArrayOf(SqlType.Int8)], SqlType.AnyArray, (types, _) => (a, _) => Fill(types[0], a[0], a[1]), isStrict: false);
+        SqlType numbers = SqlType.ArrayOf(SqlType.Int8);
+        builder.Generic("array_fill", [SqlType.AnyElement, numbers], SqlType.AnyArray, (types, _) => (a, _) => ArrayShapes.Fill(types[0], a), isStrict: false);
+        builder.Generic("array_fill", [SqlType.AnyElement, numbers, numbers], SqlType.AnyArray, (types, _) => (a, _) => ArrayShapes.Fill(types[0], a), isStrict: false);
+        builder.Add(Aggregates.Define("array_agg", [SqlType.AnyArray], SqlType.AnyArray, (_, _, _) => new CollectingState(ArrayShapes.Stack), isStrict: false));
         builder.Generic("trim_array", [SqlType.AnyArray, SqlType.Int8], SqlType.AnyArray, (_, _) => (a, _) => Trim(a[0].AsArray, a[1].AsInt));
     }
 
@@ -86,7 +89,7 @@ internal static class ArrayFunctions
         int[] inner = a.Lengths.Length >= b.Lengths.Length ? a.Lengths[1..] : b.Lengths[1..];
         int[] innerOfA = a.Lengths.Length > inner.Length ? a.Lengths[1..] : a.Lengths;
         int[] innerOfB = b.Lengths.Length > inner.Length ? b.Lengths[1..] : b.Lengths;
-        if (!innerOfA.SequenceEqual(inner) || !innerOfB.SequenceEqual(inner))
+        if (!innerOfA.SequenceEqual(inner) || !innerOfB.SequenceEqual(inner) || !a.LowerBounds[^inner.Length..].SequenceEqual(b.LowerBounds[^inner.Length..]))
         {
             throw new DbException(SqlStates.ArraySubscriptError, "cannot concatenate incompatible arrays", "Arrays with differing element dimensions are not compatible for concatenation.");
         }
@@ -94,6 +97,7 @@ internal static class ArrayFunctions
         int outerOfA = a.Lengths.Length > inner.Length ? a.Lengths[0] : 1;
         int outerOfB = b.Lengths.Length > inner.Length ? b.Lengths[0] : 1;
         int[] bounds = a.Lengths.Length > inner.Length ? a.LowerBounds : b.LowerBounds;
+        RunningStatement.RequireRoom((a.Elements.LongLength + b.Elements.LongLength) * 24);
         return Datum.Array(new DatumArray(a.ElementType, [.. a.Elements, .. b.Elements], [outerOfA + outerOfB, .. inner], bounds));
     }
 
@@ -104,37 +108,14 @@ internal static class ArrayFunctions
             throw new DbException(SqlStates.FeatureNotSupported, "removing elements from multidimensional arrays is not supported");
         }
 
-        return Datum.Array(DatumArray.Of(array.ElementType, Array.FindAll(array.Elements, element => !Same(element, value))));
+        Datum[] kept = Array.FindAll(array.Elements, element => !Same(element, value));
+        return Datum.Array(kept.Length == 0 ? DatumArray.Of(array.ElementType) : array with { Elements = kept, Lengths = [kept.Length] });
     }
 
     private static Datum Replace(DatumArray array, Datum from, Datum to) =>
         Datum.Array(array with { Elements = Array.ConvertAll(array.Elements, element => Same(element, from) ? to : element) });
 
     private static bool Same(in Datum a, in Datum b) => a.IsNull || b.IsNull ? a.IsNull && b.IsNull : DatumComparer.Equal(a, b);
-
-    private static Datum Fill(SqlType type, in Datum value, in Datum lengths)
-    {
-        if (lengths.IsNull || Array.Exists(lengths.AsArray.Elements, length => length.IsNull))
-        {
-            throw new DbException(SqlStates.NullValueNotAllowed, "dimension array or low bound array cannot be null");
-        }
-
-        int[] sizes = [.. lengths.AsArray.Elements.Select(length => (int)Math.Clamp(length.AsInt, -1, int.MaxValue))];
-        long count = sizes.Aggregate(1L, (product, size) => size < 0 || product > 16_000_000 ? throw new DbException(SqlStates.ProgramLimitExceeded, "array size exceeds the maximum allowed") : product * size);
-        if (count > 16_000_000)
-        {
-            throw new DbException(SqlStates.ProgramLimitExceeded, "array size exceeds the maximum allowed (16000000)");
-        }
-
-        if (count == 0 || sizes.Length == 0)
-        {
-            return Datum.Array(DatumArray.Of(type));
-        }
-
-        var elements = new Datum[count];
-        Array.Fill(elements, value);
-        return Datum.Array(new DatumArray(type, elements, sizes, [.. sizes.Select(_ => 1)]));
-    }
 
     private static Datum Trim(DatumArray array, long count)
     {
@@ -148,27 +129,38 @@ internal static class ArrayFunctions
         int inner = length == 0 ? 0 : array.Elements.Length / length;
         return left == 0
             ? Datum.Array(DatumArray.Of(array.ElementType))
-            : Datum.Array(array with { Elements = array.Elements[..(left * inner)], Lengths = [left, .. array.Lengths[1..]] });
+            : Datum.Array(array with { Elements = array.Elements[..(left * inner)], Lengths = [left, .. array.Lengths[1..]], LowerBounds = [.. array.Lengths.Select(_ => 1)] });
     }
 
     private static void AddSearch(FunctionBuilder builder)
     {
         SqlType compatible = SqlType.AnyCompatibleArray, element = SqlType.AnyCompatible;
-        builder.Generic("array_position", [compatible, element], SqlType.Int4, (_, _) => (a, _) => Position(a[0], a[1], 1), isStrict: false);
-        builder.Generic("array_position", [compatible, element, SqlType.Int8], SqlType.Int4, (_, _) => (a, _) => Position(a[0], a[1], a[2].AsInt), isStrict: false);
+        builder.Generic("array_position", [compatible, element], SqlType.Int4, (_, _) => (a, _) => Position(a[0], a[1], int.MinValue), isStrict: false);
+        builder.Generic("array_position", [compatible, element, SqlType.Int8], SqlType.Int4, (_, _) => (a, _) => Position(a[0], a[1], a[2].IsNull ? null : a[2].AsInt), isStrict: false);
         builder.Generic("array_positions", [compatible, element], SqlType.ArrayOf(SqlType.Int4), (_, _) => (a, _) => Positions(a[0], a[1]), isStrict: false);
+        builder.Binary("width_bucket", element, compatible, SqlType.Int4, (a, b) => Bucket(a, b.AsArray));
     }
 
-    private static Datum Position(in Datum array, in Datum value, long from)
+    private static DatumArray Searched(DatumArray array) => array.Lengths.Length > 1
+        ? throw new DbException(SqlStates.FeatureNotSupported, "searching for elements in multidimensional arrays is not supported")
+        : array;
+
+    private static Datum Bucket(Datum value, DatumArray thresholds) =>
+        thresholds.Lengths.Length > 1 ? throw new DbException(SqlStates.ArraySubscriptError, "thresholds must be one-dimensional array")
+        : Array.Exists(thresholds.Elements, each => each.IsNull) ? throw new DbException(SqlStates.NullValueNotAllowed, "thresholds array must not contain NULLs")
+        : Datum.Int(thresholds.Elements.Count(each => DatumComparer.Compare(each, value) <= 0));
+
+    private static Datum Position(in Datum array, in Datum value, long? from)
     {
         if (array.IsNull)
         {
             return Datum.Null;
         }
 
-        DatumArray source = array.AsArray;
+        DatumArray source = Searched(array.AsArray);
         int lower = source.LowerBounds.Length == 0 ? 1 : source.LowerBounds[0];
-        for (long i = Math.Max(0, from - lower); i < source.Elements.Length; i++)
+        long first = from ?? (source.Elements.Length == 0 ? 0 : throw new DbException(SqlStates.NullValueNotAllowed, "initial position must not be null"));
+        for (long i = Math.Max(0, first - lower); i < source.Elements.Length; i++)
         {
             if (Same(source.Elements[i], value))
             {
@@ -187,7 +179,7 @@ internal static class ArrayFunctions
         }
 
         var found = new List<Datum>();
-        DatumArray source = array.AsArray;
+        DatumArray source = Searched(array.AsArray);
         int lower = source.LowerBounds.Length == 0 ? 1 : source.LowerBounds[0];
         for (int i = 0; i < source.Elements.Length; i++)
         {
@@ -211,6 +203,9 @@ internal static class ArrayFunctions
         }, isStrict: false, volatility: Volatility.Stable);
         builder.Scalar("string_to_array", [text, text], texts, (a, _) => Split(a[0], a[1], null), isStrict: false);
         builder.Scalar("string_to_array", [text, text, text], texts, (a, _) => Split(a[0], a[1], a[2].IsNull ? null : a[2].AsText), isStrict: false);
+        SetBody rows = (a, _) => a[0].IsNull ? [] : Split(a[0], a[1], a is [_, _, { IsNull: false }] ? a[2].AsText : null).AsArray.Elements.Select(part => new[] { part });
+        builder.Add(new FunctionDef { Name = "string_to_table", Kind = FunctionKind.Set, Parameters = [text, text], Result = text, Set = rows, IsStrict = false });
+        builder.Add(new FunctionDef { Name = "string_to_table", Kind = FunctionKind.Set, Parameters = [text, text, text], Result = text, Set = rows, IsStrict = false });
     }
 
     private static ScalarBody Join(SqlType element)
@@ -230,6 +225,7 @@ internal static class ArrayFunctions
 
                 text.Append(any ? arguments[1].AsText : "").Append(item.IsNull ? forNull : printer(item, context));
                 any = true;
+                TextFunctions.Require(text.Length);
             }
 
             return Datum.Text(text.ToString());
@@ -247,6 +243,10 @@ internal static class ArrayFunctions
             : separator.IsNull ? text.AsText.EnumerateRunes().Select(rune => rune.ToString())
             : separator.AsText.Length == 0 ? [text.AsText]
             : text.AsText.Split(separator.AsText);
-        return Datum.Array(DatumArray.Of(SqlType.Text, [.. parts.Select(part => part == forNull ? Datum.Null : Datum.Text(part))]));
+        return Datum.Array(DatumArray.Of(SqlType.Text, [.. parts.Select((part, i) =>
+        {
+            RunningStatement.ThrowIfCancelled(i);
+            return part == forNull ? Datum.Null : Datum.Text(part);
+        })]));
     }
 }

@@ -10,6 +10,13 @@ internal static class BuiltInFunctions
         TextSearchFunctions.Add(builder);
         QuotingFunctions.Add(builder);
         BinaryFunctions.Add(builder);
+        UnicodeForms.Add(builder);
+        ByteFunctions.Add(builder);
+        ExtensionFunctions.Add(builder);
+        BitFunctions.Add(builder);
+        InetFunctions.Add(builder);
+        TimeTzFunctions.Add(builder);
+        ComparisonFunctions.Add(builder);
         MathFunctions.Add(builder);
         DateTimeFunctions.Add(builder);
         DateTimeParts.Add(builder);
@@ -17,7 +24,14 @@ internal static class BuiltInFunctions
         ArrayFunctions.Add(builder);
         JsonFunctions.Add(builder);
         JsonEdits.Add(builder);
+        JsonOperators.AddByName(builder);
+        PathFunctions.Add(builder);
+        RangeFunctions.Add(builder);
         SessionFunctions.Add(builder);
+        TextSearch.VectorFunctions.Add(builder);
+        TextSearch.QueryFunctions.Add(builder);
+        TextSearch.DocumentFunctions.Add(builder);
+        TextSearch.TokenFunctions.Add(builder);
         SetFunctions.Add(builder);
         Aggregates.Add(builder);
         StatisticAggregates.Add(builder);

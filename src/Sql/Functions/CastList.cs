@@ -6,7 +6,7 @@ namespace Picodata.Sql.Functions;
 /// <summary>The casts with code of their own.</summary>
 internal static class CastList
 {
-    private static readonly SqlType[] OidTypes = [SqlType.Oid_, SqlType.RegClass, SqlType.RegType, SqlType.RegProc, SqlType.RegNamespace];
+    private static readonly SqlType[] OidTypes = [SqlType.Oid_, .. SqlType.All.Where(type => type.IsObjectReference)];
 
     internal static Dictionary<(uint Source, uint Target), Cast> Make()
     {
@@ -17,6 +17,11 @@ internal static class CastList
         AddOids(casts);
         AddDates(casts);
         AddOthers(casts);
+        foreach (Cast cast in TimeTzFunctions.Casts().Concat(BitFunctions.Casts()).Concat(InetFunctions.Casts()))
+        {
+            casts.Add((cast.Source.Oid, cast.Target.Oid), cast);
+        }
+
         return casts;
     }
 
@@ -38,6 +43,7 @@ internal static class CastList
         Add(casts, SqlType.Int8, SqlType.Int4, CastContext.Assignment, value => Datum.Int(ToInt4(value.AsInt)));
         Add(casts, SqlType.Int8, SqlType.Int2, CastContext.Assignment, value => Datum.Int(ToInt2(value.AsInt)));
         Add(casts, SqlType.Int4, SqlType.Int2, CastContext.Assignment, value => Datum.Int(ToInt2(value.AsInt)));
+        Add(casts, SqlType.Int2, SqlType.Bool, CastContext.Explicit, value => Datum.Bool(value.AsInt != 0));
         Add(casts, SqlType.Int4, SqlType.Bool, CastContext.Explicit, value => Datum.Bool(value.AsInt != 0));
         Add(casts, SqlType.Int8, SqlType.Bool, CastContext.Explicit, value => Datum.Bool(value.AsInt != 0));
         Add(casts, SqlType.Bool, SqlType.Int4, CastContext.Explicit, value => Datum.Int(value.AsBool ? 1 : 0));
@@ -117,12 +123,15 @@ internal static class CastList
             Relabel(casts, SqlType.NameType, source, source == SqlType.Text ? CastContext.Implicit : CastContext.Assignment);
             Add(casts, source, SqlType.NameType, CastContext.Implicit, value => Datum.Text(NameCodec.Cut(value.AsText)));
             Relabel(casts, SqlType.InternalChar, source, source == SqlType.Text ? CastContext.Implicit : CastContext.Assignment);
-            Add(casts, source, SqlType.InternalChar, CastContext.Assignment, value => Datum.Text(value.AsText.Length > 1 ? value.AsText[..1] : value.AsText));
+            Add(casts, source, SqlType.InternalChar, CastContext.Assignment, value => InternalCharCodec.Of(InternalCharCodec.ByteOf(value.AsText)));
         }
 
         Add(casts, SqlType.Text, SqlType.RegClass, CastContext.Implicit, (value, context) => TypeCodec.For(SqlType.RegClass).ParseText(value.AsText, context.Types), Volatility.Stable);
         Add(casts, SqlType.Varchar, SqlType.RegClass, CastContext.Implicit, (value, context) => TypeCodec.For(SqlType.RegClass).ParseText(value.AsText, context.Types), Volatility.Stable);
-        Add(casts, SqlType.InternalChar, SqlType.Int4, CastContext.Explicit, value => Datum.Int(value.AsText.Length == 0 ? 0 : value.AsText[0]));
+        Add(casts, SqlType.InternalChar, SqlType.Int4, CastContext.Explicit, value => Datum.Int((sbyte)InternalCharCodec.ByteOf(value.AsText)));
+        Add(casts, SqlType.Int4, SqlType.InternalChar, CastContext.Explicit, value => value.AsInt is >= sbyte.MinValue and <= sbyte.MaxValue
+            ? InternalCharCodec.Of((byte)value.AsInt)
+            : throw new DbException(SqlStates.NumericValueOutOfRange, "\"char\" out of range"));
         Relabel(casts, SqlType.PgNodeTree, SqlType.Text, CastContext.Implicit);
     }
 
@@ -142,6 +151,10 @@ internal static class CastList
             }
         }
 
+        Relabel(casts, SqlType.RegProc, SqlType.RegProcedure, CastContext.Implicit);
+        Relabel(casts, SqlType.RegProcedure, SqlType.RegProc, CastContext.Implicit);
+        Relabel(casts, SqlType.RegOper, SqlType.RegOperator, CastContext.Implicit);
+        Relabel(casts, SqlType.RegOperator, SqlType.RegOper, CastContext.Implicit);
         Relabel(casts, SqlType.Int2Vector, SqlType.ArrayOf(SqlType.Int2), CastContext.Implicit);
         Relabel(casts, SqlType.OidVector, SqlType.ArrayOf(SqlType.Oid_), CastContext.Implicit);
     }
@@ -178,8 +191,8 @@ internal static class CastList
 
     private static void AddOthers(Dictionary<(uint, uint), Cast> casts)
     {
-        Add(casts, SqlType.Json, SqlType.Jsonb, CastContext.Assignment, value => Datum.Text(JsonText.Parse(value.AsText).ToNormalText()));
-        Relabel(casts, SqlType.Jsonb, SqlType.Json, CastContext.Assignment);
+        Add(casts, SqlType.Json, SqlType.Jsonb, CastContext.Assignment, value => JsonbValue.Read(value.AsText));
+        Add(casts, SqlType.Jsonb, SqlType.Json, CastContext.Assignment, value => Datum.Text(value.As<JsonbValue>().Text));
         foreach (SqlType target in new[] { SqlType.Text, SqlType.Varchar, SqlType.Bpchar })
         {
             // PostgreSQL's bool to text cast writes the words, unlike the output function
@@ -188,7 +201,7 @@ internal static class CastList
 
         foreach ((SqlType target, string name) in new[]
         {
-            (SqlType.Numeric, "numeric"), (SqlType.Int8, "bigint"), (SqlType.Int4, "integer"), (SqlType.Int2, "smallint"), (SqlType.Float8, "double precision"),
+            (SqlType.Numeric, "numeric"), (SqlType.Int8, "bigint"), (SqlType.Int4, "integer"), (SqlType.Int2, "smallint"), (SqlType.Float8, "double precision"), (SqlType.Float4, "real"),
         })
         {
             TypeCodec codec = TypeCodec.For(target);
@@ -196,12 +209,17 @@ internal static class CastList
                 target.Kind == DatumKind.Int ? Datum.Int(((IntegerCodec)codec).Parse(Numeric.Parse(node.Text).Round(0).ToString())) : codec.ParseText(node.Text, context.Types)));
         }
 
+        foreach (RangeFamily family in RangeFamily.All)
+        {
+            Add(casts, family.Range, family.Multirange, CastContext.Explicit, value => RangeValue.Of(family.Multirange, value.As<RangeValue>().Parts));
+        }
+
         Add(casts, SqlType.Jsonb, SqlType.Bool, CastContext.Explicit, value => FromJson(value, JsonKind.Bool, "boolean", node => Datum.Bool(node.Bool)));
     }
 
     private static Datum FromJson(in Datum value, JsonKind kind, string target, Func<JsonNode, Datum> convert)
     {
-        JsonNode node = JsonText.Parse(value.AsText);
+        JsonNode node = JsonOperators.Parse(value);
         if (node.Kind == kind)
         {
             return convert(node);

@@ -23,8 +23,6 @@ public sealed record Cast(SqlType Source, SqlType Target, CastContext Context, F
 /// <summary>
 /// PostgreSQL's pg_cast for the types that exist here, and the casts through text that every type has: to text types by
 /// assignment, from text types explicitly. An unknown literal is read by its target's input, in every context.
-/// One departure: int8 goes to oid and the reg types implicitly and is what integer literals are, so that comparisons of
-/// catalog columns with literals find their operators.
 /// </summary>
 public static class CastTable
 {
@@ -46,6 +44,23 @@ public static class CastTable
         }
 
         return cast is not null && cast.Context <= context ? cast : null;
+    }
+
+    /// <summary>The same cast to a type with a modifier: a text is read as that says, and an integer gives that many bits.</summary>
+    public static Cast For(Cast cast, int modifier)
+    {
+        if (modifier > 0 && (cast.Target.Element ?? cast.Target) == SqlType.Bit && (cast.Source.Element ?? cast.Source).IsInteger)
+        {
+            return cast with { Apply = (value, _) => BitFunctions.FromInteger(value, modifier) };
+        }
+
+        if (modifier < 0 || cast.Target != SqlType.Interval || !cast.Source.IsString)
+        {
+            return cast;
+        }
+
+        TypeCodec codec = TypeCodec.For(cast.Target);
+        return cast with { Apply = (value, evaluation) => codec.ParseText(value.AsText, modifier, evaluation.Types) };
     }
 
     /// <summary>As <see cref="Find"/>; 42846 <c>cannot cast type boolean to date</c> when there is none.</summary>
@@ -103,7 +118,7 @@ public static class CastTable
     }
 
     private static bool DependsOnSession(SqlType type) =>
-        type.Category == 'D' || type.Name.StartsWith("reg", StringComparison.Ordinal) || (type.Element is { } element && DependsOnSession(element));
+        type.Category is 'D' or 'T' || type.Name.StartsWith("reg", StringComparison.Ordinal) || ((type.Element ?? RangeFamily.Of(type)?.Subtype) is { } element && DependsOnSession(element));
 
     private static Cast? DeriveArray(SqlType source, SqlType target)
     {
@@ -175,7 +190,7 @@ public static class CastTable
 
     /// <summary>
     /// Applies a type modifier to a non-null value of its type: numeric(p,s) rounds (22003 <c>numeric field overflow</c>), timestamp(p) and
-    /// time(p) round, varchar(n) and char(n) cut when <paramref name="isExplicit"/>, else 22001. -1 changes nothing.
+    /// time(p) round, intervals keep their fields, varchar(n) and char(n) cut when <paramref name="isExplicit"/>, else 22001. -1 changes nothing.
     /// </summary>
     public static Datum ApplyModifier(SqlType type, int modifier, in Datum value, bool isExplicit)
     {
@@ -188,11 +203,17 @@ public static class CastTable
         {
             DatumKind.Numeric => Datum.Numeric(FitNumeric(value.AsNumeric, modifier)),
             DatumKind.Timestamp => Datum.Timestamp(Calendar.IsFinite(value.AsMicroseconds) ? RoundMicros(value.AsMicroseconds, modifier) : value.AsMicroseconds),
+            DatumKind.Custom => ((CustomCodec)TypeCodec.For(type)).Fit(value, modifier, isExplicit),
             DatumKind.Time => Datum.Time(RoundMicros(value.AsMicroseconds, modifier)),
+            DatumKind.Interval => Datum.Interval(IntervalFields.Fit(value.AsInterval, modifier)),
+            DatumKind.Array => Datum.Array(FitElements(type.Element!, value.AsArray, modifier, isExplicit)),
             DatumKind.Text when type == SqlType.Varchar || type == SqlType.Bpchar => Datum.Text(FitText(type, value.AsText, modifier - 4, isExplicit)),
             _ => value,
         };
     }
+
+    private static DatumArray FitElements(SqlType type, DatumArray array, int modifier, bool isExplicit) =>
+        array with { Elements = Array.ConvertAll(array.Elements, element => ApplyModifier(type, modifier, element, isExplicit)) };
 
     private static Numeric FitNumeric(Numeric value, int modifier)
     {
@@ -224,12 +245,16 @@ public static class CastTable
         }
 
         long unit = (long)Math.Pow(10, 6 - digits);
-        long rest = ((micros % unit) + unit) % unit;
-        return micros - rest + (rest * 2 >= unit ? unit : 0);
+        return Math.Sign(micros) * ((Math.Abs(micros) + unit / 2) / unit * unit);
     }
 
     private static string FitText(SqlType type, string text, int length, bool isExplicit)
     {
+        if (text.Length <= length && (type == SqlType.Varchar || !text.AsSpan().ContainsAnyInRange('\ud800', '\udfff')))
+        {
+            return type == SqlType.Varchar ? text : text.PadRight(length);
+        }
+
         int units = 0;
         int characters = 0;
         foreach (System.Text.Rune rune in text.EnumerateRunes())

@@ -24,14 +24,18 @@ public interface ISettingsAccess
     /// <summary>Value of a setting as SHOW prints it, or null when there is no such setting.</summary>
     string? Get(string name);
 
-    /// <summary>SET or SET LOCAL; 42704 for unknown names, 22023 for bad values.</summary>
-    void Set(string name, string value, bool isLocal);
+    /// <summary>SET or SET LOCAL, of null to the default; 42704 for unknown names, 22023 for bad values.</summary>
+    void Set(string name, string? value, bool isLocal);
 }
 
 /// <summary>Who runs a statement and where.</summary>
 public interface ISessionFacts
 {
+    /// <summary>Whose rights count (current_user).</summary>
     string User { get; }
+
+    /// <summary>Who has logged in, or was put in that place by SET SESSION AUTHORIZATION.</summary>
+    string SessionUser => User;
 
     string Database { get; }
 
@@ -53,6 +57,11 @@ public sealed class EvaluationContext
     private Dictionary<Type, object>? features;
 
     public EvaluationContext(TypeContext types) => Types = types;
+
+    /// <summary>Told the table and the ordinal when the statement has changed the catalog by <see cref="WidenedColumns"/>.</summary>
+    internal Action<TableDef, int>? ColumnWidened { get; init; }
+
+    internal PendingChecks? PendingChecks { get; init; }
 
     /// <summary>Settings for text forms of values; time zone.</summary>
     public TypeContext Types { get; }

@@ -123,8 +123,9 @@ public sealed class ResolvedFunction
     /// <summary>Set functions: the rows.</summary>
     public SetBody? Set => Definition.Set;
 
-    /// <summary>Set functions: names and types of the columns.</summary>
-    public IReadOnlyList<(string Name, SqlType Type)> Columns => Definition.Columns ?? [(Definition.Name, ResultType)];
+    /// <summary>Set functions: names and types of the columns; anyelement becomes the element of the first argument.</summary>
+    public IReadOnlyList<(string Name, SqlType Type)> Columns =>
+        Definition.Columns?.Select(column => column.Type == SqlType.AnyElement ? (column.Name, ArgumentTypes[0].Element!) : column).ToArray() ?? [(Definition.Name, ResultType)];
 
     /// <summary>Aggregates: a new, empty state.</summary>
     public AggregateState NewState(EvaluationContext context) => Definition.Aggregate!(ArgumentTypes, ResultType, context);

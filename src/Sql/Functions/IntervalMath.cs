@@ -26,7 +26,7 @@ internal static class IntervalMath
         }
 
         int wholeMonths = (int)months;
-        int wholeDays = (int)days;
+        long wholeDays = (int)days;
         double monthRest = RoundMicros((months - wholeMonths) * 30);
         double secondRest = RoundMicros((days - wholeDays + monthRest - (int)monthRest) * 86400);
         if (Math.Abs(secondRest) >= 86400)
@@ -36,7 +36,7 @@ internal static class IntervalMath
         }
 
         double total = Math.Round(micros + secondRest * 1e6, MidpointRounding.ToEven);
-        return Math.Abs(total) < 9.2233720368547e18 ? new Interval(wholeMonths, wholeDays + (int)monthRest, (long)total) : throw OutOfRange();
+        return Math.Abs(total) < 9.2233720368547e18 ? new Interval(wholeMonths, Narrow(wholeDays + (int)monthRest), (long)total) : throw OutOfRange();
     }
 
     private static double RoundMicros(double value) => Math.Round(value * 1e6, MidpointRounding.ToEven) / 1e6;
@@ -70,9 +70,14 @@ internal static class IntervalMath
         }
 
         long moment = utc;
-        if (span.Months != 0 || span.Days != 0)
+        if (span.Months != 0)
         {
-            moment = zone.ToUtc(AddToLocal(zone.ToLocal(utc), span with { Microseconds = 0 }));
+            moment = zone.ToUtc(AddToLocal(zone.ToLocal(moment), new Interval(span.Months, 0, 0)));
+        }
+
+        if (span.Days != 0)
+        {
+            moment = zone.ToUtc(AddToLocal(zone.ToLocal(moment), new Interval(0, span.Days, 0)));
         }
 
         return Sum(0, (Int128)moment + span.Microseconds);

@@ -18,9 +18,14 @@ internal static class JsonFunctions
             AddSets(builder, prefix, json, isBinary);
         }
 
-        builder.Generic("row_to_json", [SqlType.Record], SqlType.Json, (types, _) => (a, context) => Datum.Text(Write(types[0], a[0], context)), volatility: Volatility.Stable);
-        builder.Generic("array_to_json", [SqlType.AnyArray], SqlType.Json, (types, _) => (a, context) => Datum.Text(Write(types[0], a[0], context)), volatility: Volatility.Stable);
-        builder.Scalar("jsonb_pretty", [SqlType.Jsonb], SqlType.Text, (a, _) => Datum.Text(Pretty(JsonText.Parse(a[0].AsText))));
+        foreach ((string name, SqlType type) in new[] { ("row_to_json", SqlType.Record), ("array_to_json", SqlType.AnyArray) })
+        {
+            ScalarFactory write = (types, _) => (a, context) => Datum.Text(Write(types[0], a[0], context, a is [_, { AsBool: true }] ? ",\n " : ","));
+            builder.Generic(name, [type], SqlType.Json, write, volatility: Volatility.Stable);
+            builder.Generic(name, [type, SqlType.Bool], SqlType.Json, write, volatility: Volatility.Stable);
+        }
+
+        builder.Scalar("jsonb_pretty", [SqlType.Jsonb], SqlType.Text, (a, _) => Datum.Text(Pretty(JsonOperators.Parse(a[0]))));
     }
 
     private static void AddReading(FunctionBuilder builder, string prefix, SqlType json, bool isBinary)
@@ -29,19 +34,15 @@ internal static class JsonFunctions
             JsonOperators.AsJson(a[0], JsonOperators.Follow(JsonOperators.Parse(a[0]), a[1..]), isBinary), SqlType.Text);
         builder.Generic($"{prefix}_extract_path_text", [json], SqlType.Text, (_, _) => (a, _) =>
             JsonOperators.AsText(a[0], JsonOperators.Follow(JsonOperators.Parse(a[0]), a[1..]), isBinary), SqlType.Text);
-        builder.Unary($"{prefix}_typeof", json, SqlType.Text, a => Datum.Text(JsonOperators.Parse(a).Kind switch
-        {
-            JsonKind.Bool => "boolean",
-            JsonKind kind => kind.ToString().ToLowerInvariant(),
-        }));
+        builder.Unary($"{prefix}_typeof", json, SqlType.Text, a => Datum.Text(JsonOperators.Parse(a).TypeName));
         builder.Unary($"{prefix}_array_length", json, SqlType.Int4, a => JsonOperators.Parse(a) is { Kind: JsonKind.Array } array
             ? Datum.Int(array.Items.Count)
             : throw new DbException(SqlStates.InvalidParameterValue, $"cannot get array length of a {(JsonOperators.Parse(a).Kind == JsonKind.Object ? "non-array" : "scalar")}"));
-        builder.Unary($"{prefix}_strip_nulls", json, json, a => Datum.Text(Compact(StripNulls(JsonOperators.Parse(a)), isBinary)));
+        builder.Unary($"{prefix}_strip_nulls", json, json, a => Finish(Compact(StripNulls(JsonOperators.Parse(a)), isBinary), isBinary));
     }
 
     /// <summary>As XML and JSON have it: T between day and time, and minutes in the zone. A date before our era has a blank too, and keeps it.</summary>
-    private static string WithT(string text, bool hasZone)
+    internal static string WithT(string text, bool hasZone)
     {
         if (text.IndexOf(' ') is var blank && (blank < 0 || !char.IsAsciiDigit(text[blank + 1])))
         {
@@ -64,7 +65,7 @@ internal static class JsonFunctions
         _ => node,
     };
 
-    private static string Compact(JsonNode node, bool isBinary)
+    internal static string Compact(JsonNode node, bool isBinary)
     {
         if (isBinary)
         {
@@ -83,6 +84,9 @@ internal static class JsonFunctions
 
     private static void AddBuilding(FunctionBuilder builder, string prefix, SqlType json, bool isBinary)
     {
+        SqlType texts = SqlType.ArrayOf(SqlType.Text);
+        builder.Unary($"{prefix}_object", texts, json, a => OfPairs(Pairs(a.AsArray), isBinary));
+        builder.Binary($"{prefix}_object", texts, texts, json, (a, b) => OfPairs(Pairs(JsonEdits.Flat(a), JsonEdits.Flat(b)), isBinary));
         builder.Generic($"to_{prefix}", [SqlType.AnyElement], json, (types, _) => (a, context) => Finish(Write(types[0], a[0], context), isBinary), volatility: Volatility.Stable);
         builder.Generic($"{prefix}_build_array", [], json, (types, _) => (a, context) =>
         {
@@ -97,7 +101,7 @@ internal static class JsonFunctions
         builder.Generic($"{prefix}_build_object", [], json, (types, _) => (a, context) => Finish(BuildObject(types, a, context), isBinary), SqlType.Any, isStrict: false, Volatility.Stable);
     }
 
-    private static Datum Finish(string text, bool isBinary) => Datum.Text(isBinary ? JsonText.Parse(text).ToNormalText() : text);
+    internal static Datum Finish(string text, bool isBinary) => isBinary ? JsonbValue.Read(text) : Datum.Text(text);
 
     private static string BuildObject(IReadOnlyList<SqlType> types, ReadOnlySpan<Datum> arguments, EvaluationContext context)
     {
@@ -109,20 +113,42 @@ internal static class JsonFunctions
         var text = new StringBuilder("{");
         for (int i = 0; i < arguments.Length; i += 2)
         {
-            if (arguments[i].IsNull)
-            {
-                throw new DbException(SqlStates.InvalidParameterValue, $"argument {i + 1} cannot be null", hint: "Object keys should be text.");
-            }
-
-            text.Append(i > 0 ? ", " : "").Append(JsonText.Quote(TextFunctions.Printer(types[i])(arguments[i], context)));
+            text.Append(i > 0 ? ", " : "").Append(WriteKey(types[i], arguments[i], context));
             text.Append(" : ").Append(Write(types[i + 1], arguments[i + 1], context));
         }
 
         return text.Append('}').ToString();
     }
 
+    private static IEnumerable<(Datum Key, Datum Value)> Pairs(DatumArray array) => array.Lengths is [] or [_] or [_, 2] && array.Elements.Length % 2 == 0
+        ? array.Elements.Chunk(2).Select(pair => (pair[0], pair[1]))
+        : throw new DbException(SqlStates.ArraySubscriptError, "array must have two columns or an even number of elements");
+
+    private static IEnumerable<(Datum Key, Datum Value)> Pairs(Datum[] keys, Datum[] values) =>
+        keys.Length == values.Length ? keys.Zip(values) : throw new DbException(SqlStates.ArraySubscriptError, "mismatched array dimensions");
+
+    private static Datum OfPairs(IEnumerable<(Datum Key, Datum Value)> pairs, bool isBinary)
+    {
+        IEnumerable<string> members = pairs.Select(pair => pair.Key.IsNull
+            ? throw NullKey(SqlStates.NullValueNotAllowed)
+            : $"{JsonText.Quote(pair.Key.AsText)} : {(pair.Value.IsNull ? "null" : JsonText.Quote(pair.Value.AsText))}");
+        return Finish("{" + string.Join(", ", members) + "}", isBinary);
+    }
+
+    private static DbException NullKey(string state) => new(state, "null value not allowed for object key");
+
+    /// <summary>A scalar as the quoted key of a member; 22023 for other values.</summary>
+    internal static string WriteKey(SqlType type, in Datum key, EvaluationContext context)
+    {
+        string text = key.IsNull ? throw NullKey(SqlStates.InvalidParameterValue) : Write(type, key, context);
+        return key.Kind is DatumKind.Array or DatumKind.Record || type == SqlType.Json || type == SqlType.Jsonb
+            ? throw new DbException(SqlStates.InvalidParameterValue, "key value must be scalar, not array, composite, or json")
+            : text[0] == '"' ? text : JsonText.Quote(text);
+    }
+
     /// <summary>A value as JSON text: numbers and booleans bare, json as it is, arrays and rows nested, everything else as a string.</summary>
-    internal static string Write(SqlType type, in Datum value, EvaluationContext context)
+    /// <param name="comma">What stands between the outermost elements or fields.</param>
+    internal static string Write(SqlType type, in Datum value, EvaluationContext context, string comma = ",")
     {
         if (value.IsNull)
         {
@@ -140,36 +166,38 @@ internal static class JsonFunctions
                 return char.IsAsciiDigit(number[^1]) ? number : JsonText.Quote(number);
             case DatumKind.Array:
                 int next = 0;
-                return value.AsArray.Lengths.Length == 0 ? "[]" : WriteDimension(type.Element!, value.AsArray, 0, ref next, context);
+                return value.AsArray.Lengths.Length == 0 ? "[]" : WriteDimension(type.Element!, value.AsArray, 0, ref next, context, comma);
             case DatumKind.Record:
-                return WriteRecord(value, context);
-            case DatumKind.Text when type == SqlType.Json || type == SqlType.Jsonb:
+                return WriteRecord(value, context, comma);
+            case DatumKind.Custom when type == SqlType.Jsonb:
+                return value.As<JsonbValue>().Text;
+            case DatumKind.Text when type == SqlType.Json:
                 return value.AsText;
             case DatumKind.Date or DatumKind.Timestamp:
-                return JsonText.Quote(WithT(TypeCodec.For(type).ToText(value, context.Types), hasZone: type == SqlType.TimestampTz));
+                return JsonText.Quote(WithT(TypeCodec.For(type).ToText(value, context.Types.WithIsoDates()), hasZone: type == SqlType.TimestampTz));
             default:
                 return JsonText.Quote(TextFunctions.Printer(type)(value, context));
         }
     }
 
-    private static string WriteRecord(in Datum record, EvaluationContext context)
+    private static string WriteRecord(in Datum record, EvaluationContext context, string comma)
     {
         Datum[] fields = record.AsRecord;
         var text = new StringBuilder("{");
         for (int i = 0; i < fields.Length; i++)
         {
-            text.Append(i > 0 ? "," : "").Append(record.Shape?.Names is { } names ? JsonText.Quote(names[i]) : $"\"f{i + 1}\"").Append(':').Append(Write(RecordCodec.TypeOf(record, i), fields[i], context));
+            text.Append(i > 0 ? comma : "").Append(record.Shape?.Names is { } names ? JsonText.Quote(names[i]) : $"\"f{i + 1}\"").Append(':').Append(Write(RecordCodec.TypeOf(record, i), fields[i], context));
         }
 
         return text.Append('}').ToString();
     }
 
-    private static string WriteDimension(SqlType element, DatumArray array, int dimension, ref int next, EvaluationContext context)
+    private static string WriteDimension(SqlType element, DatumArray array, int dimension, ref int next, EvaluationContext context, string comma = ",")
     {
         var text = new StringBuilder("[");
         for (int i = 0; i < array.Lengths[dimension]; i++)
         {
-            text.Append(i > 0 ? "," : "");
+            text.Append(i > 0 ? comma : "");
             text.Append(dimension + 1 < array.Lengths.Length
                 ? WriteDimension(element, array, dimension + 1, ref next, context)
                 : Write(element, array.Elements[next++], context));

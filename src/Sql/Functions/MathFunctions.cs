@@ -15,6 +15,7 @@ internal static class MathFunctions
         AddReals(builder);
         AddTrigonometry(builder);
         AddRandom(builder);
+        builder.Unary("pg_size_bytes", SqlType.Text, SqlType.Int8, a => Datum.Int(ByteSizes.Parse(a.AsText)));
         builder.Scalar("width_bucket", [SqlType.Float8, SqlType.Float8, SqlType.Float8, SqlType.Int8], SqlType.Int4, (a, _) =>
             Datum.Int(Bucket(a[0].AsDouble, a[1].AsDouble, a[2].AsDouble, a[3].AsInt)));
         builder.Scalar("width_bucket", [SqlType.Numeric, SqlType.Numeric, SqlType.Numeric, SqlType.Int8], SqlType.Int4, (a, _) =>
@@ -85,18 +86,20 @@ internal static class MathFunctions
             builder.Binary(name, SqlType.Float8, SqlType.Float8, SqlType.Float8, (a, b) => Datum.Double(Power(a.AsDouble, b.AsDouble)));
         }
 
-        builder.Unary("scale", type, SqlType.Int4, a => a.AsNumeric.IsNaN ? Datum.Null : Datum.Int(a.AsNumeric.Scale));
-        builder.Unary("min_scale", type, SqlType.Int4, a => a.AsNumeric.IsNaN ? Datum.Null : Datum.Int(a.AsNumeric.TrimScale().Scale));
+        builder.Unary("scale", type, SqlType.Int4, a => !a.AsNumeric.IsFinite ? Datum.Null : Datum.Int(a.AsNumeric.Scale));
+        builder.Unary("min_scale", type, SqlType.Int4, a => !a.AsNumeric.IsFinite ? Datum.Null : Datum.Int(a.AsNumeric.TrimScale().Scale));
+        builder.Unary("numeric_inc", type, type, a => Datum.Numeric(a.AsNumeric + Numeric.One));
         builder.Unary("trim_scale", type, type, a => Datum.Numeric(a.AsNumeric.TrimScale()));
-        builder.Binary("gcd", type, type, type, (a, b) => Datum.Numeric(GreatestCommonDivisor(a.AsNumeric, b.AsNumeric)));
+        builder.Binary("gcd", type, type, type, (a, b) => Datum.Numeric(OfDigits(a.AsNumeric, b.AsNumeric, BigInteger.GreatestCommonDivisor)));
+        builder.Binary("lcm", type, type, type, (a, b) => Datum.Numeric(OfDigits(a.AsNumeric, b.AsNumeric, LeastCommonMultiple)));
     }
 
     private static readonly Numeric Ten = Numeric.FromInt64(10);
 
-    private static Numeric GreatestCommonDivisor(Numeric a, Numeric b)
+    private static Numeric OfDigits(Numeric a, Numeric b, Func<BigInteger, BigInteger, BigInteger> compute)
     {
         int scale = Math.Max(a.Scale, b.Scale);
-        return a.IsNaN || b.IsNaN ? Numeric.NaN : new Numeric(BigInteger.GreatestCommonDivisor(a.Round(scale).Unscaled, b.Round(scale).Unscaled), scale);
+        return !a.IsFinite || !b.IsFinite ? Numeric.NaN : new Numeric(compute(a.Round(scale).Unscaled, b.Round(scale).Unscaled), scale);
     }
 
     private static void AddRounding(FunctionBuilder builder)
@@ -118,7 +121,7 @@ internal static class MathFunctions
         builder.Unary("trunc", SqlType.Float8, SqlType.Float8, a => Datum.Double(Math.Truncate(a.AsDouble)));
     }
 
-    private static int Digits(in Datum digits) => (int)Math.Clamp(digits.AsInt, -2000, 2000);
+    private static int Digits(in Datum digits) => int.CreateSaturating(digits.AsInt);
 
     private static void AddReals(FunctionBuilder builder)
     {
@@ -159,7 +162,7 @@ internal static class MathFunctions
             throw new DbException(SqlStates.InvalidArgumentForPower, "zero raised to a negative power is undefined");
         }
 
-        if (value < 0 && Math.Floor(exponent) != exponent && !double.IsInfinity(exponent))
+        if (value < 0 && Math.Floor(exponent) != exponent && double.IsFinite(exponent))
         {
             throw new DbException(SqlStates.InvalidArgumentForPower, "a negative number raised to a non-integer power yields a complex result");
         }
@@ -179,7 +182,9 @@ internal static class MathFunctions
             ("acos", x => Math.Acos(Unit(x))), ("atan", Math.Atan), ("sinh", Math.Sinh), ("cosh", Math.Cosh), ("tanh", Math.Tanh),
             ("asinh", Math.Asinh), ("acosh", x => x < 1 ? throw InputOutOfRange() : Math.Acosh(x)), ("atanh", x => Math.Atanh(Unit(x))),
             ("degrees", x => x / (Math.PI / 180)), ("radians", x => x * (Math.PI / 180)),
-            ("sind", Degrees.Sine), ("cosd", Degrees.Cosine), ("tand", x => Degrees.Sine(x) / Degrees.Cosine(x) / Degrees.TangentOf45),
+            ("sind", Degrees.Sine), ("cosd", Degrees.Cosine), ("tand", x => Degrees.Sine(x) / Degrees.Cosine(x) / Degrees.TangentOf45 + 0.0), // the sum makes 0 of -0
+            ("cotd", x => Degrees.Cosine(x) / Degrees.Sine(x) * Degrees.TangentOf45 + 0.0), ("asind", x => Degrees.ArcSine(Unit(x))),
+            ("acosd", x => Degrees.ArcCosine(Unit(x))), ("atand", x => Math.Atan(x) / Math.Atan(1) * 45),
         ];
         foreach ((string name, Func<double, double> compute) in functions)
         {
@@ -187,6 +192,7 @@ internal static class MathFunctions
         }
 
         builder.Binary("atan2", SqlType.Float8, SqlType.Float8, SqlType.Float8, (a, b) => Datum.Double(Math.Atan2(a.AsDouble, b.AsDouble)));
+        builder.Binary("atan2d", SqlType.Float8, SqlType.Float8, SqlType.Float8, (a, b) => Datum.Double(Math.Atan2(a.AsDouble, b.AsDouble) / Math.Atan(1) * 45));
     }
 
     /// <summary>
@@ -203,7 +209,7 @@ internal static class MathFunctions
 
         public static double Sine(double angle)
         {
-            double x = Math.Abs(Finite(angle) % 360), sign = Math.Sign(angle) * (x > 180 ? -1 : 1);
+            double x = Math.Abs(Finite(angle) % 360), sign = (double.IsNegative(angle) ? -1 : 1) * (x > 180 ? -1 : 1);
             x = x > 180 ? 360 - x : x;
             return sign * Quarter(x > 90 ? 180 - x : x);
         }
@@ -215,6 +221,10 @@ internal static class MathFunctions
             return x > 90 ? -Quarter(x - 90) : Quarter(90 - x);
         }
 
+        public static double ArcSine(double x) => x < 0 ? -ArcSine(-x) : x > 0.5 ? 90 - ArcCosine(x) : Math.Asin(x) / Math.Asin(0.5) * 30;
+
+        public static double ArcCosine(double x) => x > 0.5 ? Math.Acos(x) / Math.Acos(0.5) * 60 : 90 - ArcSine(x);
+
         /// <summary>Sine from 0 to 90 degrees.</summary>
         private static double Quarter(double x) => x <= 30 ? Math.Sin(x * Radian) / SineOf30 / 2 : 1 - ((1 - Math.Cos((90 - x) * Radian)) / RestOf60 / 2);
     }
@@ -224,6 +234,9 @@ internal static class MathFunctions
     private static double Finite(double value) => double.IsInfinity(value) ? throw InputOutOfRange() : value;
 
     private static DbException InputOutOfRange() => new(SqlStates.NumericValueOutOfRange, "input is out of range");
+
+    /// <summary>What random() draws from behind setseed and SET seed.</summary>
+    internal static Random Seeded(double seed) => new((int)(seed * int.MaxValue));
 
     private static void AddRandom(FunctionBuilder builder)
     {
@@ -235,33 +248,33 @@ internal static class MathFunctions
                 throw new DbException(SqlStates.InvalidParameterValue, $"setseed parameter {a[0].AsDouble.ToString(CultureInfo.InvariantCulture)} is out of allowed range [-1,1]");
             }
 
-            context.Random = new Random((int)(a[0].AsDouble * int.MaxValue));
+            context.Random = Seeded(a[0].AsDouble);
             return Datum.Text("");
         }, Volatility.Volatile);
     }
 
     private static long Bucket(double value, double low, double high, long count)
     {
-        CheckBuckets(count, low == high, double.IsNaN(value) || double.IsNaN(low) || double.IsNaN(high));
+        CheckBuckets(count, low == high, double.IsNaN(value) || double.IsNaN(low) || double.IsNaN(high), double.IsFinite(low) && double.IsFinite(high));
         bool reversed = low > high;
         double position = reversed ? (low - value) / (low - high) : (value - low) / (high - low);
-        return position < 0 ? 0 : position >= 1 ? count + 1 : (long)(position * count) + 1;
+        return position < 0 ? 0 : position >= 1 ? CastList.ToInt4(count + 1) : Math.Min((long)(double.IsFinite(count * (high - low)) ? count * (value - low) / (high - low) : position * count) + 1, count);
     }
 
     private static long Bucket(Numeric value, Numeric low, Numeric high, long count)
     {
-        CheckBuckets(count, low == high || low.Equals(high), value.IsNaN || low.IsNaN || high.IsNaN);
+        CheckBuckets(count, low == high || low.Equals(high), value.IsNaN || low.IsNaN || high.IsNaN, low.IsFinite && high.IsFinite);
         bool reversed = low > high;
         Numeric distance = reversed ? low - value : value - low;
         Numeric width = reversed ? low - high : high - low;
         return distance.Sign < 0 ? 0
-            : distance >= width ? count + 1
+            : distance >= width ? CastList.ToInt4(count + 1)
             : (distance * Numeric.FromInt64(count)).DivideTruncated(width).ToInt64() + 1;
     }
 
-    private static void CheckBuckets(long count, bool isEmpty, bool hasNaN)
+    private static void CheckBuckets(long count, bool isEmpty, bool hasNaN, bool hasFiniteBounds)
     {
-        if (count <= 0 || count >= int.MaxValue)
+        if (count <= 0 || count > int.MaxValue)
         {
             throw new DbException("2201G", "count must be greater than zero");
         }
@@ -269,6 +282,11 @@ internal static class MathFunctions
         if (hasNaN || isEmpty)
         {
             throw new DbException("2201G", hasNaN ? "operand, lower bound, and upper bound cannot be NaN" : "lower bound cannot equal upper bound");
+        }
+
+        if (!hasFiniteBounds)
+        {
+            throw new DbException("2201G", "lower and upper bounds must be finite");
         }
     }
 }

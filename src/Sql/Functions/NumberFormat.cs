@@ -1,297 +1,104 @@
-using System.Collections.Concurrent;
 using System.Globalization;
+using System.Numerics;
 using System.Text;
 using Picodata.Core;
 
 namespace Picodata.Sql.Functions;
 
-/// <summary>
-/// PostgreSQL's number templates: 9 a digit, 0 a digit with leading zeros, <c>.</c> or D the point, <c>,</c> or G groups, S MI PL SG
-/// and PR signs, L currency (blank here), RN roman, TH ordinal, V shift, EEEE exponent, FM without padding.
-/// </summary>
-internal sealed class NumberFormat
+/// <summary>to_char of numbers.</summary>
+internal sealed class NumberFormat(NumberTemplate template)
 {
-    private enum Part : byte { Literal, Nine, Zero, Point, Group, Sign, Minus, Plus, PlusMinus, Currency }
+    private readonly bool fill = template.Has("FM");
 
-    private static readonly ConcurrentDictionary<string, NumberFormat> Cache = new();
+    private string Blank => fill ? "" : " ";
 
-    private readonly List<(Part Kind, string Text)> parts = [];
-    private int before, after, shift, forcedFraction;
-    private bool fill, brackets, roman, exponent, afterPoint, leadingSign, hasSign, zeroSeen;
-    private int firstZero = -1;
-    private string ordinal = "";
-
-    private NumberFormat(string template) => Parse(template);
-
-    internal static NumberFormat Get(string template)
-    {
-        if (Cache.TryGetValue(template, out NumberFormat? format))
-        {
-            return format;
-        }
-
-        if (Cache.Count > 256)
-        {
-            Cache.Clear();
-        }
-
-        return Cache[template] = new NumberFormat(template);
-    }
-
-    private void Parse(string template)
-    {
-        for (int i = 0; i < template.Length;)
-        {
-            i += Word(template, i) is > 0 and var length ? length : Single(template, i);
-        }
-
-        if (before + after > 1000)
-        {
-            throw new DbException(SqlStates.SyntaxError, "number format is too long");
-        }
-    }
-
-    /// <summary>Patterns of two letters and more; 0 when there is none.</summary>
-    private int Word(string template, int i)
-    {
-        string two = i + 1 < template.Length ? template.Substring(i, 2).ToUpperInvariant() : "";
-        switch (two)
-        {
-            case "FM":
-                fill = true;
-                return 2;
-            case "MI":
-                parts.Add((Part.Minus, ""));
-                hasSign = true;
-                return 2;
-            case "PL":
-                parts.Add((Part.Plus, ""));
-                return 2;
-            case "SG":
-                parts.Add((Part.PlusMinus, ""));
-                hasSign = true;
-                return 2;
-            case "PR":
-                brackets = true;
-                return 2;
-            case "RN":
-                roman = true;
-                return 2;
-            case "TH":
-                ordinal = template.Substring(i, 2);
-                return 2;
-            case "EE" when string.Compare(template, i, "EEEE", 0, 4, StringComparison.OrdinalIgnoreCase) == 0:
-                exponent = true;
-                return 4;
-            default:
-                return 0;
-        }
-    }
-
-    private int Single(string template, int i)
-    {
-        char c = template[i];
-        switch (char.ToUpperInvariant(c))
-        {
-            case '9' or '0':
-                AddDigit(c);
-                break;
-            case '.' or 'D':
-                parts.Add((Part.Point, ""));
-                afterPoint = true;
-                break;
-            case ',' or 'G':
-                parts.Add((Part.Group, ""));
-                break;
-            case 'S':
-                leadingSign |= before + after == 0;
-                parts.Add((Part.Sign, ""));
-                hasSign = true;
-                break;
-            case 'L':
-                parts.Add((Part.Currency, ""));
-                break;
-            case 'V':
-                afterPoint = true;
-                shift = 0;
-                parts.Add((Part.Literal, ""));
-                shift = -1;
-                break;
-            case '"':
-                int end = template.IndexOf('"', i + 1);
-                end = end < 0 ? template.Length : end;
-                parts.Add((Part.Literal, template[(i + 1)..end]));
-                return end - i + 1;
-            default:
-                parts.Add((Part.Literal, c.ToString()));
-                break;
-        }
-
-        return 1;
-    }
-
-    private void AddDigit(char c)
-    {
-        parts.Add((c == '0' ? Part.Zero : Part.Nine, ""));
-        if (afterPoint && shift == 0)
-        {
-            after++;
-            forcedFraction = c == '0' ? after : forcedFraction;
-            return;
-        }
-
-        if (c == '0' && !zeroSeen)
-        {
-            zeroSeen = true;
-            firstZero = before;
-        }
-
-        before++;
-        shift -= shift < 0 ? 1 : 0;
-    }
+    internal static NumberFormat Get(string template) => new(NumberTemplate.Get(template));
 
     internal string Format(Numeric value)
     {
-        if (roman)
+        if (template.Has("RN"))
         {
             return Roman(value);
         }
 
-        if (exponent)
+        if (template.Has("EEEE"))
         {
             return Scientific(value);
         }
 
-        if (shift < 0)
-        {
-            value *= new Numeric(System.Numerics.BigInteger.Pow(10, -shift - 1), 0);
-        }
-
-        Numeric rounded = value.IsNaN ? value : value.Round(after);
-        bool isNegative = rounded.Sign < 0;
-        string digits = value.IsNaN ? "" : rounded.Abs().ToString();
-        int point = digits.IndexOf('.', StringComparison.Ordinal);
-        string whole = point < 0 ? digits : digits[..point];
-        string fraction = point < 0 ? "" : digits[(point + 1)..];
-        whole = whole == "0" && after > 0 && !(firstZero >= 0) && !(fill && rounded.IsZero) ? "" : whole;
-        bool overflow = whole.Length > before || value.IsNaN;
-        return Layout(overflow ? null : whole, fraction, isNegative, rounded);
+        Numeric rounded = (value * new Numeric(BigInteger.Pow(10, template.Shift), 0)).Round(template.After);
+        return Layout(rounded.Abs().ToString(), rounded.Sign < 0, template.After);
     }
 
-    /// <param name="whole">Digits before the point; null when they do not fit (printed as #).</param>
-    private string Layout(string? whole, string fraction, bool isNegative, Numeric value)
+    /// <param name="significant">Digits that the type holds: the fraction ends with them.</param>
+    internal string Format(double value, int significant)
     {
+        if (template.Has("RN") || template.Has("EEEE"))
+        {
+            return Format(Numeric.FromDouble(template.Has("RN") ? Math.Round(value) : value, 60));
+        }
+
+        double magnitude = Math.Abs(value) * Math.Pow(10, template.Shift);
+        int after = Math.Clamp(significant - magnitude.ToString("F0", CultureInfo.InvariantCulture).Length, 0, template.After);
+        return Layout(magnitude.ToString($"F{after}", CultureInfo.InvariantCulture), value < 0, after);
+    }
+
+    /// <summary>A character for each digit and for the point of the template, as far as they are shown. Unused leading places are blanks.</summary>
+    private string Places(string digits, int after)
+    {
+        string[] halves = digits.Split('.');
+        if (halves[0].Length > template.Before)
+        {
+            return new string('#', template.Before) + "." + new string('#', after);
+        }
+
+        string fraction = halves.Length == 1 ? "" : "." + (fill ? halves[1].TrimEnd('0').PadRight(Math.Min(after, template.LeastAfter), '0') : halves[1]);
+        string whole = halves[0] == "0" && fraction.Length > 1 ? "" : halves[0];
+        return whole.PadLeft(template.LeastBefore, '0').PadLeft(template.Before) + fraction;
+    }
+
+    private string Layout(string digits, bool isNegative, int after)
+    {
+        string places = Places(digits, after), sign = isNegative ? "-" : "+";
+        (string opening, string closing) = template.Has("MI") || template.Has("SG") ? ("", "")
+            : template.Has("S") ? (template.HasLeadingSign ? (sign, "") : ("", sign))
+            : template.Has("PR") ? (isNegative ? ("<", ">") : (Blank, Blank))
+            : (isNegative ? "-" : Blank, "");
+        int first = places.AsSpan().IndexOfAnyExcept(' '), count = template.Before + template.After + (template.Has(".") ? 1 : 0), place = 0;
         var text = new StringBuilder();
-        bool signPending = !hasSign && !brackets;
-        bool leadPending = leadingSign;
-        int position = 0, fractionAt = 0;
-        int digitsFrom = whole is null ? 0 : Math.Min(before - whole.Length, firstZero >= 0 ? firstZero : before);
-        if (whole is { Length: 0 } && firstZero < 0)
+        foreach ((string pattern, char written) in template.Parts)
         {
-            digitsFrom = before;
-        }
-
-        int lastNeeded = fill ? Math.Max(LastFraction(fraction), forcedFraction) : fraction.Length;
-        bool started = false, seenPoint = false;
-        foreach ((Part kind, string literal) in parts)
-        {
-            switch (kind)
+            if (pattern is "9" or "0" or ".")
             {
-                case Part.Nine or Part.Zero when !seenPoint:
-                    bool shown = position >= digitsFrom;
-                    if (shown && !started)
-                    {
-                        started = true;
-                        PutLeadingSign(text, isNegative, signPending, leadPending);
-                    }
-
-                    text.Append(whole is null ? "#" : shown ? WholeDigit(whole, position) : fill ? "" : " ");
-                    position++;
-                    break;
-                case Part.Nine or Part.Zero:
-                    text.Append(whole is null ? "#" : fractionAt < Math.Min(fraction.Length, lastNeeded) ? fraction[fractionAt].ToString() : "");
-                    fractionAt++;
-                    break;
-                case Part.Point:
-                    if (!started)
-                    {
-                        started = true;
-                        PutLeadingSign(text, isNegative, signPending, leadPending);
-                    }
-
-                    seenPoint = true;
-                    text.Append('.');
-                    break;
-                default:
-                    text.Append(Other(kind, literal, isNegative, started, seenPoint));
-                    break;
+                text.Append(place == first ? opening : "").Append(place < first ? Blank : place < places.Length ? places.AsSpan(place, 1) : "");
+                text.Append(++place == count ? closing : "");
+                continue;
             }
+
+            text.Append(pattern switch
+            {
+                "" => written.ToString(),
+                "," => place > first && place <= places.Length && places[place - 1] != '.' ? "," : Blank,
+                "L" => " ",
+                "MI" => isNegative ? sign : Blank,
+                "PL" => isNegative ? Blank : sign,
+                "SG" => sign,
+                "TH" when !isNegative && !template.Has(".") && char.IsAsciiDigit(places[^1]) =>
+                    DateTimeFormat.Ordinal(int.Parse(("0" + digits)[^2..], CultureInfo.InvariantCulture), written == 'T' ? "TH" : "th"),
+                _ => "",
+            });
         }
 
-        if (ordinal.Length > 0 && !isNegative && after == 0 && whole is not null)
-        {
-            text.Append(DateTimeFormat.Ordinal(value.ToInt64(), ordinal));
-        }
-
-        return Finish(text, isNegative);
-    }
-
-    private string WholeDigit(string whole, int position)
-    {
-        int index = position - (before - whole.Length);
-        return index >= 0 ? whole[index].ToString() : "0";
-    }
-
-    private int LastFraction(string fraction) => fraction.TrimEnd('0').Length;
-
-    private static void PutLeadingSign(StringBuilder text, bool isNegative, bool plain, bool anchored)
-    {
-        if (plain)
-        {
-            text.Append(isNegative ? '-' : ' ');
-        }
-        else if (anchored)
-        {
-            text.Append(isNegative ? '-' : '+');
-        }
-    }
-
-    private string Other(Part kind, string literal, bool isNegative, bool started, bool seenPoint) => kind switch
-    {
-        Part.Group => started || seenPoint ? "," : fill ? "" : " ",
-        Part.Sign => leadingSign ? "" : isNegative ? "-" : "+",
-        Part.Minus => isNegative ? "-" : fill ? "" : " ",
-        Part.Plus => isNegative ? fill ? "" : " " : "+",
-        Part.PlusMinus => isNegative ? "-" : "+",
-        Part.Currency => fill ? "" : " ",
-        _ => literal,
-    };
-
-    private string Finish(StringBuilder text, bool isNegative)
-    {
-        string result = text.ToString();
-        if (brackets)
-        {
-            string trimmed = result.TrimStart(' ');
-            string padding = new(' ', result.Length - trimmed.Length);
-            result = isNegative ? $"{padding}<{trimmed}>" : fill ? trimmed : $"{padding} {trimmed} ";
-        }
-
-        return fill ? result.TrimStart(' ') : result;
+        return text.ToString();
     }
 
     private string Roman(Numeric value)
     {
         Numeric whole = value.Round(0);
-        if (whole.IsNaN || whole < Numeric.One || whole > Numeric.FromInt64(3999))
-        {
-            return fill ? new string('#', 15) : new string('#', 15);
-        }
-
+        long rest = whole < Numeric.One || whole > Numeric.FromInt64(3999) ? 0 : whole.ToInt64();
         (int Value, string Letters)[] steps =
             [(1000, "M"), (900, "CM"), (500, "D"), (400, "CD"), (100, "C"), (90, "XC"), (50, "L"), (40, "XL"), (10, "X"), (9, "IX"), (5, "V"), (4, "IV"), (1, "I")];
-        var text = new StringBuilder();
-        long rest = whole.ToInt64();
+        var text = new StringBuilder().Append('#', rest == 0 ? 15 : 0);
         foreach ((int step, string letters) in steps)
         {
             for (; rest >= step; rest -= step)
@@ -300,65 +107,26 @@ internal sealed class NumberFormat
             }
         }
 
-        return fill ? text.ToString() : text.ToString().PadLeft(15);
+        string roman = text.ToString().PadLeft(fill ? 0 : 15);
+        return string.Concat(template.Parts.Select(part => part switch
+        {
+            ("RN", 'R') => roman,
+            ("RN", _) => roman.ToLowerInvariant(),
+            ("", var literal) => literal.ToString(),
+            _ => "",
+        }));
     }
 
     private string Scientific(Numeric value)
     {
-        if (value.IsNaN)
+        if (!value.IsFinite)
         {
-            return new string('#', 2 + after + 6);
+            return $" {new string('#', template.Before)}.{new string('#', template.After + 4)}";
         }
 
         string digits = value.Abs().ToString().Replace(".", "", StringComparison.Ordinal).TrimStart('0');
         int power = value.IsZero ? 0 : digits.Length - value.Scale - 1;
-        Numeric mantissa = power >= 0
-            ? value.Divide(new Numeric(System.Numerics.BigInteger.Pow(10, power), 0), Math.Max(after, digits.Length) + 1)
-            : value * new Numeric(System.Numerics.BigInteger.Pow(10, -power), 0);
-        Numeric rounded = mantissa.Round(after);
-        if (rounded.Abs() >= Numeric.FromInt64(10))
-        {
-            power++;
-            rounded = rounded.Divide(Numeric.FromInt64(10), after);
-        }
-
-        string text = rounded.Abs().ToString() + FormattableString.Invariant($"e{(power < 0 ? "-" : "+")}{Math.Abs(power):00}");
-        return (value.Sign < 0 ? "-" : fill ? "" : " ") + text;
-    }
-
-    /// <summary>to_number: takes the digits and signs out of a text that was printed by this template.</summary>
-    internal Numeric ReadNumber(string text)
-    {
-        var digits = new StringBuilder();
-        bool isNegative = false, hasPoint = false;
-        int wanted = before + after;
-        int taken = 0;
-        foreach (char c in text)
-        {
-            if (char.IsAsciiDigit(c) && taken < wanted)
-            {
-                digits.Append(c);
-                taken++;
-            }
-            else if (c == '.' && !hasPoint && afterPoint)
-            {
-                digits.Append('.');
-                hasPoint = true;
-            }
-            else if (c == '.' && !afterPoint)
-            {
-                break;
-            }
-
-            isNegative |= c is '-' or '<';
-        }
-
-        if (taken == 0)
-        {
-            throw new DbException(SqlStates.InvalidTextRepresentation, $"invalid input syntax for type numeric: \"{text}\"");
-        }
-
-        Numeric value = Numeric.Parse(digits.ToString().TrimEnd('.'));
-        return isNegative ? -value : value;
+        Numeric rounded = Numeric.Parse($"0.{digits[..Math.Min(digits.Length, template.After + 2)]}e1").Round(template.After);
+        return FormattableString.Invariant($"{(value.Sign < 0 ? "-" : " ")}{rounded}e{(power < 0 ? "-" : "+")}{Math.Abs(power):00}");
     }
 }

@@ -11,6 +11,8 @@ public static class OperatorTable
     private static readonly Dictionary<string, FunctionDef[]> BinaryOperators = Group(BuiltInOperators.MakeBinary());
     private static readonly Dictionary<string, FunctionDef[]> PrefixOperators = Group(BuiltInOperators.MakePrefix());
 
+    internal static IEnumerable<FunctionDef> All => BinaryOperators.Values.Concat(PrefixOperators.Values).SelectMany(same => same);
+
     private static Dictionary<string, FunctionDef[]> Group(IEnumerable<FunctionDef> operators) =>
         operators.GroupBy(function => function.Name, StringComparer.Ordinal).ToDictionary(group => group.Key, group => group.ToArray(), StringComparer.Ordinal);
 
@@ -71,6 +73,7 @@ public static class OperatorTable
     /// <summary>True when values of the type can be sorted, grouped and joined by =.</summary>
     public static bool IsOrdered(SqlType type) => type.IsArray
         ? IsOrdered(type.Element!)
+        : Types.TypeCodec.For(type) is Types.CustomCodec custom ? custom.IsOrdered
         : type.Kind != DatumKind.Null && type != SqlType.Json && type != SqlType.PgNodeTree && type != SqlType.AclItem;
 
     /// <summary>The operator with its operands exchanged (<c>&lt;</c> for <c>&gt;</c>), or null.</summary>

@@ -7,7 +7,7 @@ namespace Picodata.Sql.Functions;
 ///
 /// 1. A candidate whose parameter types are exactly the argument types wins.
 /// 2. Else only candidates count to whose types every argument can be cast implicitly (unknown literals to any).
-/// 3. Of these, those with most exact matches; then those with most exact or preferred types of the arguments' categories.
+/// 3. Of these, those with most exact matches; then those that keep integers integers; then those with most exact or preferred types of the arguments' categories.
 /// 4. Unknown arguments take the string category where a candidate has it, else the category that all have; preferred types first.
 /// 5. At last, unknown arguments are taken to be of the one type that all known arguments have.
 /// </summary>
@@ -45,6 +45,18 @@ internal static class Overloads
 
     private static List<Candidate> Narrow(List<Candidate> candidates, IReadOnlyList<SqlType> arguments)
     {
+        // an untyped argument is taken for a range only beside another one, or when nothing else fits
+        if (!arguments.Any(type => type.Category == 'R'))
+        {
+            candidates = KeepBest(candidates, candidate => candidate.Types.Any(type => type.Category == 'R') ? 0 : 1);
+        }
+
+        // and it is a text rather than an array, where a function takes either
+        if (arguments is [var only] && only == SqlType.Unknown)
+        {
+            candidates = KeepBest(candidates, candidate => candidate.Types[0] == SqlType.AnyNonArray ? 1 : 0);
+        }
+
         // a signature of fixed types goes before one whose VARIADIC part covers the same arguments
         if (candidates.Exists(candidate => candidate.Function.Variadic is null))
         {
@@ -53,6 +65,7 @@ internal static class Overloads
         }
 
         candidates = KeepBest(candidates, candidate => candidate.CountExact(arguments));
+        candidates = KeepBest(candidates, candidate => candidate.IntegerFit(arguments));
         if (candidates.Count > 1)
         {
             candidates = KeepBest(candidates, candidate => candidate.CountExactOrPreferred(arguments));
@@ -202,6 +215,10 @@ internal static class Overloads
             return count;
         }
 
+        /// <summary>Functions take bigint where PostgreSQL's take integer: such a one goes before one of fractions, the narrowest first.</summary>
+        internal int IntegerFit(IReadOnlyList<SqlType> arguments) =>
+            types.Where((type, i) => type.IsInteger && arguments[i].IsInteger).Sum(type => 100 - type.Length);
+
         internal int CountExactOrPreferred(IReadOnlyList<SqlType> arguments)
         {
             int count = 0;
@@ -276,12 +293,13 @@ internal static class Polymorphism
             SqlType part = isArray ? given.Element! : given;
             if (declared[i] == SqlType.AnyElement || declared[i] == SqlType.AnyArray || declared[i] == SqlType.AnyNonArray)
             {
-                if (element is not null && element != part)
+                if (element is not null && element != part && !(element.IsInteger && part.IsInteger))
                 {
                     return false;
                 }
 
-                element = part;
+                // integers of several widths meet in the widest
+                element = element?.Length > part.Length ? element : part;
             }
             else if (declared[i] == SqlType.AnyCompatible || declared[i] == SqlType.AnyCompatibleArray)
             {
@@ -334,7 +352,7 @@ internal static class Polymorphism
 
         if (declared == SqlType.AnyArray)
         {
-            return given.IsArray ? given : SqlType.ArrayOf(element ?? SqlType.Text);
+            return given.IsArray && (element is null || given.Element == element) ? given : SqlType.ArrayOf(element ?? SqlType.Text);
         }
 
         return declared == SqlType.AnyCompatible ? compatible ?? SqlType.Text

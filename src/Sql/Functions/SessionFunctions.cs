@@ -19,10 +19,12 @@ internal static class SessionFunctions
 
     private static void AddFacts(FunctionBuilder builder)
     {
-        foreach (string name in new[] { "current_user", "session_user", "user", "current_role" })
+        foreach (string name in new[] { "current_user", "user", "current_role" })
         {
             builder.Scalar(name, [], SqlType.NameType, (_, context) => Datum.Text(Session(context).User), Volatility.Stable);
         }
+
+        builder.Scalar("session_user", [], SqlType.NameType, (_, context) => Datum.Text(Session(context).SessionUser), Volatility.Stable);
 
         foreach (string name in new[] { "current_database", "current_catalog" })
         {
@@ -55,7 +57,7 @@ internal static class SessionFunctions
                 throw new DbException("22004", "SET requires parameter name");
             }
 
-            Settings(context).Set(a[0].AsText, a[1].IsNull ? "" : a[1].AsText, !a[2].IsNull && a[2].AsBool);
+            Settings(context).Set(a[0].AsText, a[1].IsNull ? null : a[1].AsText, !a[2].IsNull && a[2].AsBool);
             return Datum.Text(Settings(context).Get(a[0].AsText) ?? "");
         }, Volatility.Volatile, isStrict: false);
     }

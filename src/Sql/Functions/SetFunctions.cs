@@ -24,11 +24,6 @@ internal static class SetFunctions
         }
 
         AddArrays(builder);
-        builder.Add(new FunctionDef
-        {
-            Name = "string_to_table", Kind = FunctionKind.Set, Parameters = [SqlType.Text, SqlType.Text], Result = SqlType.Text,
-            Set = (a, _) => a[0].AsText.Length == 0 ? [] : a[0].AsText.Split(a[1].AsText.Length == 0 ? "\0" : a[1].AsText).Select(part => new[] { Datum.Text(part) }),
-        });
     }
 
     private static void Series(FunctionBuilder builder, SqlType result, SqlType[] parameters, SetBody rows) =>
@@ -63,9 +58,9 @@ internal static class SetFunctions
 
     private static IEnumerable<Datum[]> Numerics(Numeric from, Numeric to, Numeric step, EvaluationContext context)
     {
-        if (from.IsNaN || to.IsNaN || step.IsNaN)
+        if (!from.IsFinite || !to.IsFinite || !step.IsFinite)
         {
-            throw new DbException(SqlStates.InvalidParameterValue, $"{(from.IsNaN ? "start" : to.IsNaN ? "stop" : "step")} value cannot be NaN");
+            throw new DbException(SqlStates.InvalidParameterValue, $"{(!from.IsFinite ? "start" : !to.IsFinite ? "stop" : "step")} value cannot be NaN or infinity");
         }
 
         return step.IsZero ? throw ZeroStep() : NumericsFrom(from, to, step, context);
@@ -114,8 +109,13 @@ internal static class SetFunctions
         });
         builder.Add(new FunctionDef
         {
+            Name = "generate_subscripts", Kind = FunctionKind.Set, Parameters = [SqlType.AnyArray, SqlType.Int8, SqlType.Bool], Result = SqlType.Int4,
+            Set = (a, context) => Subscripts(a[0].AsArray, a[1].AsInt, context, isReversed: a[2].AsBool),
+        });
+        builder.Add(new FunctionDef
+        {
             Name = "_pg_expandarray", Kind = FunctionKind.Set, Parameters = [SqlType.AnyArray], Result = SqlType.Record,
-            Columns = [("x", SqlType.Int8), ("n", SqlType.Int4)],
+            Columns = [("x", SqlType.AnyElement), ("n", SqlType.Int4)],
             Set = (a, _) => a[0].AsArray.Elements.Select((element, i) => new[] { element, Datum.Int(i + 1) }),
         });
     }
@@ -172,7 +172,7 @@ internal static class SetFunctions
         }
     }
 
-    private static IEnumerable<Datum[]> Subscripts(DatumArray array, long dimension, EvaluationContext context)
+    private static IEnumerable<Datum[]> Subscripts(DatumArray array, long dimension, EvaluationContext context, bool isReversed = false)
     {
         if (dimension < 1 || dimension > array.Lengths.Length)
         {
@@ -180,6 +180,7 @@ internal static class SetFunctions
         }
 
         int lower = array.LowerBounds[dimension - 1];
-        return IntegersFrom(lower, lower + array.Lengths[dimension - 1] - 1, 1, context);
+        int upper = lower + array.Lengths[dimension - 1] - 1;
+        return isReversed ? IntegersFrom(upper, lower, -1, context) : IntegersFrom(lower, upper, 1, context);
     }
 }

@@ -15,7 +15,11 @@ public sealed record LiteralExpr(Datum Value, SqlType Type) : Expr;
 public sealed record ParameterExpr(int Number) : Expr;
 
 /// <summary>A column, perhaps qualified: parts as written (<c>a</c>, <c>t.a</c>, <c>s.t.a</c>). May turn out to be a whole row.</summary>
-public sealed record ColumnExpr(IReadOnlyList<string> Parts) : Expr;
+public sealed record ColumnExpr(IReadOnlyList<string> Parts) : Expr
+{
+    /// <summary>In a DO block: the <see cref="BlockLet.Number"/> of the visible variable with this bare name; 0 when there is none.</summary>
+    internal int Variable { get; init; }
+}
 
 /// <summary><c>*</c> (no parts) or <c>t.*</c>; in select lists, RETURNING, and as <c>count(t.*)</c>.</summary>
 public sealed record StarExpr(IReadOnlyList<string> Qualifier) : Expr;
@@ -45,7 +49,7 @@ public sealed record CollateExpr(Expr Operand, ObjectName Collation) : Expr;
 /// A call. These forms come as calls as well: CURRENT_DATE, CURRENT_TIME, CURRENT_TIMESTAMP, LOCALTIME, LOCALTIMESTAMP (with a precision
 /// argument or none), CURRENT_USER, SESSION_USER, USER, CURRENT_ROLE, CURRENT_CATALOG, CURRENT_SCHEMA (lower-case names, no arguments);
 /// COALESCE, NULLIF, GREATEST, LEAST; <c>extract('field', x)</c>; <c>position(string, substring)</c>;
-/// <c>substring(x, from[, for])</c>, where <c>substring(x for n)</c> is <c>substring(x, 1, n)</c>; <c>substring_similar(x, pattern, escape)</c>;
+/// <c>substring(x, from[, for])</c>, where <c>substring(x for n)</c> is <c>substring(x, 1, n)</c>; <c>substring(x, pattern, escape)</c>;
 /// <c>overlay(x, y, from[, for])</c>; <c>btrim/ltrim/rtrim(x[, characters])</c> for TRIM; <c>timezone(zone, x)</c> for AT TIME ZONE.
 /// </summary>
 public sealed record FunctionCallExpr(ObjectName Name, IReadOnlyList<Expr> Arguments) : Expr
@@ -128,7 +132,11 @@ public sealed record RowExpr(IReadOnlyList<Expr> Items) : Expr;
 public sealed record ArrayExpr(IReadOnlyList<Expr> Items) : Expr;
 
 /// <summary><c>e[i]</c>, or a slice <c>e[i:j]</c> whose ends may be missing.</summary>
-public sealed record SubscriptExpr(Expr Operand, Expr? Index, Expr? Upper, bool IsSlice) : Expr;
+public sealed record SubscriptExpr(Expr Operand, Expr? Index, Expr? Upper, bool IsSlice) : Expr
+{
+    /// <summary>True for the second of <c>(e[1:2])[1]</c>: it is the first subscript of what the parentheses give.</summary>
+    public bool IsFirst { get; init; }
+}
 
 /// <summary><c>(e).name</c>.</summary>
 public sealed record FieldExpr(Expr Operand, string Name) : Expr;

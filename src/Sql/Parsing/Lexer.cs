@@ -7,7 +7,7 @@ namespace Picodata.Sql.Parsing;
 ///
 /// Words: a letter, underscore or any character above ASCII that is no white space, then also digits and <c>$</c>; folded to lower case.
 /// Quoted words: <c>"..."</c> with <c>""</c>. Strings: <c>'...'</c> with <c>''</c>, <c>E'...'</c> with backslash escapes, <c>$tag$...$tag$</c>,
-/// <c>B'..'</c>, <c>X'..'</c>. Comments: <c>--</c> to the end of the line, <c>/* */</c> nested. Parameters: <c>$1</c>, <c>?</c>.
+/// <c>B'..'</c>, <c>X'..'</c>, <c>U&amp;'..'</c>. Comments: <c>--</c> to the end of the line, <c>/* */</c> nested. Parameters: <c>$1</c>, <c>?</c>.
 /// Operators: the longest run of <c>+ - * / &lt; &gt; = ~ ! @ # % ^ &amp; | `</c> that holds no comment start; a run that ends in + or - gives
 /// these back unless it holds one of <c>~ ! @ # % ^ &amp; | `</c>.
 ///
@@ -138,6 +138,11 @@ internal ref struct Lexer
             }
         }
 
+        if (c is 'u' or 'U' && _sql.AsSpan(start + 1) is ['&', '\'' or '"', ..])
+        {
+            return UnicodeToken(start);
+        }
+
         int end = start + 1;
         while (end < _sql.Length && IsWordPart(_sql[end]))
         {
@@ -146,6 +151,25 @@ internal ref struct Lexer
 
         _at = end;
         return new Token { Kind = TokenKind.Word, Keyword = Keywords.Find(_sql.AsSpan(start, end - start)), Start = start, End = end };
+    }
+
+    /// <summary>A string or quoted word with Unicode escapes. A <c>UESCAPE 'c'</c> behind it is part of the token.</summary>
+    private Token UnicodeToken(int start)
+    {
+        const string clause = "uescape";
+        bool isWord = _sql[start + 2] == '"';
+        int end = _at = isWord ? EndOfQuotedWord(start + 2) : EndOfString(start, start + 3, false);
+        SkipBlanks();
+        if (_sql.AsSpan(_at).StartsWith(clause, StringComparison.OrdinalIgnoreCase) && _sql.AsSpan(_at + clause.Length) is [var next, ..] && !IsWordPart(next))
+        {
+            _at += clause.Length;
+            SkipBlanks();
+            end = _sql.AsSpan(_at) is ['\'', > ' ' and <= '~' and not ('+' or '\'' or '"') and var escape, '\'', ..] && !char.IsAsciiHexDigit(escape)
+                ? _at + 3
+                : throw Error("invalid Unicode escape character", _at);
+        }
+
+        return Make(isWord ? TokenKind.QuotedWord : TokenKind.String, start, end);
     }
 
     private readonly int EndOfString(int start, int from, bool escapes)
@@ -291,6 +315,7 @@ internal ref struct Lexer
             case ',': return Make(TokenKind.Comma, start, start + 1);
             case ';': return Make(TokenKind.Semicolon, start, start + 1);
             case '.': return Make(TokenKind.Dot, start, start + 1);
+            case '@' when _sql.AsSpan(start).StartsWith("@?"): return Make(TokenKind.Operator, start, start + 2);
             case '?': return Make(TokenKind.Question, start, start + 1);
             case ':':
                 char after = start + 1 < _sql.Length ? _sql[start + 1] : '\0';

@@ -11,7 +11,18 @@ public sealed record Query(
 public sealed record WithClause(bool IsRecursive, IReadOnlyList<CommonTable> Tables) : SyntaxNode;
 
 /// <summary>One CTE. Statement is a <see cref="QueryStatement"/>, or INSERT, UPDATE, DELETE. IsMaterialized null: not said.</summary>
-public sealed record CommonTable(string Name, IReadOnlyList<Identifier> Columns, Statement Statement, bool? IsMaterialized) : SyntaxNode;
+public sealed record CommonTable(string Name, IReadOnlyList<Identifier> Columns, Statement Statement, bool? IsMaterialized) : SyntaxNode
+{
+    public SearchClause? Search { get; init; }
+
+    public CycleClause? Cycle { get; init; }
+}
+
+/// <summary><c>SEARCH DEPTH|BREADTH FIRST BY columns SET sequence</c>.</summary>
+public sealed record SearchClause(bool IsDepthFirst, IReadOnlyList<Identifier> Columns, string Sequence) : SyntaxNode;
+
+/// <summary><c>CYCLE columns SET mark [TO marked DEFAULT unmarked] USING path</c>; true and false when no values are said.</summary>
+public sealed record CycleClause(IReadOnlyList<Identifier> Columns, string Mark, Expr Marked, Expr Unmarked, string Path) : SyntaxNode;
 
 public abstract record QueryBody : SyntaxNode;
 
@@ -25,12 +36,15 @@ public sealed record SelectBody(IReadOnlyList<SelectItem> Items, IReadOnlyList<T
 
     public IReadOnlyList<Expr> GroupBy { get; init; } = [];
 
+    /// <summary>GROUP BY DISTINCT: grouping sets that come twice count once.</summary>
+    public bool IsGroupByDistinct { get; init; }
+
     public Expr? Having { get; init; }
 
     public IReadOnlyList<NamedWindow> Windows { get; init; } = [];
 
     /// <summary>SELECT INTO: the new table, else null.</summary>
-    public ObjectName? Into { get; init; }
+    public CreateTableStatement? Into { get; init; }
 }
 
 /// <summary>A select item; Expr may be a <see cref="StarExpr"/> or <see cref="FieldStarExpr"/>.</summary>
@@ -78,9 +92,13 @@ public sealed record FunctionSource(Expr Call, bool WithOrdinality) : TableSourc
 }
 
 /// <summary><c>ROWS FROM (f(..), g(..))</c>.</summary>
-public sealed record RowsFromSource(IReadOnlyList<Expr> Calls, bool WithOrdinality) : TableSource;
+public sealed record RowsFromSource(IReadOnlyList<FunctionSource> Calls, bool WithOrdinality) : TableSource;
 
 public enum JoinKind { Inner, Left, Right, Full, Cross }
 
 /// <summary>A join; at most one of On, Using and IsNatural.</summary>
-public sealed record JoinSource(JoinKind Kind, TableSource Left, TableSource Right, Expr? On, IReadOnlyList<Identifier> Using, bool IsNatural) : TableSource;
+public sealed record JoinSource(JoinKind Kind, TableSource Left, TableSource Right, Expr? On, IReadOnlyList<Identifier> Using, bool IsNatural) : TableSource
+{
+    /// <summary><c>USING (...) AS name</c>: a name for the merged columns alone, else null.</summary>
+    public string? UsingAlias { get; init; }
+}

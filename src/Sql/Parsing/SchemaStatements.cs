@@ -20,6 +20,8 @@ public sealed record CreateTableStatement(ObjectName Name, bool IfNotExists, IRe
 
     public Distribution? Distribution { get; init; }
 
+    public IReadOnlyList<LikeClause> Likes { get; init; } = [];
+
     /// <summary>CREATE TABLE ... AS query, else null. Columns then has names only (Type null).</summary>
     public Query? AsQuery { get; init; }
 
@@ -51,9 +53,9 @@ public sealed record IdentityConstraint(bool IsAlways, SequenceOptions Options) 
 /// <summary>GENERATED ALWAYS AS (expression) STORED.</summary>
 public sealed record GeneratedConstraint(Expr Value, string Text) : ColumnConstraint;
 
-public sealed record PrimaryKeyConstraint(bool IsDescending) : ColumnConstraint;
+public sealed record PrimaryKeyConstraint(bool IsDescending, KeyClauses? Clauses = null) : ColumnConstraint;
 
-public sealed record UniqueConstraint : ColumnConstraint;
+public sealed record UniqueConstraint(KeyClauses? Clauses = null) : ColumnConstraint;
 
 /// <summary>Text is the expression's source without the brackets.</summary>
 public sealed record CheckConstraint(Expr Condition, string Text) : ColumnConstraint;
@@ -69,25 +71,24 @@ public abstract record TableConstraint : SyntaxNode
     public string? Name { get; init; }
 }
 
-public sealed record TablePrimaryKey(IReadOnlyList<IndexItem> Columns) : TableConstraint;
+public sealed record TablePrimaryKey(IReadOnlyList<IndexItem> Columns, KeyClauses? Clauses = null) : TableConstraint;
 
-public sealed record TableUnique(IReadOnlyList<IndexItem> Columns) : TableConstraint;
+public sealed record TableUnique(IReadOnlyList<IndexItem> Columns, KeyClauses? Clauses = null) : TableConstraint;
 
 /// <summary>Text is the expression's source without the brackets.</summary>
-public sealed record TableCheck(Expr Condition, string Text) : TableConstraint;
+public sealed record TableCheck(Expr Condition, string Text, bool IsNotValid = false) : TableConstraint;
 
 public sealed record TableForeignKey(IReadOnlyList<Identifier> Columns, ForeignKeyTarget Target) : TableConstraint;
 
 /// <summary>PRIMARY KEY or UNIQUE USING INDEX name.</summary>
-public sealed record TableUsingIndex(string Index, bool IsPrimary) : TableConstraint;
+public sealed record TableUsingIndex(string Index, bool IsPrimary, Deferral Deferral = Deferral.None) : TableConstraint;
 
 /// <summary>An index part: a column, or an expression (refused by the session: 0A000).</summary>
 public sealed record IndexItem(string? Column, Expr? Expression, bool IsDescending, NullsOrder Nulls) : SyntaxNode;
 
 public sealed record CreateIndexStatement(string? Name, bool IsUnique, bool IfNotExists, ObjectName Table, string? Method, IReadOnlyList<IndexItem> Items) : Statement
 {
-    /// <summary>INCLUDE columns: accepted, not stored.</summary>
-    public IReadOnlyList<Identifier> Include { get; init; } = [];
+    public KeyClauses? Clauses { get; init; }
 
     public IReadOnlyList<(string Name, string? Value)> Storage { get; init; } = [];
 
@@ -102,8 +103,8 @@ public enum ObjectKind { Table, Index, View, MaterializedView, Sequence, Schema,
 /// <summary>DROP of one or more objects of one kind.</summary>
 public sealed record DropStatement(ObjectKind Kind, IReadOnlyList<ObjectName> Names, bool IfExists, bool IsCascade) : Statement
 {
-    /// <summary>Argument types for procedures and functions; null when no list was given.</summary>
-    public IReadOnlyList<TypeName>? ArgumentTypes { get; init; }
+    /// <summary>Argument types of the procedures and functions that were named with a list.</summary>
+    public IReadOnlyDictionary<ObjectName, List<TypeName>> ArgumentTypes { get; init; } = new Dictionary<ObjectName, List<TypeName>>();
 }
 
 public sealed record TruncateStatement(IReadOnlyList<ObjectName> Tables, bool RestartIdentity, bool IsCascade) : Statement;
@@ -142,8 +143,8 @@ public sealed record OwnerAction(string Owner) : AlterAction;
 
 public sealed record SetSchemaAction(string Schema) : AlterAction;
 
-/// <summary>Actions that change nothing here: SET (storage), SET STATISTICS, CLUSTER, REPLICA IDENTITY, ENABLE TRIGGER, SET LOGGED, VALIDATE CONSTRAINT, ...</summary>
-public sealed record IgnoredAction(string Text) : AlterAction;
+/// <summary>Actions that change nothing here: SET (storage), SET STATISTICS, CLUSTER, REPLICA IDENTITY, ENABLE TRIGGER, ...</summary>
+public sealed record IgnoredAction(string Text, string? Column = null) : AlterAction;
 
 /// <summary>CREATE VIEW. QueryText is the query's source.</summary>
 public sealed record CreateViewStatement(ObjectName Name, bool OrReplace, IReadOnlyList<Identifier> Columns, Query Query, string QueryText) : Statement
@@ -151,6 +152,9 @@ public sealed record CreateViewStatement(ObjectName Name, bool OrReplace, IReadO
     public bool IsTemporary { get; init; }
 
     public bool IsMaterialized { get; init; }
+
+    /// <summary>WITH (...), and WITH CHECK OPTION as <c>check_option</c>.</summary>
+    public IReadOnlyList<(string Name, string? Value)> Parameters { get; init; } = [];
 
     public bool IfNotExists { get; init; }
 }
@@ -201,7 +205,7 @@ public sealed record CreateSchemaStatement(string Name, bool IfNotExists) : Stat
 
 public sealed record CreateDatabaseStatement(string Name) : Statement;
 
-/// <summary>COMMENT ON; accepted, kept nowhere yet. Text null removes it.</summary>
+/// <summary>COMMENT ON. Text null removes it.</summary>
 public sealed record CommentStatement(string Kind, ObjectName Name, string? Text) : Statement;
 
 /// <summary>CREATE PROCEDURE: Body is the parsed statement, BodyText its source.</summary>

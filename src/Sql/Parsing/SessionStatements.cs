@@ -30,7 +30,7 @@ public sealed record SetStatement(SetScope Scope, string Name, IReadOnlyList<str
 public sealed record SetTransactionStatement(TransactionModes Modes, bool IsSession) : Statement;
 
 /// <summary>SET CONSTRAINTS: accepted.</summary>
-public sealed record SetConstraintsStatement(bool IsDeferred) : Statement;
+public sealed record SetConstraintsStatement(bool IsDeferred, IReadOnlyList<ObjectName> Names) : Statement;
 
 /// <summary>SHOW; name <c>all</c> lists everything.</summary>
 public sealed record ShowStatement(string Name) : Statement;
@@ -84,20 +84,29 @@ public sealed record CallStatement(ObjectName Name, IReadOnlyList<Expr> Argument
 /// <summary>Picodata's transactional block: DO $$ BEGIN ... END $$.</summary>
 public sealed record DoStatement(IReadOnlyList<BlockStatement> Body) : Statement
 {
-    /// <summary>The block's text between the dollar quotes; positions inside of Body count from its start.</summary>
-    public string Text { get; init; } = "";
+    /// <summary>Number of LET statements in it.</summary>
+    internal int VariableCount { get; init; }
 }
 
 /// <summary>One statement of a transactional block.</summary>
-public abstract record BlockStatement : SyntaxNode;
+public abstract record BlockStatement : SyntaxNode
+{
+    /// <summary>Its query, write or condition as it was written, for EXPLAIN.</summary>
+    internal string Text { get; init; } = "";
+}
 
 public sealed record BlockDml(Statement Statement) : BlockStatement;
 
 public sealed record BlockReturn(Query Query) : BlockStatement;
 
-public sealed record BlockLet(string Name, Query Query) : BlockStatement;
+public sealed record BlockLet(string Name, Query Query) : BlockStatement
+{
+    /// <summary>Counts the block's LET statements from 1. Each has a value of its own, also when it repeats a name.</summary>
+    internal int Number { get; init; }
+}
 
-public sealed record BlockIf(Expr Condition, IReadOnlyList<BlockStatement> Body) : BlockStatement;
+/// <summary>IF. An ELSIF is another one in Else.</summary>
+public sealed record BlockIf(Expr Condition, IReadOnlyList<BlockStatement> Body, IReadOnlyList<BlockStatement> Else) : BlockStatement;
 
-/// <summary>RAISE [level] 'message': PostgreSQL's, for the simplest DO blocks. Level in lower case (<c>notice</c>, <c>exception</c>, ...); % is not filled.</summary>
-public sealed record BlockRaise(string Level, string Message) : BlockStatement;
+/// <summary>PostgreSQL's RAISE [level] 'message', arguments. Level in lower case (<c>notice</c>, <c>exception</c>, ...); each % takes an argument.</summary>
+public sealed record BlockRaise(string Level, string Message, IReadOnlyList<Expr> Arguments) : BlockStatement;

@@ -39,6 +39,11 @@ public sealed partial class SqlParser
             return ParseAlterUser(position);
         }
 
+        if (AcceptWord("policy"))
+        {
+            return ParseAlterPolicy(position);
+        }
+
         if (AcceptWord("procedure"))
         {
             ObjectName name = ParseObjectName();
@@ -48,7 +53,7 @@ public sealed partial class SqlParser
             return new RenameProcedureStatement(name, types, Name()) { Position = position };
         }
 
-        foreach (string kind in (ReadOnlySpan<string>)["database", "schema", "function", "type", "domain", "extension", "default", "plugin", "publication", "subscription", "materialized", "policy", "trigger", "collation", "tablespace", "language", "aggregate", "operator", "foreign", "server", "statistics", "event", "large"])
+        foreach (string kind in (ReadOnlySpan<string>)["database", "schema", "function", "type", "domain", "extension", "default", "plugin", "publication", "subscription", "materialized", "trigger", "collation", "tablespace", "language", "aggregate", "operator", "foreign", "server", "statistics", "event", "large"])
         {
             if (IsWord(kind))
             {
@@ -91,7 +96,7 @@ public sealed partial class SqlParser
         {
             Accept(Keyword.Column);
             string column = Name();
-            return ParseAlterColumn(column);
+            return ParseSetIdentity(column) ?? ParseAlterColumn(column);
         }
 
         if (AcceptWord("rename"))
@@ -111,7 +116,7 @@ public sealed partial class SqlParser
             return new SetSchemaAction(Name());
         }
 
-        return ParseIgnoredAction();
+        return (AlterAction?)ParseRowSecurity() ?? ParseTableSetting() ?? ParseIgnoredAction();
     }
 
     private AlterAction ParseAddAction()
@@ -173,8 +178,7 @@ public sealed partial class SqlParser
 
             if (AcceptWord("expression"))
             {
-                AcceptIfExists();
-                return new IgnoredAction("drop expression");
+                return new DropExpressionAction(column, AcceptIfExists());
             }
 
             Expect(Keyword.Not);
@@ -208,21 +212,20 @@ public sealed partial class SqlParser
         if (AcceptWord("statistics") || AcceptWord("storage") || AcceptWord("compression"))
         {
             OptionValue();
-            return new IgnoredAction("set column storage");
+            Unused(UnusedClause.ColumnStorage);
+            return new IgnoredAction("set column storage", column);
         }
 
         ParseStorageParameters();
-        return new IgnoredAction("set column options");
+        Unused(UnusedClause.ColumnStorage);
+        return new IgnoredAction("set column options", column);
     }
 
     private AlterTypeAction ParseAlterType(string column)
     {
         ExpectWord("type");
         TypeName type = ParseTypeName();
-        if (Accept(Keyword.Collate))
-        {
-            ParseAnyName();
-        }
+        SkipCollation();
 
         return new AlterTypeAction(column, type, Accept(Keyword.Using) ? ParseExpr() : null);
     }
@@ -250,12 +253,7 @@ public sealed partial class SqlParser
     /// <summary>Known actions that have no effect here, up to the next comma or the end.</summary>
     private IgnoredAction ParseIgnoredAction()
     {
-        bool isKnown = Word is Keyword.Set or Keyword.Reset || IsWord("cluster") || IsWord("replica") || IsWord("enable") || IsWord("disable") || IsWord("validate");
-        if (!isKnown)
-        {
-            throw SyntaxError();
-        }
-
+        Unused(UnusedAction() ?? throw SyntaxError());
         int start = _tokens[_at].Start;
         int brackets = 0;
         while (Kind is not (TokenKind.End or TokenKind.Semicolon) && (brackets > 0 || Kind != TokenKind.Comma))
@@ -265,6 +263,34 @@ public sealed partial class SqlParser
         }
 
         return new IgnoredAction(Source(start));
+    }
+
+    /// <summary>Which known action follows, of those from which nothing follows; 0A000 for one that would change where rows are, or what is left of them.</summary>
+    private UnusedClause? UnusedAction()
+    {
+        if (IsWord("cluster") || (Word == Keyword.Set && Peek(1).Keyword == Keyword.Without))
+        {
+            return UnusedClause.Clustering;
+        }
+
+        if (IsWord("replica"))
+        {
+            return UnusedClause.ReplicaIdentity;
+        }
+
+        if (IsWord("enable") || IsWord("disable"))
+        {
+            return UnusedClause.Triggers;
+        }
+
+        if (Word is not (Keyword.Set or Keyword.Reset))
+        {
+            return null;
+        }
+
+        return IsWord(in Peek(1), "access") && IsWord(in Peek(3), "heap") ? UnusedClause.Storage
+            : IsWord(in Peek(1), "tablespace") ? UnusedClause.Tablespace
+            : throw Unsupported(Position, "this change of how a table is kept");
     }
 
     private Statement ParseAlterSequence(int position)
@@ -315,7 +341,7 @@ public sealed partial class SqlParser
             else
             {
                 ExpectWord("tier");
-                tier = Kind == TokenKind.String ? StringValue() : Name();
+                tier = Kind == TokenKind.String ? StringValue() : TierName();
             }
         }
 
@@ -326,10 +352,20 @@ public sealed partial class SqlParser
     {
         int position = Position;
         Expect(Keyword.Drop);
+        if (AcceptWord("policy"))
+        {
+            return ParseDropPolicy(position);
+        }
+
+        if (ParseDropAbsent(position) is { } absent)
+        {
+            return absent;
+        }
+
         ObjectKind? kind = ParseDropKind();
         if (kind is null)
         {
-            foreach (string word in (ReadOnlySpan<string>)["trigger", "rule", "cast", "operator", "aggregate", "collation", "server", "publication", "subscription", "policy", "language", "statistics", "event", "foreign", "text", "access", "owned", "routine", "conversion", "transform"])
+            foreach (string word in (ReadOnlySpan<string>)["trigger", "rule", "cast", "operator", "aggregate", "collation", "server", "publication", "subscription", "language", "statistics", "event", "foreign", "text", "access", "owned", "routine", "conversion", "transform"])
             {
                 if (IsWord(word))
                 {
@@ -340,22 +376,31 @@ public sealed partial class SqlParser
             throw SyntaxError();
         }
 
-        Accept(Keyword.Concurrently);
+        if (Accept(Keyword.Concurrently))
+        {
+            Unused(UnusedClause.Concurrently);
+        }
+
         bool ifExists = AcceptIfExists();
         var names = new List<ObjectName>();
-        List<TypeName>? types = null;
+        var types = new Dictionary<ObjectName, List<TypeName>>();
         do
         {
             names.Add(ParseObjectName());
             if (kind is ObjectKind.Procedure or ObjectKind.Function && Kind == TokenKind.LeftParen)
             {
-                types = ParseTypeList();
+                types[names[^1]] = ParseTypeList();
             }
         }
         while (Accept(TokenKind.Comma));
         if (kind is ObjectKind.Plugin)
         {
             return Unsupported("DROP PLUGIN");
+        }
+
+        if (kind == ObjectKind.Schema)
+        {
+            Unused(UnusedClause.OtherSchema);
         }
 
         bool isCascade = AcceptBehavior();

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Picodata.Core;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Parsing;
 
@@ -61,7 +62,9 @@ public sealed partial class SqlParser
         {
             _at += 2;
             Expect(TokenKind.LeftParen);
-            call = call with { OrderBy = ParseOrderBy(), IsWithinGroup = true };
+            call = call.OrderBy.Count == 0
+                ? call with { OrderBy = ParseOrderBy(), IsWithinGroup = true }
+                : throw ErrorAt(Position, "cannot use multiple ORDER BY clauses with WITHIN GROUP", SqlStates.SyntaxError);
             Expect(TokenKind.RightParen);
         }
 
@@ -232,7 +235,17 @@ public sealed partial class SqlParser
 
     // ---- types
 
+    /// <summary><c>char</c> alone is <c>char(1)</c>, but not in front of a literal.</summary>
     private TypeName ParseTypeName()
+    {
+        bool isKeyword = Word is Keyword.Character or Keyword.Char or Keyword.NChar or Keyword.National;
+        TypeName type = ParseWrittenType();
+        return isKeyword && type is { Name.Name: "bpchar", Modifiers.Count: 0 } && Kind is not (TokenKind.String or TokenKind.EscapeString or TokenKind.DollarString)
+            ? type with { Modifiers = [1] }
+            : type;
+    }
+
+    private TypeName ParseWrittenType()
     {
         int position = Position;
         if (Word == Keyword.SetOf)
@@ -247,13 +260,14 @@ public sealed partial class SqlParser
             modifiers = ParseModifiers();
             name = ZoneSuffix(name);
         }
-
-        if (name.Name == "interval" && fields is null)
+        else if (name.Schema is null && _tokens[_at - 1].Keyword == Keyword.Bit && Kind is not (TokenKind.String or TokenKind.EscapeString))
         {
-            fields = ParseIntervalFields();
+            modifiers = [1]; // bit is bit(1), except before a literal
         }
 
-        return new TypeName(name, modifiers, ParseDimensions(), fields) { Position = position };
+        var type = new TypeName(name, modifiers, 0, fields) { Position = position };
+        type = WithIntervalFields(type);
+        return type with { ArrayDimensions = ParseDimensions() };
     }
 
     private List<int> ParseModifiers()
@@ -325,6 +339,7 @@ public sealed partial class SqlParser
         string name = isQuoted ? first : word switch
         {
             Keyword.Character or Keyword.Char or Keyword.NChar => Accept(Keyword.Varying) ? "varchar" : "bpchar",
+            Keyword.Bit => Accept(Keyword.Varying) ? "varbit" : "bit",
             Keyword.National => NationalType(),
             Keyword.Timestamp or Keyword.Time => ZoneSuffix(new ObjectName([first])).Name,
             Keyword.Float => FloatType(),
@@ -383,25 +398,24 @@ public sealed partial class SqlParser
         return name;
     }
 
-    private string? ParseIntervalFields()
+    /// <summary>Takes <c>day to second(2)</c> behind <c>interval</c> or its literal into the type; other types stay as they are.</summary>
+    private TypeName WithIntervalFields(TypeName type)
     {
-        if (Word is not (Keyword.Year or Keyword.Month or Keyword.Day or Keyword.Hour or Keyword.Minute or Keyword.Second))
+        if (type.Name.Name != "interval" || type.IntervalFields is not null
+            || Word is not (Keyword.Year or Keyword.Month or Keyword.Day or Keyword.Hour or Keyword.Minute or Keyword.Second))
         {
-            return null;
+            return type;
         }
 
         string fields = TakeWord();
-        if (Word == Keyword.To && Peek(1).Keyword is Keyword.Month or Keyword.Hour or Keyword.Minute or Keyword.Second)
+        Token last = Peek(1);
+        if (Word == Keyword.To && IntervalFields.Exists($"{fields} to {_sql.Substring(last.Start, last.Length).ToLowerInvariant()}"))
         {
             _at++;
             fields = string.Create(CultureInfo.InvariantCulture, $"{fields} to {TakeWord()}");
         }
 
-        if (Kind == TokenKind.LeftParen && fields.EndsWith("second", StringComparison.Ordinal))
-        {
-            ParseModifiers();
-        }
-
-        return fields;
+        bool hasDigits = Kind == TokenKind.LeftParen && fields.EndsWith("second", StringComparison.Ordinal);
+        return type with { IntervalFields = fields, Modifiers = hasDigits ? ParseModifiers() : type.Modifiers };
     }
 }

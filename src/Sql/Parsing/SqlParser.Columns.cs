@@ -4,7 +4,7 @@ namespace Picodata.Sql.Parsing;
 public sealed partial class SqlParser
 {
     /// <summary>A column or a table constraint; true when it is more than a bare name (as CREATE TABLE AS has).</summary>
-    private bool ParseTableElement(List<ColumnDefinition> columns, List<TableConstraint> constraints)
+    private bool ParseTableElement(List<ColumnDefinition> columns, List<TableConstraint> constraints, List<LikeClause> likes)
     {
         if (IsTableConstraint())
         {
@@ -14,7 +14,8 @@ public sealed partial class SqlParser
 
         if (Word == Keyword.Like)
         {
-            throw ErrorAt(Position, "CREATE TABLE (LIKE ...) is not supported", Core.SqlStates.FeatureNotSupported);
+            likes.Add(ParseLikeClause(columns.Count));
+            return true;
         }
 
         if (IsColumnName() && Peek(1).Kind is TokenKind.Comma or TokenKind.RightParen)
@@ -40,49 +41,34 @@ public sealed partial class SqlParser
         int position = Position;
         string name = Name();
         TypeName type = ParseTypeName();
-        if (Accept(Keyword.Collate))
-        {
-            ParseAnyName();
-        }
+        SkipCollation();
 
         var constraints = new List<ColumnConstraint>();
         while (ParseColumnConstraint() is { } constraint)
         {
             constraints.Add(constraint);
             SkipDeferrability();
-            if (Accept(Keyword.Collate))
-            {
-                ParseAnyName();
-            }
+            SkipCollation();
         }
 
         return new ColumnDefinition(name, type, constraints) { Position = position };
     }
 
+    /// <summary>COLLATE of a column or an index.</summary>
+    private void SkipCollation()
+    {
+        if (Accept(Keyword.Collate) && ParseAnyName().Name is not ("default" or "C" or "POSIX" or "ucs_basic"))
+        {
+            Unused(UnusedClause.Collation);
+        }
+    }
+
+    /// <summary>DEFERRABLE of other constraints than keys.</summary>
     private void SkipDeferrability()
     {
-        while (true)
+        if (ParseDeferral() != Deferral.None)
         {
-            if (Accept(Keyword.Deferrable))
-            {
-                continue;
-            }
-
-            if (Word == Keyword.Not && Peek(1).Keyword == Keyword.Deferrable)
-            {
-                _at += 2;
-            }
-            else if (Accept(Keyword.Initially))
-            {
-                if (!AcceptWord("deferred"))
-                {
-                    ExpectWord("immediate");
-                }
-            }
-            else
-            {
-                return;
-            }
+            Unused(UnusedClause.Deferrable);
         }
     }
 
@@ -139,27 +125,24 @@ public sealed partial class SqlParser
             Accept(Keyword.Asc);
         }
 
-        ParseIndexParameters();
-        return new PrimaryKeyConstraint(isDescending);
+        return new PrimaryKeyConstraint(isDescending, ParseKeyClauses(false));
     }
 
     private UniqueConstraint ParseColumnUnique()
     {
         Expect(Keyword.Unique);
-        if (AcceptWord("nulls"))
-        {
-            Accept(Keyword.Not);
-            Expect(Keyword.Distinct);
-        }
-
-        ParseIndexParameters();
-        return new UniqueConstraint();
+        return new UniqueConstraint(ParseKeyClauses(ParseEqualNulls()));
     }
 
     private CheckConstraint ParseColumnCheck()
     {
         Expect(Keyword.Check);
         (Expr condition, string text) = ParseCheckBody();
+        if (AcceptWords("not", "valid"))
+        {
+            Unused(UnusedClause.NotValid);
+        }
+
         return new CheckConstraint(condition, text);
     }
 
@@ -170,25 +153,18 @@ public sealed partial class SqlParser
         Expr condition = ParseExpr();
         string text = Source(start);
         Expect(TokenKind.RightParen);
-        if (AcceptWords("no", "inherit") || !IsWord("not") || !IsWord(in Peek(1), "valid"))
+        if (AcceptWords("no", "inherit"))
         {
-            return (condition, text);
+            Unused(UnusedClause.NoInherit);
         }
 
-        _at += 2;
         return (condition, text);
     }
 
     private ColumnConstraint ParseGenerated()
     {
         _at++;
-        bool isAlways = AcceptWord("always");
-        if (!isAlways)
-        {
-            Expect(Keyword.By);
-            Expect(Keyword.Default);
-        }
-
+        bool isAlways = ParseAlways();
         Expect(Keyword.As);
         if (AcceptWord("identity"))
         {
@@ -208,7 +184,7 @@ public sealed partial class SqlParser
         string text = Source(start);
         Expect(TokenKind.RightParen);
         ExpectWord("stored");
-        return new GeneratedConstraint(value, text);
+        return isAlways ? new GeneratedConstraint(value, text) : throw ErrorAt(value.Position, "for a generated column, GENERATED ALWAYS must be specified", Core.SqlStates.SyntaxError);
     }
 
     private ForeignKeyTarget ParseForeignTarget()
@@ -269,24 +245,24 @@ public sealed partial class SqlParser
         return "set default";
     }
 
-    private void ParseIndexParameters()
+    private KeyClauses? ParseKeyClauses(bool nullsAreEqual)
     {
-        if (AcceptWord("include"))
-        {
-            ParenthesizedNames();
-        }
-
+        List<Identifier> include = AcceptWord("include") ? ParenthesizedNames() : [];
         if (Word == Keyword.With && Peek(1).Kind == TokenKind.LeftParen)
         {
             _at++;
-            ParseStorageParameters();
+            StorageParameters.CheckIndex(ParseStorageParameters());
+            Unused(UnusedClause.Storage);
         }
 
         if (Word == Keyword.Using && IsWord(in Peek(1), "index") && IsWord(in Peek(2), "tablespace"))
         {
             _at += 3;
             Name();
+            Unused(UnusedClause.Tablespace);
         }
+
+        return ClausesOf(include, nullsAreEqual, ParseDeferral());
     }
 
     private TableConstraint ParseTableConstraint()
@@ -303,18 +279,12 @@ public sealed partial class SqlParser
                 break;
             case Keyword.Unique:
                 _at++;
-                if (AcceptWord("nulls"))
-                {
-                    Accept(Keyword.Not);
-                    Expect(Keyword.Distinct);
-                }
-
                 constraint = ParseKeyConstraint(false);
                 break;
             case Keyword.Check:
                 _at++;
                 (Expr condition, string text) = ParseCheckBody();
-                constraint = new TableCheck(condition, text);
+                constraint = new TableCheck(condition, text, AcceptWords("not", "valid"));
                 break;
             case Keyword.Foreign:
                 _at++;
@@ -340,11 +310,12 @@ public sealed partial class SqlParser
         if (Word == Keyword.Using && IsWord(in Peek(1), "index"))
         {
             _at += 2;
-            return new TableUsingIndex(Name(), isPrimary);
+            return new TableUsingIndex(Name(), isPrimary, ParseDeferral());
         }
 
+        bool nullsAreEqual = !isPrimary && ParseEqualNulls();
         List<IndexItem> items = ParseIndexItems();
-        ParseIndexParameters();
-        return isPrimary ? new TablePrimaryKey(items) : new TableUnique(items);
+        KeyClauses? clauses = ParseKeyClauses(nullsAreEqual);
+        return isPrimary ? new TablePrimaryKey(items, clauses) : new TableUnique(items, clauses);
     }
 }

@@ -46,6 +46,11 @@ public sealed partial class SqlParser
         }
 
         ParseCopyOptions(options);
+        if (options.Exists(option => option.Name == "freeze"))
+        {
+            Unused(UnusedClause.Freeze);
+        }
+
         Expr? where = isFrom && Accept(Keyword.Where) ? ParseExpr() : null;
         return new CopyStatement(table, columns, query, isFrom)
         {

@@ -49,12 +49,22 @@ public sealed partial class SqlParser
                 Name();
             }
 
+            if (name != "public")
+            {
+                Unused(UnusedClause.OtherSchema);
+            }
+
             return new CreateSchemaStatement(name, ifNotExists) { Position = position };
         }
 
         if (Word == Keyword.User || IsWord("role") || Word == Keyword.Group)
         {
             return ParseCreateUser(position);
+        }
+
+        if (AcceptWord("policy"))
+        {
+            return ParseCreatePolicy(position);
         }
 
         if (AcceptWord("database"))
@@ -77,9 +87,14 @@ public sealed partial class SqlParser
         return AcceptWord("temporary") || AcceptWord("temp");
     }
 
-    private UnsupportedStatement ParseCreateOther()
+    private Statement ParseCreateOther()
     {
-        foreach (string kind in (ReadOnlySpan<string>)["extension", "type", "domain", "function", "trigger", "rule", "cast", "operator", "aggregate", "collation", "tablespace", "server", "publication", "subscription", "policy", "plugin", "language", "statistics", "event", "foreign", "text", "access", "conversion", "constraint"])
+        if (IsWord("extension"))
+        {
+            return ParseCreateExtension();
+        }
+
+        foreach (string kind in (ReadOnlySpan<string>)["type", "domain", "function", "trigger", "rule", "cast", "operator", "aggregate", "collation", "tablespace", "server", "publication", "subscription", "plugin", "language", "statistics", "event", "foreign", "text", "access", "conversion", "constraint"])
         {
             if (IsWord(kind))
             {
@@ -96,6 +111,7 @@ public sealed partial class SqlParser
         ObjectName name = ParseObjectName();
         var columns = new List<ColumnDefinition>();
         var constraints = new List<TableConstraint>();
+        var likes = new List<LikeClause>();
         if (IsWord("partition"))
         {
             return Unsupported("CREATE TABLE ... PARTITION OF");
@@ -108,7 +124,7 @@ public sealed partial class SqlParser
             {
                 do
                 {
-                    hasTypes |= ParseTableElement(columns, constraints);
+                    hasTypes |= ParseTableElement(columns, constraints, likes);
                 }
                 while (Accept(TokenKind.Comma));
             }
@@ -117,9 +133,14 @@ public sealed partial class SqlParser
             hasTypes |= columns.Count == 0;
         }
 
-        var statement = new CreateTableStatement(name, ifNotExists, columns, constraints) { Position = position, IsTemporary = isTemporary, IsUnlogged = isUnlogged };
+        if (isTemporary)
+        {
+            Unused(UnusedClause.TemporaryTable);
+        }
+
+        var statement = new CreateTableStatement(name, ifNotExists, columns, constraints) { Position = position, IsTemporary = isTemporary, IsUnlogged = isUnlogged, Likes = likes };
         statement = ParseTableTail(statement);
-        if (Word == Keyword.As && !(hasTypes && columns.Count > 0))
+        if (Word == Keyword.As && !(hasTypes && columns.Count + likes.Count > 0))
         {
             _at++;
             statement = statement with { AsQuery = ParseQuery() };
@@ -149,11 +170,16 @@ public sealed partial class SqlParser
             if (Accept(Keyword.Using))
             {
                 statement = statement with { Engine = Label() };
+                if (statement.Engine == "vinyl")
+                {
+                    Unused(UnusedClause.Vinyl);
+                }
             }
             else if (Word == Keyword.With && Peek(1).Kind == TokenKind.LeftParen)
             {
                 _at++;
                 statement = statement with { Storage = ParseStorageParameters() };
+                Unused(UnusedClause.Storage);
             }
             else if (Word == Keyword.Without && IsWord(in Peek(1), "oids"))
             {
@@ -162,6 +188,7 @@ public sealed partial class SqlParser
             else if (AcceptWord("tablespace"))
             {
                 Name();
+                Unused(UnusedClause.Tablespace);
             }
             else if (Word == Keyword.On && Peek(1).Keyword == Keyword.Commit)
             {
@@ -214,11 +241,14 @@ public sealed partial class SqlParser
         if (Word == Keyword.In && IsWord(in Peek(1), "tier"))
         {
             _at += 2;
-            tier = Name();
+            tier = TierName();
         }
 
         return new Distribution(isGlobal, columns, tier) { Position = position };
     }
+
+    /// <summary>The first tier is called <c>default</c>, which is a reserved word.</summary>
+    private string TierName() => Word == Keyword.Default ? TakeWord() : Name();
 
     private List<(string Name, string? Value)> ParseStorageParameters()
     {
@@ -239,31 +269,37 @@ public sealed partial class SqlParser
         bool isUnique = Accept(Keyword.Unique);
         ExpectWord("index");
         bool isConcurrent = Accept(Keyword.Concurrently);
+        if (isConcurrent)
+        {
+            Unused(UnusedClause.Concurrently);
+        }
+
         bool ifNotExists = AcceptIfNotExists();
-        string? name = Word == Keyword.On ? null : ParseObjectName().Name;
+        string? name = Word == Keyword.On && !ifNotExists ? null : ParseObjectName().Name;
         Expect(Keyword.On);
         Accept(Keyword.Only);
         ObjectName table = ParseObjectName();
         string? method = Accept(Keyword.Using) ? Label() : null;
         List<IndexItem> items = ParseIndexItems();
         List<Identifier> include = AcceptWord("include") ? ParenthesizedNames() : [];
-        if (AcceptWord("nulls"))
-        {
-            Accept(Keyword.Not);
-            Expect(Keyword.Distinct);
-        }
-
+        KeyClauses? clauses = ClausesOf(include, ParseEqualNulls(), Deferral.None);
         List<(string, string?)> storage = Accept(Keyword.With) ? ParseStorageParameters() : [];
         if (AcceptWord("tablespace"))
         {
             Name();
+            Unused(UnusedClause.Tablespace);
+        }
+
+        if (storage.Count > 0)
+        {
+            Unused(UnusedClause.Storage);
         }
 
         Expr? where = Accept(Keyword.Where) ? ParseExpr() : null;
         return new CreateIndexStatement(name, isUnique, ifNotExists, table, method, items)
         {
             Position = position,
-            Include = include,
+            Clauses = clauses,
             Storage = storage,
             Where = where,
             IsConcurrent = isConcurrent,
@@ -278,14 +314,11 @@ public sealed partial class SqlParser
         {
             int position = Position;
             Expr expr = Kind == TokenKind.LeftParen ? FromParenthesized(ParseParenthesized(), position) : ParseNamed();
-            if (Accept(Keyword.Collate))
-            {
-                ParseAnyName();
-            }
-
+            SkipCollation();
             if (IsColumnName() && Word != Keyword.Nulls)
             {
-                ParseAnyName(); // operator class: only the default order is there
+                ParseAnyName();
+                Unused(UnusedClause.OperatorClass);
             }
 
             bool isDescending = Accept(Keyword.Desc);
@@ -307,27 +340,31 @@ public sealed partial class SqlParser
     private Statement ParseCreateView(int position, bool orReplace, bool isTemporary)
     {
         bool isMaterialized = AcceptWord("materialized");
-        AcceptWord("recursive");
+        bool isRecursive = AcceptWord("recursive");
         ExpectWord("view");
         bool ifNotExists = AcceptIfNotExists();
         ObjectName name = ParseObjectName();
         List<Identifier> columns = Kind == TokenKind.LeftParen ? ParenthesizedNames() : [];
-        if (Accept(Keyword.With))
+        if (isTemporary)
         {
-            ParseStorageParameters();
+            Unused(UnusedClause.TemporaryObject);
         }
 
+        List<(string, string?)> parameters = Accept(Keyword.With) ? ParseStorageParameters() : [];
         Expect(Keyword.As);
         int start = _tokens[_at].Start;
         Query query = ParseQuery();
         string text = Source(start);
-        if (Accept(Keyword.With))
+        if (Accept(Keyword.With) && !AcceptWords("no", "data") && !AcceptWord("data"))
         {
-            AcceptWord("no");
-            if (!AcceptWord("data"))
-            {
-                throw ErrorAt(Position, "WITH CHECK OPTION is not supported", Core.SqlStates.FeatureNotSupported);
-            }
+            parameters.Add(("check_option", ParseCheckOption()));
+        }
+
+        if (isRecursive && columns.Count > 0)
+        {
+            string self = SystemViews.Deparser.Identifier(name.Name), list = string.Join(", ", columns.Select(column => SystemViews.Deparser.Identifier(column.Name)));
+            text = $"WITH RECURSIVE {self} ({list}) AS ({text}) SELECT {list} FROM {self}";
+            query = ParseQuery(text);
         }
 
         return new CreateViewStatement(name, orReplace, columns, query, text)
@@ -335,6 +372,7 @@ public sealed partial class SqlParser
             Position = position,
             IsTemporary = isTemporary,
             IsMaterialized = isMaterialized,
+            Parameters = parameters,
             IfNotExists = ifNotExists,
         };
     }
@@ -343,6 +381,11 @@ public sealed partial class SqlParser
     {
         bool ifNotExists = AcceptIfNotExists();
         ObjectName name = ParseObjectName();
+        if (isTemporary)
+        {
+            Unused(UnusedClause.TemporaryObject);
+        }
+
         return new CreateSequenceStatement(name, ifNotExists, ParseSequenceOptions()) { Position = position, IsTemporary = isTemporary };
     }
 
@@ -388,7 +431,13 @@ public sealed partial class SqlParser
 
         if (AcceptWord("cache"))
         {
-            return options with { Cache = SignedInteger() };
+            long cache = SignedInteger();
+            if (cache > 1)
+            {
+                Unused(UnusedClause.Cache);
+            }
+
+            return options with { Cache = cache };
         }
 
         if (AcceptWord("cycle"))

@@ -10,19 +10,8 @@ public sealed partial class SqlParser
         Expect(Keyword.Into);
         ObjectName table = ParseObjectName();
         string? alias = Accept(Keyword.As) ? Name() : null;
-        List<Identifier> columns = Kind == TokenKind.LeftParen && !LeadsToQuery() ? ParenthesizedNames() : [];
-        bool? overriding = null;
-        if (AcceptWord("overriding"))
-        {
-            overriding = AcceptWord("system");
-            if (overriding == false)
-            {
-                Expect(Keyword.User);
-            }
-
-            ExpectWord("value");
-        }
-
+        List<Identifier> columns = Kind == TokenKind.LeftParen && !LeadsToQuery() ? ParseWrittenColumns() : [];
+        bool? overriding = ParseOverriding();
         Query? source = null;
         if (Accept(Keyword.Default))
         {
@@ -42,6 +31,23 @@ public sealed partial class SqlParser
             Returning = ParseReturning(),
             OverridingSystem = overriding,
         };
+    }
+
+    private bool? ParseOverriding()
+    {
+        bool? overriding = null;
+        if (AcceptWord("overriding"))
+        {
+            overriding = AcceptWord("system");
+            if (overriding == false)
+            {
+                Expect(Keyword.User);
+            }
+
+            ExpectWord("value");
+        }
+
+        return overriding;
     }
 
     private IReadOnlyList<SelectItem> ParseReturning() => Accept(Keyword.Returning) ? ParseSelectItems() : [];
@@ -104,7 +110,7 @@ public sealed partial class SqlParser
             int position = Position;
             if (Kind == TokenKind.LeftParen)
             {
-                List<Identifier> columns = ParenthesizedNames();
+                List<Identifier> columns = ParseWrittenColumns();
                 Expect(TokenKind.Equal);
                 set.Add(new Assignment(columns, ParseExpr(), true) { Position = position });
                 continue;
@@ -116,11 +122,36 @@ public sealed partial class SqlParser
                 column = new Identifier(Label(), position);
             }
 
+            column = WithPart(column);
             Expect(TokenKind.Equal);
             set.Add(new Assignment([column], ParseExpr(), false) { Position = position });
         }
         while (Accept(TokenKind.Comma));
         return set;
+    }
+
+    private List<Identifier> ParseWrittenColumns()
+    {
+        Expect(TokenKind.LeftParen);
+        var columns = new List<Identifier>();
+        do
+        {
+            columns.Add(WithPart(NameWithPosition()));
+        }
+        while (Accept(TokenKind.Comma));
+        Expect(TokenKind.RightParen);
+        return columns;
+    }
+
+    private Identifier WithPart(Identifier column)
+    {
+        while (Kind == TokenKind.LeftBracket)
+        {
+            Grow();
+            column = column with { Part = ParseSubscript((Expr?)column.Part ?? new ColumnExpr([column.Name])) };
+        }
+
+        return column;
     }
 
     private UpdateStatement ParseUpdate(WithClause? with)

@@ -220,6 +220,11 @@ public sealed partial class SqlParser
             return new IsDistinctExpr(left, ParseExpr(IsLevel + 1), isNegated) { Position = position };
         }
 
+        if (AcceptNormalized(left, isNegated, position) is { } normalized)
+        {
+            return normalized;
+        }
+
         IsTest test = Accept(Keyword.Null) ? IsTest.Null
             : Accept(Keyword.True) ? IsTest.True
             : Accept(Keyword.False) ? IsTest.False
@@ -350,6 +355,8 @@ public sealed partial class SqlParser
         {
             switch (literal.Value.Kind)
             {
+                case DatumKind.Int when literal.Value.AsInt == long.MinValue:
+                    return new LiteralExpr(Datum.Numeric(-Numeric.FromInt64(long.MinValue)), SqlType.Numeric) { Position = position };
                 case DatumKind.Int:
                     return new LiteralExpr(Datum.Int(-literal.Value.AsInt), SqlType.Int8) { Position = position };
                 case DatumKind.Double:
@@ -379,7 +386,8 @@ public sealed partial class SqlParser
                     break;
                 case TokenKind.LeftBracket:
                     Grow();
-                    operand = ParseSubscript(operand);
+                    bool isFirst = operand is SubscriptExpr && _tokens[_at - 1].Kind == TokenKind.RightParen;
+                    operand = ParseSubscript(operand) with { IsFirst = isFirst };
                     break;
                 case TokenKind.Dot:
                     Grow();
@@ -394,7 +402,7 @@ public sealed partial class SqlParser
         }
     }
 
-    private Expr ParseSubscript(Expr operand)
+    private SubscriptExpr ParseSubscript(Expr operand)
     {
         int position = Position;
         Expect(TokenKind.LeftBracket);
@@ -425,9 +433,11 @@ public sealed partial class SqlParser
         {
             double number = double.Parse(text, NumberStyles.Float, CultureInfo.InvariantCulture);
             _at++;
-            return double.IsFinite(number)
+
+            // Picodata's rule makes it a double. What no double can hold is exact, as in PostgreSQL.
+            return double.IsFinite(number) && (number != 0 || Numeric.Parse(text).IsZero)
                 ? new LiteralExpr(Datum.Double(number), SqlType.Float8) { Position = position }
-                : throw ErrorAt(position, $"\"{text}\" is out of range for type double precision", SqlStates.NumericValueOutOfRange);
+                : new LiteralExpr(Datum.Numeric(Numeric.Parse(text)), SqlType.Numeric) { Position = position };
         }
 
         const int mostDigits = 1000;

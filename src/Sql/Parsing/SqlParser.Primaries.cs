@@ -15,7 +15,7 @@ public sealed partial class SqlParser
             case TokenKind.String or TokenKind.EscapeString or TokenKind.DollarString:
                 return new LiteralExpr(Datum.Text(StringValue()), SqlType.Unknown) { Position = position };
             case TokenKind.BitString:
-                throw ErrorAt(position, "bit strings are not supported", SqlStates.FeatureNotSupported);
+                return ParseBitString();
             case TokenKind.Parameter or TokenKind.Question:
                 return ParseParameter();
             case TokenKind.LeftParen:
@@ -187,6 +187,8 @@ public sealed partial class SqlParser
                 return ParseSubstring(position);
             case Keyword.Overlay:
                 return ParseOverlay(position);
+            case Keyword.Normalize:
+                return ParseNormalize(position);
             case Keyword.Trim:
                 return ParseTrim(position);
             case Keyword.Coalesce or Keyword.NullIf or Keyword.Greatest or Keyword.Least:
@@ -340,7 +342,7 @@ public sealed partial class SqlParser
         {
             Expr pattern = ParseExpr();
             Expect(Keyword.Escape);
-            result = Call("substring_similar", position, text, pattern, ParseExpr());
+            result = Call("substring", position, text, pattern, ParseExpr());
         }
         else
         {
@@ -436,7 +438,7 @@ public sealed partial class SqlParser
             }
 
             return Kind is TokenKind.String or TokenKind.EscapeString ? TypedLiteral(new ObjectName([first]) { Position = position })
-                : mayBeColumn ? new ColumnExpr([first]) { Position = position }
+                : mayBeColumn ? new ColumnExpr([first]) { Position = position, Variable = VariableNumber(first) }
                 : throw SyntaxError();
         }
 
@@ -481,12 +483,7 @@ public sealed partial class SqlParser
         }
 
         var text = new LiteralExpr(Datum.Text(StringValue()), SqlType.Unknown) { Position = Position };
-        if (type.Name.Name == "interval" && type.IntervalFields is null)
-        {
-            type = type with { IntervalFields = ParseIntervalFields() };
-        }
-
-        return new CastExpr(text, type) { Position = position };
+        return new CastExpr(text, WithIntervalFields(type)) { Position = position };
     }
 
     private bool LooksLikeTypedLiteral()

@@ -90,11 +90,48 @@ public sealed partial class SqlParser
             Expect(TokenKind.LeftParen);
             Statement statement = ParseDataStatement();
             Expect(TokenKind.RightParen);
-            tables.Add(new CommonTable(name, columns, statement, isMaterialized) { Position = tablePosition });
+            tables.Add(new CommonTable(name, columns, statement, isMaterialized) { Position = tablePosition, Search = ParseSearch(), Cycle = ParseCycle() });
         }
         while (Accept(TokenKind.Comma));
         Leave();
         return new WithClause(isRecursive, tables) { Position = position };
+    }
+
+    private SearchClause? ParseSearch()
+    {
+        if (!AcceptWord("search"))
+        {
+            return null;
+        }
+
+        bool isDepthFirst = IsWord("depth");
+        ExpectWords(isDepthFirst ? "depth" : "breadth", "first", "by");
+        List<Identifier> columns = NameList();
+        Expect(Keyword.Set);
+        return new SearchClause(isDepthFirst, columns, Name());
+    }
+
+    private CycleClause? ParseCycle()
+    {
+        int position = Position;
+        if (!AcceptWord("cycle"))
+        {
+            return null;
+        }
+
+        List<Identifier> columns = NameList();
+        Expect(Keyword.Set);
+        string mark = Name();
+        Expr marked = new LiteralExpr(Datum.True, SqlType.Bool), unmarked = new LiteralExpr(Datum.False, SqlType.Bool);
+        if (AcceptWord("to"))
+        {
+            marked = ParsePrimary();
+            ExpectWord("default");
+            unmarked = ParsePrimary();
+        }
+
+        Expect(Keyword.Using);
+        return new CycleClause(columns, mark, marked, unmarked, Name()) { Position = position };
     }
 
     /// <summary>A chain of UNION and EXCEPT (level 0), or of INTERSECT, which binds tighter (level 1).</summary>
@@ -167,7 +204,7 @@ public sealed partial class SqlParser
         }
 
         IReadOnlyList<SelectItem> items = EndsSelectList() ? [] : ParseSelectItems();
-        ObjectName? into = Accept(Keyword.Into) ? ParseIntoTable() : null;
+        CreateTableStatement? into = Accept(Keyword.Into) ? ParseIntoTable() : null;
         IReadOnlyList<TableSource> from = Accept(Keyword.From) ? ParseSources() : NoSources;
         Expr? where = Accept(Keyword.Where) ? ParseExpr() : null;
         var body = new SelectBody(items, from, where) { Position = position };
@@ -179,26 +216,31 @@ public sealed partial class SqlParser
         return Word is Keyword.Group or Keyword.Having or Keyword.Window ? ParseGrouping(body) : body;
     }
 
-    private bool EndsSelectList() => Kind is TokenKind.End or TokenKind.Semicolon or TokenKind.RightParen || Word is Keyword.From or Keyword.Where;
+    private bool EndsSelectList() => Kind is TokenKind.End or TokenKind.Semicolon or TokenKind.RightParen || Word is Keyword.From or Keyword.Where
+        or Keyword.Union or Keyword.Intersect or Keyword.Except or Keyword.Group or Keyword.Having or Keyword.Order or Keyword.Limit or Keyword.Offset;
 
-    private ObjectName ParseIntoTable()
+    private CreateTableStatement ParseIntoTable()
     {
-        if (!AcceptWord("temporary") && !AcceptWord("temp"))
+        int position = Position;
+        bool isTemporary = AcceptTemporary(), isUnlogged = AcceptWord("unlogged");
+        if (isTemporary)
         {
-            AcceptWord("unlogged");
+            Unused(UnusedClause.TemporaryTable);
         }
 
         Accept(Keyword.Table);
-        return ParseObjectName();
+        return new CreateTableStatement(ParseObjectName(), false, [], []) { Position = position, IsTemporary = isTemporary, IsUnlogged = isUnlogged };
     }
 
     private SelectBody ParseGrouping(SelectBody body)
     {
         List<Expr> groups = [];
+        bool isDistinct = false;
         if (Accept(Keyword.Group))
         {
             Expect(Keyword.By);
-            if (!Accept(Keyword.Distinct))
+            isDistinct = Accept(Keyword.Distinct);
+            if (!isDistinct)
             {
                 Accept(Keyword.All);
             }
@@ -224,7 +266,7 @@ public sealed partial class SqlParser
             while (Accept(TokenKind.Comma));
         }
 
-        return body with { GroupBy = groups, Having = having, Windows = windows };
+        return body with { GroupBy = groups, IsGroupByDistinct = isDistinct, Having = having, Windows = windows };
     }
 
     private Expr ParseGroupItem()

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Parsing;
 
@@ -183,18 +184,14 @@ public sealed partial class SqlParser
 
     private SetConstraintsStatement ParseSetConstraints(int position)
     {
-        if (!Accept(Keyword.All))
-        {
-            ObjectNameList();
-        }
-
+        IReadOnlyList<ObjectName> names = Accept(Keyword.All) ? [] : ObjectNameList();
         bool isDeferred = AcceptWord("deferred");
         if (!isDeferred)
         {
             ExpectWord("immediate");
         }
 
-        return new SetConstraintsStatement(isDeferred) { Position = position };
+        return new SetConstraintsStatement(isDeferred, names) { Position = position };
     }
 
     /// <summary>Forms of SET that have no equals sign.</summary>
@@ -222,8 +219,7 @@ public sealed partial class SqlParser
         if (IsWord("role") && Peek(1).Kind is TokenKind.Word or TokenKind.QuotedWord or TokenKind.String && Peek(1).Keyword != Keyword.To)
         {
             _at++;
-            string role = OptionValue();
-            return new SetStatement(scope, "role", role == "none" ? [] : [role]) { Position = position };
+            return new SetStatement(scope, "role", [OptionValue()]) { Position = position };
         }
 
         if (IsWord("authorization") || (IsWord("session") && Peek(1).Keyword == Keyword.Authorization))
@@ -244,10 +240,15 @@ public sealed partial class SqlParser
 
         if (Word == Keyword.Interval)
         {
-            _at++;
-            string text = StringValue();
-            ParseIntervalFields();
-            return [text];
+            if (TryTypedLiteral() is not { Operand: LiteralExpr text } literal)
+            {
+                throw SyntaxError();
+            }
+
+            Interval offset = IntervalText.Parse(text.Value.AsText, Sql.TypeNames.Resolve(literal.Type).Modifier);
+            return offset is { Months: 0, Days: 0 }
+                ? [SessionTimeZone.Fixed((int)(offset.Microseconds / Calendar.MicrosPerSecond)).Name]
+                : throw ErrorAt(text.Position, "a time zone's interval must not have months or days", SqlStates.InvalidParameterValue);
         }
 
         return [OptionValue()];

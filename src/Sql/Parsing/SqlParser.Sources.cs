@@ -49,7 +49,7 @@ public sealed partial class SqlParser
             {
                 List<Identifier> columns = ParenthesizedNames();
                 string? alias = Accept(Keyword.As) ? Name() : null;
-                left = new JoinSource(kind, left, right, null, columns, false) { Position = position, Alias = alias };
+                left = new JoinSource(kind, left, right, null, columns, false) { Position = position, UsingAlias = alias };
             }
             else
             {
@@ -89,7 +89,7 @@ public sealed partial class SqlParser
         TableSource right = ParseJoinOperand();
         if (Accept(Keyword.Using))
         {
-            return new JoinSource(kind, left, right, null, ParenthesizedNames(), false) { Position = position };
+            return new JoinSource(kind, left, right, null, ParenthesizedNames(), false) { Position = position, UsingAlias = Accept(Keyword.As) ? Name() : null };
         }
 
         Expect(Keyword.On);
@@ -212,6 +212,11 @@ public sealed partial class SqlParser
 
         Accept(Keyword.As);
         string? alias = Kind == TokenKind.LeftParen ? null : Name();
+        return source with { Alias = alias, Definitions = ParseDefinitionList() };
+    }
+
+    private List<(Identifier, TypeName)> ParseDefinitionList()
+    {
         Expect(TokenKind.LeftParen);
         var definitions = new List<(Identifier, TypeName)>();
         do
@@ -220,7 +225,7 @@ public sealed partial class SqlParser
         }
         while (Accept(TokenKind.Comma));
         Expect(TokenKind.RightParen);
-        return source with { Alias = alias, Definitions = definitions };
+        return definitions;
     }
 
     /// <summary>True when an alias stands before this token and <c>(name type</c> behind.</summary>
@@ -244,10 +249,10 @@ public sealed partial class SqlParser
     private TableSource ParseRowsFrom(int position)
     {
         Expect(TokenKind.LeftParen);
-        var calls = new List<Expr>();
+        var calls = new List<FunctionSource>();
         do
         {
-            calls.Add(ParsePrimary());
+            calls.Add(new FunctionSource(ParsePrimary(), false) { Position = position, Definitions = Accept(Keyword.As) ? ParseDefinitionList() : [] });
         }
         while (Accept(TokenKind.Comma));
         Expect(TokenKind.RightParen);

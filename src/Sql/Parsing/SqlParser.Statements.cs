@@ -8,10 +8,13 @@ public sealed partial class SqlParser
     private Statement ParseTopStatement()
     {
         int start = _tokens[_at].Start;
+        _verb = _at;
         _highestParameter = 0;
         _questions = 0;
+        _unused.Clear();
         Statement statement = ParseStatementBody();
         ParseTail(statement);
+        statement.Unused = [.. _unused];
         statement.SourceStart = start;
         statement.SourceLength = PreviousEnd - start;
         statement.ParameterCount = Math.Max(_highestParameter, _questions);
@@ -36,6 +39,46 @@ public sealed partial class SqlParser
         {
             _at++;
             statement.OptionClause = ParseOptions();
+            CheckOptions(statement);
+        }
+    }
+
+    /// <summary>A clause has no effect; told once.</summary>
+    private void Unused(UnusedClause clause)
+    {
+        if (!_unused.Contains(clause))
+        {
+            _unused.Add(clause);
+        }
+    }
+
+    private DbException Unsupported(int position, string what) => ErrorAt(position, $"{what} is not supported", SqlStates.FeatureNotSupported);
+
+    /// <summary>BACKUP reads its options itself.</summary>
+    private void CheckOptions(Statement statement)
+    {
+        foreach (StatementOption option in statement is BackupStatement ? [] : statement.OptionClause)
+        {
+            switch (option.Name)
+            {
+                case StatementOptions.MotionRowMax or StatementOptions.OpcodeMax or "read_preference" or "forward":
+                    break;
+                case "timeout":
+                    Unused(UnusedClause.SchemaTimeout);
+                    break;
+                default:
+                    throw ErrorAt(option.Position, $"option \"{option.Name}\" not recognized", SqlStates.SyntaxError);
+            }
+
+            if (!ReferenceEquals(option, statement.OptionClause.First(other => other.Name == option.Name)))
+            {
+                throw ErrorAt(option.Position, $"option \"{option.Name}\" specified more than once", SqlStates.SyntaxError);
+            }
+
+            if (option.Value is not ParameterExpr)
+            {
+                StatementOptions.ValueOf(option, []);
+            }
         }
     }
 
@@ -70,6 +113,7 @@ public sealed partial class SqlParser
                     Keyword.Insert => ParseInsert(with),
                     Keyword.Update => ParseUpdate(with),
                     Keyword.Delete => ParseDelete(with),
+                    _ when IsWord("merge") => ParseMerge(with),
                     _ => new QueryStatement(ContinueQuery(with, null, position)) { Position = position },
                 };
             case Keyword.Insert:
@@ -79,14 +123,14 @@ public sealed partial class SqlParser
             case Keyword.Delete:
                 return ParseDelete(null);
             default:
-                return new QueryStatement(ParseQuery()) { Position = position };
+                return IsWord("merge") ? ParseMerge(null) : new QueryStatement(ParseQuery()) { Position = position };
         }
     }
 
     private Statement ParseStatementBody() => Word switch
     {
         Keyword.Select or Keyword.Values or Keyword.With or Keyword.Table or Keyword.Insert or Keyword.Update or Keyword.Delete => ParseDataStatement(),
-        Keyword.None when Kind == TokenKind.LeftParen => ParseDataStatement(),
+        Keyword.None when Kind == TokenKind.LeftParen || IsWord("merge") => ParseDataStatement(),
         Keyword.Begin or Keyword.Start or Keyword.Commit or Keyword.End or Keyword.Rollback or Keyword.Abort or Keyword.Savepoint or Keyword.Release => ParseTransaction(),
         Keyword.Set => ParseSet(),
         Keyword.Show => ParseShow(),
@@ -155,7 +199,12 @@ public sealed partial class SqlParser
             return ParseAuditPolicy();
         }
 
-        foreach (string verb in (ReadOnlySpan<string>)["reindex", "cluster", "merge", "reassign", "security", "import", "load", "refresh"])
+        if (IsWord("reindex"))
+        {
+            return ParseReindex();
+        }
+
+        foreach (string verb in (ReadOnlySpan<string>)["cluster", "reassign", "security", "import", "load", "refresh"])
         {
             if (IsWord(verb))
             {
@@ -291,6 +340,7 @@ public sealed partial class SqlParser
     private VacuumStatement ParseVacuum()
     {
         int position = Position;
+        Unused(IsWord("vacuum") ? UnusedClause.Vacuum : UnusedClause.Analyze);
         bool isVacuum = AcceptWord("vacuum");
         bool isAnalyze = !isVacuum;
         bool isVerbose = false;

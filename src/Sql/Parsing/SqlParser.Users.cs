@@ -39,6 +39,11 @@ public sealed partial class SqlParser
 
         if (AcceptWord("password"))
         {
+            if (AcceptWords("using", "ldap"))
+            {
+                throw Unsupported(_tokens[_at - 1].Start + 1, "LDAP authentication");
+            }
+
             return Accept(Keyword.Null)
                 ? options with { PasswordIsNull = true }
                 : options with { Password = StringValue() };
@@ -69,7 +74,36 @@ public sealed partial class SqlParser
             return options with { IsSuperuser = false };
         }
 
-        return ParseIgnoredUserOption(options);
+        return ParseRoleAttribute(options) ?? ParseIgnoredUserOption(options);
+    }
+
+    /// <summary>PostgreSQL's attributes of roles.</summary>
+    private UserOptions? ParseRoleAttribute(UserOptions options)
+    {
+        if (AcceptWord("createrole") || AcceptWord("nocreaterole"))
+        {
+            return options with { CanCreateRoles = IsPositive() };
+        }
+
+        if (AcceptWord("inherit") || AcceptWord("noinherit"))
+        {
+            return options with { Inherits = IsPositive() };
+        }
+
+        if (AcceptWord("bypassrls") || AcceptWord("nobypassrls"))
+        {
+            return options with { BypassesPolicies = IsPositive() };
+        }
+
+        if (AcceptWords("connection", "limit"))
+        {
+            return options with { ConnectionLimit = SignedInteger() };
+        }
+
+        return AcceptWords("valid", "until") ? options with { ValidUntil = StringValue() } : null;
+
+        // of the word that was just read
+        bool IsPositive() => char.ToLowerInvariant(_sql[_tokens[_at - 1].Start]) != 'n';
     }
 
     private PasswordMethod ParseMethod()
@@ -99,24 +133,12 @@ public sealed partial class SqlParser
 
     private UserOptions? ParseIgnoredUserOption(UserOptions options)
     {
-        foreach (string word in (ReadOnlySpan<string>)["createdb", "nocreatedb", "createrole", "nocreaterole", "inherit", "noinherit", "replication", "noreplication", "bypassrls", "nobypassrls"])
+        foreach (string word in (ReadOnlySpan<string>)["createdb", "nocreatedb", "replication", "noreplication"])
         {
             if (AcceptWord(word))
             {
                 return options with { Ignored = [.. options.Ignored, word] };
             }
-        }
-
-        if (AcceptWords("connection", "limit"))
-        {
-            SignedInteger();
-            return options with { Ignored = [.. options.Ignored, "connection limit"] };
-        }
-
-        if (AcceptWords("valid", "until"))
-        {
-            StringValue();
-            return options with { Ignored = [.. options.Ignored, "valid until"] };
         }
 
         if (Word == Keyword.In && (IsWord(in Peek(1), "role") || Peek(1).Keyword == Keyword.Group))
@@ -145,6 +167,7 @@ public sealed partial class SqlParser
             bool isSet = Word == Keyword.Set;
             _at++;
             string parameter = ParseSettingName();
+            IReadOnlyList<string> values = [];
             if (isSet)
             {
                 if (!Accept(Keyword.To))
@@ -152,10 +175,10 @@ public sealed partial class SqlParser
                     Expect(TokenKind.Equal);
                 }
 
-                ParseSettingValues();
+                values = ParseSettingValues();
             }
 
-            return new AlterUserStatement(name, isRole, UserOptions.None) { Position = position, SetParameter = parameter };
+            return new AlterUserStatement(name, isRole, UserOptions.None) { Position = position, SetParameter = parameter, ParameterValue = values.Count == 0 ? null : string.Join(", ", values) };
         }
 
         int start = _at;
@@ -188,11 +211,9 @@ public sealed partial class SqlParser
         int position = Position;
         bool isRevoke = Word != Keyword.Grant;
         _at++;
-        if (isRevoke)
-        {
-            AcceptWords("grant", "option", "for");
-            AcceptWords("admin", "option", "for");
-        }
+        string? notDone = isRevoke && AcceptWords("grant", "option", "for") ? "GRANT OPTION FOR"
+            : isRevoke && AcceptWords("admin", "option", "for") ? "ADMIN OPTION FOR"
+            : null;
 
         var words = new List<string>();
         do
@@ -201,6 +222,7 @@ public sealed partial class SqlParser
             if (Kind == TokenKind.LeftParen)
             {
                 ParenthesizedNames();
+                notDone = "a privilege on columns";
             }
         }
         while (Accept(TokenKind.Comma));
@@ -223,12 +245,13 @@ public sealed partial class SqlParser
         grant = grant with { Grantees = ParseGranteeList(), Position = position };
         if (Word == Keyword.With && Peek(1).Kind == TokenKind.Word)
         {
-            _at += 2;
+            _at++;
+            notDone = $"WITH {Label().ToUpperInvariant()} OPTION";
             ExpectWord("option");
         }
 
         AcceptBehavior();
-        return grant;
+        return grant with { NotDone = notDone };
     }
 
     private string ParsePrivilegeWord()
@@ -272,26 +295,25 @@ public sealed partial class SqlParser
         {
             _at++;
             ObjectKind all = AcceptWord("tables") ? ObjectKind.Table : AcceptWord("sequences") ? ObjectKind.Sequence : ObjectKind.Procedure;
-            if (all == ObjectKind.Procedure)
+            if (all == ObjectKind.Procedure && !AcceptWord("functions") && !AcceptWord("routines"))
             {
-                Label();
+                ExpectWord("procedures");
             }
 
             Expect(Keyword.In);
             ExpectWord("schema");
-            ObjectNameList();
-            return grant with { Kind = all, IsAllInSchema = true };
+            return grant with { Kind = all, IsAllInSchema = true, Objects = ObjectNameList() };
         }
 
         ObjectKind kind = ParseGrantKind() ?? ObjectKind.Table;
         var objects = new List<ObjectName>();
-        List<TypeName>? types = null;
+        var types = new Dictionary<ObjectName, List<TypeName>>();
         do
         {
             objects.Add(ParseObjectName());
             if (kind is ObjectKind.Procedure or ObjectKind.Function && Kind == TokenKind.LeftParen)
             {
-                types = ParseTypeList();
+                types[objects[^1]] = ParseTypeList();
             }
         }
         while (Accept(TokenKind.Comma));

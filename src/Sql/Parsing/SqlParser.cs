@@ -15,7 +15,7 @@ namespace Picodata.Sql.Parsing;
 public sealed partial class SqlParser
 {
     /// <summary>Greatest height of a syntax tree, and of nesting in the text.</summary>
-    public const int MaxDepth = 800;
+    public const int MaxDepth = 4096;
 
     /// <summary>Longest text in UTF-16 units.</summary>
     public const int MaxLength = 256 << 20;
@@ -26,6 +26,7 @@ public sealed partial class SqlParser
     private int _depth;
     private int _height;
     private int _highestParameter;
+    private readonly List<UnusedClause> _unused = [];
     private int _questions;
 
     private SqlParser(string sql, Token[] tokens)
@@ -93,6 +94,7 @@ public sealed partial class SqlParser
                     tokens = larger;
                 }
 
+                RunningStatement.ThrowIfCancelled(count);
                 tokens[count] = lexer.Next();
                 if (tokens[count].Kind == TokenKind.End)
                 {
@@ -176,7 +178,7 @@ public sealed partial class SqlParser
     {
         if (Kind != TokenKind.End)
         {
-            _at++;
+            RunningStatement.ThrowIfCancelled(++_at);
         }
     }
 
@@ -453,7 +455,7 @@ public sealed partial class SqlParser
     private DbException TooDeep() =>
         new(SqlStates.StatementTooComplex, "stack depth limit exceeded", hint: $"the statement nests deeper than {MaxDepth} levels", position: TextPosition.InCharacters(_sql, Position));
 
-    private DbException SyntaxError() => SyntaxError(in _tokens[_at]);
+    private DbException SyntaxError() => MissingClause() ?? SyntaxError(in _tokens[_at]);
 
     private DbException SyntaxError(in Token token) => new(
         SqlStates.SyntaxError,

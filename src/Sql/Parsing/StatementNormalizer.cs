@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Numerics;
 using Picodata.Core;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Parsing;
 
@@ -41,7 +42,7 @@ public sealed class StatementNormalizer
             _text[at++] = '\u0001';
             foreach (ExtractedLiteral literal in _literals)
             {
-                _text[at++] = literal.Type == SqlType.Int8 ? 'i' : literal.Type == SqlType.Numeric ? 'n' : 's';
+                _text[at++] = literal.Type == SqlType.Int4 ? 'i' : literal.Type == SqlType.Int8 ? 'l' : literal.Type == SqlType.Numeric ? 'n' : 's';
             }
 
             return _text.AsSpan(0, at);
@@ -122,7 +123,8 @@ public sealed class StatementNormalizer
     {
         if (kind == TokenKind.Integer && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long value))
         {
-            return TakeLiteral(new ExtractedLiteral(Datum.Int(value), SqlType.Int8));
+            // the type of 2147483648 depends on its sign, and that of 1024 * 1024 on the product
+            return value != -(long)int.MinValue && !FollowsLiteralAndOperator() && TakeLiteral(new ExtractedLiteral(Datum.Int(value), NarrowIntegers.OfLiteral(value)));
         }
 
         int point = text.IndexOf('.');
@@ -135,6 +137,8 @@ public sealed class StatementNormalizer
         var number = new Numeric(BigInteger.Parse(digits, NumberStyles.None, CultureInfo.InvariantCulture), text.Length - point - 1);
         return TakeLiteral(new ExtractedLiteral(Datum.Numeric(number), SqlType.Numeric));
     }
+
+    private bool FollowsLiteralAndOperator() => Text is [.. var before, ' ', '*' or '+' or '-'] && before.TrimEnd("0123456789") is [.., '$'];
 
     private bool TakeLiteral(ExtractedLiteral literal)
     {

@@ -15,6 +15,9 @@ public abstract record Statement : SyntaxNode
     /// <summary>Picodata's <c>OPTION(name = value, ...)</c>, names in lower case.</summary>
     public IReadOnlyList<StatementOption> OptionClause { get; internal set; } = [];
 
+    /// <summary>What was said and has no effect: the client is told.</summary>
+    public IReadOnlyList<UnusedClause> Unused { get; internal set; } = [];
+
     /// <summary><c>WAIT APPLIED LOCALLY</c>: true; GLOBALLY or nothing: false.</summary>
     public bool WaitsLocally { get; internal set; }
 }

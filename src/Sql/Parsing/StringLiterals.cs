@@ -18,6 +18,11 @@ internal static class StringLiterals
         ReadOnlySpan<char> raw = sql.AsSpan(token.Start, token.Length);
         if (token.Kind == TokenKind.QuotedWord)
         {
+            if (raw[0] != '"')
+            {
+                return UnicodeEscapes.OfToken(sql, in token);
+            }
+
             ReadOnlySpan<char> inner = raw[1..^1];
             return inner.Contains('"') ? inner.ToString().Replace("\"\"", "\"") : inner.ToString();
         }
@@ -33,6 +38,8 @@ internal static class StringLiterals
         {
             case TokenKind.EscapeString:
                 return Unescape(sql, raw[2..^1], token.Start + 2);
+            case TokenKind.String when raw[0] is 'u' or 'U':
+                return UnicodeEscapes.OfToken(sql, in token);
             case TokenKind.DollarString:
                 int quote = raw[1..].IndexOf('$') + 2;
                 return raw[quote..^quote].ToString();
@@ -78,7 +85,10 @@ internal static class StringLiterals
             }
         }
 
-        return text.ToString();
+        string value = text.ToString();
+        return UnicodeEscapes.IsPaired(value)
+            ? value
+            : throw new DbException(SqlStates.SyntaxError, "invalid Unicode surrogate pair", position: TextPosition.InCharacters(sql, start));
     }
 
     private static int Escape(string sql, ReadOnlySpan<char> inner, int at, int start, StringBuilder text)

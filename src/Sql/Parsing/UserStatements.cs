@@ -22,7 +22,19 @@ public sealed record UserOptions
 
     public bool? IsSuperuser { get; init; }
 
-    /// <summary>Other words of PostgreSQL's that mean nothing here (CREATEDB, INHERIT, ...), in lower case.</summary>
+    public bool? CanCreateRoles { get; init; }
+
+    public bool? Inherits { get; init; }
+
+    public bool? BypassesPolicies { get; init; }
+
+    /// <summary>CONNECTION LIMIT.</summary>
+    public long? ConnectionLimit { get; init; }
+
+    /// <summary>VALID UNTIL: a moment as text.</summary>
+    public string? ValidUntil { get; init; }
+
+    /// <summary>Other words of PostgreSQL's that mean nothing here (CREATEDB, REPLICATION), in lower case.</summary>
     public IReadOnlyList<string> Ignored { get; init; } = [];
 
     /// <summary>IN ROLE / ROLE lists.</summary>
@@ -34,8 +46,11 @@ public sealed record AlterUserStatement(string Name, bool IsRole, UserOptions Op
     /// <summary>RENAME TO, else null.</summary>
     public string? NewName { get; init; }
 
-    /// <summary>ALTER USER u SET/RESET parameter: kept nowhere; name or null.</summary>
+    /// <summary>ALTER USER u SET/RESET parameter: its name, <c>all</c>, or null.</summary>
     public string? SetParameter { get; init; }
+
+    /// <summary>Of SET; null for RESET and TO DEFAULT.</summary>
+    public string? ParameterValue { get; init; }
 }
 
 /// <summary>
@@ -45,10 +60,13 @@ public sealed record AlterUserStatement(string Name, bool IsRole, UserOptions Op
 /// </summary>
 public sealed record GrantStatement(bool IsRevoke, IReadOnlyList<string> Privileges, ObjectKind? Kind, IReadOnlyList<ObjectName> Objects, IReadOnlyList<string> Roles, IReadOnlyList<string> Grantees) : Statement
 {
-    /// <summary>ON ALL TABLES IN SCHEMA.</summary>
+    /// <summary>ON ALL TABLES IN SCHEMA; the objects are the schemas then.</summary>
     public bool IsAllInSchema { get; init; }
 
-    public IReadOnlyList<TypeName>? ArgumentTypes { get; init; }
+    public IReadOnlyDictionary<ObjectName, List<TypeName>> ArgumentTypes { get; init; } = new Dictionary<ObjectName, List<TypeName>>();
+
+    /// <summary>What was said besides and is not done here: <c>WITH GRANT OPTION</c>, columns; or null.</summary>
+    public string? NotDone { get; init; }
 }
 
 /// <summary>ALTER SYSTEM SET p = v (Value null: DEFAULT) or RESET p (IsReset; name <c>all</c> for all). Tier null: no FOR clause.</summary>

@@ -35,6 +35,9 @@ internal static class Conditions
             case BoundOr alternatives when AsInList(alternatives) is BoundInList list:
                 terms.Add(list);
                 return;
+            case BoundOr alternatives when Disjunctions.Factor(alternatives) is { } factored:
+                Split(factored, terms);
+                return;
             default:
                 terms.Add(condition);
                 return;
@@ -103,8 +106,26 @@ internal static class Conditions
     };
 
     /// <summary>True when the function may give another value in each row or have effects.</summary>
-    public static bool IsVolatile(BoundExpression e) =>
-        ExpressionRewriter.Any(e, n => n is BoundCall { Function.Volatility: Volatility.Volatile } or BoundSetReturning);
+    public static bool IsVolatile(BoundExpression e) => ExpressionRewriter.Any(
+        e, n => n is BoundCall { Function.Volatility: Volatility.Volatile } or BoundSetReturning || (n is BoundSubquery inner && IsVolatile(inner.Query)));
+
+    /// <summary>True when the query calls a volatile function anywhere.</summary>
+    public static bool IsVolatile(BoundQuery query)
+    {
+        bool found = false;
+        QueryWalker.Visit(query, n => found |= n is BoundCall { Function.Volatility: Volatility.Volatile });
+        return found;
+    }
+
+    /// <summary>True when no value of a column makes the condition fail, so that it may see rows that the query never shows.</summary>
+    public static bool CannotFail(BoundExpression e) => !ExpressionRewriter.Any(e, n => n switch
+    {
+        BoundColumn or BoundRelabel or BoundComparison or BoundDistinctFrom or BoundInList or BoundRow => false,
+        BoundAnd or BoundOr or BoundNot or BoundIsNull or BoundIsBool or BoundQuantified { Comparison: not null } => false,
+        BoundCall { Operator: "=" or "<>" or "<" or "<=" or ">" or ">=" } => false,
+        BoundCast { IsExplicit: false, Operand.Type.Kind: DatumKind.Int, TypeModifier: < 0 } cast when cast.Type != SqlType.Oid_ => false,
+        _ => ExpressionRewriter.Any(n, part => part is BoundColumn or BoundSubquery) || IsVolatile(n),
+    });
 
     public static bool HasSubquery(BoundExpression e) => ExpressionRewriter.Any(e, n => n is BoundSubquery);
 
@@ -115,7 +136,7 @@ internal static class Conditions
         BoundAnd and => and.Operands.Any(o => RejectsNulls(o, ranges)),
         BoundOr or => or.Operands.All(o => RejectsNulls(o, ranges)),
         BoundIsNull { Negated: true } test => IsNullIfNull(test.Operand, ranges),
-        BoundIsBool { Negated: false, Value: not null } test => RejectsNulls(test.Operand, ranges) || IsNullIfNull(test.Operand, ranges),
+        BoundIsBool { Negated: false, Value: not null } test => (test.Value == true && RejectsNulls(test.Operand, ranges)) || IsNullIfNull(test.Operand, ranges),
         BoundInList { Negated: false } list => IsNullIfNull(list.Operand, ranges),
         BoundQuantified { IsAll: false, Comparison: not null } q => IsNullIfNull(q.Left, ranges),
         BoundNot not => IsNullIfNull(not.Operand, ranges),

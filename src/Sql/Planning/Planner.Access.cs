@@ -9,7 +9,11 @@ public sealed partial class Planner
     private const double RowCost = 1, DescentCost = 3, FilterCost = 0.1;
 
     /// <summary>What conditions say about one column: values that it must equal, lists, bounds.</summary>
-    private readonly record struct ColumnTerm(int Ordinal, ComparisonOperator Operator, BoundExpression Value, IReadOnlyList<BoundExpression>? In, bool IsArray, BoundExpression Source);
+    private readonly record struct ColumnTerm(int Ordinal, ComparisonOperator Operator, BoundExpression Value, IReadOnlyList<BoundExpression>? In, bool IsArray, BoundExpression Source)
+    {
+        /// <summary>Of a row comparison: the columns and values behind this one.</summary>
+        public (int Ordinal, BoundExpression Value)[]? Further { get; init; }
+    }
 
     /// <summary>The best access to a table under conditions that read no other unit.</summary>
     private Access ChooseAccess(BoundTableSource table, IReadOnlyList<BoundExpression> conditions, OrderWish? wish)
@@ -21,7 +25,7 @@ public sealed partial class Planner
         }
 
         double rows = Math.Max(1, estimateRows(table.Table.SpaceId));
-        double passing = conditions.Aggregate(rows, (r, c) => r * Selectivity.Of(c, rows));
+        double passing = wish is null ? rows : rows * ShareOf(conditions, rows);
         bool isOrderable = wish is not null && IsPrimaryOrder(table, wish, terms, out _);
         var best = new Access
         {
@@ -117,6 +121,7 @@ public sealed partial class Planner
         var terms = new List<ColumnTerm>(conditions.Count);
         foreach (BoundExpression condition in conditions)
         {
+            AddImpliedBounds(condition, range, terms);
             switch (condition)
             {
                 case BoundComparison { Operator: not ComparisonOperator.NotEqual } c:
@@ -173,11 +178,11 @@ public sealed partial class Planner
 
             equal.Add(terms[term].Value);
             answered.Add(terms[term].Source);
-            scanned *= part == 0 ? Selectivity.OfIndexEqual(rows) : Selectivity.OfFurtherPart;
+            scanned *= KnownShare(terms[term].Source, rows) ?? (part == 0 ? Selectivity.OfIndexEqual(rows) : Selectivity.OfFurtherPart);
         }
 
         bool isWhole = index.IsUnique && part == index.Parts.Count;
-        IndexRange range = part < index.Parts.Count ? NextPart(index.Parts[part], terms, equal, answered, rows, ref scanned) : new IndexRange(equal);
+        IndexRange range = part < index.Parts.Count ? NextPart(index, terms, equal, answered, rows, ref scanned) : new IndexRange(equal);
         scanned = isWhole ? 1 : Math.Max(1, scanned);
         bool isMany = range.In is not null || range.InArray is not null;
         bool reverse = false;
@@ -185,7 +190,7 @@ public sealed partial class Planner
 
         passing = Math.Min(passing, scanned);
         double read = ordered && wish!.Limit < passing ? Math.Min(scanned, wish.Limit * scanned / Math.Max(1, passing)) : scanned;
-        int others = conditions.Count - answered.Count;
+        int others = Math.Max(0, conditions.Count - answered.Count);
         return new Access
         {
             Index = index,
@@ -200,15 +205,16 @@ public sealed partial class Planner
     }
 
     /// <summary>A list or bounds on the first part without an equality.</summary>
-    private static IndexRange NextPart(
-        IndexPart part, List<ColumnTerm> terms, List<BoundExpression> equal, List<BoundExpression> answered, double rows, ref double scanned)
+    private IndexRange NextPart(
+        TableIndex index, List<ColumnTerm> terms, List<BoundExpression> equal, List<BoundExpression> answered, double rows, ref double scanned)
     {
+        IndexPart part = index.Parts[equal.Count];
         foreach (ColumnTerm term in terms)
         {
             if (term.Ordinal == part.Ordinal && (term.In is not null || term.IsArray))
             {
                 answered.Add(term.Source);
-                scanned *= Math.Min(1, (term.In?.Count ?? 10) * (equal.Count == 0 ? Selectivity.OfIndexEqual(rows) : Selectivity.OfFurtherPart));
+                scanned *= KnownShare(term.Source, rows) ?? Math.Min(1, (term.In?.Count ?? 10) * (equal.Count == 0 ? Selectivity.OfIndexEqual(rows) : Selectivity.OfFurtherPart));
                 return new IndexRange(equal, term.In, term.IsArray ? term.Value : null);
             }
         }
@@ -225,11 +231,11 @@ public sealed partial class Planner
             bool inclusive = term.Operator is ComparisonOperator.GreaterOrEqual or ComparisonOperator.LessOrEqual;
             if (isLower && lower is null)
             {
-                lower = new ScanBound(term.Value, inclusive);
+                lower = new ScanBound(term.Value, inclusive) { Further = FurtherValues(term, index, equal.Count) };
             }
             else if (!isLower && upper is null)
             {
-                upper = new ScanBound(term.Value, inclusive);
+                upper = new ScanBound(term.Value, inclusive) { Further = FurtherValues(term, index, equal.Count) };
             }
             else
             {
@@ -237,9 +243,9 @@ public sealed partial class Planner
             }
 
             answered.Add(term.Source);
-            scanned *= Selectivity.OfRange;
         }
 
+        scanned *= ShareOf(answered.Skip(equal.Count), rows);
         return new IndexRange(equal, null, null, lower, upper);
     }
 
@@ -252,6 +258,9 @@ public sealed partial class Planner
         reverse = false;
         bool isSet = false;
         int part = 0;
+
+        // a unique key settles the order of its own table's columns, not of those that are joined to it
+        bool areAllOwn = wish.Keys.All(key => OwnColumn(key.Expression, table.Range) is not null);
         foreach (BoundSortKey key in wish.Keys)
         {
             if (OwnColumn(key.Expression, table.Range) is not { } column)
@@ -271,7 +280,7 @@ public sealed partial class Planner
 
             if (part >= index.Parts.Count)
             {
-                return isSet && index.IsUnique && index.Parts.All(p => !table.Table.Columns[p.Ordinal].IsNullable);
+                return areAllOwn && isSet && index.IsUnique && index.Parts.All(p => !table.Table.Columns[p.Ordinal].IsNullable);
             }
 
             if (index.Parts[part].Ordinal != column.Column)
@@ -320,7 +329,23 @@ public sealed partial class Planner
 
         BoundExpression? filter = Conditions.Join(rest) is { } condition2 ? Translate(condition2, layout) : null;
         PlanNode node = ScanNode(table, access, ordinals, filter);
+        if (rest.Exists(Conditions.IsNever))
+        {
+            node = new EmptyNode(node.Columns);
+        }
+        else if (table.Policy is not null && node is TableScanNode scan)
+        {
+            node = scan with { Guards = CountGuards(table.Policy, rest) };
+        }
+
         return new Built(node with { Estimate = new PlanEstimate(unit.Rows, access.Cost) }, layout);
+    }
+
+    private static int CountGuards(BoundExpression policy, List<BoundExpression> conditions)
+    {
+        var guards = new List<BoundExpression>();
+        Conditions.Split(policy, guards);
+        return conditions.Count(guards.Contains);
     }
 
     private PlanNode ScanNode(BoundTableSource table, Access access, List<int> ordinals, BoundExpression? filter)
@@ -346,5 +371,5 @@ public sealed partial class Planner
         return new IndexScanNode(table.Table, table.Range.Alias, access.Index, range, access.IsDescending, ordinals, filter);
     }
 
-    private ScanBound? Bound(ScanBound? bound, Layout empty) => bound is null ? null : bound with { Value = Translate(bound.Value, empty) };
+    private ScanBound? Bound(ScanBound? bound, Layout empty) => bound is null ? null : bound with { Value = Translate(bound.Value, empty), Further = [.. bound.Further.Select(e => Translate(e, empty))] };
 }

@@ -15,16 +15,18 @@ public sealed partial class Planner
 
         public Dictionary<BoundRange, int> UnitOf { get; } = new(ReferenceEqualityComparer.Instance);
 
-        /// <summary>True below the side of an outer join whose rows may be missing.</summary>
-        public bool IsNullable { get; init; }
+        public JoinSide Side { get; init; }
+
+        /// <summary>FROM items that it will have when no further subquery is merged.</summary>
+        public int Leaves { get; set; }
     }
 
     /// <summary>What a FROM became.</summary>
     private readonly record struct FromPlan(Built Built, double Rows, double Cost, bool IsOrdered);
 
-    private FromPlan PlanFrom(BoundSource? from, IReadOnlyList<BoundExpression> conditions, OrderWish? wish, bool isNullable = false)
+    private FromPlan PlanFrom(BoundSource? from, IReadOnlyList<BoundExpression> conditions, OrderWish? wish, JoinSide side = JoinSide.None)
     {
-        var block = new Block { IsNullable = isNullable };
+        var block = new Block { Side = side, Leaves = CountLeaves(from) };
         foreach (BoundExpression condition in conditions)
         {
             AddTerms(block, condition);
@@ -32,13 +34,20 @@ public sealed partial class Planner
 
         if (from is not null)
         {
-            Flatten(from, block);
+            Flatten(PostponeLeftJoins(from, block.Terms), block);
         }
 
-        List<SemiJoin> semis = isNullable ? [] : TakeSemiJoins(block);
+        JoinSubqueryValues(block);
+        List<SemiJoin> semis = side == JoinSide.Nullable ? [] : TakeSemiJoins(block);
         AddImplied(block);
         semis = semis.ConvertAll(semi => IsSpread(semi.From) ? semi with { Inner = [.. semi.Inner, .. Implied(block.Terms, semi.Conditions, column => !block.UnitOf.ContainsKey(column.Range))] } : semi);
         (List<Conjunct> conjuncts, bool isNever) = Distribute(block);
+        wish = wish is null ? null : wish with { Keys = [.. wish.Keys.Select(key => key with { Expression = Substitute(key.Expression) })] };
+        if (block.Units is [var only])
+        {
+            only.Wish = wish;
+        }
+
         PlanUnits(block);
         FromPlan plan = block.Units.Count == 0 ? new FromPlan(new Built(new OneRowNode { Estimate = new PlanEstimate(1, 0) }, new Layout(0)), 1, 0, true) : JoinUnits(block, conjuncts, wish);
         if (block.Units.Count == 0 && conjuncts.Count > 0)
@@ -101,6 +110,7 @@ public sealed partial class Planner
 
     private void Flatten(BoundSource source, Block block)
     {
+        Execution.StackGuardEvaluator.Ensure();
         switch (source)
         {
             case BoundJoin { Kind: JoinKind.Inner or JoinKind.Cross } join:
@@ -112,7 +122,7 @@ public sealed partial class Planner
                 FlattenOuter(join, block);
                 break;
             case BoundTableSource table:
-                AddUnit(block, new Unit { Table = table, Ranges = [table.Range] });
+                AddUnit(block, Unit.Of(table));
                 break;
             case BoundSubquerySource subquery:
                 FlattenSubquery(subquery.Range, subquery.Query, block);
@@ -121,14 +131,14 @@ public sealed partial class Planner
                 FlattenSubquery(reference.Range, query, block);
                 break;
             case BoundLeaf leaf:
-                AddUnit(block, new Unit { Ranges = [leaf.Range], Plan = unit => leaf is BoundVirtualSource source ? PlanVirtual(source, unit) : PlanLeaf(leaf) });
+                AddUnit(block, LeafUnit(leaf.Range, unit => leaf is BoundVirtualSource source ? PlanVirtual(source, unit) : PlanLeaf(leaf)));
                 break;
         }
     }
 
-    private static void AddUnit(Block block, Unit unit)
+    private void AddUnit(Block block, Unit unit)
     {
-        if (block.Units.Count >= 62)
+        if (block.Units.Count >= MostUnits)
         {
             throw new DbException(SqlStates.StatementTooComplex, "a query block cannot join more than 62 tables");
         }
@@ -136,6 +146,7 @@ public sealed partial class Planner
         foreach (BoundRange range in unit.Ranges)
         {
             block.UnitOf[range] = block.Units.Count;
+            joinedRanges.Add(range);
         }
 
         block.Units.Add(unit);
@@ -144,13 +155,14 @@ public sealed partial class Planner
     /// <summary>A plain subquery is merged into its parent; anything else is a unit.</summary>
     private void FlattenSubquery(BoundRange range, BoundQuery query, Block block)
     {
-        if (query.Body is BoundSelect select && CanMerge(query, select, block.IsNullable))
+        if (query.Body is BoundSelect select && ShouldMerge(range, query, select, block))
         {
+            block.Leaves += CountLeaves(select.From) - 1;
             substitutions[range] = select.Targets.Select(t => t.Expression).ToArray();
             AddTerms(block, select.Where);
             if (select.From is not null)
             {
-                Flatten(select.From, block);
+                Flatten(PostponeLeftJoins(select.From, block.Terms), block);
             }
 
             for (int i = 0; i < block.Terms.Count; i++)
@@ -166,30 +178,12 @@ public sealed partial class Planner
             return;
         }
 
-        AddUnit(block, new Unit { Ranges = [range], Plan = _ => PlanSubquerySource(range, query) });
-    }
-
-    private static bool CanMerge(BoundQuery query, BoundSelect select, bool isNullable) =>
-        query.Limit is null && query.Offset is null && query.Ctes.Count == 0 && query.LockedTables.Count == 0
-        && !select.IsGrouped && !select.IsDistinct && select.DistinctOn.Count == 0 && !select.HasWindows && !select.HasSetReturning
-        && (!isNullable || (select.From is not null && select.Targets.All(t => t.Expression is BoundColumn)))
-        && select.Targets.All(t => !Conditions.IsVolatile(t.Expression));
-
-    private Built PlanSubquerySource(BoundRange range, BoundQuery query)
-    {
-        PlanNode node = PlanQuery(query, false, i => IsUsed(range, i));
-        var layout = new Layout(range.Columns.Count);
-        for (int i = 0; i < range.Columns.Count; i++)
-        {
-            layout.Add(new BoundColumn(range, i, range.Columns[i].Type));
-        }
-
-        return new Built(node, layout);
+        AddUnit(block, LeafUnit(range, unit => PlanSubquerySource(range, query, unit)));
     }
 
     private void FlattenOuter(BoundJoin join, Block block)
     {
-        List<BoundRange> left = RangesOf(join.Left), right = RangesOf(join.Right);
+        List<BoundRange> left = RangesWithin(join.Left), right = RangesWithin(join.Right);
         bool rejectsLeft = block.Terms.Exists(t => Conditions.RejectsNulls(t, left.Contains));
         bool rejectsRight = block.Terms.Exists(t => Conditions.RejectsNulls(t, right.Contains));
         JoinKind kind = join.Kind switch
@@ -209,7 +203,7 @@ public sealed partial class Planner
             return;
         }
 
-        AddUnit(block, new Unit { Ranges = [.. left, .. right], Plan = unit => PlanOuterJoin(join, kind, left, right, unit) });
+        AddUnit(block, new Unit { Ranges = [.. left, .. right], Plan = unit => PlanOuterJoin(join, kind, left, right, unit, block.Side == JoinSide.Nullable) });
     }
 
     private static List<BoundRange> RangesOf(BoundSource source)
@@ -224,7 +218,7 @@ public sealed partial class Planner
             }
             else if (s is BoundLeaf leaf)
             {
-                ranges.Add(leaf.Range);
+                ranges.AddRange(leaf.Range.WithPresence());
             }
         }
 
@@ -246,6 +240,11 @@ public sealed partial class Planner
             }
 
             long mask = MaskOf(term, block);
+            if (mask == 0 && Conditions.IsVolatile(term))
+            {
+                mask = (1L << block.Units.Count) - 1; // asked for each joined row
+            }
+
             int unit = mask == 0 ? 0 : System.Numerics.BitOperations.TrailingZeroCount(mask);
             if (block.Units.Count > 0 && (mask & (mask - 1)) == 0)
             {
@@ -253,7 +252,7 @@ public sealed partial class Planner
             }
             else
             {
-                joins.Add(new Conjunct(term, mask));
+                joins.Add(new Conjunct(term, mask, term is BoundOr or ? AddFiltersOf(or, mask, block) : 1));
             }
         }
 
@@ -339,7 +338,8 @@ public sealed partial class Planner
         switch (leaf)
         {
             case BoundCteSource source:
-                PlannedCte cte = ctes[source.Cte];
+                PlannedCte cte = ctes.GetValueOrDefault(source.Cte) ?? throw new DbException(
+                    SqlStates.FeatureNotSupported, $"an aggregate of an outer query cannot read the inner WITH item \"{source.Cte.Name}\"");
                 return WithLayout(new CteScanNode(cte.Id, source.Cte.Name, cte.Columns) { Estimate = new PlanEstimate(cte.Rows, cte.Rows) }, leaf.Range);
             case BoundFunctionSource source:
                 return PlanFunction(source);

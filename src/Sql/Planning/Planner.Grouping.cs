@@ -9,6 +9,7 @@ public sealed partial class Planner
 {
     private Built PlanGrouping(BoundSelect select, List<BoundTarget> targets, Built input, bool isSorted)
     {
+        targets = [.. targets, .. select.OuterAggregates.Select(a => new BoundTarget(a.Call, new ResultColumn(a.Column.Name, a.Call.Type)))];
         var layout = new Layout { KeepsConstants = select.GroupingSets.Count > 0 };
         var keys = new List<PlanOutput>();
         foreach (BoundExpression key in select.GroupBy)
@@ -29,8 +30,9 @@ public sealed partial class Planner
         }
 
         IReadOnlyList<int>[] groupings = select.GroupingSets.Count == 0 ? [] : CollectGroupings(select, targets, layout);
+        MapOuterAggregates(select, layout);
         PlanEstimate below = input.Node.Estimate;
-        double groups = keys.Count == 0 ? 1 : Math.Max(1, Math.Min(below.Rows, Math.Max(10, below.Rows * 0.2)));
+        double groups = keys.Count == 0 ? 1 : Math.Max(1, Math.Min(below.Rows, KnownGroups(select.GroupBy) ?? Math.Max(10, below.Rows * 0.2)));
         bool sorted = keys.Count > 0 && isSorted && select.GroupingSets.Count == 0;
         var node = new AggregateNode(input.Node, keys, calls, sorted)
         {
@@ -38,6 +40,7 @@ public sealed partial class Planner
             Groupings = groupings,
             Estimate = new PlanEstimate(groups, below.Cost + (below.Rows * (sorted ? 0.5 : 1.5))),
         };
+        ForgetMerged(select.From);
         var built = new Built(node, layout);
         if (select.Having is null)
         {
@@ -47,6 +50,21 @@ public sealed partial class Planner
         var terms = new List<BoundExpression>();
         Conditions.Split(select.Having, terms);
         return Filter(built, terms);
+    }
+
+    private void MapOuterAggregates(BoundSelect select, Layout layout)
+    {
+        foreach ((BoundColumn column, BoundExpression call) in select.OuterAggregates)
+        {
+            if (layout.Find(call) is var slot and >= 0)
+            {
+                layout.Map(column, slot);
+            }
+            else
+            {
+                substitutions[column.Range] = [Translate(call, layout)]; // GROUPING without sets is a constant
+            }
+        }
     }
 
     /// <summary>GROUPING calls get slots behind the aggregates; returns their arguments as places of keys.</summary>
@@ -72,6 +90,12 @@ public sealed partial class Planner
         return [.. found];
     }
 
+    /// <summary>Lists of DISTINCT values are sorted, as PostgreSQL's are.</summary>
+    private static IEnumerable<BoundSortKey> OrderOf(BoundAggregate call) =>
+        call is { IsDistinct: true, OrderBy.Count: 0 } && call.Function.Name.EndsWith("_agg", StringComparison.Ordinal)
+            ? [new BoundSortKey(call.Arguments[0], false, false)]
+            : call.OrderBy;
+
     private void CollectAggregates(BoundExpression e, Layout input, Layout output, List<AggregateCall> calls) =>
         ExpressionRewriter.Visit(e, node =>
         {
@@ -83,14 +107,15 @@ public sealed partial class Planner
             if (output.Find(aggregate) < 0)
             {
                 output.Add(aggregate);
+                int direct = output.KeepsConstants && aggregate.Function.Definition.IsOrderedSet ? aggregate.Arguments.Count - aggregate.OrderBy.Count : 0;
                 calls.Add(new AggregateCall(
                     aggregate.Function,
-                    aggregate.Arguments.Select(a => Translate(a, input)).ToArray(),
+                    aggregate.Arguments.Select((a, i) => Translate(a, i < direct ? output : input)).ToArray(),
                     aggregate.IsDistinct,
                     aggregate.Filter is null ? null : Translate(aggregate.Filter, input),
-                    aggregate.OrderBy.Select(k => Translate(k, input)).ToArray(),
+                    OrderOf(aggregate).Select(k => Translate(k, input)).ToArray(),
                     aggregate.Function.Name,
-                    aggregate.Type));
+                    aggregate.Type) { KeyArguments = direct });
             }
 
             return false;
@@ -101,7 +126,7 @@ public sealed partial class Planner
     /// </summary>
     private FromPlan? MinMaxInput(BoundSelect select, List<BoundTarget> targets)
     {
-        if (!select.IsGrouped || select.GroupBy.Count > 0 || select.Having is not null || select.From is not BoundTableSource table || targets.Count != 1
+        if (!select.IsGrouped || select.GroupBy.Count > 0 || select.OuterAggregates.Count > 0 || select.Having is not null || select.From is not BoundTableSource table || targets.Count != 1
             || targets[0].Expression is not BoundAggregate { Function.Name: "min" or "max", Filter: null, Arguments: [BoundColumn column] } call)
         {
             return null;
@@ -111,7 +136,7 @@ public sealed partial class Planner
         BoundExpression notNull = new BoundIsNull(column, true);
         bool isNullable = table.Table.Columns[column.Column].IsNullable;
         List<BoundExpression> conditions = [.. select.Where is null ? Array.Empty<BoundExpression>() : [select.Where], .. isNullable ? [notNull] : Array.Empty<BoundExpression>()];
-        if (select.Where is not null && Conditions.HasSubquery(select.Where))
+        if ((select.Where is not null && Conditions.HasSubquery(select.Where)) || (table.Policy is not null && Conditions.HasSubquery(table.Policy)))
         {
             return null;
         }
@@ -162,6 +187,7 @@ public sealed partial class Planner
 
     private Built PlanWindow(BoundWindow window, List<BoundWindowCall> group, Built input)
     {
+        input = ExpandSets([.. window.PartitionBy, .. window.OrderBy.Select(key => key.Expression)], input);
         Layout layout = Layout.Join(input.Layout, new Layout(0));
         var calls = new List<WindowCall>();
         BoundSortKey[] order = window.OrderBy.Select(k => Translate(k, input.Layout)).ToArray();

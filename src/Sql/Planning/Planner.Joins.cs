@@ -13,7 +13,11 @@ public sealed partial class Planner
     /// <summary>A question to another instance: what some hundred rows cost that come by themselves.</summary>
     private const double RoundTripCost = 300;
 
-    private enum JoinMethod { Scan, Lookup, Hash, Loop }
+    /// <summary>A table of fewer rows is cheap to join in any way.</summary>
+    private const double FewRows = 100;
+
+    /// <summary>Hash keeps the joined unit in memory; HashBefore the rows that were joined before it.</summary>
+    private enum JoinMethod { Scan, Lookup, Range, Hash, HashBefore, Loop }
 
     /// <summary>A partial join order: the path before and the unit that is joined last.</summary>
     private sealed record JoinPath(
@@ -46,7 +50,7 @@ public sealed partial class Planner
         Unit unit = block.Units[index];
         if (unit.Table is null)
         {
-            return new JoinPath(null, index, JoinMethod.Scan, null, [], 1L << index, unit.Rows, unit.Cost, false);
+            return new JoinPath(null, index, JoinMethod.Scan, null, [], 1L << index, unit.Rows, unit.Cost, unit.IsOrdered);
         }
 
         Access access = ChooseAccess(unit.Table, unit.Local, wish);
@@ -57,7 +61,7 @@ public sealed partial class Planner
         else
         {
             unit.BaseRows = Math.Max(1, estimateRows(unit.Table.Table.SpaceId));
-            unit.Rows = Math.Max(1, Math.Min(access.Scanned, unit.Local.Aggregate(unit.BaseRows, (rows, c) => rows * Selectivity.Of(c, unit.BaseRows))));
+            unit.Rows = Math.Max(1, Math.Min(access.Scanned, unit.BaseRows * ShareOf(unit.Local, unit.BaseRows)));
         }
 
         return new JoinPath(null, index, JoinMethod.Scan, access, [], 1L << index, unit.Rows, access.Cost, access.IsOrdered);
@@ -177,23 +181,42 @@ public sealed partial class Planner
         Unit unit = block.Units[index];
         long bit = 1L << index, mask = path.Mask | bit;
         var conditions = new List<BoundExpression>();
-        double share = 1;
+        double share = 1, equalShare = 1, leastShare = 1 / unit.BaseRows;
         foreach (Conjunct conjunct in conjuncts)
         {
             if ((conjunct.Mask & ~mask) == 0 && (conjunct.Mask & ~path.Mask) != 0)
             {
                 conditions.Add(conjunct.Expression);
-                share *= JoinShare(conjunct.Expression, block, path, unit);
+                double own = Math.Min(1, JoinShare(conjunct.Expression, block, path, unit) / Math.Max(1e-12, conjunct.Filtered));
+                if (conjunct.Expression is BoundComparison { Operator: ComparisonOperator.Equal })
+                {
+                    (equalShare, leastShare) = (equalShare * own, Math.Min(leastShare, own));
+                }
+                else
+                {
+                    share *= own;
+                }
             }
         }
 
+        // several equalities are mostly the parts of one key: together they still find a row
+        share *= Math.Max(equalShare, leastShare);
         double rows = Math.Max(1, path.Rows * unit.Rows * share), left = Math.Min(path.Rows, limit);
         var join = new JoinPath(path, index, JoinMethod.Loop, unit.Access, conditions, mask, rows, 0, path.IsOrdered);
         JoinPath best = join with { Cost = path.Cost + unit.Cost + (left * LoopUnitCost(unit)) };
         if (unit.Requires == 0 && conditions.Exists(c => IsHashable(c, unit.Ranges)))
         {
             double cost = path.Cost + unit.Cost + (unit.Rows * HashBuildCost) + (left * HashProbeCost) + (Math.Min(rows, limit) * 0.2);
-            best = cost < best.Cost ? join with { Method = JoinMethod.Hash, Cost = cost } : best;
+
+            // a loop saves little where the estimate of few rows is right, and takes quadratic time where it is wrong
+            bool mayBeMany = unit.BaseRows > FewRows || (unit.Table is null && unit.Cost > FewRows);
+            best = cost < best.Cost || (mayBeMany && !IsSpread(unit.Table)) ? join with { Method = JoinMethod.Hash, Cost = cost } : best;
+            cost -= (unit.Rows - left) * (HashBuildCost - HashProbeCost);
+            if (cost < best.Cost && path is { Before: not null, IsOrdered: false } && unit.Rows > FewRows && !IsSpread(unit.Table)
+                && conditions.Exists(c => IsHashable(c, RangesOf(block, path))))
+            {
+                best = join with { Method = JoinMethod.HashBefore, Cost = cost };
+            }
         }
 
         if (unit.Table is not null && FindLookup(unit.Table, [.. conditions, .. unit.Local], unit.BaseRows) is { } lookup)
@@ -202,8 +225,13 @@ public sealed partial class Planner
             best = cost < best.Cost ? join with { Method = JoinMethod.Lookup, Lookup = lookup, Cost = cost } : best;
         }
 
-        return best;
+        return FindRangeJoin(unit, conditions) is { } range && path.Cost + (left * range.Cost) < best.Cost
+            ? join with { Method = JoinMethod.Range, Access = range, Cost = path.Cost + (left * range.Cost) }
+            : best;
     }
+
+    private static List<BoundRange> RangesOf(Block block, JoinPath path) =>
+        [.. block.Units.Where((_, i) => (path.Mask & (1L << i)) != 0).SelectMany(unit => unit.Ranges)];
 
     /// <summary>Cost of finding the rows of a table by an index for each of some other rows.</summary>
     private double LookupCost(BoundTableSource table, LookupKey lookup, double times) =>
@@ -211,11 +239,11 @@ public sealed partial class Planner
 
     private static double LoopUnitCost(Unit unit) => unit.Requires != 0 ? unit.Cost : unit.Rows * LoopCost;
 
-    private static double JoinShare(BoundExpression condition, Block block, JoinPath path, Unit unit)
+    private double JoinShare(BoundExpression condition, Block block, JoinPath path, Unit unit)
     {
         if (condition is not BoundComparison { Operator: ComparisonOperator.Equal } equal)
         {
-            return Selectivity.Of(condition, unit.Rows);
+            return ShareOf([condition], unit.Rows);
         }
 
         foreach (BoundExpression side in (BoundExpression[])[equal.Left, equal.Right])
@@ -227,7 +255,7 @@ public sealed partial class Planner
             }
         }
 
-        return 1 / Math.Max(10, Math.Max(Math.Min(path.Rows, unit.Rows), Math.Sqrt(Math.Max(path.Rows, unit.Rows))));
+        return KnownJoinShare(equal) ?? 1 / Math.Max(10, Math.Max(Math.Min(path.Rows, unit.Rows), Math.Sqrt(Math.Max(path.Rows, unit.Rows))));
     }
 
     /// <summary>An equality with one side over these ranges only and the other side without them.</summary>
@@ -236,7 +264,7 @@ public sealed partial class Planner
     private static (BoundExpression Other, BoundExpression Own)? HashSides(BoundExpression condition, List<BoundRange> ranges)
     {
         if (condition is not BoundComparison { Operator: ComparisonOperator.Equal } equal || equal.Left.Type.Kind != equal.Right.Type.Kind
-            || Conditions.HasSubquery(equal.Left) || Conditions.HasSubquery(equal.Right))
+            || Conditions.HasSubquery(equal.Left) || Conditions.HasSubquery(equal.Right) || Conditions.IsVolatile(equal))
         {
             return null;
         }
@@ -285,7 +313,8 @@ public sealed partial class Planner
                 continue;
             }
 
-            double found = index.IsUnique && key.Count == index.Parts.Count ? 1 : Math.Max(1, rows * Selectivity.OfIndexEqual(rows) * Math.Pow(Selectivity.OfFurtherPart, key.Count - 1));
+            double found = index.IsUnique && key.Count == index.Parts.Count ? 1 : Math.Max(1, (rows / KnownGroups(index.Parts.Take(key.Count).Select(part => table.Range.ValueOf(part.Ordinal))))
+                ?? (rows * Selectivity.OfIndexEqual(rows) * Math.Pow(Selectivity.OfFurtherPart, key.Count - 1)));
             if (best is null || found < best.Rows)
             {
                 best = new LookupKey(index, key, answered, found);
@@ -307,6 +336,8 @@ public sealed partial class Planner
         Built joined = path.Method switch
         {
             JoinMethod.Lookup => BuildLookup(left, unit, path.Lookup!, JoinKind.Inner, path.Conditions),
+            JoinMethod.Range => BuildRangeJoin(left, unit, path.Access!, JoinKind.Inner, path.Conditions),
+            JoinMethod.HashBefore => BuildHash(BuildUnit(unit), left, JoinKind.Inner, path.Conditions, RangesOf(block, path.Before)),
             JoinMethod.Hash => BuildHash(left, BuildUnit(unit), JoinKind.Inner, path.Conditions, unit.Ranges),
             _ => BuildLoop(left, unit, JoinKind.Inner, path.Conditions),
         };
@@ -319,7 +350,7 @@ public sealed partial class Planner
     {
         BoundTableSource table = unit.Table!;
         var rest = new List<BoundExpression>();
-        foreach (BoundExpression condition in (IEnumerable<BoundExpression>)[.. conditions, .. unit.Local])
+        foreach (BoundExpression condition in (IEnumerable<BoundExpression>)[.. unit.Local, .. conditions])
         {
             if (lookup.Answered.Contains(condition))
             {
@@ -382,8 +413,10 @@ public sealed partial class Planner
     private static MaterialiseNode Materialise(PlanNode node) => new(node) { Estimate = node.Estimate };
 
     /// <summary>LEFT, RIGHT and FULL joins, which keep their place in the order.</summary>
-    private Built PlanOuterJoin(BoundJoin join, JoinKind kind, List<BoundRange> leftRanges, List<BoundRange> rightRanges, Unit self)
+    /// <param name="isNullable">The join itself stands where its rows can be missing.</param>
+    private Built PlanOuterJoin(BoundJoin join, JoinKind kind, List<BoundRange> leftRanges, List<BoundRange> rightRanges, Unit self, bool isNullable)
     {
+        Core.RunningStatement.ThrowIfCancelled();
         (BoundSource leftSource, BoundSource rightSource) = (join.Left, join.Right);
         if (kind == JoinKind.Right)
         {
@@ -404,12 +437,17 @@ public sealed partial class Planner
         Conditions.Split(join.Condition, on);
         var rightOnly = kind == JoinKind.Left ? on.Where(c => !Conditions.IsNever(c) && OnlyOver(c, self.Ranges, rightRanges)).ToList() : [];
         on.RemoveAll(rightOnly.Contains);
-        if (kind == JoinKind.Left && IsSpread(rightSource))
+        if (kind == JoinKind.Left && (IsSpread(rightSource) || rightSource is BoundSubquerySource or BoundCteSource))
         {
             rightOnly.AddRange(Implied(pushed, on, column => rightRanges.Contains(column.Range)));
         }
 
-        FromPlan left = PlanFrom(leftSource, pushed, null, kind == JoinKind.Full);
+        // every way to make a LEFT JOIN keeps the order of its left rows
+        OrderWish? wish = kind == JoinKind.Left && !IsSpread(join)
+            && self.Wish?.Keys.All(key => key.Expression is BoundColumn column && leftRanges.Contains(column.Range)) == true ? self.Wish : null;
+        FromPlan left = PlanFrom(leftSource, pushed, wish, isNullable || kind == JoinKind.Full ? JoinSide.Nullable : JoinSide.Preserved);
+        self.IsOrdered = wish is not null && left.IsOrdered;
+        left = self.IsOrdered && self.Local.Count == 0 ? left with { Rows = Math.Min(left.Rows, wish!.Limit) } : left;
         Unit right = PlanSide(rightSource, rightOnly, left.Built.Layout);
         List<BoundExpression> conditions = on.ConvertAll(Substituted);
         Built built = BuildOuter(left, right, kind, conditions, out double rows, out double cost);
@@ -427,19 +465,15 @@ public sealed partial class Planner
         return result;
     }
 
-    private static bool OnlyOver(BoundExpression condition, List<BoundRange> all, List<BoundRange> side)
-    {
-        bool only = true;
-        QueryWalker.VisitExpression(condition, n => only &= n is not BoundColumn c || !all.Contains(c.Range) || side.Contains(c.Range));
-        return only;
-    }
+    private bool OnlyOver(BoundExpression condition, List<BoundRange> all, List<BoundRange> side) =>
+        !Reads(condition, range => all.Contains(range) && !side.Contains(range)) && !Conditions.IsVolatile(condition);
 
     /// <summary>The side of an outer join that may be missing: a table keeps its choice of access for the join.</summary>
     private Unit PlanSide(BoundSource source, List<BoundExpression> conditions, Layout left)
     {
         if (source is BoundTableSource table)
         {
-            var unit = new Unit { Table = table, Ranges = [table.Range] };
+            Unit unit = Unit.Of(table);
             unit.Local.AddRange(conditions.Select(Substituted));
             JoinPath path = FirstPath(new Block { Units = { unit } }, 0, null);
             unit.Access = path.Access;
@@ -449,9 +483,9 @@ public sealed partial class Planner
 
         var cells = new OuterCells(outer);
         outer = cells;
-        FromPlan plan = PlanFrom(source, conditions, null, true);
+        FromPlan plan = PlanFrom(source, conditions, null, JoinSide.Nullable);
         outer = cells.Parent;
-        var side = new Unit { Ranges = LayoutRanges(source), Built = plan.Built, Rows = plan.Rows, BaseRows = plan.Rows, Cost = plan.Cost };
+        var side = new Unit { Ranges = RangesWithin(source), Built = plan.Built, Rows = plan.Rows, BaseRows = plan.Rows, Cost = plan.Cost };
         foreach ((BoundExpression column, int cell) in cells.Cells)
         {
             if (IsIn(column, left))
@@ -480,40 +514,6 @@ public sealed partial class Planner
         return all;
     }
 
-    /// <summary>Ranges that expressions over a side may name after merging of subqueries.</summary>
-    private List<BoundRange> LayoutRanges(BoundSource source)
-    {
-        var ranges = new List<BoundRange>();
-        foreach (BoundRange range in RangesOf(source))
-        {
-            AddRange(range, ranges);
-        }
-
-        return ranges;
-    }
-
-    private void AddRange(BoundRange range, List<BoundRange> ranges)
-    {
-        if (!substitutions.TryGetValue(range, out BoundExpression[]? targets))
-        {
-            ranges.Add(range);
-            return;
-        }
-
-        foreach (BoundExpression target in targets)
-        {
-            ExpressionRewriter.Visit(target, n =>
-            {
-                if (n is BoundColumn column && !ranges.Contains(column.Range))
-                {
-                    AddRange(column.Range, ranges);
-                }
-
-                return true;
-            });
-        }
-    }
-
     private Built BuildOuter(FromPlan left, Unit right, JoinKind kind, List<BoundExpression> conditions, out double rows, out double cost)
     {
         bool isHashable = right.Requires == 0 && conditions.Exists(c => IsHashable(c, right.Ranges));
@@ -521,6 +521,12 @@ public sealed partial class Planner
         rows = kind == JoinKind.Full ? left.Rows + right.Rows : Math.Max(left.Rows, lookup is null ? left.Rows : left.Rows * lookup.Rows);
         double hashCost = isHashable ? left.Cost + right.Cost + (right.Rows * HashBuildCost) + (left.Rows * HashProbeCost) : double.MaxValue;
         double lookupCost = lookup is null ? double.MaxValue : left.Cost + LookupCost(right.Table!, lookup, left.Rows);
+        if (kind == JoinKind.Left && FindRangeJoin(right, conditions) is { } range && left.Cost + (left.Rows * range.Cost) < Math.Min(lookupCost, hashCost))
+        {
+            cost = left.Cost + (left.Rows * range.Cost);
+            return BuildRangeJoin(left.Built, right, range, kind, conditions);
+        }
+
         if (lookup is not null && lookupCost <= hashCost)
         {
             cost = lookupCost;

@@ -15,6 +15,12 @@ public sealed partial class Planner
     {
         if (!block.Units.Exists(unit => IsSpread(unit.Table)))
         {
+            if (block.Units.Count > 1)
+            {
+                // no index leads from a joined row into a subquery, but a value does
+                block.Terms.AddRange(Implied(block.Terms, block.Terms, column => block.UnitOf.TryGetValue(column.Range, out int unit) && block.Units[unit].Table is null));
+            }
+
             return;
         }
 

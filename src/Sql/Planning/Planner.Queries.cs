@@ -6,13 +6,13 @@ namespace Picodata.Sql;
 // Queries: set operations, VALUES, and what stands above a SELECT's FROM: grouping, windows, projection, order, limit.
 public sealed partial class Planner
 {
-    /// <param name="isRoot">The statement's own query, where rows may be locked.</param>
     /// <param name="needed">Output columns that somebody reads; null for all. The others are given as NULL.</param>
-    private PlanNode PlanQuery(BoundQuery query, bool isRoot, Func<int, bool>? needed = null) => WithCtes(query.Ctes, () => query.Body switch
+    /// <param name="restriction">Conditions over outputs for which <see cref="CanRestrict"/> holds.</param>
+    private PlanNode PlanQuery(BoundQuery query, Func<int, bool>? needed = null, Restriction? restriction = null) => WithCtes(query.Ctes, () => query.Body switch
     {
-        BoundSelect select => PlanSelect(query, select, isRoot, needed),
+        BoundSelect select => PlanSelect(query, select, needed, restriction),
         BoundValues values => Limited(PlanValues(values), query, null),
-        BoundSetOperation operation => PlanSetOperation(query, operation),
+        BoundSetOperation operation => PlanSetOperation(query, operation, NeededOfSides(query, needed), restriction),
         _ => throw new DbException(SqlStates.InternalError, "unknown query body"),
     });
 
@@ -26,14 +26,16 @@ public sealed partial class Planner
         };
     }
 
-    private PlanNode PlanSetOperation(BoundQuery query, BoundSetOperation operation)
+    private PlanNode PlanSetOperation(BoundQuery query, BoundSetOperation operation, Func<int, bool>? needed, Restriction? restriction)
     {
+        Execution.StackGuardEvaluator.Ensure();
         PlanNode node;
         if (operation.Operator == SetOperator.Union)
         {
-            var inputs = new List<PlanNode>();
-            AddUnionInputs(operation.Left, operation.IsAll, inputs);
-            AddUnionInputs(operation.Right, operation.IsAll, inputs);
+            var sides = new List<BoundQuery>();
+            AddUnionInputs(operation.Left, operation.IsAll, sides);
+            AddUnionInputs(operation.Right, operation.IsAll, sides);
+            List<PlanNode> inputs = sides.ConvertAll(side => PlanRestricted(side, needed, restriction));
             double rows = inputs.Sum(i => i.Estimate.Rows), cost = inputs.Sum(i => i.Estimate.Cost);
             node = new AppendNode(inputs) { Estimate = new PlanEstimate(rows, cost) };
             if (!operation.IsAll)
@@ -43,7 +45,7 @@ public sealed partial class Planner
         }
         else
         {
-            PlanNode left = PlanQuery(operation.Left, false), right = PlanQuery(operation.Right, false);
+            PlanNode left = PlanRestricted(operation.Left, null, restriction), right = PlanRestricted(operation.Right, null, restriction);
             SetOperationKind kind = operation.Operator == SetOperator.Intersect ? SetOperationKind.Intersect : SetOperationKind.Except;
             node = new SetOperationNode(kind, operation.IsAll, left, right)
             {
@@ -57,16 +59,16 @@ public sealed partial class Planner
     }
 
     /// <summary>A chain of UNION ALL becomes one append; below a UNION (distinct) all duplicates go at the end.</summary>
-    private void AddUnionInputs(BoundQuery side, bool isAll, List<PlanNode> inputs)
+    private static void AddUnionInputs(BoundQuery side, bool isAll, List<BoundQuery> inputs)
     {
-        if (side.Body is BoundSetOperation { Operator: SetOperator.Union } inner && (inner.IsAll || !isAll) && side.Limit is null && side.Offset is null && side.Ctes.Count == 0)
+        if (side.Body is BoundSetOperation { Operator: SetOperator.Union } inner && (inner.IsAll || !isAll) && side.Limit is null && side.Offset is null && side.Ctes.Count == 0 && side.OrderBy.Count == 0)
         {
             AddUnionInputs(inner.Left, isAll, inputs);
             AddUnionInputs(inner.Right, isAll, inputs);
             return;
         }
 
-        inputs.Add(PlanQuery(side, false));
+        inputs.Add(side);
     }
 
     /// <summary>Sorts when keys are given, then cuts.</summary>
@@ -93,18 +95,19 @@ public sealed partial class Planner
             : new LimitNode(node, limit, offset, query.WithTies ? keys : null) { Estimate = new PlanEstimate(kept, node.Estimate.Cost) };
     }
 
-    private PlanNode PlanSelect(BoundQuery query, BoundSelect select, bool isRoot, Func<int, bool>? needed)
+    private PlanNode PlanSelect(BoundQuery query, BoundSelect select, Func<int, bool>? needed, Restriction? restriction)
     {
+        ForgetMerged(select.From);
         List<BoundTarget> targets = NeededTargets(query, select, needed);
         int visible = targets.FindIndex(t => t.IsHidden) is var first and >= 0 ? first : targets.Count;
-        List<LockTarget>? locks = query.LockedTables.Count > 0 ? AddLockTargets(query, targets, isRoot) : null;
+        List<LockTarget>? locks = query.LockedTables.Count > 0 ? AddLockTargets(query, targets) : null;
         OrderWish? wish = MakeWish(query, select, targets);
-        FromPlan from = MinMaxInput(select, targets) ?? PlanFrom(select.From, select.Where is null ? [] : [select.Where], wish);
+        FromPlan from = MinMaxInput(select, targets) ?? PlanFrom(select.From, ConditionsOf(select, restriction), wish);
         Built input = from.Built;
         bool isOrdered = wish is not null && from.IsOrdered;
         if (select.IsGrouped)
         {
-            input = select.GroupBy.Any(k => HasOpenSet(k, input.Layout)) ? ExpandSets(select.GroupBy, input) : input;
+            input = ExpandSets(select.GroupBy, input);
             input = PlanGrouping(select, targets, input, isOrdered);
             isOrdered = isOrdered && IsGroupOrder(query, select, targets);
         }
@@ -114,6 +117,11 @@ public sealed partial class Planner
             input = PlanWindows(targets, input);
         }
 
+        if ((!isOrdered || select.HasWindows) && ProjectAfterSort(query, select, targets, input) is { } sorted)
+        {
+            return visible == targets.Count ? sorted : Strip(sorted, visible);
+        }
+
         PlanNode node = Project(select, targets, input);
         BoundSortKey[] keys = query.OrderBy.Select(o => OutputKey(node, o)).ToArray();
         node = PlanDistinct(select, query, node, ref keys, ref isOrdered);
@@ -121,7 +129,7 @@ public sealed partial class Planner
         node = needsSort || !query.WithTies ? Limited(node, query, needsSort ? keys : null) : LimitTies(node, query, keys);
         if (locks is not null)
         {
-            return new LockRowsNode(node, locks, query.LockWait, visible) { Estimate = node.Estimate };
+            return new LockRowsNode(node, locks, query.LockWait, visible) { Mode = query.LockMode, Estimate = node.Estimate };
         }
 
         return visible == targets.Count ? node : Strip(node, visible);
@@ -154,7 +162,7 @@ public sealed partial class Planner
 
     private static bool IsNeeded(BoundQuery query, BoundSelect select, Func<int, bool>? needed, int target) =>
         needed is null || select.Targets[target].IsHidden || select.IsDistinct || select.HasSetReturning || needed(target)
-        || select.DistinctOn.Contains(target) || query.OrderBy.Any(o => o.Target == target);
+        || select.DistinctOn.Contains(target) || query.OrderBy.Any(o => o.Target == target) || Conditions.IsVolatile(select.Targets[target].Expression);
 
     private static List<BoundTarget> NeededTargets(BoundQuery query, BoundSelect select, Func<int, bool>? needed)
     {
@@ -171,13 +179,8 @@ public sealed partial class Planner
     }
 
     /// <summary>FOR UPDATE: the primary keys of the locked tables become hidden columns.</summary>
-    private List<LockTarget> AddLockTargets(BoundQuery query, List<BoundTarget> targets, bool isRoot)
+    private List<LockTarget> AddLockTargets(BoundQuery query, List<BoundTarget> targets)
     {
-        if (!isRoot)
-        {
-            throw new DbException(SqlStates.FeatureNotSupported, "FOR UPDATE is not supported inside of subqueries");
-        }
-
         var locks = new List<LockTarget>();
         foreach (BoundTableSource table in query.LockedTables)
         {
@@ -233,9 +236,9 @@ public sealed partial class Planner
     /// <summary>The select list; left out when the input's row is it already.</summary>
     private PlanNode Project(BoundSelect select, List<BoundTarget> targets, Built input)
     {
-        if (select.HasSetReturning && targets.Exists(t => HasOpenSet(t.Expression, input.Layout)))
+        if (select.HasSetReturning)
         {
-            return ProjectSets(targets, input);
+            input = ExpandSets(targets.ConvertAll(t => t.Expression), input);
         }
 
         PlanOutput[] outputs = TranslateOutputs(targets, input.Layout);
@@ -260,97 +263,6 @@ public sealed partial class Planner
             return !isKnown;
         });
         return isOpen;
-    }
-
-    /// <summary>Grouping by a set-returning call: the rows are multiplied before they are grouped.</summary>
-    private Built ExpandSets(IReadOnlyList<BoundExpression> keys, Built input)
-    {
-        var items = new List<ProjectSetItem>();
-        var layout = new Layout();
-        foreach (BoundExpression known in input.Layout.Expressions)
-        {
-            layout.Add(known);
-            items.Add(new ProjectSetItem(known is BoundColumn column ? column.Name : "value", known.Type, Translate(known, input.Layout), null, []));
-        }
-
-        foreach (BoundExpression key in keys)
-        {
-            ExpressionRewriter.Visit(key, node =>
-            {
-                if (node is BoundSetReturning set && layout.Find(set) < 0)
-                {
-                    layout.Add(set);
-                    items.Add(new ProjectSetItem(set.Function.Name, set.Type, null, set.Function, set.Arguments.Select(a => Translate(a, input.Layout)).ToArray()));
-                }
-
-                return node is not BoundSetReturning;
-            });
-        }
-
-        PlanEstimate below = input.Node.Estimate;
-        return new Built(new ProjectSetNode(input.Node, items) { Estimate = new PlanEstimate(below.Rows * 10, below.Cost + (below.Rows * 10)) }, layout);
-    }
-
-    /// <summary>Set-returning calls get a node of their own; what surrounds them is computed above it.</summary>
-    private ProjectNode ProjectSets(List<BoundTarget> targets, Built input)
-    {
-        var items = new List<ProjectSetItem>();
-        var layout = new Layout();
-        foreach (BoundTarget target in targets)
-        {
-            ExpressionRewriter.Visit(target.Expression, node =>
-            {
-                if (node is not BoundSetReturning set || layout.Find(set) >= 0)
-                {
-                    return node is not BoundSetReturning;
-                }
-
-                layout.Add(set);
-                items.Add(new ProjectSetItem(set.Function.Name, set.Type, null, set.Function, set.Arguments.Select(a => Translate(a, input.Layout)).ToArray()));
-                return false;
-            });
-        }
-
-        foreach (BoundTarget target in targets)
-        {
-            if (!ExpressionRewriter.Any(target.Expression, n => n is BoundSetReturning) && layout.Find(target.Expression) < 0)
-            {
-                layout.Add(target.Expression);
-                items.Add(new ProjectSetItem(target.Column.Name, target.Expression.Type, Translate(target.Expression, input.Layout), null, []));
-            }
-        }
-
-        foreach (BoundColumn column in MixedColumns(targets))
-        {
-            if (layout.Find(column) < 0)
-            {
-                layout.Add(column);
-                items.Add(new ProjectSetItem(column.Name, column.Type, Translate(column, input.Layout), null, []));
-            }
-        }
-
-        var sets = new ProjectSetNode(input.Node, items) { Estimate = new PlanEstimate(input.Node.Estimate.Rows * 10, input.Node.Estimate.Cost * 10) };
-        return new ProjectNode(sets, TranslateOutputs(targets, layout)) { Estimate = sets.Estimate };
-    }
-
-    /// <summary>Columns that stand beside a set-returning call in one expression.</summary>
-    private static List<BoundColumn> MixedColumns(List<BoundTarget> targets)
-    {
-        var columns = new List<BoundColumn>();
-        foreach (BoundTarget target in targets.Where(t => ExpressionRewriter.Any(t.Expression, n => n is BoundSetReturning)))
-        {
-            ExpressionRewriter.Visit(target.Expression, node =>
-            {
-                if (node is BoundColumn column)
-                {
-                    columns.Add(column);
-                }
-
-                return node is not BoundSetReturning;
-            });
-        }
-
-        return columns;
     }
 
     private static PlanNode PlanDistinct(BoundSelect select, BoundQuery query, PlanNode node, ref BoundSortKey[] keys, ref bool isOrdered)

@@ -43,12 +43,13 @@ public sealed partial class Planner
         }
 
         BoundQuery query = subquery.Query;
-        if (query.Body is not BoundSelect { From: not null } select || query.Limit is not null || query.Offset is not null || query.Ctes.Count > 0
+        if (query.Body is not BoundSelect { From: not null } select || query.Limit is not null || query.Offset is not null || query.Ctes.Count > 0 || query.LockedTables.Count > 0
             || select.IsGrouped || select.IsDistinct || select.DistinctOn.Count > 0 || select.HasWindows || select.HasSetReturning || IsTiedElsewhere(select, block))
         {
             return null;
         }
 
+        ForgetMerged(select.From);
         var terms = new List<BoundExpression>();
         Conditions.Split(select.Where, terms);
         List<BoundExpression> ties = terms.FindAll(t => MaskOf(t, block) != 0);
@@ -108,7 +109,7 @@ public sealed partial class Planner
         Unit right = PlanSide(semi.From, [.. semi.Inner], new Layout(0));
         List<BoundExpression> conditions = semi.Conditions.ConvertAll(Substituted);
         LookupKey? lookup = right.Table is not null && !semi.IsNullAware ? FindLookup(right.Table, [.. conditions, .. right.Local], right.BaseRows) : null;
-        double lookupCost = lookup is null ? double.MaxValue : left.Cost + LookupCost(right.Table!, lookup, left.Rows);
+        double lookupCost = lookup is null ? double.MaxValue : left.Cost + LookupCost(right.Table!, lookup.Answered.Count == conditions.Count + right.Local.Count ? lookup with { Rows = 1 } : lookup, left.Rows);
         double hashCost = left.Cost + right.Cost + (right.Rows * HashBuildCost) + (left.Rows * HashProbeCost);
         Built built;
         if (lookup is not null && lookupCost <= hashCost)

@@ -52,7 +52,7 @@ public sealed partial class Planner
             case BoundColumn column:
                 return OuterCell(column);
             case BoundSubquery subquery:
-                return TranslateSubquery(subquery, layout);
+                return AsMembership(subquery) is { } membership ? new BoundIsBool(TranslateSubquery(membership, layout), true, false) : TranslateSubquery(subquery, layout);
             case BoundGrouping:
                 return new BoundConstant(Datum.Int(0), node.Type); // without grouping sets each row has all keys
             case BoundAggregate or BoundWindowCall:
@@ -118,7 +118,7 @@ public sealed partial class Planner
     private SubPlanExpression MakeSubPlan(BoundSubquery subquery, Layout layout)
     {
         CountAgain(subquery);
-        (PlanNode plan, IReadOnlyList<OuterBinding> bindings) = PlanInner(() => PlanQuery(ForSubquery(subquery), false, IsBareExists(subquery) ? _ => false : null), layout);
+        (PlanNode plan, IReadOnlyList<OuterBinding> bindings) = PlanInner(() => PlanQuery(ForSubquery(subquery), IsBareExists(subquery) ? _ => false : null), layout);
         BoundExpression[] left = subquery.Left.Select(e => Translate(e, layout)).ToArray();
         BoundExpression? condition = subquery.Condition is null ? null : Translate(subquery.Condition, layout);
         return new SubPlanExpression(subquery.Kind, plan, bindings, left, subquery.Columns, condition, subquery.Comparison, subquery.Type);
@@ -145,7 +145,7 @@ public sealed partial class Planner
             return query;
         }
 
-        return new BoundQuery { Body = query.Body, Ctes = query.Ctes, OrderBy = query.OrderBy, Limit = new BoundConstant(Datum.Int(1), SqlType.Int8) };
+        return query.LockedTables.Count > 0 ? query : new BoundQuery { Body = query.Body, Ctes = query.Ctes, OrderBy = query.OrderBy, Limit = new BoundConstant(Datum.Int(1), SqlType.Int8) };
     }
 
     private BoundSortKey Translate(BoundSortKey key, Layout layout) => key with { Expression = Translate(key.Expression, layout) };

@@ -45,8 +45,10 @@ public sealed partial class Planner
     /// <param name="needed">Output columns that somebody reads; null for all.</param>
     private void CollectUsage(BoundQuery query, Func<int, bool>? needed)
     {
+        Execution.StackGuardEvaluator.Ensure();
         CollectOptional(query.Limit);
         CollectOptional(query.Offset);
+        lockedTables = [.. lockedTables, .. query.LockedTables];
         foreach (BoundTableSource table in query.LockedTables)
         {
             foreach (IndexPart part in table.Table.PrimaryIndex!.Parts)
@@ -68,8 +70,8 @@ public sealed partial class Planner
 
                 break;
             case BoundSetOperation operation:
-                CollectUsage(operation.Left, null);
-                CollectUsage(operation.Right, null);
+                CollectUsage(operation.Left, NeededOfSides(query, needed));
+                CollectUsage(operation.Right, NeededOfSides(query, needed));
                 break;
         }
 
@@ -97,7 +99,7 @@ public sealed partial class Planner
             }
         }
 
-        foreach (BoundExpression key in select.GroupBy)
+        foreach (BoundExpression key in select.GroupBy.Concat(select.OuterAggregates.Select(aggregate => aggregate.Call)))
         {
             CollectExpression(key);
         }
@@ -129,6 +131,10 @@ public sealed partial class Planner
             case BoundJoin join:
                 CollectLeaves(join.Right);
                 CollectLeaves(join.Left);
+                break;
+            case BoundTableSource table:
+                tableOf[table.Range] = table;
+                CollectOptional(table.Policy);
                 break;
             case BoundSubquerySource subquery:
                 CollectUsage(subquery.Query, i => IsUsed(subquery.Range, i));

@@ -41,7 +41,7 @@ public sealed partial class Planner
         }
         else
         {
-            source = PlanQuery(insert.Source!, false);
+            source = PlanQuery(insert.Source!);
             Layout from = TableLayout(insert.SourceRange!);
             values = insert.Values!.Select(e => Translate(e, from)).ToArray();
         }
@@ -71,15 +71,6 @@ public sealed partial class Planner
         }
 
         CollectOptional(insert.Conflict?.Where);
-        CollectCtes(insert.Ctes);
-    }
-
-    private void CollectCtes(IReadOnlyList<BoundCte> list)
-    {
-        for (int i = list.Count - 1; i >= 0; i--)
-        {
-            CollectCte(list[i]);
-        }
     }
 
     private void CollectSubqueriesOnly(IReadOnlyList<BoundTarget>? targets)
@@ -118,7 +109,12 @@ public sealed partial class Planner
         var result = new BoundCheck[checks.Count];
         for (int i = 0; i < result.Length; i++)
         {
-            result[i] = new BoundCheck(checks[i].Name, Translate(checks[i].Condition, row));
+            if (Conditions.HasSubquery(checks[i].Condition))
+            {
+                CollectExpression(checks[i].Condition);
+            }
+
+            result[i] = checks[i] with { Condition = Translate(checks[i].Condition, row) };
         }
 
         return result;
@@ -127,7 +123,8 @@ public sealed partial class Planner
     /// <summary>The whole primary key when the conditions fix it and nothing needs more than the row itself.</summary>
     private (BoundExpression[] Key, BoundExpression? Filter)? PointKey(BoundTableSource target, BoundSource? from, BoundExpression? where)
     {
-        if (from is not null || where is null || target.Table.PrimaryIndex is not { IsUsable: true } primary || target.IndexedBy is not null)
+        // it locks the row before it looks at it: nobody locks what policies hide
+        if (hasWritingCtes || target.Policy is not null || from is not null || where is null || target.Table.PrimaryIndex is not { IsUsable: true } primary || target.IndexedBy is not null)
         {
             return null;
         }
@@ -155,7 +152,7 @@ public sealed partial class Planner
     {
         BoundTableSource target = update.Target;
         Layout row = TableLayout(target.Range);
-        bool isPlain = !update.Assignments.Any(a => Conditions.HasSubquery(a.Value)) && update.Returning?.Any(t => Conditions.HasSubquery(t.Expression)) != true;
+        bool isPlain = !update.Checks.Any(check => Conditions.HasSubquery(check.Condition)) && !update.Assignments.Any(a => Conditions.HasSubquery(a.Value)) && update.Returning?.Any(t => Conditions.HasSubquery(t.Expression)) != true;
         if (isPlain && PointKey(target, update.From, update.Where) is { } point)
         {
             var empty = new Layout(0);
@@ -172,7 +169,6 @@ public sealed partial class Planner
             CollectExpression(assignment.Value);
         }
 
-        CollectCtes(update.Ctes);
         (Built source, int[] keys) = PlanWriteSource(target, update.From, update.Where, update.Returning);
         return new UpdateNode(
             target.Table, source.Node, keys, Assign(update.Assignments, source.Layout), Checks(update.Checks, row), TranslateOutputs(update.Returning, ReturningLayout(row, source.Layout)))
@@ -199,7 +195,6 @@ public sealed partial class Planner
             };
         }
 
-        CollectCtes(delete.Ctes);
         (Built source, int[] keys) = PlanWriteSource(target, delete.Using, delete.Where, delete.Returning);
         return new DeleteNode(target.Table, source.Node, keys, TranslateOutputs(delete.Returning, ReturningLayout(row, source.Layout))) { Estimate = source.Node.Estimate };
     }

@@ -39,16 +39,17 @@ public sealed partial class Planner
     public PlanNode Plan(BoundStatement statement) => statement switch
     {
         BoundQuery query => PlanTopQuery(query),
-        BoundInsert insert => WithCtes(insert.Ctes, () => PlanInsert(insert)),
-        BoundUpdate update => WithCtes(update.Ctes, () => PlanUpdate(update)),
-        BoundDelete delete => WithCtes(delete.Ctes, () => PlanDelete(delete)),
+        BoundInsert insert => WriteWithCtes(insert.Ctes, () => PlanInsert(insert)),
+        BoundUpdate update => WriteWithCtes(update.Ctes, () => PlanUpdate(update)),
+        BoundDelete delete => WriteWithCtes(delete.Ctes, () => PlanDelete(delete)),
+        BoundMerge merge => WriteWithCtes(merge.Ctes, () => PlanMerge(merge)),
         _ => throw new DbException(SqlStates.FeatureNotSupported, "statement cannot be planned"),
     };
 
     private PlanNode PlanTopQuery(BoundQuery query)
     {
         CollectUsage(query, null);
-        return PlanQuery(query, true);
+        return PlanQuery(query);
     }
 
     /// <summary>A WITH item that was planned: scans of it name its id.</summary>
@@ -78,7 +79,7 @@ public sealed partial class Planner
     {
         if (cte.Query is not BoundQuery query)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, "INSERT, UPDATE and DELETE inside of WITH are not supported");
+            return PlanWritingCte(cte);
         }
 
         if (IsInlined(cte) || cte.References == 0)
@@ -87,21 +88,21 @@ public sealed partial class Planner
         }
 
         int id = nextCte++;
-        PlanNode plan = cte.IsRecursive ? PlanRecursive(cte, query) : PlanQuery(query, false);
+        PlanNode plan = cte.IsRecursive ? WithCtes(query.Ctes, () => PlanRecursive(cte, query)) : PlanQuery(query);
         ctes[cte] = new PlannedCte(id, plan.Columns, Math.Max(1, plan.Estimate.Rows));
         return new CommonTable(id, cte.Name, plan);
     }
 
-    /// <summary>A WITH item that is read once is planned in its place, unless the user wants it materialised.</summary>
-    private static bool IsInlined(BoundCte cte) => cte.References == 1 && !cte.IsRecursive && cte.Materialized != true;
+    /// <summary>A WITH item that is read once is planned in its place, unless it is volatile, locks or writes, or the user wants it materialised.</summary>
+    private static bool IsInlined(BoundCte cte) => cte.References == 1 && !cte.IsRecursive && cte.Materialized != true && !cte.IsVolatile && cte.Query is BoundQuery { LockedTables.Count: 0 };
 
     private RecursiveUnionNode PlanRecursive(BoundCte cte, BoundQuery query)
     {
         var union = (BoundSetOperation)query.Body;
-        PlanNode initial = PlanQuery(union.Left, false);
+        PlanNode initial = PlanQuery(union.Left);
         int id = nextCte++;
         ctes[cte] = new PlannedCte(id, initial.Columns, Math.Max(10, initial.Estimate.Rows));
-        PlanNode step = PlanQuery(union.Right, false);
+        PlanNode step = PlanQuery(union.Right);
         double rows = initial.Estimate.Rows + (10 * step.Estimate.Rows);
         return new RecursiveUnionNode(id, initial, step, !union.IsAll)
         {

@@ -2,7 +2,7 @@ using Picodata.Core;
 
 namespace Picodata.Sql;
 
-/// <summary>Guesses of how many rows pass a condition. There are no statistics yet: uniqueness and shapes must do.</summary>
+/// <summary>Guesses of how many rows pass a condition. They go by its shape, where there are no statistics.</summary>
 internal static class Selectivity
 {
     /// <summary>Share of the rows that have one value of a column that is not unique.</summary>

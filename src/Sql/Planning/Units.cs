@@ -12,11 +12,25 @@ internal sealed class Unit
     /// <summary>Ranges that it gives.</summary>
     public required List<BoundRange> Ranges { get; init; }
 
-    /// <summary>Conditions over this unit alone.</summary>
+    /// <summary>Conditions over this unit alone, in the order in which they are looked at: those of policies come first, so that no other sees a row that they hide.</summary>
     public List<BoundExpression> Local { get; } = [];
+
+    /// <summary>A table, with what its policies let the statement see.</summary>
+    public static Unit Of(BoundTableSource table)
+    {
+        var unit = new Unit { Table = table, Ranges = [table.Range] };
+        Conditions.Split(table.Policy, unit.Local);
+        return unit;
+    }
 
     /// <summary>Units whose columns it reads (lateral).</summary>
     public long Requires { get; set; }
+
+    /// <summary>For the only unit of a block: the order that is wanted of <see cref="Plan"/>.</summary>
+    public OrderWish? Wish { get; set; }
+
+    /// <summary>Set by <see cref="Plan"/> when it gives that order.</summary>
+    public bool IsOrdered { get; set; }
 
     /// <summary>The plan of a unit that is not a table.</summary>
     public Built Built { get; set; }
@@ -37,7 +51,8 @@ internal sealed class Unit
 }
 
 /// <summary>One term of an AND, with the units whose columns it reads.</summary>
-internal sealed record Conjunct(BoundExpression Expression, long Mask);
+/// <param name="Filtered">Share of the rows that is left by filters which were derived from it; it must not count twice.</param>
+internal sealed record Conjunct(BoundExpression Expression, long Mask, double Filtered = 1);
 
 /// <summary>An order that somebody would like rows to have.</summary>
 /// <param name="Keys">Sort keys over the query's columns.</param>

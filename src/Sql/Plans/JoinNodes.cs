@@ -118,7 +118,8 @@ public sealed record SetOperationNode(SetOperationKind Kind, bool All, PlanNode 
 
 /// <summary>A common table expression that is run at most once, when its first scan needs it.</summary>
 /// <param name="Id">Number, unique in the statement.</param>
-public sealed record CommonTable(int Id, string Name, PlanNode Plan);
+/// <param name="IsRead">False for a write whose rows nobody reads.</param>
+public sealed record CommonTable(int Id, string Name, PlanNode Plan, bool IsRead = true);
 
 /// <summary>Gives its body's rows; common tables are materialised for <see cref="CteScanNode"/> inside the body and in later tables.</summary>
 public sealed record WithNode(IReadOnlyList<CommonTable> Tables, PlanNode Body) : PlanNode

@@ -6,7 +6,13 @@ namespace Picodata.Sql.Plans;
 /// <summary>Planned expressions as EXPLAIN shows them.</summary>
 internal static class PlanText
 {
-    public static string Of(BoundExpression expression) => expression switch
+    public static string Of(BoundExpression expression)
+    {
+        Execution.StackGuardEvaluator.Ensure();
+        return Simple(expression);
+    }
+
+    private static string Simple(BoundExpression expression) => expression switch
     {
         BoundConstant constant => Constant(constant.Value, constant.Type),
         BoundParameter parameter => "$" + (parameter.Index + 1),

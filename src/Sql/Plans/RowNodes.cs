@@ -161,7 +161,11 @@ public sealed record MaterialiseNode(PlanNode Input) : PlanNode
 /// <param name="Name">Name of the column.</param>
 /// <param name="Type">Type of the result.</param>
 public sealed record AggregateCall(
-    ResolvedFunction Function, IReadOnlyList<BoundExpression> Arguments, bool Distinct, BoundExpression? Filter, IReadOnlyList<BoundSortKey> OrderBy, string Name, SqlType Type);
+    ResolvedFunction Function, IReadOnlyList<BoundExpression> Arguments, bool Distinct, BoundExpression? Filter, IReadOnlyList<BoundSortKey> OrderBy, string Name, SqlType Type)
+{
+    /// <summary>With grouping sets: so many first arguments, those in front of WITHIN GROUP, are over the group's keys.</summary>
+    public int KeyArguments { get; init; }
+}
 
 /// <summary>
 /// Groups: rows are the keys, then the aggregates, then what GROUPING calls give. Without keys there is exactly one row, also over no input. Sorted: the input

@@ -47,6 +47,9 @@ public abstract record TableScanNode(TableDef Table, string Alias, IReadOnlyList
     /// <inheritdoc/>
     public override IReadOnlyList<PlanColumn> Columns => columns;
 
+    /// <summary>So many conditions at the beginning of the filter are of policies: no other may be looked at where they are not.</summary>
+    public int Guards { get; init; }
+
     internal string Target => Alias == Table.Name || Alias.Length == 0 ? Table.Name : Table.Name + " " + Alias;
 }
 
@@ -65,7 +68,11 @@ public sealed record PointGetNode(TableDef Table, string Alias, TableIndex Index
 }
 
 /// <summary>A bound of a range.</summary>
-public sealed record ScanBound(BoundExpression Value, bool Inclusive);
+public sealed record ScanBound(BoundExpression Value, bool Inclusive)
+{
+    /// <summary>Values for the next parts of the index, from a row comparison. They only narrow the scan: its filter has the comparison.</summary>
+    public IReadOnlyList<BoundExpression> Further { get; init; } = [];
+}
 
 /// <summary>
 /// Which part of an index is read: values for the leading parts, then either a list of values for the next part (rows

@@ -95,11 +95,13 @@ public sealed record PointDeleteNode(TableDef Table, IReadOnlyList<BoundExpressi
 public sealed record LockTarget(TableDef Table, IReadOnlyList<int> KeySlots);
 
 /// <summary>
-/// FOR UPDATE / FOR SHARE: locks the input's rows. Runs to its end when the statement starts; always the root of a plan (above LIMIT).
+/// FOR UPDATE / FOR SHARE: locks the input's rows. Runs to its end before it gives a row; stands above LIMIT.
 /// Rows are the first <paramref name="OutputCount"/> columns of the input.
 /// </summary>
 public sealed record LockRowsNode(PlanNode Input, IReadOnlyList<LockTarget> Targets, RowLockWait Wait, int OutputCount) : PlanNode
 {
+    public Storage.RowLockMode Mode { get; init; } = Storage.RowLockMode.Update;
+
     /// <inheritdoc/>
     public override IReadOnlyList<PlanColumn> Columns => [.. Input.Columns.Take(OutputCount)];
 

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 
@@ -16,8 +17,10 @@ internal sealed record CopySettings(CopyOptions Options)
         var header = CopyHeader.None;
         IReadOnlyList<string> quoted = [];
         var forced = new List<CopyOption>();
+        ClientEncoding? encoding = null;
         foreach (CopyOption option in copy.CopyOptions)
         {
+            CheckShape(option, copy);
             switch (option.Name)
             {
                 case "format":
@@ -44,10 +47,11 @@ internal sealed record CopySettings(CopyOptions Options)
                 case "force_not_null" or "force_null":
                     forced.Add(option);
                     break;
-                case "freeze" or "oids":
+                case "freeze":
+                case "oids" when option.Value is "false" or "off" or "0":
                     break;
                 case "encoding":
-                    CheckEncoding(option);
+                    encoding = ClientEncoding.Get(option.Value!);
                     break;
                 default:
                     throw new DbException(SqlStates.SyntaxError, $"option \"{option.Name}\" not recognized", position: option.Position);
@@ -60,8 +64,16 @@ internal sealed record CopySettings(CopyOptions Options)
             throw new DbException(SqlStates.FeatureNotSupported, form != CopyForm.Csv ? $"COPY {name} available only in CSV mode" : $"COPY {name} only available using COPY FROM", position: forced[0].Position);
         }
 
-        return new CopySettings(CopyOptions.Create(form, delimiter, nullText, quote, escape, header) with { ForceQuote = quoted }) { Forced = forced };
+        if (quoted.Count > 0 && (form != CopyForm.Csv || copy.IsFrom))
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, $"COPY force quote {(form != CopyForm.Csv ? "available only in CSV mode" : "only available using COPY TO")}");
+        }
+
+        return new CopySettings(CopyOptions.Create(form, delimiter, nullText, quote, escape, header) with { ForceQuote = quoted }) { Forced = forced, Encoding = encoding };
     }
+
+    /// <summary>Of text and CSV data; null for the client's.</summary>
+    public ClientEncoding? Encoding { get; private init; }
 
     /// <summary>FORCE_NULL and FORCE_NOT_NULL as they were written.</summary>
     public IReadOnlyList<CopyOption> Forced { get; private init; } = [];
@@ -102,19 +114,30 @@ internal sealed record CopySettings(CopyOptions Options)
         _ => throw new DbException(SqlStates.InvalidParameterValue, $"COPY format \"{option.Value}\" not recognized", position: option.Position),
     };
 
-    private static CopyHeader Header(CopyOption option, bool isFrom) => option.Value switch
+    private static CopyHeader Header(CopyOption option, bool isFrom) => option.Value?.ToLowerInvariant() switch
     {
         null or "true" or "on" or "1" => CopyHeader.Present,
         "false" or "off" or "0" => CopyHeader.None,
         "match" when isFrom => CopyHeader.Match,
-        _ => throw new DbException(SqlStates.InvalidParameterValue, "header requires a Boolean value or \"match\"", position: option.Position),
+        "match" => throw new DbException(SqlStates.FeatureNotSupported, "cannot use \"match\" with HEADER in COPY TO", position: option.Position),
+        _ => throw new DbException(SqlStates.SyntaxError, "header requires a Boolean value or \"match\"", position: option.Position),
     };
 
-    private static void CheckEncoding(CopyOption option)
+    private static void CheckShape(CopyOption option, CopyStatement copy)
     {
-        if (option.Value?.Replace("-", "").ToUpperInvariant() is not ("UTF8" or "UNICODE" or "SQL_ASCII"))
+        if (!ReferenceEquals(option, copy.CopyOptions.First(other => other.Name == option.Name)))
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"encoding \"{option.Value}\" is not supported", hint: "Use UTF8.", position: option.Position);
+            throw new DbException(SqlStates.SyntaxError, "conflicting or redundant options", position: option.Position);
+        }
+
+        if (option is { Name: "format" or "delimiter" or "null" or "quote" or "escape" or "encoding", Value: null })
+        {
+            throw new DbException(SqlStates.SyntaxError, $"{option.Name} requires a parameter", position: option.Position);
+        }
+
+        if (option is { Name: "force_quote" or "force_null" or "force_not_null", Columns.Count: 0 })
+        {
+            throw new DbException(SqlStates.InvalidParameterValue, $"argument to option \"{option.Name}\" must be a list of column names", position: option.Position);
         }
     }
 }

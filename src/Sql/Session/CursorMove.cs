@@ -8,8 +8,18 @@ namespace Picodata.Sql;
 /// </summary>
 internal static class CursorMove
 {
-    public static bool IsBackward(FetchStatement fetch) => fetch.Direction is FetchDirection.Prior or FetchDirection.Backward or FetchDirection.BackwardAll or FetchDirection.First
-        || (fetch.Direction is FetchDirection.Forward or FetchDirection.Relative && fetch.Count < 0);
+    /// <summary>True when the cursor has to go back, if only to give its row again.</summary>
+    public static bool IsBackward(FetchStatement fetch, int at, int rows) => fetch.Direction switch
+    {
+        FetchDirection.Next or FetchDirection.ForwardAll => false,
+        FetchDirection.First => at > 0,
+        FetchDirection.Absolute => fetch.Count < 0 || (at > 0 && fetch.Count <= Math.Min(at, rows)),
+        FetchDirection.Forward or FetchDirection.Relative or FetchDirection.Backward when fetch.Count == 0 => !fetch.IsMove && at > 0 && at <= rows,
+        FetchDirection.Forward or FetchDirection.Relative => fetch.Count < 0,
+        FetchDirection.Backward => fetch.Count > 0,
+        FetchDirection.BackwardAll => !fetch.IsMove || at > 0,
+        _ => true,
+    };
 
     /// <summary>The rows that are given, and where the cursor stands afterwards.</summary>
     public static (List<Datum[]> Rows, int At) Run(FetchStatement fetch, List<Datum[]> rows, int at) => fetch.Direction switch

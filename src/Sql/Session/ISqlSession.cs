@@ -17,7 +17,17 @@ public enum TransactionStatus : byte
 /// <param name="TypeModifier">pg_attribute.atttypmod, -1 when none.</param>
 /// <param name="TableOid">Oid of the table it comes from, 0 for expressions.</param>
 /// <param name="ColumnNumber">Attribute number in that table, 0 for expressions.</param>
-public sealed record ResultColumn(string Name, SqlType Type, int TypeModifier = -1, uint TableOid = 0, short ColumnNumber = 0);
+public sealed record ResultColumn(string Name, SqlType Type, int TypeModifier = -1, uint TableOid = 0, short ColumnNumber = 0)
+{
+    /// <summary>The column is an integer of another width now than the client was told when it prepared the statement.</summary>
+    public bool IsOutdated { get; init; }
+
+    /// <summary>0A000, at which drivers prepare the statement again.</summary>
+    public static DbException TypeChanged() => new(SqlStates.FeatureNotSupported, "cached plan must not change result type");
+
+    /// <summary>An expression without an alias, which Picodata calls <c>col_N</c>.</summary>
+    internal bool IsUnnamed { get; init; }
+}
 
 /// <summary>Severity of a notice.</summary>
 public enum NoticeSeverity { Debug, Log, Info, Notice, Warning }
@@ -148,8 +158,16 @@ public interface ISqlSession : IAsyncDisposable
     /// </summary>
     void Fail();
 
+    /// <summary>To be called once by the flow of work that makes all calls to the session: it spares each of them from saying whom it serves.</summary>
+    void Enter()
+    {
+    }
+
     /// <summary>Ends the running statement with 57014; does nothing when idle. May be called from any thread.</summary>
     void Cancel();
+
+    /// <summary>What messages of the session's client are counted in before they are kept.</summary>
+    MemoryShare Memory => MemoryShare.Free;
 
     /// <summary>Settings that text forms of values depend on, for parameters and rows. The same object for the session's life.</summary>
     TypeContext Types => TypeContext.Default;
@@ -174,16 +192,19 @@ public interface ISqlSession : IAsyncDisposable
 /// <param name="Database">Name that the client asked for; all names are the one database.</param>
 /// <param name="IsAdminSocket">True for the admin console: acts as admin without a password.</param>
 /// <param name="RemoteAddress">For pg_stat_activity and logs; null for local sockets.</param>
-public sealed record SessionOptions(string User, string Database, bool IsAdminSocket = false, string? RemoteAddress = null);
+public sealed record SessionOptions(string User, string Database, bool IsAdminSocket = false, string? RemoteAddress = null)
+{
+    /// <summary>The limit of the door by which the client came, for <c>SHOW max_connections</c>; null where there is no door.</summary>
+    public int? MaxConnections { get; init; }
+}
 
 /// <summary>What a client must prove, and what to check it against.</summary>
-public enum AuthenticationMethod { Md5, ScramSha256, Denied }
+public enum AuthenticationMethod { Md5, ScramSha256 }
 
-/// <summary>How a user proves who he is. An unknown user gets a method and a verifier that no password fits.</summary>
-/// <param name="Method">md5 or scram-sha256; Denied for users who may not log in over this protocol (28000).</param>
+/// <summary>How a user proves who he is. Who is unknown or cannot log in gets a method and a verifier that no password fits.</summary>
+/// <param name="Method">md5 or scram-sha256.</param>
 /// <param name="Secret">
 /// md5: <c>md5</c> + 32 hex digits of md5(password + user). scram: <c>SCRAM-SHA-256$iterations:salt$StoredKey:ServerKey</c>.
-/// Denied: the reason.
 /// </param>
 public sealed record AuthenticationRequirement(AuthenticationMethod Method, string Secret);
 
@@ -192,8 +213,9 @@ public interface ISqlEngine : IAsyncDisposable
 {
     AuthenticationRequirement GetAuthentication(string user);
 
-    /// <summary>Tells the engine how an attempt ended: it counts failures and locks users out (auth_login_attempt_max).</summary>
-    void AuthenticationFinished(string user, bool succeeded);
+    /// <summary>Judges the answer to <see cref="GetAuthentication"/>: counts failures and locks users out (auth_login_attempt_max). False: refused, and the client is not told why.</summary>
+    /// <param name="fits">Whether the answer fits the requirement; called once.</param>
+    ValueTask<bool> JudgeAsync(string user, Func<bool> fits);
 
     /// <summary>Opens a session for an authenticated user; 28000 when it has no LOGIN privilege, 53300 when there are too many.</summary>
     ISqlSession OpenSession(SessionOptions options);

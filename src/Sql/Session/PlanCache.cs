@@ -24,6 +24,11 @@ internal sealed class CachedPlan
     /// <summary>Rows of the tables when it was planned.</summary>
     public required (uint Space, long Rows)[] Sizes { get; init; }
 
+    /// <summary>What its estimates rest on.</summary>
+    public TableStatistics[] Statistics { get; init; } = [];
+
+    public bool HasOldStatistics => Array.Exists(Statistics, table => table.IsOutdated);
+
     /// <summary>The table that it writes, when its rows are the cluster's (<see cref="IClusterRows"/>).</summary>
     public required TableDef? ClusterTable { get; init; }
 
@@ -33,13 +38,25 @@ internal sealed class CachedPlan
     /// <summary>What it does with tables that may be spread; null when there are none.</summary>
     public required SpreadAccesses? SpreadAccesses { get; init; }
 
+    /// <summary>For whom it was made, where policies of tables were asked for; null when it is everybody's.</summary>
+    public RowPolicies? Reader { get; init; }
+
+    /// <summary>Another user needs another one.</summary>
+    public bool IsPersonal { get; init; }
+
+    /// <summary>A table whose policies leave out rows, or null.</summary>
+    public TableDef? Guarded { get; init; }
+
     /// <summary>Which tag its completion has.</summary>
     public required string Tag { get; init; }
 
     public IReadOnlyList<SqlType> ParameterTypes => Bound.ParameterTypes;
 
+    /// <summary>It shows somebody what he may see, as users and rights are now.</summary>
+    public bool IsFor(RowPolicies reader) => Reader is null || (ReferenceEquals(Reader.Users, reader.Users) && (!IsPersonal || Reader.Actor == reader.Actor));
+
     /// <summary>
-    /// True when tables have grown, shrunk or moved so much that another plan may be better. Looks at sizes only now and then, for it is asked on
+    /// True when tables have grown, shrunk, changed or moved so much that another plan may be better. Looks at sizes only now and then, for it is asked on
     /// every execution.
     /// </summary>
     public bool IsStale(Func<uint, long> rows)
@@ -64,7 +81,7 @@ internal sealed class CachedPlan
             }
         }
 
-        return false;
+        return HasOldStatistics;
     }
 }
 
@@ -81,8 +98,22 @@ internal sealed class PlanCache
 
     public PlanCache() => bySpan = plans.GetAlternateLookup<ReadOnlySpan<char>>();
 
-    public CachedPlan? Find(ReadOnlySpan<char> key, CatalogState catalog) =>
-        bySpan.TryGetValue(key, out CachedPlan? plan) && ReferenceEquals(plan.Catalog, catalog) ? plan : null;
+    public CachedPlan? Find(ReadOnlySpan<char> key, CatalogState catalog, RowPolicies reader)
+    {
+        if (!bySpan.TryGetValue(key, out CachedPlan? plan))
+        {
+            return null;
+        }
+
+        if (plan.IsPersonal && !plan.IsFor(reader) && !plans.TryGetValue(Personal(key.ToString(), reader.Actor), out plan))
+        {
+            return null;
+        }
+
+        return ReferenceEquals(plan.Catalog, catalog) && plan.IsFor(reader) ? plan : null;
+    }
+
+    private static string Personal(string key, uint actor) => $"{key}\u0004{actor}";
 
     public void Add(string key, CachedPlan plan)
     {
@@ -92,6 +123,10 @@ internal sealed class PlanCache
         }
 
         plans[key] = plan;
+        if (plan.IsPersonal)
+        {
+            plans[Personal(key, plan.Reader!.Actor)] = plan;
+        }
     }
 
     public void Clear() => plans.Clear();

@@ -33,9 +33,15 @@ internal sealed class PreparedStatement(string name, string text, PlannedStateme
 
     public IReadOnlyList<ResultColumn>? Columns { get; set; }
 
+    /// <summary>Null unless it is a DO block, or EXPLAIN of one.</summary>
+    public BlockPlan? Block { get; set; }
+
     public bool IsFromSql { get; init; }
 
     public long PreparedAt { get; init; }
+
+    /// <summary>How often it was bound or executed.</summary>
+    public long Runs { get; set; }
 }
 
 internal enum PortalState { New, Running, Done }
@@ -52,6 +58,9 @@ internal sealed class Portal(string name, PreparedStatement statement, Datum[] p
     public IReadOnlyList<ResultColumn>? Columns { get; set; } = statement.Columns;
 
     public IReadOnlyList<short> ResultFormats { get; } = formats;
+
+    /// <summary>The <see cref="SessionTransaction.Stamp"/> under which it was opened.</summary>
+    public required long Stamp { get; init; }
 
     public PortalState State { get; set; }
 
@@ -74,6 +83,8 @@ internal sealed class Portal(string name, PreparedStatement statement, Datum[] p
     // ---- cursors
 
     public bool IsCursor { get; init; }
+
+    public CursorKeys? Keys { get; init; }
 
     public bool IsHold { get; init; }
 

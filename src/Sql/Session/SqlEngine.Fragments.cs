@@ -56,9 +56,9 @@ public sealed partial class SqlEngine : IFragments
     /// <summary>The plan of a fragment for this instance's rows.</summary>
     internal PlanNode PlanFragment(CatalogSnapshot catalog, string sql, IReadOnlyList<SqlType> types, IReadOnlyList<SqlType[]> brought)
     {
-        var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default), types) { Brought = [.. brought.Select((columns, i) => BroughtRows.Define(i, columns))] };
+        var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default), types) { IsFragment = true, Brought = [.. brought.Select((columns, i) => BroughtRows.Define(i, columns))] };
         return binder.Bind(SqlParser.ParseStatement(sql)) is BoundQuery { LockedTables.Count: 0 } bound
-            ? new Planner(space => Database.Statistics(space).Rows).Plan(bound)
+            ? new Planner(space => Database.Statistics(space).Rows) { Statistics = StatisticsOf }.Plan(bound)
             : throw new DbException(SqlStates.InternalError, "a fragment can only read");
     }
 

@@ -45,7 +45,14 @@ public sealed partial class SqlEngine : ISqlEngine
 
     internal PlanCaches Plans { get; } = new();
 
-    /// <summary>For statements that wait for other instances.</summary>
+    internal StatisticsCache Statistics { get; } = new();
+
+    internal TableStatistics StatisticsOf(TableDef table) => Statistics.Of(Database, table);
+
+    /// <summary>Half of the threads that the pool gives without hesitation (<c>InstanceHost</c>).</summary>
+    internal PoolSeats Seats { get; } = new(16);
+
+    /// <summary>For statements that wait for other instances, or find no seat.</summary>
     internal WaitingThreads WaitingThreads { get; }
 
     /// <summary>The tables whose rows may be spread over several replicasets, as the newest committed catalog has them.</summary>
@@ -94,6 +101,7 @@ public sealed partial class SqlEngine : ISqlEngine
     {
         CatalogChanged();
         ApplyParameters();
+        DismissSessions();
     }
 
     private static SqlEngineOptions Settle(Database database, SqlEngineOptions options)
@@ -124,7 +132,7 @@ public sealed partial class SqlEngine : ISqlEngine
     internal void CatalogChanged() => Interlocked.Increment(ref changes);
 
     /// <summary>The catalog as a transaction sees it, with its own changes.</summary>
-    internal CatalogState Load(Transaction transaction) => CatalogLoader.Load(transaction, Options.Tier, Tiers, Interlocked.Increment(ref versions));
+    internal CatalogState Load(Transaction transaction) => CatalogLoader.Load(transaction, Options.Tier, Tiers, Interlocked.Increment(ref versions), Volatile.Read(ref state));
 
     internal IReadOnlyList<TableTier> Tiers => Options.Tiers?.Invoke() ?? [new TableTier(Options.Tier, Options.BucketCount, IsDefault: true, HasInstances: true)];
 
@@ -153,7 +161,7 @@ public sealed partial class SqlEngine : ISqlEngine
     {
         UserCatalog users = State.Users;
         UserEntry? user = users.Find(options.User);
-        if (user is null || user.IsRole || (!options.IsAdminSocket && !users.MayLogin(user.Id)))
+        if (user is null || user.IsRole || (!options.IsAdminSocket && !MayLogin(users, user)))
         {
             throw new DbException(SqlStates.InvalidAuthorizationSpecification, $"user \"{options.User}\" does not have login privilege");
         }
@@ -165,6 +173,17 @@ public sealed partial class SqlEngine : ISqlEngine
 
         var session = new SqlSession(this, options, user, Interlocked.Increment(ref lastProcessId));
         sessions[session.ProcessId] = session;
+        try
+        {
+            CheckCount(user);
+            session.Begin(user.Attributes.Settings);
+        }
+        catch (DbException)
+        {
+            Forget(session);
+            throw;
+        }
+
         return Options.WaitCurrent is { } waitCurrent ? new StandbySession(session, waitCurrent) : session;
     }
 
@@ -178,6 +197,7 @@ public sealed partial class SqlEngine : ISqlEngine
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
+        ForgetExpiry();
         foreach (SqlSession session in sessions.Values)
         {
             await session.DisposeAsync().ConfigureAwait(false);

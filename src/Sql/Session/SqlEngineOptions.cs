@@ -36,6 +36,15 @@ public sealed record SqlEngineOptions
     /// <summary>Password to give to admin when it has none yet; null leaves it without.</summary>
     public string? AdminPassword { get; init; }
 
+    /// <summary>Memory of the instance for what clients send and get, and their statements hold.</summary>
+    public Core.MemoryShare ClientMemory { get; init; } = Core.MemoryShare.Free;
+
+    /// <summary>Judges an answer to a log-in's question, given who answers and whether rightly, where guesses of the whole cluster are counted; null when nobody answers there. Null at that very place.</summary>
+    public Func<string, bool, ValueTask<LoginVerdict?>>? JudgeAtHome { get; init; }
+
+    /// <summary>Bytes that only this cluster knows, the same on all instances: what names of nobody are asked for is made of them. Null: others at each start.</summary>
+    public byte[]? LoginSecret { get; init; }
+
     /// <summary>Addresses that peers and clients reach the instance by, for <c>_pico_peer_address</c>; null when there is none.</summary>
     public string? IprotoAddress { get; init; }
 
@@ -46,13 +55,10 @@ public sealed record SqlEngineOptions
     public string? HttpAddress { get; init; }
 
     /// <summary>Version of the program.</summary>
-    public string Version { get; init; } = "0.1.0";
+    public string Version { get; init; } = "0.1.1";
 
-    /// <summary>For <c>pico_instance_dir()</c> and <c>pico_config_file_path()</c>.</summary>
-    public string InstanceDirectory { get; init; } = ".";
-
-    /// <inheritdoc cref="InstanceDirectory"/>
-    public string? ConfigFile { get; init; }
+    /// <summary>For Picodata's system functions; null for an engine on its own.</summary>
+    public SystemViews.IClusterFacts? ClusterFacts { get; init; }
 
     /// <summary>Most sessions at a time; more get 53300.</summary>
     public int MaxSessions { get; init; } = 200;
@@ -89,6 +95,9 @@ public sealed record SqlEngineOptions
 
     /// <summary>Refuses values of ALTER SYSTEM that mean nothing to the server, by a <see cref="Core.DbException"/>. Gets the parameter's name in lower case.</summary>
     public Action<string, Core.Datum>? CheckParameter { get; init; }
+
+    /// <summary>pg_reload_conf: reads certificates anew; false when some could not be used. Null where there are none.</summary>
+    public Func<bool>? Reload { get; init; }
 
     /// <summary>Null where nobody audits.</summary>
     public Core.IAuditLog? Audit { get; init; }

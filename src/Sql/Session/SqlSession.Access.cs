@@ -7,63 +7,23 @@ using Picodata.Storage;
 namespace Picodata.Sql;
 
 /// <summary>What functions and catalog relations may ask of the session.</summary>
-public sealed partial class SqlSession : ISequenceAccess, ISettingsAccess, ISessionFacts, ISystemAccess, IObjectNames
+public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystemAccess, IObjectNames
 {
-    private readonly Dictionary<uint, long> sequenceValues = [];
-    private uint? lastSequence;
-
-    // ---- sequences
-
-    long ISequenceAccess.NextValue(uint sequenceOid)
-    {
-        SequenceDef sequence = Sequence(sequenceOid);
-        long value = transaction!.NextSequenceValue(sequence.SequenceId);
-        sequenceValues[sequenceOid] = value;
-        lastSequence = sequenceOid;
-        return value;
-    }
-
-    long ISequenceAccess.CurrentValue(uint sequenceOid) => sequenceValues.TryGetValue(sequenceOid, out long value) ? value
-        : throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"currval of sequence \"{Sequence(sequenceOid).Name}\" is not yet defined in this session");
-
-    long ISequenceAccess.LastValue() => lastSequence is { } last && sequenceValues.TryGetValue(last, out long value) ? value
-        : throw new DbException(SqlStates.ObjectNotInPrerequisiteState, "lastval is not yet defined in this session");
-
-    void ISequenceAccess.SetValue(uint sequenceOid, long value, bool isCalled)
-    {
-        SequenceDef sequence = Sequence(sequenceOid);
-        if (value < sequence.Minimum || value > sequence.Maximum)
-        {
-            throw new DbException(SqlStates.NumericValueOutOfRange, $"setval: value {value} is out of bounds for sequence \"{sequence.Name}\" ({sequence.Minimum}..{sequence.Maximum})");
-        }
-
-        transaction!.SetSequenceValue(sequence.SequenceId, value, isCalled);
-        if (isCalled)
-        {
-            sequenceValues[sequenceOid] = value;
-        }
-    }
-
-    private SequenceDef Sequence(uint oid) => Catalog.Catalog.FindRelation(oid) switch
-    {
-        SequenceDef sequence => sequence,
-        null => throw new DbException(SqlStates.UndefinedTable, $"relation with OID {oid} does not exist"),
-        var other => throw new DbException(SqlStates.WrongObjectType, $"\"{other.Name}\" is not a sequence"),
-    };
-
     // ---- settings
 
     string? ISettingsAccess.Get(string name) => settings.TryGet(name) is null ? null : ShowValue(name);
 
-    void ISettingsAccess.Set(string name, string value, bool isLocal) => settings.Set(name, value, isLocal);
+    void ISettingsAccess.Set(string name, string? value, bool isLocal) => ChangeSetting(name, value, isLocal);
 
     // ---- facts
 
-    string ISessionFacts.User => user.Name;
+    string ISessionFacts.User => Actor.Name;
+
+    string ISessionFacts.SessionUser => identity.Authorized.Name;
 
     string ISessionFacts.Database => options.Database;
 
-    long ISessionFacts.TransactionId => (ProcessId * 1_000_000L) + transactionNumber;
+    long ISessionFacts.TransactionId => (ProcessId * 1_000_000L) + transaction.Number;
 
     string? ISessionFacts.RemoteAddress => options.RemoteAddress;
 
@@ -71,14 +31,14 @@ public sealed partial class SqlSession : ISequenceAccess, ISettingsAccess, ISess
 
     CatalogSnapshot ISystemAccess.Catalog => Catalog.Catalog;
 
-    Transaction? ISystemAccess.Transaction => transaction;
+    Transaction? ISystemAccess.Transaction => transaction.Storage;
 
     long ISystemAccess.EstimateRows(TableDef table) =>
-        transaction is null ? -1 : transaction.EstimateRows(table.SpaceId) + (engine.Options.Shards?.EstimateRows(table.SpaceId) ?? 0);
+        transaction.Storage is null ? -1 : transaction.Storage.EstimateRows(table.SpaceId) + (engine.Options.Shards?.EstimateRows(table.SpaceId) ?? 0);
 
     AdvisoryLocks ISystemAccess.AdvisoryLocks => engine.AdvisoryLocks;
 
-    string ISystemAccess.User => user.Name;
+    string ISystemAccess.User => Actor.Name;
 
     string ISystemAccess.Database => options.Database;
 
@@ -86,13 +46,21 @@ public sealed partial class SqlSession : ISequenceAccess, ISettingsAccess, ISess
     {
         get
         {
-            UserCatalog users = Catalog.Users;
+            UserCatalog users = transaction.Users;
             return [.. users.Users.Select(entry => new RoleEntry(
-                entry.Id, entry.Name, !entry.IsRole, entry.Id == UserCatalog.Admin, users.Holds(entry.Id, "create", "user", UserCatalog.AllObjects), [.. users.RolesOf(entry.Id)]))];
+                entry.Id, entry.Name, !entry.IsRole, entry.Id == UserCatalog.Admin, users.Holds(entry.Id, "create", "user", UserCatalog.AllObjects), [.. users.RolesOf(entry.Id)])
+            {
+                CanCreateTable = users.Holds(entry.Id, "create", "table", UserCatalog.AllObjects),
+                BypassesPolicies = entry.Attributes.BypassesPolicies,
+                Inherits = entry.Attributes.Inherits,
+                ConnectionLimit = entry.Attributes.ConnectionLimit,
+                Settings = [.. entry.Attributes.Settings.Select(setting => $"{setting.Key}={setting.Value}")],
+                ValidUntil = entry.Attributes.ValidUntil,
+            })];
         }
     }
 
-    IReadOnlyCollection<SettingEntry> ISystemAccess.Settings => [.. SettingDef.All.Select(setting => new SettingEntry(setting.Name, ShowValue(setting.Name))
+    IReadOnlyCollection<SettingEntry> ISystemAccess.Settings => [.. SettingDef.Listed.Select(setting => new SettingEntry(setting.Name, setting.Unit is null ? ShowValue(setting.Name) : settings.Get(setting.Name))
     {
         Unit = setting.Unit,
         Description = setting.Description,
@@ -102,26 +70,36 @@ public sealed partial class SqlSession : ISequenceAccess, ISettingsAccess, ISess
         Maximum = setting.Kind is SettingKind.Integer or SettingKind.Real ? setting.Max.ToString(System.Globalization.CultureInfo.InvariantCulture) : null,
         Values = setting.Kind == SettingKind.Enum ? setting.Values : null,
         BootValue = setting.Default,
-        ResetValue = setting.Default,
+        ResetValue = settings.ResetValueOf(setting),
+        Source = settings.SourceOf(setting),
     })];
 
-    IReadOnlyCollection<SessionEntry> ISystemAccess.Sessions => [.. engine.Sessions.Select(session => session.Describe())];
+    /// <summary>What others run is for them, who has their role, and admin: a statement may hold a password.</summary>
+    IReadOnlyCollection<SessionEntry> ISystemAccess.Sessions
+    {
+        get
+        {
+            UserCatalog users = transaction.Users;
+            uint actor = identity.ActorId;
+            return [.. engine.Sessions.Select(session => users.HasRightsOf(actor, session.LoginId) ? session.Describe() : session.Describe() with { Query = "<insufficient privilege>", RemoteAddress = null })];
+        }
+    }
 
-    private SessionEntry Describe() => new(ProcessId, user.Name, options.Database)
+    private SessionEntry Describe() => new(ProcessId, LoginName, options.Database)
     {
         ApplicationName = settings.Get("application_name"),
         RemoteAddress = options.RemoteAddress,
         StartedAt = StartedAt,
-        TransactionStart = TransactionStart,
-        QueryStart = QueryStart == 0 ? null : QueryStart,
-        StateChange = StateChange,
-        State = IsWorking ? "active" : !inBlock ? "idle" : isFailed ? "idle in transaction (aborted)" : "idle in transaction",
-        Query = LastQuery,
-        IsWaiting = IsWaitingForLock,
+        TransactionStart = transaction.StartedAt,
+        QueryStart = work.QueryStart == 0 ? null : work.QueryStart,
+        StateChange = work.StateChange,
+        State = work.IsRunning ? "active" : !transaction.InBlock ? "idle" : transaction.IsFailed ? "idle in transaction (aborted)" : "idle in transaction",
+        Query = work.LastQuery,
+        IsWaiting = work.IsWaitingForLock,
     };
 
     IReadOnlyCollection<PreparedEntry> ISystemAccess.PreparedStatements =>
-        [.. statements.Values.Where(statement => statement.Name.Length > 0).Select(statement => new PreparedEntry(statement.Name, statement.Text, statement.PreparedAt, statement.ParameterTypes, statement.IsFromSql))];
+        [.. statements.Values.Where(statement => statement.Name.Length > 0).Select(statement => new PreparedEntry(statement.Name, statement.Text, statement.PreparedAt, statement.ParameterTypes, statement.IsFromSql, statement.Runs))];
 
     IReadOnlyCollection<CursorEntry> ISystemAccess.Cursors =>
         [.. portals.Values.Where(portal => portal.IsCursor).Select(portal => new CursorEntry(portal.Name, portal.Statement.Text, portal.IsHold, portal.IsBinary, portal.IsScroll ?? true, portal.CreatedAt))];
@@ -129,9 +107,12 @@ public sealed partial class SqlSession : ISequenceAccess, ISettingsAccess, ISess
     string? ISystemAccess.Comment(uint classOid, uint objectOid, int column)
     {
         const uint relations = 1259;
-        if (classOid != relations || Catalog.Catalog.FindRelation(objectOid) is not TableDef table)
+        Relation? relation = classOid == relations ? Catalog.Catalog.FindRelation(objectOid) : null;
+        if (relation is not TableDef table)
         {
-            return null;
+            return column != 0 ? null
+                : relation is not null ? (relation as ViewDef)?.Options.Comment
+                : IndexRows.Comments(Catalog.Catalog).FirstOrDefault(comment => comment.Class == classOid && comment.Oid == objectOid).Text;
         }
 
         TableExtras extras = Catalog.ExtrasOf(table.SpaceId);
@@ -140,16 +121,31 @@ public sealed partial class SqlSession : ISequenceAccess, ISettingsAccess, ISess
             : null;
     }
 
+    bool ISystemAccess.HasPolicies(TableDef table) => Reader.Count(table, Reader.Actor);
+
     bool ISystemAccess.HasPrivilege(string role, uint relationOid, string privilege)
     {
         CatalogState catalog = Catalog;
-        if (catalog.Users.Find(role) is not { } entry || catalog.Catalog.FindRelation(relationOid) is not { } relation)
+        UserCatalog users = transaction.Users;
+        if (users.Find(role) is not { } entry || catalog.Catalog.FindRelation(relationOid) is not { } relation)
         {
             return false;
         }
 
-        string needed = privilege.ToUpperInvariant() == "SELECT" ? "read" : "write";
-        return entry.Id == UserCatalog.Admin || relation is VirtualTableDef || relation.Owner == entry.Id || HasTableRight(catalog.Users, entry.Id, relation, needed);
+        if (relation is VirtualTableDef)
+        {
+            return true;
+        }
+
+        AccessCommand command = (privilege.ToUpperInvariant(), relation) switch
+        {
+            ("SELECT", _) => AccessCommand.Select,
+            ("USAGE", SequenceDef) => AccessCommand.NextValue,
+            (_, SequenceDef) => AccessCommand.SetValue,
+            (_, ViewDef) => AccessCommand.SelectForUpdate,
+            _ => AccessCommand.Insert,
+        };
+        return AccessGate.May(users, entry.Id, command, AccessObject.Of(relation));
     }
 
     bool ISystemAccess.CancelSession(int processId)
@@ -172,14 +168,13 @@ public sealed partial class SqlSession : ISequenceAccess, ISettingsAccess, ISess
         }
 
         CheckMayEnd(session);
-        session.Cancel(CancelReason.Terminated);
-        session.Terminate(new DbException(SqlStates.AdminShutdown, "terminating connection due to administrator command"));
+        session.End(new DbException(SqlStates.AdminShutdown, "terminating connection due to administrator command"));
         return true;
     }
 
     private void CheckMayEnd(SqlSession session)
     {
-        if (user.Id != UserCatalog.Admin && session.user.Id != user.Id)
+        if (Actor.Id != UserCatalog.Admin && session.LoginId != Actor.Id)
         {
             throw new DbException(SqlStates.InsufficientPrivilege, "must be admin or the same user to end another session's work");
         }
@@ -187,28 +182,9 @@ public sealed partial class SqlSession : ISequenceAccess, ISettingsAccess, ISess
 
     // ---- names of objects
 
-    uint? IObjectNames.FindRelation(string name)
-    {
-        Parsing.ObjectName parsed = ParseName(name);
-        CatalogSnapshot catalog = Catalog.Catalog;
-        return catalog.FindRelation(parsed.Schema, parsed.Name)?.Oid ?? catalog.FindIndex(parsed.Name)?.Index.Oid;
-    }
+    uint? IObjectNames.FindRelation(string name) => new CatalogNames(Catalog.Catalog).FindRelation(name);
 
-    /// <summary>A name as a user writes it, quoted where needed.</summary>
-    private static Parsing.ObjectName ParseName(string name) =>
-        Parsing.SqlParser.ParseTypeName(name).Name;
-
-    string? IObjectNames.RelationName(uint oid)
-    {
-        CatalogSnapshot catalog = Catalog.Catalog;
-        if (catalog.FindRelation(oid) is { } relation)
-        {
-            string name = CatalogLoader.Quote(relation.Name);
-            return relation.Schema == "information_schema" ? "information_schema." + name : name;
-        }
-
-        return catalog.FindIndex(oid) is { } index ? CatalogLoader.Quote(index.Index.Name) : null;
-    }
+    string? IObjectNames.RelationName(uint oid) => new CatalogNames(Catalog.Catalog).RelationName(oid);
 
     uint? IObjectNames.FindNamespace(string name) => CatalogOids.Namespace(name.Trim('"')) is > 0 and var oid ? oid : null;
 

@@ -19,19 +19,25 @@ public sealed partial class SqlSession
 
     void ISystemAccess.WriteLog(string text)
     {
-        AccessControl.RequireAdmin(Catalog.Users, user.Id, "Log");
+        Gate.RequireAdmin(AccessCommand.WriteLog, "Log");
         if (text.Any(char.IsControl))
         {
             throw new DbException(SqlStates.InvalidParameterValue, "a line of the log has no control characters");
         }
 
-        engine.Log.LogInformation("{User} says: {Text}", user.Name, text);
+        engine.Log.LogInformation("{User} says: {Text}", LoginName, text);
+    }
+
+    bool ISystemAccess.Reload()
+    {
+        Gate.RequireAdmin(AccessCommand.ReloadFiles, "Reload");
+        return engine.Options.Reload?.Invoke() ?? true;
     }
 
     /// <summary>A commit of its own, whatever becomes of the statement's; the answer waits for it.</summary>
     long ISystemAccess.MarkRestorePoint(string name)
     {
-        AccessControl.RequireAdmin(Catalog.Users, user.Id, "Restore point");
+        Gate.RequireAdmin(AccessCommand.RestorePoint, "Restore point");
         if (engine.IsStandby)
         {
             throw new DbException(SqlStates.ReadOnlySqlTransaction, "cannot create a restore point in a read-only transaction", hint: StandbySession.Hint);
@@ -48,7 +54,7 @@ public sealed partial class SqlSession
         }
 
         (long lsn, long number) = engine.Database.MarkRestorePoint(name);
-        committedLsn = Math.Max(committedLsn, number);
+        transaction.AwaitToo(number);
         return lsn;
     }
 }

@@ -24,8 +24,8 @@ public sealed partial class SqlSession
 
     private async ValueTask<UtilityResult> BackupAsync(BackupStatement backup)
     {
-        AccessControl.RequireAdmin(Catalog.Users, user.Id, "Backup");
-        if (inBlock)
+        Gate.RequireAdmin(AccessCommand.Backup, "Backup");
+        if (transaction.InBlock)
         {
             throw new DbException(SqlStates.ActiveSqlTransaction, "BACKUP cannot run inside a transaction block");
         }
@@ -55,7 +55,7 @@ public sealed partial class SqlSession
             AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"the backup is in {made.Place}");
             return new UtilityResult("BACKUP", BackupColumns, [[Datum.Text(made.Name)]]);
         }
-        catch (OperationCanceledException) when (limit.IsCancellationRequested && !work.IsCancellationRequested)
+        catch (OperationCanceledException) when (limit.IsCancellationRequested && !work.Token.IsCancellationRequested)
         {
             throw new DbException(SqlStates.QueryCanceled, "BACKUP did not end within its TIMEOUT: nothing is left of it");
         }

@@ -1,146 +1,134 @@
+using System.Runtime.CompilerServices;
+using System.Text.RegularExpressions;
 using Picodata.Core;
+using Picodata.Sql.Execution;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 
 /// <summary>
 /// Picodata's transactional block: DO $$ BEGIN ... END $$. Its statements run one after another in the transaction that runs; an error undoes
-/// all of them with it. LET variables are seen by the statements behind them as constants.
+/// all of them with it. <see cref="BlockPlan"/> says how they get parameters and variables.
 /// </summary>
 public sealed partial class SqlSession
 {
-    private IReadOnlyList<ResultColumn>? BlockColumns(DoStatement block)
+    private void AnalyzeBlock(PreparedStatement prepared)
     {
-        BlockReturn? first = Flat(block.Body).OfType<BlockReturn>().FirstOrDefault();
-        if (first is null)
+        Statement statement = prepared.Planned.Statement;
+        prepared.Block = new BlockPlan(statement, prepared.Planned.Declared, Catalog, evaluation);
+        prepared.ParameterTypes = prepared.Block.ParameterTypes;
+        prepared.Columns = statement is ExplainStatement ? ExplainColumns : prepared.Block.Columns;
+    }
+
+    /// <summary>Runs or explains a block of a simple query.</summary>
+    private async ValueTask<UtilityResult> RunBlockAsync(Statement statement)
+    {
+        CheckNoParameters(statement);
+        await FixMomentAsync().ConfigureAwait(false);
+        return await RunBlockAsync(statement, new BlockPlan(statement, [], Catalog, evaluation), []).ConfigureAwait(false);
+    }
+
+    /// <summary>Runs or explains a prepared block; 0A000 when its columns are no longer those that the client was told.</summary>
+    private async ValueTask<UtilityResult> RunBlockAsync(PreparedStatement prepared, Datum[] parameters)
+    {
+        Statement statement = prepared.Planned.Statement;
+        TellUnused(statement);
+        await FixMomentAsync().ConfigureAwait(false);
+        if (!ReferenceEquals(prepared.Block!.Catalog, Catalog))
         {
-            return null;
+            var anew = new BlockPlan(statement, prepared.Planned.Declared, Catalog, evaluation);
+            bool isSame = BlockPlan.Agree(anew.Columns, prepared.Block.Columns) && anew.ParameterTypes.SequenceEqual(prepared.ParameterTypes);
+            prepared.Block = isSame ? anew : throw ResultColumn.TypeChanged();
         }
 
-        Query query = BlockVariables.Replace(first.Query, Flat(block.Body).OfType<BlockLet>().ToDictionary(let => let.Name, _ => (Datum.Null, SqlType.Unknown)));
-        return new Binder(Catalog.Catalog, Functions.FunctionTable.BuiltIn, evaluation).Bind(new QueryStatement(query)).ResultColumns;
+        return await RunBlockAsync(statement, prepared.Block, parameters).ConfigureAwait(false);
     }
 
-    private static IEnumerable<BlockStatement> Flat(IReadOnlyList<BlockStatement> body) =>
-        body.SelectMany(statement => statement is BlockIf inner ? Flat(inner.Body) : [statement]);
-
-    private async ValueTask<UtilityResult> RunBlockAsync(DoStatement block)
+    private async ValueTask<UtilityResult> RunBlockAsync(Statement statement, BlockPlan plan, Datum[] parameters)
     {
-        CheckOrder(block);
-        var variables = new Dictionary<string, (Datum Value, SqlType Type)>(StringComparer.Ordinal);
         var rows = new List<Datum[]>();
-        var result = new UtilityResult("DO", null, rows);
-        result = await RunBodyAsync(block.Body, variables, result).ConfigureAwait(false);
-        return result.Columns is null ? result : result with { Tag = $"SELECT {result.Rows.Count}" };
-    }
-
-    /// <summary>Picodata's rule: LET and RETURN QUERY come before any DML.</summary>
-    private static void CheckOrder(DoStatement block)
-    {
-        bool sawDml = false;
-        foreach (BlockStatement statement in Flat(block.Body))
+        if (statement is ExplainStatement explain)
         {
-            if (sawDml && statement is BlockLet or BlockReturn && sawDml)
+            if (explain.Has("analyze") || explain.Facets.Any(facet => facet is { Name: "format", Value: not "text" }))
             {
-                throw new DbException(SqlStates.SyntaxError, "LET and RETURN QUERY statements must precede all DML statements");
+                throw Unsupported("EXPLAIN of a DO block with ANALYZE or FORMAT", "Explain its statements one by one.");
             }
 
-            sawDml |= statement is BlockDml;
+            ExplainSteps(explain, plan.Steps, plan.NewValues(parameters), "", rows);
+            return new UtilityResult("EXPLAIN", ExplainColumns, rows);
         }
+
+        await RunStepsAsync(plan.Steps, plan.NewValues(parameters), rows, new StatementMemory(memory.Limit)).ConfigureAwait(false);
+        return new UtilityResult(plan.Columns is null ? "DO" : $"SELECT {rows.Count}", plan.Columns, rows);
     }
 
-    private async ValueTask<UtilityResult> RunBodyAsync(IReadOnlyList<BlockStatement> body, Dictionary<string, (Datum Value, SqlType Type)> outer, UtilityResult result)
+    /// <param name="held">Counts the rows of all statements together.</param>
+    private async ValueTask RunStepsAsync(IReadOnlyList<BlockStep> steps, Datum[] values, List<Datum[]> returned, StatementMemory held)
     {
-        var variables = new Dictionary<string, (Datum Value, SqlType Type)>(outer, StringComparer.Ordinal);
-        foreach (BlockStatement statement in body)
+        RuntimeHelpers.EnsureSufficientExecutionStack();
+        foreach (BlockStep step in steps)
         {
-            switch (statement)
+            UtilityResult result = step.Error is null ? await CollectAsync(step.Planned, values).ConfigureAwait(false) : throw step.Error;
+            if (step.Source is BlockLet or BlockReturn && !BlockPlan.Agree(result.Columns, step.Columns))
             {
-                case BlockLet let:
-                    await LetAsync(let, variables).ConfigureAwait(false);
-                    break;
-                case BlockReturn returned:
-                    UtilityResult rows = await CollectAsync(new PlannedStatement(new QueryStatement(BlockVariables.Replace(returned.Query, variables)), [], null), []).ConfigureAwait(false);
-                    result = Append(result, rows);
-                    break;
-                case BlockDml dml:
-                    await CollectAsync(new PlannedStatement(BlockVariables.Replace(dml.Statement, variables), [], null), []).ConfigureAwait(false);
-                    break;
-                case BlockIf condition:
-                    if (await IsTrueAsync(condition.Condition, variables).ConfigureAwait(false))
-                    {
-                        result = await RunBodyAsync(condition.Body, variables, result).ConfigureAwait(false);
-                    }
+                throw new DbException(SqlStates.SerializationFailure, "a table was altered while the block was running", hint: "Run it again.");
+            }
 
+            result.Rows.ForEach(row => held.Charge(StatementMemory.SizeOf(row)));
+            switch (step.Source)
+            {
+                case BlockLet let when result.Rows.Count > 1:
+                    throw new DbException(SqlStates.CardinalityViolation, "query of LET returned more than one row", position: let.Position);
+                case BlockLet let:
+                    values[^let.Number] = result.Rows.Count == 0 ? Datum.Null : result.Rows[0][0];
+                    break;
+                case BlockReturn:
+                    returned.AddRange(result.Rows);
+                    break;
+                case BlockIf:
+                    await RunStepsAsync(result.Rows is [[{ IsNull: false }]] ? step.Then : step.Else, values, returned, held).ConfigureAwait(false);
                     break;
                 case BlockRaise raise:
-                    Raise(raise);
+                    Raise(raise, result);
                     break;
             }
         }
-
-        return result;
     }
 
-    private static UtilityResult Append(UtilityResult result, UtilityResult rows)
+    private void Raise(BlockRaise raise, UtilityResult arguments)
     {
-        if (result.Columns is not null && !SameTypes(result.Columns, rows.Columns!))
-        {
-            throw new DbException(SqlStates.DatatypeMismatch, "all RETURN QUERY statements of a block must have the same columns");
-        }
-
-        result.Rows.AddRange(rows.Rows);
-        return result with { Columns = result.Columns ?? rows.Columns };
-    }
-
-    private static bool SameTypes(IReadOnlyList<ResultColumn> left, IReadOnlyList<ResultColumn> right) =>
-        left.Count == right.Count && left.Zip(right).All(pair => pair.First.Type == pair.Second.Type);
-
-    private async ValueTask LetAsync(BlockLet let, Dictionary<string, (Datum Value, SqlType Type)> variables)
-    {
-        if (variables.ContainsKey(let.Name))
-        {
-            throw new DbException(SqlStates.DuplicateObject, $"variable \"{let.Name}\" is already defined");
-        }
-
-        UtilityResult rows = await CollectAsync(new PlannedStatement(new QueryStatement(BlockVariables.Replace(let.Query, variables)), [], null), []).ConfigureAwait(false);
-        if (rows.Columns!.Count != 1)
-        {
-            throw new DbException(SqlStates.SyntaxError, "LET takes a query of one column");
-        }
-
-        if (rows.Rows.Count > 1)
-        {
-            throw new DbException(SqlStates.CardinalityViolation, "query of LET returned more than one row");
-        }
-
-        variables[let.Name] = (rows.Rows.Count == 0 ? Datum.Null : rows.Rows[0][0], rows.Columns[0].Type);
-    }
-
-    private async ValueTask<bool> IsTrueAsync(Expr condition, Dictionary<string, (Datum Value, SqlType Type)> variables)
-    {
-        var body = new SelectBody([new SelectItem(new CaseExpr(null, [new CaseWhen(condition, new LiteralExpr(Datum.True, SqlType.Bool))], null), null)], [], null);
-        var query = new Query(null, body, [], null, null, []);
-        UtilityResult rows = await CollectAsync(new PlannedStatement(new QueryStatement(BlockVariables.Replace(query, variables)), [], null), []).ConfigureAwait(false);
-        return rows.Rows.Count == 1 && rows.Rows[0][0] is { IsNull: false, AsBool: true };
-    }
-
-    private void Raise(BlockRaise raise)
-    {
+        Datum[] row = arguments.Rows is [var only] ? only : throw new DbException(SqlStates.CardinalityViolation, "an argument of RAISE must be one value");
+        var texts = new Queue<string>(row.Zip(arguments.Columns!, (value, column) => value.IsNull ? "<NULL>" : TypeCodec.For(column.Type).ToText(value, settings.Types)));
+        string message = RaisePlaces().Replace(raise.Message, place => place.Length == 1 && texts.TryDequeue(out string? text) ? text : "%");
         if (raise.Level == "exception")
         {
-            throw new DbException(SqlStates.RaiseException, raise.Message);
+            throw new DbException(SqlStates.RaiseException, message);
         }
 
-        NoticeSeverity severity = raise.Level switch
-        {
-            "debug" => NoticeSeverity.Debug,
-            "log" => NoticeSeverity.Log,
-            "info" => NoticeSeverity.Info,
-            "notice" => NoticeSeverity.Notice,
-            "warning" => NoticeSeverity.Warning,
-            _ => throw new DbException(SqlStates.SyntaxError, $"unrecognized RAISE level \"{raise.Level}\""),
-        };
-        AddNotice(severity, severity == NoticeSeverity.Warning ? SqlStates.Warning : SqlStates.SuccessfulCompletion, raise.Message);
+        NoticeSeverity severity = Enum.Parse<NoticeSeverity>(raise.Level, ignoreCase: true);
+        AddNotice(severity, severity == NoticeSeverity.Warning ? SqlStates.Warning : SqlStates.SuccessfulCompletion, message);
     }
+
+    /// <summary>Each statement under a heading with its number: <c>2.1</c> is the first one inside of the second.</summary>
+    private void ExplainSteps(ExplainStatement explain, IEnumerable<BlockStep> steps, Datum[] values, string outer, List<Datum[]> lines)
+    {
+        RuntimeHelpers.EnsureSufficientExecutionStack();
+        foreach ((int index, BlockStep step) in steps.Index().Where(numbered => numbered.Item.Source is not BlockRaise))
+        {
+            CachedPlan plan = PlanOf(step.Planned);
+            CheckAccess(plan);
+            var explained = new ExplainSettings(LimitOf(StatementOptions.OpcodeMax, explain, values).Max, MotionLimitOf(explain, values).Max, step.Source.Text)
+            {
+                Local = engine.Options.Shards is { } shards ? LocalOf(shards, values) : null,
+            };
+            string kind = step.Source switch { BlockLet let => $"LET {let.Name}", BlockReturn => "RETURN QUERY", BlockIf => "IF", _ => "DML" };
+            lines.Add([Datum.Text($"statement {outer}{index + 1} ({kind}):")]);
+            lines.AddRange(ExplainText.Lines(explain, plan.Bound, plan.Plan.Root, null, explained).Select(line => new[] { Datum.Text(line) }));
+            ExplainSteps(explain, step.Then.Concat(step.Else), values, $"{outer}{index + 1}.", lines);
+        }
+    }
+
+    [GeneratedRegex("%%?")]
+    private static partial Regex RaisePlaces();
 }

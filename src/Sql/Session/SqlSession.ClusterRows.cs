@@ -13,7 +13,7 @@ public sealed partial class SqlSession
 {
     private void CheckAlone(TableDef table, Transaction current)
     {
-        if (inBlock || current.HasWrites)
+        if (transaction.InBlock || current.HasWrites)
         {
             throw new DbException(SqlStates.ActiveSqlTransaction, $"UPDATE of {table.Name} cannot run inside a transaction block");
         }
@@ -28,27 +28,27 @@ public sealed partial class SqlSession
             throw new DbException(SqlStates.FeatureNotSupported, $"RETURNING is not supported for {table.Name}");
         }
 
-        EndStatement();
+        transaction.EndStatement();
         List<ChangedRow> changed = Changes(table);
-        EndStorageTransaction();
-        await WaitDurableAsync().ConfigureAwait(false); // all that was read and shown until now: behind the change it might never be confirmed
+        GiveUpTransaction();
+        await transaction.WaitDurableAsync().ConfigureAwait(false); // all that was read and shown until now: behind the change it might never be confirmed
         if (changed.Count > 0 && !await cluster.ChangeAsync(table.Name, changed, work.Token).ConfigureAwait(false))
         {
             return false;
         }
 
         // it may have made another instance primary
-        restsOnClusterOnly = true;
+        transaction.RestOnClusterOnly();
         return true;
     }
 
     /// <summary><c>ALTER SYSTEM SET min_in_sync</c>: decided by the cluster at once, outside of any transaction.</summary>
     private async ValueTask<string> RequireInSyncAsync(AlterSystemStatement alter)
     {
-        AccessControl.RequireAdmin(Catalog.Users, user.Id, "System");
+        Gate.RequireAdmin(AccessCommand.ConfigureCluster, "System");
         SystemParameter parameter = SystemParameter.Find(alter.Name);
         Datum value = parameter.Check(ConstantOf(alter) ?? parameter.DefaultValue);
-        if (inBlock)
+        if (transaction.InBlock)
         {
             throw new DbException(SqlStates.ActiveSqlTransaction, $"ALTER SYSTEM SET {parameter.Name} cannot run inside a transaction block");
         }
@@ -59,7 +59,7 @@ public sealed partial class SqlSession
         }
 
         await cluster.RequireInSyncAsync(SystemConfiguration.TiersOf(alter, engine.Tiers), (int)value.AsInt, work.Token).ConfigureAwait(false);
-        engine.Options.Audit?.Tell(new AuditEvent("change_config", AuditSeverity.High, user.Name, $"`{parameter.Name}` was changed") { Fields = [("key", parameter.Name), ("value", value.ToString())] });
+        engine.Options.Audit?.Tell(new AuditEvent("change_config", AuditSeverity.High, LoginName, $"`{parameter.Name}` was changed") { Fields = [("key", parameter.Name), ("value", value.ToString())] });
         return "ALTER SYSTEM";
     }
 
@@ -70,7 +70,7 @@ public sealed partial class SqlSession
         byte[][] before = Tuples(committed, table);
         committed.EndStatement();
         byte[][] after = Tuples(BeginStatement(), table);
-        EndStatement();
+        transaction.EndStatement();
         return before.Length == after.Length
             ? [.. before.Zip(after).Where(pair => !pair.First.AsSpan().SequenceEqual(pair.Second)).Select(pair => new ChangedRow(pair.First, pair.Second))]
             : throw new DbException(SqlStates.InsufficientPrivilege, $"rows of {table.Name} come and go with instances: they can only be updated");

@@ -14,11 +14,18 @@ public sealed partial class SqlSession
 {
     private async ValueTask<string> RunCopyAsync(CopyStatement copy, ISessionOutput output)
     {
+        TellUnused(copy);
         if (copy.FileName is not null)
         {
             throw new DbException(SqlStates.InsufficientPrivilege, "COPY to or from files of the server is not allowed", hint: "Anyone can COPY to stdout or from stdin. psql's \\copy command also works for anyone.", position: copy.Position);
         }
 
+        if (copy.Query is { } query && !IsData(query))
+        {
+            throw Unsupported("COPY (SELECT INTO)", null);
+        }
+
+        CheckNoParameters(copy);
         CopySettings form = CopySettings.Of(copy);
         return copy.IsFrom
             ? await CopyInAsync(copy, form, output).ConfigureAwait(false)
@@ -30,7 +37,7 @@ public sealed partial class SqlSession
     private async ValueTask<string> CopyOutAsync(CopyStatement copy, CopySettings form, ISessionOutput output)
     {
         Statement source = copy.Query ?? new QueryStatement(new Query(null, new SelectBody([.. CopyItems(copy)], [new NamedSource(copy.Table!) { Position = copy.Table!.Position }], null), [], null, null, []));
-        EnsureTransaction();
+        transaction.Ensure();
         ExecutionContext context = TakeContext();
         (CachedPlan plan, StatementOutcome outcome) = await StartAsync(new PlannedStatement(source, [], null), [], context).ConfigureAwait(false);
         await ReachRows;
@@ -39,15 +46,23 @@ public sealed partial class SqlSession
         TypeCodec[] codecs = [.. columns.Select(column => TypeCodec.For(column.Type))];
         var writer = new CopyWriter(form.Options);
         var value = new ArrayBufferWriter<byte>(256);
-        output.CopyOut(isBinary, columns.Count);
+        ClientEncoding encoding = isBinary ? ClientEncoding.Utf8 : form.Encoding ?? settings.Types.Encoding;
         writer.Begin([.. columns.Select(column => column.Name)]);
+        output.CopyOut(isBinary, columns.Count);
+        if (!isBinary && writer.Bytes.Length > 0)
+        {
+            // clients take each message for one line
+            output.CopyData(encoding.FromUtf8(writer.Bytes));
+            writer.Clear();
+        }
+
         long count = 0;
         using (RowSource? rows = outcome.Rows)
         {
             while (rows?.MoveNext() == true)
             {
                 WriteRow(writer, rows.Current, codecs, isBinary, value);
-                output.CopyData(writer.Bytes);
+                output.CopyData(encoding.FromUtf8(writer.Bytes));
                 writer.Clear();
                 count++;
                 if (output.PendingBytes > FlushAt)
@@ -61,17 +76,18 @@ public sealed partial class SqlSession
         writer.End();
         if (writer.Bytes.Length > 0)
         {
-            output.CopyData(writer.Bytes);
+            output.CopyData(encoding.FromUtf8(writer.Bytes));
         }
 
-        EndStatement();
+        transaction.EndStatement();
         Release(context);
         output.CopyDone();
         return "COPY " + count.ToString(CultureInfo.InvariantCulture);
     }
 
-    private static IEnumerable<SelectItem> CopyItems(CopyStatement copy) => copy.Columns.Count == 0
-        ? [new SelectItem(new StarExpr([]), null)]
+    private IEnumerable<SelectItem> CopyItems(CopyStatement copy) => copy.Columns.Count == 0
+        ? Catalog.Catalog.GetRelation(copy.Table!.Schema, copy.Table.Name, copy.Table.Position).Columns
+            .Where(column => column is { IsHidden: false, GeneratedText: null }).Select(column => new SelectItem(new ColumnExpr([column.Name]), null))
         : copy.Columns.Select(column => new SelectItem(new ColumnExpr([column.Name]) { Position = column.Position }, null));
 
     private void WriteRow(CopyWriter writer, ReadOnlySpan<Datum> row, TypeCodec[] codecs, bool isBinary, ArrayBufferWriter<byte> value)
@@ -113,24 +129,24 @@ public sealed partial class SqlSession
             ParameterCount = ordinals.Length,
             OverridingSystem = true,
         };
-        SqlType[] types = [.. ordinals.Select(ordinal => table.Columns[ordinal].Type)];
+        SqlType[] types = [.. ordinals.Select(ordinal => NarrowIntegers.Wide(table.Columns[ordinal].Type))];
         CachedPlan plan = MakePlan(insert, types, Catalog);
         CheckAccess(plan);
         AuditWrite(plan.Catalog);
+        var run = new CopyRun(this, copy, form, table, ordinals, plan)
+        {
+            Filter = copy.Where is null ? null : new CopyFilter(copy.Where, (BoundInsert)plan.Bound, plan.Catalog.Catalog, evaluation),
+        };
         // the client is about to be asked for data, and sees what was written before
-        await WaitShownAsync().ConfigureAwait(false);
+        await transaction.WaitShownAsync(CancellationToken.None).ConfigureAwait(false);
         output.CopyIn(form.Options.Form == CopyForm.Binary, ordinals.Length);
-        var run = new CopyRun(this, copy, form, table, ordinals, plan);
-        return await run.RunAsync(output).ConfigureAwait(false);
+        string tag = await run.RunAsync(output).ConfigureAwait(false);
+        await CheckNewRowsAsync().ConfigureAwait(false);
+        return tag;
     }
 
     private TableDef CopyTarget(CopyStatement copy)
     {
-        if (copy.Where is not null)
-        {
-            throw new DbException(SqlStates.FeatureNotSupported, "COPY FROM ... WHERE is not supported", position: copy.Where.Position);
-        }
-
         return Catalog.Catalog.GetRelation(copy.Table!.Schema, copy.Table.Name, copy.Table.Position) as TableDef
             ?? throw new DbException(SqlStates.WrongObjectType, $"cannot copy to \"{copy.Table.Name}\": it is not a table", position: copy.Table.Position);
     }
@@ -139,7 +155,7 @@ public sealed partial class SqlSession
     {
         if (copy.Columns.Count == 0)
         {
-            return [.. Enumerable.Range(0, table.Columns.Count).Where(i => !table.Columns[i].IsHidden)];
+            return [.. Enumerable.Range(0, table.Columns.Count).Where(i => table.Columns[i] is { IsHidden: false, GeneratedText: null })];
         }
 
         var ordinals = new List<int>();
@@ -170,11 +186,15 @@ public sealed partial class SqlSession
         private readonly CopyReader reader = CopyReader.For(form.OptionsFor(table, ordinals));
         private readonly CopyRow row = new();
         private readonly Datum[] values = new Datum[ordinals.Length];
-        private readonly TypeCodec[] codecs = [.. ordinals.Select(ordinal => TypeCodec.For(table.Columns[ordinal].Type))];
+        private readonly TypeCodec[] codecs = [.. ordinals.Select(ordinal => TypeCodec.For(NarrowIntegers.Wide(table.Columns[ordinal].Type)))];
         private readonly List<long> lines = [];
         private BulkInsert? bulk;
         private bool headerIsChecked;
         private long count;
+
+        public CopyFilter? Filter { get; init; }
+
+        private CopyDecoder Decoder => field ??= new CopyDecoder(form.Encoding ?? session.settings.Types.Encoding, reader);
 
         public async ValueTask<string> RunAsync(ISessionOutput output)
         {
@@ -189,13 +209,14 @@ public sealed partial class SqlSession
 
                 if (!reader.IsFinished)
                 {
-                    reader.Append(piece.Span);
+                    Append(piece.Span);
                     await InsertRowsAsync().ConfigureAwait(false);
                 }
             }
 
             if (!reader.IsFinished)
             {
+                Append([]);
                 reader.Complete();
                 await InsertRowsAsync().ConfigureAwait(false);
             }
@@ -205,6 +226,24 @@ public sealed partial class SqlSession
 
             await EndBatchAsync().ConfigureAwait(false);
             return "COPY " + count.ToString(CultureInfo.InvariantCulture);
+        }
+
+        private void Append(ReadOnlySpan<byte> piece)
+        {
+            if (form.Options.Form == CopyForm.Binary)
+            {
+                reader.Append(piece);
+                return;
+            }
+
+            try
+            {
+                Decoder.Append(piece);
+            }
+            catch (DbException error)
+            {
+                throw At(error, $"COPY {table.Name}, line {Math.Max(Decoder.LineNumber, reader.LineNumber + 1)}");
+            }
         }
 
         private void CheckHeader()
@@ -224,7 +263,7 @@ public sealed partial class SqlSession
             {
                 if (Encoding.UTF8.GetString(header[i]) != table.Columns[ordinals[i]].Name)
                 {
-                    throw new DbException(SqlStates.BadCopyFileFormat, $"column name mismatch in header line field {i + 1}: expected \"{table.Columns[ordinals[i]].Name}\"");
+                    throw new DbException(SqlStates.BadCopyFileFormat, $"column name mismatch in header line field {i + 1}: got \"{Excerpt(header[i])}\", expected \"{table.Columns[ordinals[i]].Name}\"");
                 }
             }
         }
@@ -255,7 +294,12 @@ public sealed partial class SqlSession
                 }
 
                 await session.ReachRows;
-                if (session.waitsForOwners)
+                if (Filter?.Keeps(values, session.transaction.Storage!) == false)
+                {
+                    continue;
+                }
+
+                if (session.transaction.WaitsForOwners)
                 {
                     lines.Add(reader.LineNumber);
                 }
@@ -263,7 +307,7 @@ public sealed partial class SqlSession
                 while (Add(bulk!) is { } wait)
                 {
                     // the rows of this batch before this one stay: the lock is waited for inside of the statement
-                    await session.WaitLockAsync(wait).ConfigureAwait(false);
+                    await session.work.WaitLockAsync(wait).ConfigureAwait(false);
                     await session.ReachRows;
                 }
 
@@ -284,8 +328,8 @@ public sealed partial class SqlSession
                 await session.FixMomentAsync().ConfigureAwait(false);
                 while ((LockRelations(current, plan) ?? await session.BeginSpreadAsync(context, plan, []).ConfigureAwait(false)) is { } wait)
                 {
-                    session.RollbackStatement();
-                    await session.WaitLockAsync(wait).ConfigureAwait(false);
+                    session.transaction.RollbackStatement();
+                    await session.work.WaitLockAsync(wait).ConfigureAwait(false);
                     session.BeginStatement();
                 }
             }
@@ -328,7 +372,7 @@ public sealed partial class SqlSession
                 await CompleteAsync(batch).ConfigureAwait(false);
                 lines.Clear();
                 bulk = null;
-                session.EndStatement();
+                session.transaction.EndStatement();
             }
         }
 
@@ -337,7 +381,7 @@ public sealed partial class SqlSession
             await session.ReachRows;
             while (Complete(batch) is { } wait)
             {
-                await session.WaitLockAsync(wait).ConfigureAwait(false);
+                await session.work.WaitLockAsync(wait).ConfigureAwait(false);
                 await session.ReachRows;
             }
         }
@@ -350,25 +394,45 @@ public sealed partial class SqlSession
             }
             catch (DbException error)
             {
-                throw At(error, $"COPY {table.Name}, line {reader.LineNumber}");
+                throw At(error, WhereInLine(), error.SqlState == SqlStates.CharacterNotInRepertoire ? CopyAdvice.ForEncoding : null);
             }
         }
 
         private void Decode()
         {
-            if (row.Count != ordinals.Length)
+            if (row.Count != ordinals.Length && form.Options.Form == CopyForm.Binary)
             {
-                throw At(
-                    row.Count > ordinals.Length
-                        ? new DbException(SqlStates.BadCopyFileFormat, form.Options.Form == CopyForm.Binary ? $"row field count is {row.Count}, expected {ordinals.Length}" : "extra data after last expected column")
-                        : new DbException(SqlStates.BadCopyFileFormat, form.Options.Form == CopyForm.Binary ? $"row field count is {row.Count}, expected {ordinals.Length}" : $"missing data for column \"{table.Columns[ordinals[row.Count]].Name}\""),
-                    $"COPY {table.Name}, line {reader.LineNumber}");
+                throw BadLine($"row field count is {row.Count}, expected {ordinals.Length}");
             }
 
-            for (int i = 0; i < ordinals.Length; i++)
+            if (row.Count > ordinals.Length)
+            {
+                throw BadLine("extra data after last expected column");
+            }
+
+            for (int i = 0; i < row.Count; i++)
             {
                 values[i] = row.IsNull(i) ? Datum.Null : Decode(i);
             }
+
+            if (row.Count < ordinals.Length)
+            {
+                throw BadLine($"missing data for column \"{table.Columns[ordinals[row.Count]].Name}\"");
+            }
+        }
+
+        private DbException BadLine(string message) => At(new DbException(SqlStates.BadCopyFileFormat, message), WhereInLine(), LineAdvice());
+
+        private string WhereInLine() => $"COPY {table.Name}, line {reader.LineNumber}{(reader is CopyLineReader text ? $": \"{Excerpt(text.Line)}\"" : "")}";
+
+        private string? LineAdvice() => row.Count != ordinals.Length && reader is CopyLineReader text
+            ? CopyAdvice.ForLine(Encoding.UTF8.GetString(text.Line), row.Count, ordinals.Length, form.Options)
+            : null;
+
+        private static string Excerpt(ReadOnlySpan<byte> utf8)
+        {
+            string text = Encoding.UTF8.GetString(utf8[..Math.Min(utf8.Length, 1024)]);
+            return TextPosition.Excerpt(text, 0, text.Length);
         }
 
         private Datum Decode(int field)
@@ -382,11 +446,17 @@ public sealed partial class SqlSession
             catch (DbException error)
             {
                 string where = $"COPY {table.Name}, line {reader.LineNumber}, column {table.Columns[ordinals[field]].Name}";
-                throw At(error, form.Options.Form == CopyForm.Binary ? where : $"{where}: \"{TextPosition.Excerpt(Encoding.UTF8.GetString(row[field]), 0, row[field].Length)}\"");
+                if (form.Options.Form == CopyForm.Binary)
+                {
+                    throw At(error, where);
+                }
+
+                string text = Excerpt(row[field]);
+                throw At(error, $"{where}: \"{text}\"", LineAdvice() ?? CopyAdvice.ForField(text, table.Columns[ordinals[field]], error, form.Options));
             }
         }
 
-        private DbException At(DbException error, string where) => new(error.SqlState, error.Message, error.Detail, error.Hint, 0, error)
+        private DbException At(DbException error, string where, string? hint = null) => new(error.SqlState, error.Message, error.Detail, error.Hint ?? hint, 0, error)
         {
             Where = error.Where ?? where,
             SchemaName = error.SchemaName,

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
 using Picodata.Storage;
 
 namespace Picodata.Sql;
@@ -7,12 +8,13 @@ namespace Picodata.Sql;
 /// <summary>Statements that change the catalog.</summary>
 public sealed partial class SqlSession
 {
-    private readonly List<string> temporaryTables = [];
+    /// <summary>Spaces of tables that end with the transaction.</summary>
+    private readonly List<uint> dropAtCommit = [];
 
     /// <summary>Runs a statement on the catalog, again when it had to wait for a lock. Notices are told once.</summary>
-    private async ValueTask<string> RunDdlAsync(Func<DdlContext, string> run)
+    private async ValueTask<string> RunDdlAsync(Statement statement, Func<DdlContext, string> run)
     {
-        if ((isReadOnly && inBlock) || engine.IsStandby)
+        if ((transaction.IsReadOnly && transaction.InBlock) || engine.IsStandby)
         {
             throw new DbException(SqlStates.ReadOnlySqlTransaction, "cannot execute a statement that changes the catalog in a read-only transaction");
         }
@@ -28,11 +30,12 @@ public sealed partial class SqlSession
             Task wait;
             try
             {
-                DdlContext context = MakeContext(current);
+                DdlContext context = MakeContext(current, statement);
+                int written = current.WriteCount;
                 string tag = run(context);
-                EndStatement();
-                MarkDdl();
-                auditedChanges.AddRange(context.AuditedChanges);
+                CheckAsked(context, statement, current.WriteCount > written);
+                transaction.EndStatement();
+                transaction.MarkDdl(context.AuditedChanges);
                 return tag;
             }
             catch (LockWaitException blocked)
@@ -51,9 +54,9 @@ public sealed partial class SqlSession
             }
 
             notices.RemoveRange(told, notices.Count - told);
-            RollbackStatement();
+            transaction.RollbackStatement();
             current.RollbackTo(start);
-            ownCatalog = null;
+            transaction.ForgetCatalog();
             if (elsewhere is not null)
             {
                 wait = await BringHomeAsync(elsewhere.Table, elsewhere.DropsRows).ConfigureAwait(false);
@@ -63,21 +66,30 @@ public sealed partial class SqlSession
                 await engine.Options.Shards!.ClaimAsync(unclaimed, work.Token).ConfigureAwait(false);
             }
 
-            await WaitLockAsync(wait).ConfigureAwait(false);
+            await work.WaitLockAsync(wait).ConfigureAwait(false);
         }
     }
 
-    private DdlContext MakeContext(Transaction current) => new(current, Catalog, user, evaluation, () =>
+    /// <summary>A way to an object that leads past the gate is a fault of this program: nothing is done then.</summary>
+    private static void CheckAsked(DdlContext context, Statement statement, bool hasWritten)
+    {
+        if (hasWritten && !context.Gate.WasAsked)
+        {
+            throw new DbException(SqlStates.InternalError, $"{statement.GetType().Name} has asked for no right");
+        }
+    }
+
+    private DdlContext MakeContext(Transaction current, Statement statement) => new(current, Catalog, Actor, evaluation, () =>
     {
         // a statement does not see its own rows: the rest of it becomes another one
         current.EndStatement();
         current.BeginStatement();
-        ownCatalog = engine.Load(current);
-        hasDdl = true;
-        return ownCatalog;
+        return transaction.Reload();
     })
     {
-        NewestVersion = () => isolation == IsolationLevel.RepeatableRead ? null : engine.Database.Schema.Version,
+        Gate = AccessGate.For(statement, transaction.Users, Actor),
+        Initiator = LoginName,
+        NewestVersion = () => transaction.Isolation != IsolationLevel.ReadCommitted ? null : engine.Database.Schema.Version,
         Tiers = engine.Tiers,
         HomeTier = engine.Options.Tier,
         Shards = engine.Options.Shards,
@@ -87,23 +99,30 @@ public sealed partial class SqlSession
 
     private ValueTask<string>? TryRunDdl(Statement statement) => statement switch
     {
-        CreateTableStatement { AsQuery: null } create => RunDdlAsync(context => CreateTable(context, create)),
-        DropStatement { Kind: ObjectKind.User or ObjectKind.Role } => RunDdlAsync(context => RunUsers(context, statement)),
+        CreateTableStatement { AsQuery: null } create => RunDdlAsync(statement, context => CreateTable(context, create)),
+        DropStatement { Kind: ObjectKind.User or ObjectKind.Role } => RunUsersAsync(statement),
         DropStatement { Kind: ObjectKind.Schema } drop => new ValueTask<string>(DropSchema(drop)),
-        DropStatement drop => RunDdlAsync(context => DropDdl.Run(context, drop)),
-        AlterTableStatement alter => RunDdlAsync(context => AlterTable.Run(context, alter)),
-        CreateIndexStatement index => RunDdlAsync(context => Done("CREATE INDEX", () => IndexDdl.Create(context, index))),
-        CreateViewStatement view => RunDdlAsync(context => Done("CREATE VIEW", () => ViewDdl.Create(context, view))),
-        CreateSequenceStatement sequence => RunDdlAsync(context => Done("CREATE SEQUENCE", () => SequenceDdl.Create(context, sequence))),
-        AlterSequenceStatement sequence => RunDdlAsync(context => Done("ALTER SEQUENCE", () => SequenceDdl.Alter(context, sequence))),
-        TruncateStatement truncate => RunDdlAsync(context => Done("TRUNCATE TABLE", () => DropDdl.Truncate(context, truncate))),
-        CreateProcedureStatement procedure => RunDdlAsync(context => Done("CREATE PROCEDURE", () => RoutineDdl.Create(context, procedure))),
-        RenameProcedureStatement procedure => RunDdlAsync(context => Done("ALTER PROCEDURE", () => RoutineDdl.Rename(context, procedure))),
-        CreateUserStatement or AlterUserStatement or GrantStatement => RunDdlAsync(context => RunUsers(context, statement)),
+        DropStatement drop => RunDdlAsync(statement, context => DropDdl.Run(context, drop)),
+        AlterTableStatement alter => RunDdlAsync(statement, context => AlterTable.Run(context, alter)),
+        CreatePolicyStatement policy => RunDdlAsync(statement, context => Done("CREATE POLICY", () => PolicyDdl.Create(context, policy))),
+        AlterPolicyStatement policy => RunDdlAsync(statement, context => Done("ALTER POLICY", () => PolicyDdl.Alter(context, policy))),
+        DropPolicyStatement policy => RunDdlAsync(statement, context => Done("DROP POLICY", () => PolicyDdl.Drop(context, policy))),
+        CreateIndexStatement index => RunDdlAsync(statement, context => Done("CREATE INDEX", () => IndexDdl.Create(context, index))),
+        CreateViewStatement view => RunDdlAsync(statement, context => Done("CREATE VIEW", () => ViewDdl.Create(context, view))),
+        CreateSequenceStatement sequence => RunDdlAsync(statement, context => Done("CREATE SEQUENCE", () => SequenceDdl.Create(context, sequence))),
+        AlterSequenceStatement sequence => RunDdlAsync(statement, context => Done("ALTER SEQUENCE", () => SequenceDdl.Alter(context, sequence))),
+        TruncateStatement truncate => RunDdlAsync(statement, context => Done("TRUNCATE TABLE", () => DropDdl.Truncate(context, truncate))),
+        CreateProcedureStatement procedure => RunDdlAsync(statement, context => Done("CREATE PROCEDURE", () => RoutineDdl.Create(context, procedure))),
+        RenameProcedureStatement procedure => RunDdlAsync(statement, context => Done("ALTER PROCEDURE", () => RoutineDdl.Rename(context, procedure))),
+        CreateUserStatement or AlterUserStatement or GrantStatement => RunUsersAsync(statement),
         AlterSystemStatement alter when SystemParameter.TryFind(alter.Name) is { IsOfCluster: true } => RequireInSyncAsync(alter),
-        AlterSystemStatement alter => RunDdlAsync(context => AlterSystem(context, alter)),
-        AuditPolicyStatement policy => RunDdlAsync(context => SetAuditPolicy(context, policy)),
-        CommentStatement comment => RunDdlAsync(context => Done("COMMENT", () => CommentDdl.Run(context, comment))),
+        AlterSystemStatement alter => RunDdlAsync(statement, context => AlterSystem(context, alter)),
+        AuditPolicyStatement policy => RunDdlAsync(statement, context => SetAuditPolicy(context, policy)),
+        CommentStatement comment => RunDdlAsync(statement, context => Done("COMMENT", () => CommentDdl.Run(context, comment))),
+        ReindexStatement reindex => new ValueTask<string>(IndexDdl.Reindex(Catalog.Catalog, reindex)),
+        DropAbsentStatement drop => new ValueTask<string>(Done("DROP " + drop.Kind, () =>
+            AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"no {drop.Kind.ToLowerInvariant()} can be made here, skipping"))),
+        SetConstraintsStatement set => SetConstraintsAsync(set),
         CreateSchemaStatement schema => new ValueTask<string>(CreateSchema(schema)),
         _ => null,
     };
@@ -116,12 +135,28 @@ public sealed partial class SqlSession
 
     private string CreateTable(DdlContext context, CreateTableStatement create)
     {
-        if (Sql.CreateTable.Run(context, create) && create.IsTemporary)
+        if (Sql.CreateTable.Run(context, create) && create.OnCommit == "drop")
         {
-            temporaryTables.Add(create.Name.Name);
+            context.Reload();
+            dropAtCommit.Add(((TableDef)context.Find(create.Name)!).SpaceId);
         }
 
         return "CREATE TABLE";
+    }
+
+    /// <summary>ON COMMIT DROP: what the transaction commits has these tables no more.</summary>
+    private async ValueTask DropAtCommitAsync()
+    {
+        uint[] spaces = [.. dropAtCommit];
+        dropAtCommit.Clear();
+        foreach (uint space in spaces)
+        {
+            if (Catalog.Catalog.FindTableBySpace(space) is { } table)
+            {
+                var drop = new DropStatement(ObjectKind.Table, [new ObjectName([table.Name])], true, true);
+                await RunDdlAsync(drop, context => DropDdl.Run(context, drop)).ConfigureAwait(false);
+            }
+        }
     }
 
     /// <summary>Objects are all in public; other schemas are accepted by name only, as Picodata does.</summary>
@@ -153,12 +188,39 @@ public sealed partial class SqlSession
         return "DROP SCHEMA";
     }
 
+    private async ValueTask<string> RunUsersAsync(Statement statement)
+    {
+        string tag = await RunDdlAsync(statement, context => RunUsers(context, statement)).ConfigureAwait(false);
+        transaction.HasUserChanges = true;
+        return tag;
+    }
+
+    /// <summary>Behind the locks nobody else changes users or rights: it goes by those that are there now, and by no older view.</summary>
+    private UserCatalog LockUsers(DdlContext context)
+    {
+        foreach (SystemTable table in (SystemTable[])[PicoSystemTables.User, PicoSystemTables.Privilege])
+        {
+            SystemRows.Lock(context.Transaction, table);
+            if (!context.Transaction.SeesAll(SystemRows.SpaceOf(context.Transaction, table)))
+            {
+                throw transaction.Isolation != IsolationLevel.ReadCommitted
+                    ? new DbException(SqlStates.SerializationFailure, "users were changed since the transaction began to read", hint: "run the transaction again")
+                    : new LockWaitException(Task.CompletedTask);
+            }
+        }
+
+        return UserCatalog.Load(context.Transaction);
+    }
+
     private string RunUsers(DdlContext context, Statement statement)
     {
-        var users = new UserStatementContext(context.Transaction, context.State.Users, user.Id, 1)
+        UserCatalog current = LockUsers(context);
+        context.Gate = AccessGate.For(statement, current, current.Find(Actor.Id) ?? Actor);
+        var users = new UserStatementContext(context.Transaction, current, Actor.Id, 1)
         {
+            Gate = context.Gate,
             Policy = context.State.Config.PasswordPolicy,
-            DefaultMethod = settings.Get("password_encryption") == "scram-sha-256" ? PasswordMethod.ScramSha256 : PasswordMethod.Md5,
+            DefaultMethod = settings.Get("password_encryption") == "md5" ? PasswordMethod.Md5 : PasswordMethod.ScramSha256,
             Salt = () =>
             {
                 byte[] salt = new byte[16];
@@ -169,7 +231,10 @@ public sealed partial class SqlSession
 
                 return salt;
             },
-            FindObject = (kind, name) => FindGrantObject(context, kind, name),
+            ParseMoment = text => TypeCodec.For(SqlType.TimestampTz).ParseText(text, settings.Types).AsInt,
+            LoginId = identity.LoginId,
+            FindObject = (kind, name) => FindGrantObject(context, kind, name, (statement as GrantStatement)?.ArgumentTypes.GetValueOrDefault(name)),
+            AllObjects = kind => AllObjects(context.Catalog, kind),
             OwnedObjects = id => OwnedObjects(context, id),
             Notify = notices.Add,
             Unlock = engine.Logins.Unlock,
@@ -178,24 +243,28 @@ public sealed partial class SqlSession
         return UserStatements.Execute(users, statement);
     }
 
-    private static GrantObject FindGrantObject(DdlContext context, ObjectKind kind, ObjectName name)
+    private static AccessObject FindGrantObject(DdlContext context, ObjectKind kind, ObjectName name, IReadOnlyList<TypeName>? types)
     {
         if (kind is ObjectKind.Procedure or ObjectKind.Function)
         {
-            RoutineDef routine = context.Catalog.FindRoutine(name.Name)
-                ?? throw new DbException(SqlStates.UndefinedFunction, $"procedure {name.Name} does not exist", position: name.Position);
-            return new GrantObject("routine", routine.Id, routine.Name, routine.Owner, false);
+            return AccessObject.Of(RoutineDdl.Get(context, name, types));
         }
 
         Relation relation = context.Find(name)
             ?? throw new DbException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist", position: name.Position);
-        return new GrantObject("table", ObjectId(relation), relation.Name, relation.Owner, relation is VirtualTableDef or TableDef { IsSystem: true });
+        return AccessObject.Of(relation);
     }
+
+    private static List<AccessObject> AllObjects(CatalogSnapshot catalog, ObjectKind kind) =>
+        kind is ObjectKind.Procedure or ObjectKind.Function ? [.. catalog.Routines.Select(AccessObject.Of)]
+        : [.. catalog.Relations.Where(relation => kind == ObjectKind.Sequence ? relation is SequenceDef : relation is ViewDef or TableDef { IsSystem: false }).Select(AccessObject.Of)];
 
     private static List<string> OwnedObjects(DdlContext context, uint id)
     {
         var lines = new List<string>();
-        Add("tables", context.Catalog.Relations.Where(relation => relation.Owner == id && relation is TableDef or ViewDef).Where(relation => relation.Owner == id).Select(relation => relation.Name));
+        Add("tables", context.Catalog.Relations.Where(relation => relation.Owner == id && relation is TableDef or ViewDef).Select(relation => relation.Name));
+        Add("sequences", context.Catalog.Relations.OfType<SequenceDef>().Where(sequence => sequence.Owner == id && sequence.OwnerTableOid == 0).Select(sequence => sequence.Name));
+        Add("policies", context.Catalog.Relations.OfType<TableDef>().SelectMany(table => table.RowSecurity.Policies.Where(policy => policy.Roles.Contains(id)).Select(policy => $"{policy.Name} on {table.Name}")));
         Add("procedures", context.Catalog.Routines.Where(routine => routine.Owner == id).Select(routine => routine.Name));
         Add("users", context.State.Users.Users.Where(other => other.Owner == id && !other.IsRole && other.Id != id).Select(other => other.Name));
         Add("roles", context.State.Users.Users.Where(other => other.Owner == id && other.IsRole).Select(other => other.Name));
@@ -221,7 +290,7 @@ public sealed partial class SqlSession
 
     private string AlterSystem(DdlContext context, AlterSystemStatement alter)
     {
-        AccessControl.RequireAdmin(context.State.Users, user.Id, "System");
+        context.Gate.RequireAdmin(AccessCommand.ConfigureCluster, "System");
         Datum? value = ConstantOf(alter);
         if (value is { } given)
         {
@@ -229,7 +298,7 @@ public sealed partial class SqlSession
         }
 
         SystemConfiguration.Execute(context.Transaction, alter, value, context.Tiers);
-        parametersChanged = true;
+        transaction.HasChangedParameters = true;
         if (!alter.IsReset && SystemParameter.Find(alter.Name) is { WithoutEffect: { } reason } idle)
         {
             context.Notice(SqlStates.SuccessfulCompletion, $"parameter '{idle.Name}' has no effect here: {reason}");

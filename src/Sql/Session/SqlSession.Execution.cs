@@ -22,7 +22,7 @@ public sealed partial class SqlSession
             if (plansOfSettings != settings.Version)
             {
                 plansOfSettings = settings.Version;
-                plans = engine.Plans.For($"{settings.Types.TimeZone.Name}|{settings.Types.DateOrder}|{settings.Get("search_path")}");
+                plans = engine.Plans.For($"{settings.Types.TimeZone.Name}|{settings.Types.DateOrder}|{settings.Types.DateStyle}|{settings.Types.IntervalStyle}|{settings.Get("search_path")}");
             }
 
             return plans;
@@ -35,18 +35,18 @@ public sealed partial class SqlSession
     private CachedPlan PlanOf(PlannedStatement planned)
     {
         CatalogState catalog = Catalog;
-        if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && !kept.IsStale(RowsOf))
+        if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(Reader) && !kept.IsStale(RowsOf))
         {
             return kept;
         }
 
-        bool isShared = planned.CacheKey is not null && !hasDdl;
-        if (isShared && Plans.Find(planned.CacheKey, catalog) is { } found && !ReferenceEquals(found, planned.Plan))
+        bool isShared = planned.CacheKey is not null && !transaction.HasDdl;
+        if (isShared && Plans.Find(planned.CacheKey, catalog, Reader) is { } found && !ReferenceEquals(found, planned.Plan) && !found.HasOldStatistics)
         {
             return planned.Plan = found;
         }
 
-        CachedPlan plan = MakePlan(planned.Statement, planned.Declared, catalog);
+        CachedPlan plan = MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog);
         planned.Plan = plan;
         if (isShared)
         {
@@ -61,26 +61,34 @@ public sealed partial class SqlSession
     private CachedPlan MakePlan(Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog)
     {
         ReadPreference.Of(statement, []);
-        BoundStatement bound = new Binder(catalog.Catalog, FunctionTable.BuiltIn, evaluation, declared).Bind(statement);
+        AccessGate.CommandsOf(statement);
+        var binder = new Binder(catalog.Catalog, FunctionTable.BuiltIn, evaluation, declared) { Policies = Reader };
+        BoundStatement bound = binder.Bind(statement);
+        var planner = new Planner(RowsOf, engine.Options.Shards is null ? null : IsSpread) { Statistics = engine.StatisticsOf };
         PlanNode root = engine.Options.Shards is null
-            ? new Planner(RowsOf).Plan(bound)
-            : new PushDown(catalog.Catalog, IsSpread, RowsOf).Rewrite(new Planner(RowsOf, IsSpread).Plan(bound), bound);
+            ? planner.Plan(bound)
+            : new PushDown(catalog.Catalog, IsSpread, RowsOf, transaction.HasOlderMembers).Rewrite(planner.Plan(bound), bound);
         return new CachedPlan
         {
             Bound = bound,
             Plan = ExecutablePlan.Compile(root),
             Catalog = catalog,
             Statement = statement,
+            Reader = binder.HasAskedPolicies ? binder.Policies : null,
+            IsPersonal = binder.IsPersonal,
+            Guarded = binder.Guarded,
             Columns = bound.ResultColumns,
             ClusterTable = bound.Accesses.Where(access => access.Writes).Select(access => access.Relation).OfType<TableDef>().FirstOrDefault(table => table.IsSystem && IsOpenToAdministrators(table)),
             IsBrief = BriefPlans.IsBrief(root),
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
+            Statistics = planner.UsedStatistics,
             Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>().Select(table => (table.SpaceId, RowsOf(table.SpaceId)))],
             Tag = bound switch
             {
                 BoundInsert => "INSERT 0 ",
                 BoundUpdate => "UPDATE ",
                 BoundDelete => "DELETE ",
+                BoundMerge => "MERGE ",
                 _ => "SELECT ",
             },
         };
@@ -111,39 +119,45 @@ public sealed partial class SqlSession
             CheckAccess(plan);
             if (LockTables(current, plan) is { } change)
             {
-                RollbackStatement();
-                await WaitLockAsync(change).ConfigureAwait(false);
+                transaction.RollbackStatement();
+                await work.WaitLockAsync(change).ConfigureAwait(false);
                 continue;
             }
 
             if (engine.Options.Shards is not null && await BeginSpreadAsync(context, plan, parameters).ConfigureAwait(false) is { } moved)
             {
-                await WaitLockAsync(moved).ConfigureAwait(false);
+                await work.WaitLockAsync(moved).ConfigureAwait(false);
                 continue;
             }
 
             await ReachRows;
             context.Transaction = current;
             context.Parameters = parameters;
+            context.StepLimit = StepLimitOf(plan, parameters);
             context.Virtual = NeedsVirtual(plan) ? VirtualContext(plan.Catalog, current) : null;
             StatementOutcome outcome = plan.Plan.Execute(context);
             if (outcome.Wait is null)
             {
+                if (pendingChecks.HasNewRows(current))
+                {
+                    await CheckPendingAsync(isCommit: false).ConfigureAwait(false);
+                }
+
                 if (plan.ClusterTable is not { } table || engine.Options.ClusterRows is not { } cluster || await PassOnAsync(table, cluster, outcome).ConfigureAwait(false))
                 {
-                    if (plan.Plan.IsWrite)
+                    if (plan.Plan.IsWrite || plan.Bound.HasWritingCtes)
                     {
                         AuditWrite(plan.Catalog);
                     }
 
-                    return (plan, outcome);
+                    return (plan, LimitRows(plan, parameters, outcome));
                 }
 
                 continue;
             }
 
-            RollbackStatement();
-            await WaitLockAsync(outcome.Wait).ConfigureAwait(false);
+            transaction.RollbackStatement();
+            await work.WaitLockAsync(outcome.Wait).ConfigureAwait(false);
         }
     }
 
@@ -159,7 +173,7 @@ public sealed partial class SqlSession
             return wait;
         }
 
-        if (current.HasView && isolation == IsolationLevel.ReadCommitted && !engine.IsStandby)
+        if (current.HasView && transaction.Isolation == IsolationLevel.ReadCommitted && !engine.IsStandby)
         {
             // opened to read the catalog, before the locks
             current.RenewView();
@@ -197,10 +211,11 @@ public sealed partial class SqlSession
 
     private VirtualScanContext VirtualContext(CatalogState catalog, Transaction current) => new()
     {
+        Now = settings.Types.TransactionTimestamp,
         Catalog = catalog.Catalog,
         Transaction = current,
         Session = this,
-        UserName = user.Name,
+        UserName = Actor.Name,
         DatabaseName = options.Database,
         Cancel = work.Token,
     };
@@ -208,7 +223,7 @@ public sealed partial class SqlSession
     /// <summary>A context to run one statement with; given back by <see cref="Release"/>.</summary>
     private ExecutionContext TakeContext()
     {
-        ExecutionContext context = reusedContext ?? new ExecutionContext(EnsureTransaction(), evaluation, memory);
+        ExecutionContext context = reusedContext ?? new ExecutionContext(transaction.Ensure(), evaluation, memory);
         reusedContext = null;
         context.Statistics = null;
         return context;
@@ -223,7 +238,7 @@ public sealed partial class SqlSession
     /// <summary>Runs a statement of a simple query and writes its rows. Gives the completion tag.</summary>
     private async ValueTask<string> RunPlannedAsync(PlannedStatement planned, Datum[] parameters, ISessionOutput output)
     {
-        EnsureTransaction();
+        transaction.Ensure();
         ExecutionContext context = TakeContext();
         (CachedPlan plan, StatementOutcome outcome) = await StartAsync(planned, parameters, context).ConfigureAwait(false);
         await ReachRows;
@@ -257,20 +272,16 @@ public sealed partial class SqlSession
             }
         }
 
-        EndStatement();
+        transaction.EndStatement();
         Release(context);
         return Tag(plan.Tag, count);
     }
 
     private async ValueTask FlushAsync(ISessionOutput output)
     {
-        long lsn = Math.Max(shownLsn, transaction?.ReadLsn ?? 0);
-        if (!MayAnswer(lsn))
-        {
-            await engine.Database.WaitDurableAsync(lsn, work.Token).ConfigureAwait(false);
-        }
-
+        await transaction.WaitShownAsync(work.Token).ConfigureAwait(false);
         await output.FlushAsync(work.Token).ConfigureAwait(false);
+        work.Flushed();
         await Reach;
     }
 
@@ -301,12 +312,23 @@ public sealed partial class SqlSession
     private void CheckAccess(CachedPlan plan)
     {
         IReadOnlyList<RelationAccess> accesses = plan.Bound.Accesses;
+        UserEntry actor = Actor;
+        if (plan.Guarded is { } guarded && !settings.GetBool("row_security"))
+        {
+            throw new DbException(SqlStates.InsufficientPrivilege, $"query would be affected by row-level security policy for table \"{guarded.Name}\"");
+        }
+
         for (int i = 0; i < accesses.Count; i++)
         {
             RelationAccess access = accesses[i];
             if (engine.IsStandby)
             {
-                StandbySession.RequireHere(access.Relation, !engine.Options.HoldsGlobalRowsOnly, id => transaction!.TryGet(SystemSpaces.Schema, 0, MapKey(id).Span, out _));
+                StandbySession.RequireHere(access.Relation, !engine.Options.HoldsGlobalRowsOnly, id => transaction.Storage!.TryGet(SystemSpaces.Schema, 0, MapKey(id).Span, out _));
+            }
+
+            if (access.Locks && transaction.IsReadOnly)
+            {
+                throw new DbException(SqlStates.ReadOnlySqlTransaction, "cannot execute SELECT FOR UPDATE in a read-only transaction");
             }
 
             if (access.Writes)
@@ -314,20 +336,22 @@ public sealed partial class SqlSession
                 CheckWritable(access.Relation, plan.Tag);
                 if (plan.ClusterTable is { } table && engine.Options.ClusterRows is not null)
                 {
-                    CheckAlone(table, transaction!);
+                    CheckAlone(table, transaction.Storage!);
                 }
             }
 
-            if (user.Id != UserCatalog.Admin && !access.IsThroughView)
+            // the two who may do all this are not worth a look at the rules
+            uint by = access.ViewOwner ?? actor.Id;
+            if (by != UserCatalog.Admin && by != access.Relation.Owner)
             {
-                CheckRights(plan.Catalog.Users, access);
+                CheckRights(access, plan.Bound);
             }
         }
     }
 
     private void CheckWritable(Relation relation, string tag)
     {
-        if (isReadOnly)
+        if (transaction.IsReadOnly)
         {
             throw new DbException(SqlStates.ReadOnlySqlTransaction, $"cannot execute {tag.Split(' ')[0]} in a read-only transaction");
         }
@@ -340,27 +364,34 @@ public sealed partial class SqlSession
 
     private static bool IsOpenToAdministrators(Relation relation) => relation.Name is "_pico_replicaset" or "_pico_tier";
 
-    private void CheckRights(UserCatalog users, RelationAccess access)
+    /// <summary>A view reads with the rights that its owner has now.</summary>
+    private AccessGate GateOf(RelationAccess access)
     {
-        if (access.Relation is VirtualTableDef || access.Relation.Owner == user.Id)
+        UserCatalog users = transaction.Users;
+        return new AccessGate(users, access.ViewOwner is not { } owner ? Actor : users.Find(owner) ?? throw new DbException(SqlStates.InsufficientPrivilege, $"the owner of the view that reads \"{access.Relation.Name}\" was dropped"));
+    }
+
+    private void CheckRights(RelationAccess access, BoundStatement statement)
+    {
+        if (access.Relation is VirtualTableDef)
         {
             return;
         }
 
-        if (access.Reads && !HasTableRight(users, user.Id, access.Relation, "read"))
+        AccessGate gate = GateOf(access);
+        if (access.Reads)
         {
-            throw AccessControl.Denied(user.Name, "read", "space", access.Relation.Name);
+            gate.Require(AccessCommand.Select, access.Relation);
         }
 
-        if (access.Writes && !HasTableRight(users, user.Id, access.Relation, "write"))
+        if (access.Locks)
         {
-            throw AccessControl.Denied(user.Name, "write", "space", access.Relation.Name);
+            gate.Require(AccessCommand.SelectForUpdate, access.Relation);
+        }
+
+        if (access.Writes)
+        {
+            gate.Require(statement switch { BoundInsert => AccessCommand.Insert, BoundUpdate => AccessCommand.Update, _ => AccessCommand.Delete }, access.Relation);
         }
     }
-
-    internal static bool HasTableRight(UserCatalog users, uint userId, Relation relation, string privilege) =>
-        users.Holds(userId, privilege, "table", ObjectId(relation));
-
-    /// <summary>Object id of a relation in <c>_pico_privilege</c>: the space's id, else the oid.</summary>
-    internal static long ObjectId(Relation relation) => relation is TableDef table ? table.SpaceId : relation.Oid;
 }

@@ -22,6 +22,7 @@ public sealed partial class SqlSession
         SqlType?[] declared = planned.Declared.Length > 0 ? planned.Declared : new SqlType?[planned.Statement.ParameterCount];
         long start = engine.Time.GetTimestamp();
         CachedPlan plan = MakePlan(planned.Statement, declared, Catalog);
+        CheckAccess(plan);
         double planning = engine.Time.GetElapsedTime(start).TotalMilliseconds;
         PlanStatistics? statistics = null;
         IReadOnlyList<PlaceFigures> places = [];
@@ -36,7 +37,7 @@ public sealed partial class SqlSession
 
         Statement target = explain.Target;
         int from = Math.Clamp(target.Position - 1, 0, sql.Length);
-        var explained = new ExplainSettings(long.Parse(settings.Get("sql_vdbe_opcode_max"), CultureInfo.InvariantCulture), MotionLimitOf(explain.OptionClause.Count > 0 ? explain : target, parameters).Max, sql[from..].TrimEnd(';', ' ', '\n'))
+        var explained = new ExplainSettings(LimitOf(StatementOptions.OpcodeMax, explain, parameters).Max, MotionLimitOf(explain.OptionClause.Count > 0 ? explain : target, parameters).Max, sql[from..].TrimEnd(';', ' ', '\n'))
         {
             Local = engine.Options.Shards is { } shards ? LocalOf(shards, parameters) : null,
         };
@@ -65,7 +66,7 @@ public sealed partial class SqlSession
     private LocalStatements LocalOf(IShards shards, Datum[] parameters) => new(
         fragment => engine.PlanFragment(Catalog.Catalog, fragment.Sql, [.. fragment.Parameters.Select(parameter => parameter.Type)], fragment.Brought),
         scans => SpreadAccesses.Of(scans, parameters) is { } accesses
-            ? (shards.PlacesOf(EnsureTransaction(), accesses).Count, shards.PlacesOf(EnsureTransaction(), [.. accesses.Select(access => access with { Key = default })]).Count)
+            ? (shards.PlacesOf(transaction.Ensure(), accesses).Count, shards.PlacesOf(transaction.Ensure(), [.. accesses.Select(access => access with { Key = default })]).Count)
             : null);
 
     private PlannedStatement ExplainTarget(Statement target) => target switch
@@ -79,7 +80,7 @@ public sealed partial class SqlSession
     /// <summary>Runs a statement for its numbers; gives the plan that was run.</summary>
     private async ValueTask<(CachedPlan Plan, IReadOnlyList<PlaceFigures> Places)> MeasureAsync(PlannedStatement planned, Datum[] parameters, PlanStatistics statistics)
     {
-        var context = new ExecutionContext(EnsureTransaction(), evaluation, memory) { Statistics = statistics };
+        var context = new ExecutionContext(transaction.Ensure(), evaluation, memory) { Statistics = statistics };
         (CachedPlan plan, StatementOutcome outcome) = await StartAsync(planned, parameters, context).ConfigureAwait(false);
         await ReachRows;
         using (RowSource? rows = outcome.Rows)
@@ -90,8 +91,8 @@ public sealed partial class SqlSession
             }
         }
 
-        IReadOnlyList<PlaceFigures> places = sharded?.Figures ?? [];
-        EndStatement();
+        IReadOnlyList<PlaceFigures> places = transaction.Elsewhere?.Figures ?? [];
+        transaction.EndStatement();
         return (plan, places);
     }
 }

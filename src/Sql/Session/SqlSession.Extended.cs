@@ -13,7 +13,7 @@ public sealed partial class SqlSession
     public ValueTask<IPreparedStatement> ParseAsync(string name, string sql, IReadOnlyList<uint> parameterOids, CancellationToken cancel)
     {
         string key = parameterOids.Count == 0 ? sql : $"{sql}\u0002{string.Join(',', parameterOids)}";
-        bool isKept = !hasDdl && Plans.Find(key, Catalog) is not null;
+        bool isKept = !transaction.HasDdl && Plans.Find(key, Catalog, Reader) is not null;
         return isKept || Thread.CurrentThread.IsThreadPoolThread
             ? ValueTask.FromResult<IPreparedStatement>(Parse(name, sql, parameterOids, key))
             : ParseLaterAsync(name, sql, parameterOids, key);
@@ -28,9 +28,10 @@ public sealed partial class SqlSession
 
     private PreparedStatement Parse(string name, string sql, IReadOnlyList<uint> parameterOids, string key)
     {
-        BeginWork(null);
+        work.Begin(null);
         try
         {
+            Recognize();
             return Prepare(name, sql, parameterOids, key);
         }
         catch (Exception error)
@@ -39,18 +40,18 @@ public sealed partial class SqlSession
         }
         finally
         {
-            EndWork();
+            work.End();
         }
     }
 
     private PreparedStatement Prepare(string name, string sql, IReadOnlyList<uint> oids, string key)
     {
-        if (name.Length > 0 && statements.ContainsKey(name))
+        if (name.Length > 0 && statements.Contains(name))
         {
             throw new DbException(SqlStates.DuplicatePreparedStatement, $"prepared statement \"{name}\" already exists");
         }
 
-        CachedPlan? cached = hasDdl ? null : Plans.Find(key, Catalog);
+        CachedPlan? cached = transaction.HasDdl ? null : Plans.Find(key, Catalog, Reader);
         isParsing = true;
         Statement statement = cached?.Statement ?? SqlParser.ParseStatement(sql);
         isParsing = false;
@@ -59,7 +60,7 @@ public sealed partial class SqlSession
         var prepared = new PreparedStatement(name, sql, planned) { PreparedAt = evaluation.StatementTimestamp };
         Analyze(prepared);
         CheckStatementCount();
-        statements[name] = prepared;
+        statements.Put(prepared);
         return prepared;
     }
 
@@ -88,12 +89,24 @@ public sealed partial class SqlSession
     private void Analyze(PreparedStatement prepared)
     {
         PlannedStatement planned = prepared.Planned;
+        if (planned.Statement is DeclareCursorStatement { ParameterCount: > 0 } declare)
+        {
+            prepared.ParameterTypes = PlanOf(new PlannedStatement(declare.Query, planned.Declared, null)).ParameterTypes;
+            return;
+        }
+
         if (IsData(planned.Statement))
         {
             CachedPlan plan = PlanOf(planned);
             prepared.ParameterTypes = plan.ParameterTypes;
             prepared.Columns = plan.Columns;
             planned.Declared = [.. plan.ParameterTypes];
+            return;
+        }
+
+        if (BlockPlan.BlockOf(planned.Statement) is not null)
+        {
+            AnalyzeBlock(prepared);
             return;
         }
 
@@ -115,14 +128,15 @@ public sealed partial class SqlSession
 
     /// <summary>The statement will hardly have to be planned anew, and would be planned quickly.</summary>
     private bool IsBriefToBind(string statementName) => running is null
-        && statements.TryGetValue(statementName, out PreparedStatement? prepared)
+        && statements.TryGet(statementName, out PreparedStatement? prepared)
         && (prepared.Planned.Plan is { } plan ? plan.IsBrief && ReferenceEquals(plan.Catalog, Catalog) : !IsData(prepared.Planned.Statement));
 
     private Portal BindNow(string portalName, string statementName, IReadOnlyList<Datum> parameters, IReadOnlyList<short> resultFormats)
     {
-        BeginWork(null);
+        work.Begin(null);
         try
         {
+            Recognize();
             return Bind(portalName, statementName, parameters, resultFormats);
         }
         catch (Exception error)
@@ -131,7 +145,7 @@ public sealed partial class SqlSession
         }
         finally
         {
-            EndWork();
+            work.End();
         }
     }
 
@@ -150,27 +164,24 @@ public sealed partial class SqlSession
         }
 
         ClosePortal(portalName);
-        Revalidate(prepared);
-        var portal = new Portal(portalName, prepared, parameters as Datum[] ?? [.. parameters], formats);
+        var portal = new Portal(portalName, prepared, parameters as Datum[] ?? [.. parameters], formats) { Columns = Revalidate(prepared, formats), Stamp = transaction.Stamp };
+        prepared.Runs++;
         portals[portalName] = portal;
         return portal;
     }
 
-    /// <summary>N4: plans again after DDL; 0A000 when the columns are others now.</summary>
-    private void Revalidate(PreparedStatement prepared)
+    /// <summary>N4: plans again after DDL; 0A000 when the columns are others now. Gives the columns of a result in these formats.</summary>
+    private IReadOnlyList<ResultColumn>? Revalidate(PreparedStatement prepared, IReadOnlyList<short> formats)
     {
         if (!IsData(prepared.Planned.Statement))
         {
-            return;
+            return prepared.Columns;
         }
 
         CachedPlan plan = PlanOf(prepared.Planned);
-        if (!ReferenceEquals(plan.Columns, prepared.Columns) && !SameColumns(plan.Columns, prepared.Columns))
-        {
-            throw new DbException(SqlStates.FeatureNotSupported, "cached plan must not change result type");
-        }
-
-        prepared.Columns = plan.Columns;
+        return ReferenceEquals(plan.Columns, prepared.Columns) || SameColumns(plan.Columns, prepared.Columns)
+            ? prepared.Columns = plan.Columns
+            : WidenedResult(prepared.Columns, plan.Columns, formats);
     }
 
     private static bool SameColumns(IReadOnlyList<ResultColumn>? left, IReadOnlyList<ResultColumn>? right)
@@ -195,9 +206,10 @@ public sealed partial class SqlSession
     public async ValueTask ExecuteAsync(IPortal portal, int maxRows, ISessionOutput output, CancellationToken cancel)
     {
         var own = (Portal)portal;
-        BeginWork(own.Statement.Text);
+        work.Begin(own.Statement.Text);
         try
         {
+            Recognize();
             if (own.State != PortalState.New || running is not null)
             {
                 await Reach;
@@ -205,7 +217,7 @@ public sealed partial class SqlSession
 
             await ExecuteAsync(own, maxRows <= 0 ? int.MaxValue : maxRows, output).ConfigureAwait(false);
             TellClientNotices(output);
-            await WaitShownAsync().ConfigureAwait(false);
+            await transaction.WaitShownAsync(CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -213,17 +225,7 @@ public sealed partial class SqlSession
         }
         finally
         {
-            EndWork();
-        }
-    }
-
-    /// <summary>N1 for Execute: what was shown may be sent when it returns. Commits are waited for by Sync.</summary>
-    private async ValueTask WaitShownAsync()
-    {
-        long lsn = Math.Max(shownLsn, transaction?.ReadLsn ?? 0);
-        if (!MayAnswer(lsn))
-        {
-            await engine.Database.WaitDurableAsync(lsn, CancellationToken.None).ConfigureAwait(false);
+            work.End();
         }
     }
 
@@ -264,6 +266,14 @@ public sealed partial class SqlSession
     {
         PlannedStatement planned = portal.Statement.Planned;
         portal.State = PortalState.Running;
+        if (planned.Statement is DeclareCursorStatement declare)
+        {
+            await Reach;
+            isAlone = true;
+            portal.Tag = await DeclareAsync(declare, portal.Statement.Text, [.. portal.Statement.ParameterTypes], portal.Parameters).ConfigureAwait(false);
+            return;
+        }
+
         if (!IsData(planned.Statement))
         {
             if (planned.Statement is not TransactionStatement)
@@ -271,24 +281,27 @@ public sealed partial class SqlSession
                 await Reach;
             }
 
-            isAlone = transaction is null && !inBlock;
+            isAlone = transaction.Storage is null && !transaction.InBlock;
             isLast = true;
-            UtilityResult result = await RunUtilityAsync(planned.Statement, portal.Statement.Text, portal.Parameters, output).ConfigureAwait(false);
+            UtilityResult result = portal.Statement.Block is not null
+                ? await RunBlockAsync(portal.Statement, portal.Parameters).ConfigureAwait(false)
+                : await RunUtilityAsync(planned.Statement, portal.Statement.Text, portal.Parameters, output).ConfigureAwait(false);
             portal.Tag = result.Tag;
             portal.Kept = result.Columns is null ? null : result.Rows;
             return;
         }
 
-        EnsureTransaction();
+        transaction.Ensure();
         ExecutionContext context = TakeContext();
         (CachedPlan plan, StatementOutcome outcome) = await StartAsync(planned, portal.Parameters, context).ConfigureAwait(false);
+        CheckKinds(portal.Columns, plan.Columns, outcome);
         portal.Tag = plan.Tag;
         portal.Affected = outcome.AffectedRows;
         portal.Source = outcome.Rows;
         portal.Context = context;
         if (outcome.Rows is null)
         {
-            EndStatement();
+            transaction.EndStatement();
             Release(context);
             portal.Context = null;
         }
@@ -331,7 +344,7 @@ public sealed partial class SqlSession
             return;
         }
 
-        bool isWrite = portal.Tag is "INSERT 0 " or "UPDATE " or "DELETE ";
+        bool isWrite = portal.Tag is "INSERT 0 " or "UPDATE " or "DELETE " or "MERGE ";
         string tag = portal.Tag.EndsWith(' ') ? Tag(portal.Tag, isWrite ? portal.Affected : sent) : portal.Tag;
         Finish(portal);
         TellClientNotices(output);
@@ -346,7 +359,7 @@ public sealed partial class SqlSession
         {
             running = null;
             portal.Source?.Dispose();
-            EndStatement();
+            transaction.EndStatement();
             if (portal.Context is { } context)
             {
                 Release(context);
@@ -378,7 +391,7 @@ public sealed partial class SqlSession
         portal.Kept = rest;
         portal.At = 0;
         running = null;
-        EndStatement();
+        transaction.EndStatement();
         portal.Context?.End();
         portal.Context = null;
     }
@@ -390,7 +403,7 @@ public sealed partial class SqlSession
             running = null;
             portal.Source?.Dispose();
             portal.Context?.End();
-            EndStatement();
+            transaction.EndStatement();
         }
     }
 
@@ -427,16 +440,16 @@ public sealed partial class SqlSession
     {
         try
         {
-            if (!inBlock)
+            if (!transaction.InBlock)
             {
-                if (transaction is not null || settings.Mark > 0 || portals.Count > 0)
+                if (transaction.HasBegun || settings.Mark > 0 || portals.Count > 0)
                 {
                     await BeforeCommitAsync().ConfigureAwait(false);
-                    await CommitTransactionAsync().ConfigureAwait(false);
+                    await CommitAsync().ConfigureAwait(false);
                 }
             }
 
-            await WaitDurableLastAsync().ConfigureAwait(false);
+            await transaction.WaitDurableLastAsync().ConfigureAwait(false);
         }
         catch (Exception error)
         {

@@ -14,20 +14,20 @@ public sealed partial class SqlSession
 {
     private void PrepareSql(PrepareStatement prepare)
     {
-        if (statements.ContainsKey(prepare.Name))
+        if (statements.Contains(prepare.Name))
         {
             throw new DbException(SqlStates.DuplicatePreparedStatement, $"prepared statement \"{prepare.Name}\" already exists");
         }
 
         SqlType?[] types = [.. prepare.Types.Select(type => Sql.TypeNames.Resolve(type).Type)];
-        var prepared = new PreparedStatement(prepare.Name, LastQuery, new PlannedStatement(prepare.Target, types, null))
+        var prepared = new PreparedStatement(prepare.Name, work.LastQuery, new PlannedStatement(prepare.Target, types, null))
         {
             IsFromSql = true,
             PreparedAt = evaluation.StatementTimestamp,
         };
         Analyze(prepared);
         CheckStatementCount();
-        statements[prepare.Name] = prepared;
+        statements.Put(prepared);
     }
 
     private string Deallocate(DeallocateStatement deallocate)
@@ -47,7 +47,8 @@ public sealed partial class SqlSession
     {
         PreparedStatement prepared = FindStatement(execute.Name);
         await FixMomentAsync().ConfigureAwait(false);
-        Revalidate(prepared);
+        Revalidate(prepared, []);
+        prepared.Runs++;
         Datum[] arguments = Arguments(execute.Arguments, prepared.ParameterTypes, $"prepared statement \"{execute.Name}\"");
         return await CollectAsync(prepared.Planned, arguments).ConfigureAwait(false);
     }
@@ -77,20 +78,25 @@ public sealed partial class SqlSession
             return constant.Value;
         }
 
+        if (Conditions.HasSubquery(expression))
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "cannot use subquery in an argument of EXECUTE or CALL");
+        }
+
         Transaction current = BeginStatement();
         ExecutablePlan plan = ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [new PlanOutput("value", expression)]));
         var context = new ExecutionContext(current, evaluation, memory);
         using RowSource rows = plan.Execute(context).Rows!;
         rows.MoveNext();
         Datum value = rows.Current[0];
-        EndStatement();
+        transaction.EndStatement();
         return value;
     }
 
     /// <summary>Runs a planned statement and takes its rows into memory.</summary>
     private async ValueTask<UtilityResult> CollectAsync(PlannedStatement planned, Datum[] parameters)
     {
-        EnsureTransaction();
+        transaction.Ensure();
         ExecutionContext context = TakeContext();
         (CachedPlan plan, StatementOutcome outcome) = await StartAsync(planned, parameters, context).ConfigureAwait(false);
         await ReachRows;
@@ -105,16 +111,16 @@ public sealed partial class SqlSession
             }
         }
 
-        EndStatement();
+        transaction.EndStatement();
         Release(context);
         return new UtilityResult(Tag(plan.Tag, plan.Plan.IsWrite ? outcome.AffectedRows : kept.Count), plan.Columns, kept);
     }
 
     // ---- cursors
 
-    private async ValueTask<string> DeclareAsync(DeclareCursorStatement declare, string sql)
+    private async ValueTask<string> DeclareAsync(DeclareCursorStatement declare, string sql, SqlType?[] types, Datum[] parameters)
     {
-        if (!declare.IsHold)
+        if (!declare.IsHold && !IsInAnyBlock)
         {
             NeedBlock("DECLARE CURSOR");
         }
@@ -129,13 +135,25 @@ public sealed partial class SqlSession
             throw new DbException(SqlStates.InvalidObjectDefinition, "DECLARE CURSOR must not contain data-modifying statements", position: declare.Query.Position);
         }
 
-        CheckNoParameters(declare.Query);
-        var planned = new PlannedStatement(declare.Query, [], null);
-        UtilityResult result = await CollectAsync(planned, []).ConfigureAwait(false);
-        var prepared = new PreparedStatement("", sql, planned) { Columns = result.Columns };
+        if (parameters.Length == 0)
+        {
+            CheckNoParameters(declare.Query);
+        }
+
+        var planned = new PlannedStatement(declare, types, null);
+        if (PlanOf(planned).Bound.HasWritingCtes)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "DECLARE CURSOR must not contain data-modifying statements in WITH");
+        }
+
+        UtilityResult result = await CollectAsync(planned, parameters).ConfigureAwait(false);
+        var keys = new CursorKeys(((BoundQuery)planned.Plan!.Bound).CursorTables, result.Rows);
+        var prepared = new PreparedStatement("", sql, planned) { Columns = [.. result.Columns!.SkipLast(keys.Width)] };
         portals[declare.Name] = new Portal(declare.Name, prepared, [], declare.IsBinary ? [1] : [])
         {
+            Stamp = transaction.Stamp,
             IsCursor = true,
+            Keys = keys,
             IsHold = declare.IsHold,
             IsBinary = declare.IsBinary,
             IsScroll = declare.IsScroll,
@@ -163,17 +181,24 @@ public sealed partial class SqlSession
         return "CLOSE CURSOR";
     }
 
+    private Portal FindCursor(string name) => portals.GetValueOrDefault(name) ?? throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{name}\" does not exist");
+
+    Datum SystemViews.ISystemAccess.CursorKey(string cursor, TableDef table, int part)
+    {
+        Portal found = FindCursor(cursor);
+        return CursorKeys.Current(found, table, part, isHeld: found.Stamp < transaction.FirstStamp);
+    }
+
     private UtilityResult Fetch(FetchStatement fetch)
     {
-        Portal cursor = portals.GetValueOrDefault(fetch.Cursor)
-            ?? throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{fetch.Cursor}\" does not exist");
+        Portal cursor = FindCursor(fetch.Cursor);
         if (ReferenceEquals(running, cursor))
         {
             SettleRunning();
         }
 
         List<Datum[]> rows = cursor.Kept ?? [];
-        if (cursor.IsScroll == false && CursorMove.IsBackward(fetch))
+        if (cursor.IsScroll == false && CursorMove.IsBackward(fetch, cursor.At, rows.Count))
         {
             throw new DbException(SqlStates.ObjectNotInPrerequisiteState, "cursor can only scan forward", hint: "Declare it with SCROLL option to enable backward scan.");
         }
@@ -190,9 +215,9 @@ public sealed partial class SqlSession
     private async ValueTask<string> CallAsync(CallStatement call, Datum[] parameters)
     {
         await FixMomentAsync().ConfigureAwait(false);
-        RoutineDef routine = Catalog.Catalog.FindRoutine(call.Name.Name)
+        RoutineDef routine = Catalog.Catalog.FindRoutine(call.Name.Schema, call.Name.Name)
             ?? throw new DbException(SqlStates.UndefinedFunction, $"procedure {call.Name.Name} does not exist", position: call.Position);
-        AccessControl.RequireRoutine(Catalog.Users, user.Id, "execute", routine.Id, routine.Name, routine.Owner);
+        Gate.Require(AccessCommand.Call, AccessObject.Of(routine));
         if (call.Arguments.Count != routine.Parameters.Count)
         {
             throw new DbException(SqlStates.UndefinedFunction, $"expected {routine.Parameters.Count} parameter(s) on call to procedure {routine.Name}, got {call.Arguments.Count}", position: call.Position);
@@ -207,13 +232,18 @@ public sealed partial class SqlSession
         }
 
         var planned = new PlannedStatement(SqlParser.ParseStatement(routine.Body), [.. routine.Parameters], $"{routine.Body}\u0003{string.Join(',', routine.Parameters)}");
+        if (call.OptionClause.Count > 0)
+        {
+            planned = new PlannedStatement(planned.Statement with { OptionClause = StatementOptions.WithValues(call, parameters) }, planned.Declared, null);
+        }
+
         await CollectAsync(planned, values).ConfigureAwait(false);
         return "CALL";
     }
 
     /// <summary>Parameters of utility statements arrive as text when the client did not say a type.</summary>
     private Datum ConvertParameter(in Datum value, SqlType type) =>
-        value.Kind == DatumKind.Text && type.Kind != DatumKind.Text ? TypeCodec.For(type).ParseText(value.AsText, settings.Types) : value;
+        value.Kind == DatumKind.Text && type != SqlType.Text && type != SqlType.Varchar ? TypeCodec.For(type).ParseText(value.AsText, settings.Types) : value;
 
     private async ValueTask<string> CreateTableAsAsync(CreateTableStatement create, Query query)
     {
@@ -224,15 +254,19 @@ public sealed partial class SqlSession
             return "CREATE TABLE AS";
         }
 
+        if (create.Columns.Count > columns.Count)
+        {
+            throw new DbException(SqlStates.SyntaxError, "too many column names were specified", position: create.Columns[columns.Count].Position);
+        }
+
         var definitions = new List<ColumnDefinition>();
         for (int i = 0; i < columns.Count; i++)
         {
-            SqlType type = columns[i].Type;
-            var written = new TypeName(new ObjectName([type.IsArray ? type.Element!.Name : type.Name]), [], type.IsArray ? 1 : 0);
+            TypeName written = ColumnTypes.Written(columns[i].Type, columns[i].TypeModifier);
             definitions.Add(new ColumnDefinition(i < create.Columns.Count ? create.Columns[i].Name : columns[i].Name, written, []));
         }
 
-        await RunDdlAsync(context => CreateTable(context, create with { AsQuery = null, Columns = definitions })).ConfigureAwait(false);
+        await RunDdlAsync(create, context => CreateTable(context, create with { AsQuery = null, Columns = definitions })).ConfigureAwait(false);
         if (create.WithNoData)
         {
             return "CREATE TABLE AS";

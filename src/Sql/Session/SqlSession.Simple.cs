@@ -13,9 +13,10 @@ public sealed partial class SqlSession
     /// <inheritdoc/>
     public async ValueTask SimpleQueryAsync(string sql, ISessionOutput output, CancellationToken cancel)
     {
-        BeginWork(sql);
+        work.Begin(sql);
         try
         {
+            Recognize();
             if (sql.Length > BriefText || running is not null)
             {
                 await Reach;
@@ -23,17 +24,13 @@ public sealed partial class SqlSession
 
             statements.Remove("");
             ClosePortal("");
-            if (isFailed || !await TryRunNormalizedAsync(sql, output).ConfigureAwait(false))
+            if (transaction.IsFailed || !await TryRunNormalizedAsync(sql, output).ConfigureAwait(false))
             {
                 await RunScriptAsync(sql, output).ConfigureAwait(false);
             }
 
-            if (!inBlock && transaction is not null)
-            {
-                await CommitTransactionAsync().ConfigureAwait(false);
-            }
-
-            await WaitDurableLastAsync().ConfigureAwait(false);
+            await EndImplicitAsync().ConfigureAwait(false);
+            await transaction.WaitDurableLastAsync().ConfigureAwait(false);
         }
         catch (Exception error)
         {
@@ -41,7 +38,7 @@ public sealed partial class SqlSession
         }
         finally
         {
-            EndWork();
+            work.End();
             TellClient(output);
         }
     }
@@ -52,11 +49,9 @@ public sealed partial class SqlSession
     /// </summary>
     private async ValueTask<Exception> AfterErrorAsync(Exception error, string? sql)
     {
-        long lsn = shownLsn;
         try
         {
-            lsn = Math.Max(lsn, transaction?.RestsOnLsn ?? 0);
-            await engine.Database.WaitDurableAsync(lsn, CancellationToken.None).ConfigureAwait(false);
+            await transaction.WaitReadAsync().ConfigureAwait(false);
         }
         catch (DbException lost)
         {
@@ -69,7 +64,8 @@ public sealed partial class SqlSession
     /// <summary>Puts the transaction into the state that follows an error; gives what is to be thrown.</summary>
     private Exception AfterError(Exception error, string? sql)
     {
-        Exception told = Told(error, sql);
+        // what the parser says has its position in characters already
+        Exception told = work.Told(error, isParsing ? null : sql);
         AuditDenial(told);
         isParsing = false;
         AbortTransaction();
@@ -99,20 +95,18 @@ public sealed partial class SqlSession
             isAlone = script.Count == 1;
             isLast = i == script.Count - 1;
             string tag = await RunStatementAsync(statement, sql, output).ConfigureAwait(false);
-            if (isLast && !inBlock && transaction is not null)
+            if (isLast)
             {
-                await CommitTransactionAsync().ConfigureAwait(false);
-            }
-
-            if (isLast && !inBlock)
-            {
-                await WaitDurableLastAsync().ConfigureAwait(false);
+                await EndImplicitAsync().ConfigureAwait(false);
             }
 
             TellClientNotices(output);
             output.CommandComplete(tag);
         }
     }
+
+    /// <summary>The text is being read: an error then is the parser's.</summary>
+    private bool isParsing;
 
     /// <summary>Nothing but the answer follows the statement in its message.</summary>
     private bool isLast;
@@ -125,6 +119,7 @@ public sealed partial class SqlSession
         if (IsData(statement))
         {
             CheckNoParameters(statement);
+            TellUnused(statement);
             return await RunPlannedAsync(new PlannedStatement(statement, [], null), [], output).ConfigureAwait(false);
         }
 
@@ -152,7 +147,7 @@ public sealed partial class SqlSession
         }
     }
 
-    internal static bool IsData(Statement statement) => statement is QueryStatement { Query.Body: not SelectBody { Into: not null } } or InsertStatement or UpdateStatement or DeleteStatement;
+    internal static bool IsData(Statement statement) => statement is QueryStatement { Query.Body: not SelectBody { Into: not null } } or InsertStatement or UpdateStatement or DeleteStatement or MergeStatement;
 
     private static void CheckNoParameters(Statement statement)
     {
@@ -168,7 +163,7 @@ public sealed partial class SqlSession
     /// </summary>
     private async ValueTask<bool> TryRunNormalizedAsync(string sql, ISessionOutput output)
     {
-        if (hasDdl || !normalizer.TryNormalize(sql))
+        if (transaction.HasDdl || !normalizer.TryNormalize(sql))
         {
             return false;
         }
@@ -186,18 +181,14 @@ public sealed partial class SqlSession
         }
 
         string tag = await RunPlannedAsync(planned, parameters, output).ConfigureAwait(false);
-        if (!inBlock && transaction is not null)
-        {
-            await CommitTransactionAsync().ConfigureAwait(false);
-            await WaitDurableLastAsync().ConfigureAwait(false);
-        }
+        await EndImplicitAsync().ConfigureAwait(false);
 
         TellClientNotices(output);
         output.CommandComplete(tag);
         return true;
     }
 
-    private PlannedStatement? KeptPlan() => Plans.Find(normalizer.Key, Catalog) is { } found && !found.IsStale(RowsOf)
+    private PlannedStatement? KeptPlan() => Plans.Find(normalizer.Key, Catalog, Reader) is { } found && !found.IsStale(RowsOf)
         ? new PlannedStatement(found.Statement, [.. found.ParameterTypes], null) { Plan = found }
         : null;
 
@@ -234,7 +225,7 @@ public sealed partial class SqlSession
         {
             ExtractedLiteral literal = literals[i];
             SqlType wanted = plan.ParameterTypes[i];
-            if (literal.Type != SqlType.Unknown || wanted.Kind == DatumKind.Text)
+            if (literal.Type != SqlType.Unknown || wanted == SqlType.Text || wanted == SqlType.Varchar)
             {
                 parameters[i] = literal.Value;
                 continue;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Parsing;
@@ -16,21 +15,13 @@ namespace Picodata.Sql;
 /// </summary>
 public sealed partial class SqlSession
 {
-    private const string MotionRowMax = "sql_motion_row_max";
-
-    /// <summary>The transaction's parts at other places; null as long as no statement needed any.</summary>
-    private IShardedTransaction? sharded;
-
-    /// <summary>The open statement may wait for other instances.</summary>
-    private bool waitsForOwners;
-
     /// <summary>Goes on where the open statement may take its time.</summary>
-    private StatementThread Reach => new(waitsForOwners ? engine.WaitingThreads : null, mayStay: false);
+    private StatementThread Reach => new(transaction.WaitsForOwners || !work.HasSeat ? engine.WaitingThreads : null, mayStay: false, mustLeave: work.MustLeave());
 
     /// <summary>
     /// Goes on where rows of the open statement may be pulled: to be awaited by whoever pulls, behind every other await, for these may end on any thread.
     /// </summary>
-    private StatementThread ReachRows => new(waitsForOwners ? engine.WaitingThreads : null, mayStay: true);
+    private StatementThread ReachRows => new(transaction.WaitsForOwners || work.LacksSeat ? engine.WaitingThreads : null, mayStay: true);
 
     /// <summary>
     /// A transaction of REPEATABLE READ has one moment for all of its life: it takes it everywhere before it reads anything here. To be called in front of whatever begins a transaction and looks at the catalog.
@@ -42,15 +33,15 @@ public sealed partial class SqlSession
             return ValueTask.CompletedTask;
         }
 
-        Transaction current = EnsureTransaction();
-        return isolation == IsolationLevel.RepeatableRead && sharded is null && shards.HasSpread ? FixMomentAsync(shards, current) : ValueTask.CompletedTask;
+        transaction.Ensure();
+        return transaction.Isolation != IsolationLevel.ReadCommitted && transaction.Elsewhere is null && shards.HasSpread ? FixMomentAsync(shards) : ValueTask.CompletedTask;
     }
 
-    private async ValueTask FixMomentAsync(IShards shards, Transaction current)
+    private async ValueTask FixMomentAsync(IShards shards)
     {
-        sharded = shards.Begin(current, isolation);
-        await sharded.BeginStatementAsync([], readsHome: true, work.Token).ConfigureAwait(false);
-        sharded.EndStatement();
+        IShardedTransaction elsewhere = transaction.EnsureElsewhere(shards);
+        await elsewhere.BeginStatementAsync([], readsHome: true, work.Token).ConfigureAwait(false);
+        elsewhere.EndStatement();
     }
 
     /// <summary>Begins the running statement at the other places that it concerns. Not null: nothing was done, and the statement has to be run again behind that.</summary>
@@ -68,41 +59,20 @@ public sealed partial class SqlSession
         return BeginSpreadAsync(context, plan.SpreadAccesses, spread, parameters);
     }
 
-    /// <summary>sql_motion_row_max as the statement has it, or the session, or the cluster.</summary>
-    private MotionLimit MotionLimitOf(Statement statement, Datum[] parameters)
-    {
-        if (statement.OptionClause.FirstOrDefault(option => option.Name == MotionRowMax) is { } own)
-        {
-            Datum value = own.Value switch
-            {
-                LiteralExpr literal => literal.Value,
-                ParameterExpr parameter when parameter.Number <= parameters.Length => parameters[parameter.Number - 1],
-                _ => Datum.Null,
-            };
-            return value is { Kind: DatumKind.Int, AsInt: >= 0 }
-                ? new MotionLimit(value.AsInt, IsWished: true)
-                : throw new DbException(SqlStates.InvalidParameterValue, "SQL_MOTION_ROW_MAX is a number of rows, 0 for any", position: own.Position);
-        }
-
-        long standard = SystemParameter.Find(MotionRowMax).DefaultValue.AsInt, ofCluster = Catalog.Config.Integer(MotionRowMax), ofSession = long.Parse(settings.Get(MotionRowMax), CultureInfo.InvariantCulture);
-        long max = ofSession == standard ? ofCluster : ofSession;
-        return new MotionLimit(max, IsWished: max != standard);
-    }
-
     private async ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, SpreadAccesses accesses, SpreadTable[] spread, Datum[] parameters)
     {
-        Transaction current = transaction!;
-        if (hasDdl && Array.Find(spread, table => IsNew(table) && HasPlaces(current, table.SpaceId)) is { } made)
+        Transaction current = transaction.Storage!;
+        if (transaction.HasDdl && Array.Find(spread, table => IsNew(table) && HasPlaces(current, table.SpaceId)) is { } made)
         {
             return await BringHomeAsync(made, dropsRows: false).ConfigureAwait(false);
         }
 
-        if (isolation == IsolationLevel.RepeatableRead && Array.Exists(spread, table => IsAltered(current, table) && !IsNew(table)))
+        if (transaction.Isolation != IsolationLevel.ReadCommitted && Array.Exists(spread, table => IsAltered(current, table) && !IsNew(table)))
         {
             throw new DbException(SqlStates.SerializationFailure, "a table was changed since the transaction began to read, or by the transaction itself", hint: "run the transaction again, in READ COMMITTED if it changes tables");
         }
 
-        if (hasDdl)
+        if (transaction.HasDdl)
         {
             spread = Array.FindAll(spread, table => HasMap(current, table.SpaceId));
             if (Array.Find(spread, table => IsAltered(current, table) && HasPlaces(current, table.SpaceId)) is { } changed)
@@ -116,15 +86,16 @@ public sealed partial class SqlSession
             return null;
         }
 
-        sharded ??= engine.Options.Shards!.Begin(current, isolation);
-        await sharded.BeginStatementAsync(accesses.With(spread, parameters), accesses.ReadsOthers(spread), work.Token).ConfigureAwait(false);
-        waitsForOwners = true;
+        transaction.CheckMembers();
+        IShardedTransaction elsewhere = transaction.EnsureElsewhere(engine.Options.Shards!);
+        await elsewhere.BeginStatementAsync(accesses.With(spread, parameters), accesses.ReadsOthers(spread), work.Token).ConfigureAwait(false);
+        transaction.WaitsForOwners = true;
         if (context.Statistics is not null)
         {
-            sharded.Measure();
+            elsewhere.Measure();
         }
 
-        context.Spread = new SpreadRows(sharded, spread);
+        context.Spread = new SpreadRows(elsewhere, spread);
         return null;
     }
 
@@ -134,57 +105,58 @@ public sealed partial class SqlSession
     /// <param name="dropsRows">The statement behind it removes all rows: they go at the owners when these learn of that, and need no journey.</param>
     private async ValueTask<Task> BringHomeAsync(SpreadTable table, bool dropsRows)
     {
-        RollbackStatement();
+        transaction.RollbackStatement();
         Transaction current = BeginStatement();
         WriteResult locked = current.LockTable(table.SpaceId, TableLockMode.Exclusive);
         if (locked.Outcome == WriteOutcome.MustWait)
         {
-            RollbackStatement();
+            transaction.RollbackStatement();
             return locked.Wait!;
         }
 
         if (!HasMap(current, table.SpaceId))
         {
-            EndStatement();
+            transaction.EndStatement();
             return Task.CompletedTask;
         }
 
         if (IsNew(table))
         {
             SystemWriter.Check(current.Delete(SystemSpaces.Schema, MapKey(table.SpaceId).Span));
-            EndStatement();
-            MarkDdl();
+            transaction.EndStatement();
+            transaction.MarkDdl();
             return Task.CompletedTask;
         }
 
         // behind the lock, and behind the gate, there is nothing left on its way to an owner that could come after the change of the table
-        sharded ??= engine.Options.Shards!.Begin(current, isolation);
-        await sharded.BeginStatementAsync([new ShardAccess(table, default, true)], readsHome: true, work.Token).ConfigureAwait(false);
-        waitsForOwners = true;
+        transaction.CheckMembers();
+        IShardedTransaction elsewhere = transaction.EnsureElsewhere(engine.Options.Shards!);
+        await elsewhere.BeginStatementAsync([new ShardAccess(table, default, true)], readsHome: true, work.Token).ConfigureAwait(false);
+        transaction.WaitsForOwners = true;
         await Reach;
         Task? wait = null;
-        if (dropsRows && sharded.Savepoint() == 0)
+        if (dropsRows && elsewhere.Savepoint() == 0)
         {
-            sharded.Forget(table);
+            elsewhere.Forget(table);
         }
         else
         {
-            wait = sharded.BringHome(table);
+            wait = elsewhere.BringHome(table);
         }
 
         if (wait is not null)
         {
-            RollbackStatement();
+            transaction.RollbackStatement();
             return wait;
         }
 
-        EndStatement();
-        MarkDdl();
+        transaction.EndStatement();
+        transaction.MarkDdl();
         return Task.CompletedTask;
     }
 
     /// <summary>True when rows of the table may be elsewhere for this transaction.</summary>
-    private bool IsSpread(IShards shards, TableDef table) => table.Spread is not null && shards.IsSpread(table.SpaceId) && HasPlaces(transaction!, table.SpaceId);
+    private bool IsSpread(IShards shards, TableDef table) => table.Spread is not null && shards.IsSpread(table.SpaceId) && HasPlaces(transaction.Storage!, table.SpaceId);
 
     /// <summary>This transaction has made the table.</summary>
     private bool IsNew(SpreadTable table) => engine.Database.Schema.Space(table.SpaceId) is null;
@@ -193,42 +165,11 @@ public sealed partial class SqlSession
     private bool IsAltered(Transaction current, SpreadTable table) => !ReferenceEquals(current.Schema.Space(table.SpaceId), engine.Database.Schema.Space(table.SpaceId));
 
     /// <summary>As the planner asks, who knows no transactions.</summary>
-    private bool IsSpread(uint spaceId) => engine.Options.Shards!.IsSpread(spaceId) && (!hasDdl || transaction is null || HasMap(transaction, spaceId));
+    private bool IsSpread(uint spaceId) => engine.Options.Shards!.IsSpread(spaceId) && (!transaction.HasDdl || transaction.Storage is null || HasMap(transaction.Storage, spaceId));
 
     private static bool HasMap(Transaction current, uint spaceId) => current.TryGetLatest(SystemSpaces.Schema, MapKey(spaceId).Span, out _);
 
     private static bool HasPlaces(Transaction current, uint spaceId) => current.TryGetLatest(SystemSpaces.Schema, MapKey(spaceId).Span, out ReadOnlySpan<byte> map) && SpreadTable.HasPlaces(map);
 
     private static ReadOnlyMemory<byte> MapKey(uint spaceId) => RowBuilder.Key(SpreadTable.MapKey(spaceId));
-
-    /// <summary>Behind <see cref="CommitTransaction"/>, for a transaction with parts elsewhere.</summary>
-    private async ValueTask CommitEverywhereAsync(IShardedTransaction everywhere)
-    {
-        await Reach;
-        SettleRunning();
-        Transaction home = transaction!;
-        transaction = null;
-        sharded = null;
-        (bool changedCatalog, bool changedParameters, AuditEvent[]? changes) = (hasDdl, parametersChanged, TakeAuditedChanges());
-        try
-        {
-            KeepHoldCursors();
-            shownLsn = Math.Max(shownLsn, home.ReadLsn);
-            committedLsn = Math.Max(committedLsn, await everywhere.CommitAsync().ConfigureAwait(false));
-            settings.Commit();
-        }
-        catch (DbException)
-        {
-            settings.Rollback();
-            throw;
-        }
-        finally
-        {
-            everywhere.Dispose();
-            home.Dispose();
-            LeaveTransaction();
-        }
-
-        TellCommitted(changedCatalog, changedParameters, changes);
-    }
 }

@@ -1,6 +1,5 @@
 using Picodata.Core;
 using Picodata.Sql.Parsing;
-using Picodata.Storage;
 
 namespace Picodata.Sql;
 
@@ -15,6 +14,8 @@ public sealed partial class SqlSession
 {
     private async ValueTask<UtilityResult> RunUtilityAsync(Statement statement, string sql, Datum[] parameters, ISessionOutput output)
     {
+        AccessGate.CommandsOf(statement);
+        TellUnused(statement);
         if (statement is TransactionStatement command)
         {
             return UtilityResult.Of(await RunTransactionAsync(command).ConfigureAwait(false));
@@ -27,27 +28,26 @@ public sealed partial class SqlSession
 
         switch (statement)
         {
+            case DoStatement or ExplainStatement { Target: DoStatement }:
+                return await RunBlockAsync(statement).ConfigureAwait(false);
             case ExplainStatement explain:
                 return await ExplainAsync(explain, sql, parameters).ConfigureAwait(false);
             case ExecuteStatement execute:
                 return await ExecutePreparedAsync(execute).ConfigureAwait(false);
             case DeclareCursorStatement declare:
-                return UtilityResult.Of(await DeclareAsync(declare, sql).ConfigureAwait(false));
+                return UtilityResult.Of(await DeclareAsync(declare, sql, [], []).ConfigureAwait(false));
             case FetchStatement fetch:
                 return Fetch(fetch);
             case LockTableStatement locks:
                 return UtilityResult.Of(await LockTablesAsync(locks).ConfigureAwait(false));
             case CallStatement call:
                 return UtilityResult.Of(await CallAsync(call, parameters).ConfigureAwait(false));
-            case DoStatement block:
-                return await RunBlockAsync(block).ConfigureAwait(false);
             case CreateTableStatement { AsQuery: { } query } create:
                 return UtilityResult.Of(await CreateTableAsAsync(create, query).ConfigureAwait(false));
             case QueryStatement { Query.Body: SelectBody { Into: { } into } body } select:
-                var made = new CreateTableStatement(into, false, [], []) { Position = select.Position };
-                return UtilityResult.Of(await CreateTableAsAsync(made, select.Query with { Body = body with { Into = null } }).ConfigureAwait(false));
+                return UtilityResult.Of(await CreateTableAsAsync(into, select.Query with { Body = body with { Into = null } }).ConfigureAwait(false));
             case CheckpointStatement:
-                AccessControl.RequireAdmin(Catalog.Users, user.Id, "Checkpoint");
+                Gate.RequireAdmin(AccessCommand.Checkpoint, "Checkpoint");
                 await engine.Database.CheckpointAsync(work.Token).ConfigureAwait(false);
                 return UtilityResult.Of("CHECKPOINT");
             case BackupStatement backup:
@@ -63,9 +63,8 @@ public sealed partial class SqlSession
         ShowStatement { Name: "all" } => ShowAllColumns,
         ShowStatement show => [new ResultColumn(SettingDef.TryFind(show.Name)?.Name ?? show.Name, SqlType.Text)],
         ExplainStatement => ExplainColumns,
-        ExecuteStatement execute => statements.GetValueOrDefault(execute.Name)?.Columns,
+        ExecuteStatement execute => statements.Find(execute.Name)?.Columns,
         FetchStatement { IsMove: false } fetch => portals.GetValueOrDefault(fetch.Cursor)?.Columns,
-        DoStatement block => BlockColumns(block),
         BackupStatement => BackupColumns,
         _ => null,
     };
@@ -82,8 +81,6 @@ public sealed partial class SqlSession
             case SetTransactionStatement modes:
                 SetDefaultModes(modes.Modes);
                 return UtilityResult.Of("SET");
-            case SetConstraintsStatement:
-                return UtilityResult.Of("SET CONSTRAINTS");
             case ShowStatement show:
                 return Show(show);
             case ResetStatement reset:
@@ -100,6 +97,8 @@ public sealed partial class SqlSession
                 return UtilityResult.Of(CloseCursor(close));
             case UnlistenStatement:
                 return UtilityResult.Of("UNLISTEN");
+            case BuiltInExtensionStatement:
+                return UtilityResult.Of("CREATE EXTENSION");
             case VacuumStatement vacuum:
                 return UtilityResult.Of(Vacuum(vacuum));
             case CreateDatabaseStatement:
@@ -120,46 +119,66 @@ public sealed partial class SqlSession
     private string Set(SetStatement set)
     {
         bool isLocal = set.Scope == SetScope.Local;
-        if (isLocal && !inBlock)
+        if (isLocal && !IsInAnyBlock)
         {
             AddNotice(NoticeSeverity.Warning, SqlStates.NoActiveSqlTransaction, "SET LOCAL can only be used in transaction blocks");
         }
 
         string? value = set.Values.Count == 0 ? null : JoinValues(set);
-        switch (set.Name)
+        ChangeSetting(set.Name, value, isLocal);
+        return "SET";
+    }
+
+    /// <summary>SET and set_config: says so when nothing follows.</summary>
+    private void ChangeSetting(string name, string? value, bool isLocal)
+    {
+        if (ModeOf(name, value) is { } mode)
         {
-            case "session_authorization":
-                ChangeUser(value);
-                break;
-            case "transaction_isolation" when value is not null:
-                SetModes(new TransactionModes(value, null, null), true);
-                break;
-            case "transaction_read_only" when value is not null:
-                SetModes(new TransactionModes(null, value is "on" or "true" or "1", null), true);
-                break;
+            SetModes(mode, false);
+            return;
         }
 
-        settings.Set(set.Name, value, isLocal);
-        return "SET";
+        settings.Set(name, value, isLocal);
+        if (value is null || SettingDef.TryFind(name) is not { } setting)
+        {
+            return;
+        }
+
+        string now = settings.Get(setting.Name);
+        if (setting.WithoutEffect is { } reason && now != setting.Default)
+        {
+            AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"parameter \"{setting.Name}\" has no effect here: {reason}");
+        }
+        else if (setting.Name == "search_path" && now.Length > 0 && !now.Contains("public", StringComparison.Ordinal))
+        {
+            AddNotice(NoticeSeverity.Warning, SqlStates.Warning, UnusedClauses.Notices[UnusedClause.OtherSchema]);
+        }
+        else if (setting.Name == "seed")
+        {
+            evaluation.Random = Functions.MathFunctions.Seeded(double.Parse(now, System.Globalization.CultureInfo.InvariantCulture));
+        }
+    }
+
+    /// <summary>What a setting of the running transaction stands for; null for other settings.</summary>
+    private static TransactionModes? ModeOf(string name, string? value) => SettingDef.TryFind(name) switch
+    {
+        { Name: "transaction_isolation" } setting => new(setting.Normalize(value ?? setting.Default), null, null),
+        { Name: "transaction_read_only" } setting => new(null, setting.Normalize(value ?? setting.Default) == "on", null),
+        { Name: "transaction_deferrable" } setting => new(null, null, setting.Normalize(value ?? setting.Default) == "on"),
+        _ => null,
+    };
+
+    private void TellUnused(Statement statement)
+    {
+        foreach (UnusedClause clause in statement.Unused)
+        {
+            AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, UnusedClauses.Notices[clause]);
+        }
     }
 
     private static string JoinValues(SetStatement set) => set.Values.Count == 1
         ? set.Values[0]
         : string.Join(", ", set.Name == "search_path" ? set.Values.Select(CatalogLoader.Quote) : set.Values);
-
-    /// <summary>SET SESSION AUTHORIZATION: only who logged in as admin may become another.</summary>
-    private void ChangeUser(string? name)
-    {
-        UserCatalog users = Catalog.Users;
-        UserEntry wanted = users.Get(name ?? options.User);
-        if (wanted.Name != options.User && options.User != "admin")
-        {
-            throw new DbException(SqlStates.InsufficientPrivilege, "permission denied to set session authorization");
-        }
-
-        user = wanted;
-        settings.SetFixed("is_superuser", user.Id == UserCatalog.Admin ? "on" : "off");
-    }
 
     private void SetDefaultModes(TransactionModes modes)
     {
@@ -172,6 +191,11 @@ public sealed partial class SqlSession
         {
             settings.Set("default_transaction_read_only", isOnly ? "on" : "off", false);
         }
+
+        if (modes.IsDeferrable is { } isDeferrable)
+        {
+            settings.Set("default_transaction_deferrable", isDeferrable ? "on" : "off", false);
+        }
     }
 
     private static readonly ResultColumn[] ShowAllColumns = [new("name", SqlType.Text), new("setting", SqlType.Text), new("description", SqlType.Text)];
@@ -180,7 +204,7 @@ public sealed partial class SqlSession
     {
         if (show.Name == "all")
         {
-            return new UtilityResult("SHOW", ShowAllColumns, [.. SettingDef.All.Select(setting => new[] { Datum.Text(setting.Name), Datum.Text(ShowValue(setting.Name)), Datum.Text(setting.Description) })]);
+            return new UtilityResult("SHOW", ShowAllColumns, [.. SettingDef.Listed.Select(setting => new[] { Datum.Text(setting.Name), Datum.Text(ShowValue(setting.Name)), Datum.Text(setting.Description) })]);
         }
 
         string value = ShowValue(show.Name);
@@ -190,10 +214,9 @@ public sealed partial class SqlSession
     /// <summary>A setting as SHOW prints it; those of the transaction come from the transaction.</summary>
     private string ShowValue(string name) => name.ToLowerInvariant() switch
     {
-        "transaction_isolation" => inBlock || transaction is not null
-            ? isolation == IsolationLevel.ReadCommitted ? "read committed" : "repeatable read"
-            : settings.Get("default_transaction_isolation"),
-        "transaction_read_only" => (inBlock ? isReadOnly : settings.GetBool("default_transaction_read_only")) ? "on" : "off",
+        "transaction_isolation" => transaction.Modes.IsolationName,
+        "transaction_read_only" => transaction.IsReadOnly ? "on" : "off",
+        "transaction_deferrable" => transaction.Modes.IsDeferrable ? "on" : "off",
         _ => settings.Show(name),
     };
 
@@ -205,12 +228,7 @@ public sealed partial class SqlSession
             return;
         }
 
-        if (name == "session_authorization")
-        {
-            ChangeUser(null);
-        }
-
-        settings.Set(name, null, false);
+        ChangeSetting(name, null, false);
     }
 
     private string Discard(DiscardStatement discard)
@@ -218,24 +236,22 @@ public sealed partial class SqlSession
         switch (discard.Target)
         {
             case DiscardTarget.All:
-                if (inBlock || !isAlone)
+                if (transaction.InBlock || !isAlone)
                 {
                     throw new DbException(SqlStates.ActiveSqlTransaction, "DISCARD ALL cannot run inside a transaction block");
                 }
 
                 CloseAllPortals(true);
                 statements.Clear();
-                ChangeUser(null);
+                settings.Set(SessionIdentity.Authorization, null, false);
                 settings.ResetAll();
-                sequenceValues.Clear();
-                lastSequence = null;
+                sequences.Forget();
                 engine.AdvisoryLocks.ReleaseSession(ProcessId);
                 return "DISCARD ALL";
             case DiscardTarget.Plans:
                 return "DISCARD PLANS";
             case DiscardTarget.Sequences:
-                sequenceValues.Clear();
-                lastSequence = null;
+                sequences.Forget();
                 return "DISCARD SEQUENCES";
             default:
                 return "DISCARD TEMP";
@@ -244,67 +260,16 @@ public sealed partial class SqlSession
 
     private string Vacuum(VacuumStatement vacuum)
     {
-        if (vacuum.IsVacuum && (inBlock || !isAlone))
+        if (vacuum.IsVacuum && (transaction.InBlock || !isAlone))
         {
             throw new DbException(SqlStates.ActiveSqlTransaction, "VACUUM cannot run inside a transaction block");
         }
 
-        foreach (ObjectName table in vacuum.Tables)
+        foreach (ObjectName? table in vacuum.Tables.DefaultIfEmpty())
         {
-            Catalog.Catalog.GetRelation(table.Schema, table.Name, table.Position);
+            engine.Statistics.Discard(table is null ? null : Catalog.Catalog.GetRelation(table.Schema, table.Name, table.Position));
         }
 
         return vacuum.IsVacuum ? "VACUUM" : "ANALYZE";
-    }
-
-    private async ValueTask<string> LockTablesAsync(LockTableStatement statement)
-    {
-        NeedBlock("LOCK TABLE");
-        TableLockMode mode = statement.Mode switch
-        {
-            "access share" or "row share" => TableLockMode.Shared,
-            "row exclusive" => TableLockMode.Write,
-            "access exclusive" => TableLockMode.Exclusive,
-            _ => TableLockMode.ShareWrite,
-        };
-        await FixMomentAsync().ConfigureAwait(false);
-        while (true)
-        {
-            Transaction current = BeginStatement();
-            Task? wait = TryLock(current, statement, mode);
-            if (wait is null)
-            {
-                EndStatement();
-                return "LOCK TABLE";
-            }
-
-            RollbackStatement();
-            if (statement.NoWait)
-            {
-                throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on relation \"{statement.Tables[0].Name}\"");
-            }
-
-            await WaitLockAsync(wait).ConfigureAwait(false);
-        }
-    }
-
-    private Task? TryLock(Transaction current, LockTableStatement statement, TableLockMode mode)
-    {
-        foreach (ObjectName name in statement.Tables)
-        {
-            if (Catalog.Catalog.GetRelation(name.Schema, name.Name, name.Position) is not TableDef table)
-            {
-                throw new DbException(SqlStates.WrongObjectType, $"\"{name.Name}\" is not a table", position: name.Position);
-            }
-
-            AccessControl.RequireTable(Catalog.Users, user.Id, mode == TableLockMode.Shared ? "read" : "write", table.SpaceId, table.Name, table.Owner);
-            WriteResult result = current.LockTable(table.SpaceId, mode);
-            if (result.Outcome != WriteOutcome.Done)
-            {
-                return result.Wait ?? Task.CompletedTask;
-            }
-        }
-
-        return null;
     }
 }

@@ -27,17 +27,24 @@ public sealed partial class SqlSession : ISqlSession
     private readonly SessionOptions options;
     private readonly SessionSettings settings = new();
     private readonly EvaluationContext evaluation;
-    private readonly StatementMemory memory = new(0);
+    private readonly StatementMemory memory;
     private readonly StatementNormalizer normalizer = new();
-    private readonly Dictionary<string, PreparedStatement> statements = new(StringComparer.Ordinal);
+    private readonly KeptStatements statements;
     private readonly Dictionary<string, Portal> portals = new(StringComparer.Ordinal);
     private readonly List<Notice> notices = [];
+    private readonly SessionTransaction transaction;
+    private readonly SessionSequences sequences;
+    private readonly SessionWork work;
     private ExecutionContext? reusedContext;
     private PlanCache plans = null!;
+
+    /// <summary>Has given rows, and may give more: its statement is open.</summary>
+    private Portal? running;
+
     private int plansOfSettings = -1;
     private int settingsOfIdleLimits = -1;
     private TimeSpan idleLimit, idleInBlockLimit;
-    private UserEntry user;
+    private readonly SessionIdentity identity;
     private Action<DbException>? terminate;
     private bool isDisposed;
 
@@ -45,11 +52,16 @@ public sealed partial class SqlSession : ISqlSession
     {
         this.engine = engine;
         this.options = options;
-        this.user = user;
+        Memory = engine.MemoryFor(user, options);
+        memory = new StatementMemory(0, Memory);
+        statements = new KeptStatements(Memory);
         ProcessId = processId;
-        settings.SetFixed("is_superuser", user.Id == UserCatalog.Admin ? "on" : "off");
-        settings.SetStartup("session_authorization", user.Name);
         settings.SetFixed("read_preference", engine.Parameter("read_preference").AsText);
+        if (options.MaxConnections is { } most)
+        {
+            settings.SetFixed("max_connections", most.ToString(System.Globalization.CultureInfo.InvariantCulture));
+        }
+
         if (engine.IsStandby)
         {
             settings.SetFixed("in_hot_standby", "on");
@@ -60,24 +72,36 @@ public sealed partial class SqlSession : ISqlSession
         {
             Time = engine.Time,
             Random = new Random(engine.Random.Next()),
-            Sequences = this,
             Settings = this,
+            ColumnWidened = TellWidened,
+            PendingChecks = pendingChecks,
             Session = this,
         };
+        transaction = new SessionTransaction(engine, settings, evaluation);
+        settings.Identity = identity = new SessionIdentity(user.Id, settings, () => transaction.Users);
+        evaluation.Sequences = sequences = new SessionSequences(transaction, identity);
+        work = new SessionWork(engine, settings, evaluation, memory);
+        if (engine.Options.ClusterFacts is { } cluster)
+        {
+            evaluation.SetFeature(cluster);
+        }
+
         evaluation.SetFeature<SystemViews.ISystemAccess>(this);
         settings.Types.Names = this;
         StartedAt = evaluation.ClockTimestamp();
-        StateChange = StartedAt;
     }
 
     /// <inheritdoc/>
     public int ProcessId { get; }
 
     /// <inheritdoc/>
+    public MemoryShare Memory { get; }
+
+    /// <inheritdoc/>
     public TypeContext Types => settings.Types;
 
     /// <inheritdoc/>
-    public TransactionStatus Status => !inBlock ? TransactionStatus.Idle : isFailed ? TransactionStatus.Failed : TransactionStatus.InTransaction;
+    public TransactionStatus Status => !transaction.InBlock ? TransactionStatus.Idle : transaction.IsFailed ? TransactionStatus.Failed : TransactionStatus.InTransaction;
 
     /// <inheritdoc/>
     public IReadOnlyDictionary<string, string> ReportedParameters
@@ -105,9 +129,15 @@ public sealed partial class SqlSession : ISqlSession
                 idleInBlockLimit = settings.GetTime("idle_in_transaction_session_timeout");
             }
 
-            return inBlock ? idleInBlockLimit : idleLimit;
+            return transaction.InBlock ? idleInBlockLimit : idleLimit;
         }
     }
+
+    /// <inheritdoc/>
+    public void Enter() => work.Enter();
+
+    /// <inheritdoc/>
+    public void Cancel() => work.Cancel(CancelReason.User);
 
     /// <inheritdoc/>
     public void SetTerminator(Action<DbException> terminate) => this.terminate = terminate;
@@ -117,15 +147,20 @@ public sealed partial class SqlSession : ISqlSession
 
     internal SessionOptions Options => options;
 
+    /// <summary>Microseconds since 2000.</summary>
+    internal long StartedAt { get; }
+
     /// <summary>False when the client has allowed reads that are a little old (<c>read_preference</c>).</summary>
     internal bool WantsCurrentRows(string sql) => ReadPreference.WantsCurrent(sql, settings.Get("read_preference"));
 
     /// <inheritdoc cref="WantsCurrentRows(string)"/>
     internal bool WantsCurrentRows(IPortal portal) => (ReadPreference.Of(((Portal)portal).Statement.Planned.Statement, ((Portal)portal).Parameters) ?? settings.Get("read_preference")) == "leader";
 
-    internal UserEntry User => user;
+    /// <summary>Whose rights count, by the names of this moment.</summary>
+    private UserEntry Actor => identity.Actor;
 
-    internal void Terminate(DbException reason) => terminate?.Invoke(reason);
+    /// <summary>The catalog that the next statement sees.</summary>
+    private CatalogState Catalog => transaction.Catalog;
 
     /// <inheritdoc/>
     public IPreparedStatement GetStatement(string name) => FindStatement(name);
@@ -159,13 +194,15 @@ public sealed partial class SqlSession : ISqlSession
         isDisposed = true;
         engine.Forget(this);
         CloseAllPortals(true);
-        EndStorageTransaction();
+        GiveUpTransaction();
+        statements.Clear();
+        memory.End();
         engine.AdvisoryLocks.ReleaseSession(ProcessId);
         work.Dispose();
         await Task.CompletedTask.ConfigureAwait(false);
     }
 
-    private PreparedStatement FindStatement(string name) => statements.GetValueOrDefault(name)
+    private PreparedStatement FindStatement(string name) => statements.Find(name)
         ?? throw new DbException(SqlStates.InvalidSqlStatementName, name.Length == 0 ? "unnamed prepared statement does not exist" : $"prepared statement \"{name}\" does not exist");
 
     private Portal FindPortal(string name) => portals.GetValueOrDefault(name)

@@ -18,6 +18,12 @@ internal sealed class StandbySession(SqlSession session, Func<CancellationToken,
 
     public int ProcessId => session.ProcessId;
 
+    /// <inheritdoc/>
+    public MemoryShare Memory => session.Memory;
+
+    /// <inheritdoc/>
+    public void Enter() => session.Enter();
+
     public TypeContext Types => session.Types;
 
     public TimeSpan IdleTimeLimit => session.IdleTimeLimit;

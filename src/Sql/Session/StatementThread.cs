@@ -74,13 +74,36 @@ internal sealed class WaitingThreads(int most)
     }
 }
 
+/// <summary>
+/// Statements that may run on the pool at the same time; others get threads of their own. The rest of the pool is for what must not wait behind statements, however long those are: heartbeats, leases, the log's way to
+/// replicas, log-ins. Thread-safe.
+/// </summary>
+internal sealed class PoolSeats(int most)
+{
+    private int taken;
+
+    public bool TryTake()
+    {
+        if (Interlocked.Increment(ref taken) <= most)
+        {
+            return true;
+        }
+
+        Interlocked.Decrement(ref taken);
+        return false;
+    }
+
+    public void Leave() => Interlocked.Decrement(ref taken);
+}
+
 /// <summary>As <see cref="PoolThread.Reach"/>, or, for a statement that may have to wait for other instances, a thread of <see cref="WaitingThreads"/>.</summary>
 /// <param name="waiting">Null for the pool.</param>
 /// <param name="mayStay">Any thread will do that is not to wait.</param>
-internal readonly struct StatementThread(WaitingThreads? waiting, bool mayStay) : ICriticalNotifyCompletion
+/// <param name="mustLeave">This thread may be the one that reads the client's socket or writes to it: while a statement has it, nobody would see that the client is gone.</param>
+internal readonly struct StatementThread(WaitingThreads? waiting, bool mayStay, bool mustLeave = false) : ICriticalNotifyCompletion
 {
     /// <summary>For the compiler.</summary>
-    public bool IsCompleted => waiting is null ? mayStay || PoolThread.Reach.IsCompleted : WaitingThreads.IsOne;
+    public bool IsCompleted => waiting is null ? mayStay || (!mustLeave && PoolThread.Reach.IsCompleted) : WaitingThreads.IsOne;
 
     /// <summary>For the compiler.</summary>
     public StatementThread GetAwaiter() => this;
@@ -98,7 +121,7 @@ internal readonly struct StatementThread(WaitingThreads? waiting, bool mayStay) 
     {
         if (waiting is null)
         {
-            PoolThread.Reach.UnsafeOnCompleted(continuation);
+            PoolThread.Anew.UnsafeOnCompleted(continuation);
         }
         else
         {

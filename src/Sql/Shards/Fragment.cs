@@ -104,7 +104,7 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
             else
             {
                 var binary = new ArrayBufferWriter<byte>();
-                TypeCodec.For(types[i]).WriteBinary(row[i], binary, TypeContext.Default);
+                TypeCodec.For(NarrowIntegers.Wide(types[i])).WriteBinary(row[i], binary, TypeContext.Default);
                 output.WriteBinary(binary.WrittenSpan);
             }
         }
@@ -116,10 +116,21 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
         reader.ReadArrayHead();
         for (int i = 0; i < types.Length; i++)
         {
-            row[i] = !IsBinary(types[i]) ? ColumnCodec.For(types[i]).Read(ref reader)
-                : reader.TryReadNil() ? Datum.Null
-                : TypeCodec.For(types[i]).ParseBinary(reader.ReadBinary(), TypeContext.Default);
+            row[i] = ReadValue(ref reader, types[i]);
         }
+    }
+
+    /// <summary>A sum comes as bigint or as numeric, by the width that the other instance knows of the column.</summary>
+    private static Datum ReadValue(ref MsgPackReader reader, SqlType type)
+    {
+        if ((!IsBinary(type) && type != SqlType.Int8) || reader.PeekKind() != MsgPackKind.Binary)
+        {
+            return reader.TryReadNil() ? Datum.Null : ColumnCodec.For(type).Read(ref reader);
+        }
+
+        return type == SqlType.Int8
+            ? Datum.Int(TypeCodec.For(SqlType.Numeric).ParseBinary(reader.ReadBinary(), TypeContext.Default).AsNumeric.ToInt64())
+            : TypeCodec.For(type).ParseBinary(reader.ReadBinary(), TypeContext.Default);
     }
 
     private static bool IsBinary(SqlType type) => type.Kind is DatumKind.Numeric or DatumKind.Array;

@@ -116,9 +116,6 @@ public interface IShardedTransaction : IDisposable
     /// </summary>
     void Settle();
 
-    /// <inheritdoc cref="Transaction.StopWaiting"/>
-    void StopWaiting();
-
     /// <inheritdoc cref="Transaction.TryGetLatest(uint, uint, ReadOnlySpan{byte}, out ReadOnlySpan{byte})"/>
     bool TryGetLatest(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple);
 

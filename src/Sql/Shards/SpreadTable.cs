@@ -30,7 +30,7 @@ public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<in
     {
         IReadOnlyList<int> key = table.Distribution.Columns;
         if (table.Distribution.Kind != DistributionKind.ShardedByColumns || key.Count == 0 || table.IsSystem || table.IsUnlogged || table.Space.IsLocal || table.PrimaryIndex is not { } primary
-            || table.Columns.Any(column => column.IsForeign) || !key.All(column => CanDistribute(table.Columns[column])) || !table.Indexes.All(index => index.IsUsable && (!index.IsUnique || key.All(column => index.Parts.Any(part => part.Ordinal == column)))))
+            || table.Columns.Any(column => column.IsForeign) || !key.All(column => CanDistribute(table.Columns[column])) || !table.Indexes.All(index => index.IsUsable && !index.IsDeferrable && (!index.IsUnique || key.All(column => index.Parts.Any(part => part.Ordinal == column)))))
         {
             return null;
         }

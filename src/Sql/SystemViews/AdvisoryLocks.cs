@@ -1,5 +1,5 @@
 // Advisory locks: a key is held by one session exclusively, or by many in shared mode; a session may take the same lock several times. Locks
-// of a session are given back as often as they were taken, or at its end; locks of a transaction end with it and cannot be given back before.
+// of a session are given back as often as they were taken, or at its end; locks of a transaction end with it, or with the savepoint behind which they were taken.
 //
 // Invariants
 // 1. All state is guarded by Gate; waiting is by Monitor, woken at every release.
@@ -88,25 +88,38 @@ public sealed class AdvisoryLocks
     }
 
     /// <summary>Gives back all locks of the session; those of its transaction stay.</summary>
-    internal void ReleaseSession(int processId) => Release(processId, ofTransaction: false);
+    internal void ReleaseSession(int processId) => Release(processId, ofTransaction: false, since: 0);
 
-    /// <summary>The transaction of the session ends.</summary>
-    internal void ReleaseTransaction(int processId)
+    /// <summary>Locks that are held or waited for, once for each session and mode.</summary>
+    internal List<((long, bool) Key, int ProcessId, bool IsShared, bool IsGranted)> Describe()
+    {
+        lock (gate)
+        {
+            return
+            [
+                .. held.SelectMany(pair => pair.Value.Keys.Select(hold => (pair.Key, hold.ProcessId, hold.Scope.Shared, true))).Distinct(),
+                .. waiting.Select(pair => (pair.Value.Key, pair.Key, pair.Value.Shared, false)),
+            ];
+        }
+    }
+
+    /// <summary>Gives back the locks that the session's transaction has taken from a <see cref="LockScope.Stamp"/> on.</summary>
+    internal void ReleaseTransaction(int processId, long since)
     {
         // most transactions take none, and none of the others does
         if (Volatile.Read(ref transactionHolds) > 0)
         {
-            Release(processId, ofTransaction: true);
+            Release(processId, ofTransaction: true, since);
         }
     }
 
-    private void Release(int processId, bool ofTransaction)
+    private void Release(int processId, bool ofTransaction, long since)
     {
         lock (gate)
         {
             foreach (((long, bool) key, Dictionary<Hold, int> holders) in held.ToArray())
             {
-                foreach (Hold hold in holders.Keys.Where(hold => hold.ProcessId == processId && hold.Scope.OfTransaction == ofTransaction).ToArray())
+                foreach (Hold hold in holders.Keys.Where(hold => hold.ProcessId == processId && hold.Scope.OfTransaction == ofTransaction && hold.Scope.Stamp >= since).ToArray())
                 {
                     holders.Remove(hold);
                     transactionHolds -= ofTransaction ? 1 : 0;
@@ -175,7 +188,8 @@ public sealed class AdvisoryLocks
 
     /// <param name="Shared">Others may hold the lock in shared mode too.</param>
     /// <param name="OfTransaction">The lock ends with the transaction.</param>
-    internal readonly record struct LockScope(bool Shared, bool OfTransaction);
+    /// <param name="Stamp">Of the transaction when it took the lock (<see cref="SessionTransaction.Stamp"/>).</param>
+    internal readonly record struct LockScope(bool Shared, bool OfTransaction, long Stamp = 0);
 
     private readonly record struct Hold(int ProcessId, LockScope Scope);
 }

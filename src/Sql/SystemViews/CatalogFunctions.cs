@@ -61,6 +61,8 @@ internal static class CatalogFunctions
             TextOrNull(context.System().Comment(context.System().Catalog.FindRelation("pg_catalog", arguments[1].AsText)?.Oid ?? 0, arguments.Oid(0), 0)));
     }
 
+    private static bool[]? Writable(EvaluationContext context, uint oid) => Binder.WritableColumns(context.System().Catalog, context.System().Catalog.FindRelation(oid));
+
     private static void Lookups()
     {
         Add("pg_get_userbyid", N, [O], (arguments, context) =>
@@ -69,10 +71,12 @@ internal static class CatalogFunctions
             RoleEntry? role = context.System().Roles.FirstOrDefault(role => CatalogOids.Role(role.Id) == oid);
             return Datum.Text(role?.Name ?? $"unknown (OID={oid})");
         });
-        Add("to_regclass", SqlType.RegClass, [T], (arguments, context) => Found(new CatalogNames(context.System().Catalog).FindRelation(arguments[0].AsText)));
-        Add("to_regnamespace", SqlType.RegNamespace, [T], (arguments, context) => Found(new CatalogNames(context.System().Catalog).FindNamespace(arguments[0].AsText)));
-        Add("to_regtype", SqlType.RegType, [T], (arguments, _) => Found(Types.TypeNames.Find(arguments[0].AsText)?.Oid));
-        Add("to_regproc", SqlType.RegProc, [T], (arguments, _) => Found(Types.TypeNames.FindFunction(arguments[0].AsText)));
+        foreach (SqlType type in SqlType.All.Where(type => type.IsObjectReference && type != SqlType.RegConfig && type != SqlType.RegDictionary))
+        {
+            Add("to_" + type.Name, type, [T], (arguments, context) =>
+                Found(ObjectReference.Find(type, arguments[0].AsText, context.Types.Names ?? new CatalogNames(context.System().Catalog))));
+        }
+
         Add("current_schema", N, [], (_, _) => Datum.Text("public"));
         Add("current_schemas", SqlType.ArrayOf(N), [SqlType.Bool], (arguments, _) => Datum.Array(arguments[0].AsBool
             ? DatumArray.Of(N, Datum.Text("pg_catalog"), Datum.Text("public"))
@@ -102,11 +106,10 @@ internal static class CatalogFunctions
 
     private static void Encodings()
     {
-        Add("pg_encoding_to_char", N, [I], (arguments, _) => Datum.Text(arguments[0].AsInt switch { 0 => "SQL_ASCII", 6 => "UTF8", _ => "" }), Volatility.Stable);
-        Add("pg_char_to_encoding", SqlType.Int4, [N], (arguments, _) =>
-            Datum.Int(arguments[0].AsText.Replace("-", "").Replace("_", "").ToUpperInvariant() switch { "UTF8" or "UNICODE" => 6, "SQLASCII" => 0, _ => -1 }));
+        Add("pg_encoding_to_char", N, [I], (arguments, _) => Datum.Text(ClientEncoding.Find(arguments[0].AsInt)?.Name ?? ""));
+        Add("pg_char_to_encoding", SqlType.Int4, [N], (arguments, _) => Datum.Int(ClientEncoding.Find(arguments[0].AsText)?.Number ?? -1));
         Add("getdatabaseencoding", N, [], (_, _) => Datum.Text("UTF8"));
-        Add("pg_client_encoding", N, [], (_, _) => Datum.Text("UTF8"));
+        Add("pg_client_encoding", N, [], (_, context) => Datum.Text(context.Types.Encoding.Name));
         AddSet("pg_get_keywords", [],
             [("word", T), ("catcode", SqlType.InternalChar), ("barelabel", SqlType.Bool), ("catdesc", T), ("baredesc", T)],
             (_, _) => KeywordRows());
@@ -132,11 +135,11 @@ internal static class CatalogFunctions
         SqlType c = SqlType.RegClass;
         foreach (string name in (string[])["pg_table_size", "pg_total_relation_size"])
         {
-            AddOverloads(name, I, [[c], [O]], (arguments, context) => RelationSize.Of(context.System(), arguments.Oid(0)));
+            AddOverloads(name, I, [[c]], (arguments, context) => RelationSize.Of(context.System(), arguments.Oid(0)));
         }
 
-        AddOverloads("pg_relation_size", I, [[c], [O], [c, T]], (arguments, context) => RelationSize.Of(context.System(), arguments.Oid(0)));
-        AddOverloads("pg_indexes_size", I, [[c], [O]], (arguments, context) => RelationSize.OfIndexes(context.System(), arguments.Oid(0)));
+        AddOverloads("pg_relation_size", I, [[c], [c, T]], (arguments, context) => RelationSize.Of(context.System(), arguments.Oid(0)));
+        AddOverloads("pg_indexes_size", I, [[c]], (arguments, context) => RelationSize.OfIndexes(context.System(), arguments.Oid(0)));
         AddOverloads("pg_database_size", I, [[N], [O]], (_, context) => RelationSize.OfAll(context.System()));
         AddOverloads("pg_tablespace_size", I, [[N], [O]], (_, context) => RelationSize.OfAll(context.System()));
         AddOverloads("pg_size_pretty", T, [[I], [SqlType.Numeric]], (arguments, _) => Datum.Text(RelationSize.Pretty(arguments[0])), Volatility.Immutable);
@@ -149,9 +152,9 @@ internal static class CatalogFunctions
         Add("pg_relation_is_publishable", SqlType.Bool, [SqlType.RegClass], (arguments, context) =>
             Datum.Bool(context.System().Catalog.FindRelation(arguments.Oid(0)) is TableDef { IsSystem: false }));
         Add("pg_column_is_updatable", SqlType.Bool, [SqlType.RegClass, I, SqlType.Bool], (arguments, context) =>
-            Datum.Bool(context.System().Catalog.FindRelation(arguments.Oid(0)) is TableDef));
+            Datum.Bool(Writable(context, arguments.Oid(0))?.ElementAtOrDefault((int)arguments[1].AsInt - 1) == true));
         Add("pg_relation_is_updatable", SqlType.Int4, [SqlType.RegClass, SqlType.Bool], (arguments, context) =>
-            Datum.Int(context.System().Catalog.FindRelation(arguments.Oid(0)) is TableDef ? 28 : 0));
+            Datum.Int(Writable(context, arguments.Oid(0)) is not { } columns ? 0 : columns.Contains(true) ? 28 : 16));
         AddSet("_pg_expandarray", [SqlType.AnyArray], [("x", SqlType.Int4), ("n", SqlType.Int4)], (arguments, _) => Expand(arguments[0]));
     }
 

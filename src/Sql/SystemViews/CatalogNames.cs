@@ -16,7 +16,7 @@ public sealed class CatalogNames(CatalogSnapshot catalog) : IObjectNames
             return relation.Oid;
         }
 
-        if (schema is null or "public" or "pg_catalog" && catalog.FindIndex(last) is (_, TableIndex index))
+        if (catalog.FindIndex(schema, last) is (_, TableIndex index))
         {
             return index.Oid;
         }

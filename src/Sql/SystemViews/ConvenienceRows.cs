@@ -29,7 +29,7 @@ internal static class ConvenienceRows
                 .Set("hasindexes", SystemScan.IndexesOf(table).Any())
                 .Set("hasrules", false)
                 .Set("hastriggers", false)
-                .Set("rowsecurity", false)
+                .Set("rowsecurity", table.RowSecurity.IsEnabled)
                 .Done();
         }
 

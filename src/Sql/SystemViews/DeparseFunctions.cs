@@ -78,7 +78,7 @@ internal static class DeparseFunctions
             return null;
         }
 
-        return part == 0 ? Deparser.Index(table, index) : part <= index.Parts.Count ? Deparser.Part(table, index, part - 1) : "";
+        return part == 0 ? Deparser.Index(table, index) : part <= index.Ordinals.Count ? Deparser.Part(table, index, part - 1) : "";
     }
 
     private static string? Constraint(CatalogSnapshot catalog, uint oid)

@@ -25,17 +25,30 @@ internal static class Deparser
 
     /// <summary>CREATE INDEX.</summary>
     public static string Index(TableDef table, TableIndex index) =>
-        $"CREATE {(index.IsUnique ? "UNIQUE " : "")}INDEX {Identifier(index.Name)} ON {Qualified(SystemScan.SchemaOf(table), table.Name)} USING btree ({Parts(table, index)})";
+        $"CREATE {(index.IsUnique || index.IsDeferrable ? "UNIQUE " : "")}INDEX {Identifier(index.Name)} ON {Qualified(SystemScan.SchemaOf(table), table.Name)} USING btree {IndexTail(table, index)}";
 
     /// <summary>One part of an index as it stands in CREATE INDEX, without its order.</summary>
-    public static string Part(TableDef table, TableIndex index, int part) => Identifier(table.Columns[index.Parts[part].Ordinal].Name);
+    public static string Part(TableDef table, TableIndex index, int part) => Identifier(table.Columns[index.Ordinals[part]].Name);
 
     /// <summary>PRIMARY KEY (a, b) or UNIQUE (a).</summary>
     public static string Constraint(TableDef table, TableIndex index) =>
-        (index.IsPrimary ? "PRIMARY KEY (" : "UNIQUE (") + string.Join(", ", index.Parts.Select(part => Identifier(table.Columns[part.Ordinal].Name))) + ")";
+        Constraint(table, index, string.Join(", ", index.Parts.Select(part => Identifier(table.Columns[part.Ordinal].Name))));
+
+    /// <summary>The same with its parts as given.</summary>
+    public static string Constraint(TableDef table, TableIndex index, string parts) =>
+        $"{(index.IsPrimary ? "PRIMARY KEY" : "UNIQUE")}{Nulls(index)} ({parts}){Include(table, index)}"
+        + (index.IsDeferrable ? " DEFERRABLE" : "") + (index.Options.Deferral == Deferral.Deferred ? " INITIALLY DEFERRED" : "");
+
+    /// <summary>CREATE INDEX from its parts on.</summary>
+    public static string IndexTail(TableDef table, TableIndex index) => $"({Parts(table, index)}){Include(table, index)}{Nulls(index)}";
+
+    private static string Nulls(TableIndex index) => index.Storage.NullsAreEqual ? " NULLS NOT DISTINCT" : "";
+
+    private static string Include(TableDef table, TableIndex index) =>
+        index.Options.Include.Count == 0 ? "" : $" INCLUDE ({string.Join(", ", index.Options.Include.Select(ordinal => Identifier(table.Columns[ordinal].Name)))})";
 
     /// <summary>CHECK ((a > 0)).</summary>
-    public static string Check(CheckDef check) => $"CHECK (({check.Text}))";
+    public static string Check(CheckDef check) => $"CHECK (({check.Text})){(check.IsNotValid ? " NOT VALID" : "")}";
 
     /// <summary>CREATE PROCEDURE.</summary>
     public static string Routine(RoutineDef routine) =>

@@ -10,7 +10,26 @@ namespace Picodata.Sql.SystemViews;
 /// <param name="IsSuperuser">True for admin.</param>
 /// <param name="CanCreateRole">Holds CREATE USER or CREATE ROLE.</param>
 /// <param name="MemberOf">Ids of the roles that were granted to it.</param>
-public sealed record RoleEntry(uint Id, string Name, bool CanLogin, bool IsSuperuser, bool CanCreateRole, IReadOnlyList<uint> MemberOf);
+public sealed record RoleEntry(uint Id, string Name, bool CanLogin, bool IsSuperuser, bool CanCreateRole, IReadOnlyList<uint> MemberOf)
+{
+    /// <summary>Holds CREATE TABLE.</summary>
+    public bool CanCreateTable { get; init; }
+
+    /// <summary>BYPASSRLS.</summary>
+    public bool BypassesPolicies { get; init; }
+
+    /// <summary>False with NOINHERIT.</summary>
+    public bool Inherits { get; init; } = true;
+
+    /// <summary>CONNECTION LIMIT, -1 for none.</summary>
+    public int ConnectionLimit { get; init; } = -1;
+
+    /// <summary>ALTER USER ... SET, as <c>name=value</c>.</summary>
+    public IReadOnlyList<string> Settings { get; init; } = [];
+
+    /// <summary>VALID UNTIL: microseconds since 2000-01-01 UTC; null for ever.</summary>
+    public long? ValidUntil { get; init; }
+}
 
 /// <summary>A row of pg_settings.</summary>
 /// <param name="Name">Name in its own spelling (<c>TimeZone</c>).</param>
@@ -71,7 +90,7 @@ public sealed record SessionEntry(int ProcessId, string User, string Database)
 }
 
 /// <summary>A row of pg_prepared_statements.</summary>
-public sealed record PreparedEntry(string Name, string Statement, long PreparedAt, IReadOnlyList<SqlType> ParameterTypes, bool FromSql);
+public sealed record PreparedEntry(string Name, string Statement, long PreparedAt, IReadOnlyList<SqlType> ParameterTypes, bool FromSql, long Runs = 0);
 
 /// <summary>A row of pg_cursors.</summary>
 public sealed record CursorEntry(string Name, string Statement, bool IsHoldable, bool IsBinary, bool IsScrollable, long CreatedAt);
@@ -119,6 +138,12 @@ public interface ISystemAccess
 
     IReadOnlyCollection<LockEntry> Locks => [];
 
+    /// <summary>Tells behind which savepoint a lock is taken.</summary>
+    long TransactionStamp => 0;
+
+    /// <summary>One value of the primary key of the row on which a cursor stands. 34000 without the cursor, 24000 without such a row.</summary>
+    Datum CursorKey(string cursor, TableDef table, int part) => throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{cursor}\" does not exist");
+
     /// <summary>Of the instance.</summary>
     AdvisoryLocks AdvisoryLocks { get; }
 
@@ -130,6 +155,9 @@ public interface ISystemAccess
 
     /// <summary>True when the role may do this to the relation: SELECT, INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER.</summary>
     bool HasPrivilege(string role, uint relationOid, string privilege) => true;
+
+    /// <summary>True when policies of the table count for the user.</summary>
+    bool HasPolicies(TableDef table) => false;
 
     /// <summary>Rows of <c>_pico_recovery_window</c>.</summary>
     IReadOnlyCollection<RecoverySpan> RecoveryWindow => [];
@@ -145,6 +173,9 @@ public interface ISystemAccess
 
     /// <summary>pico_log: an administrator's words in the log of the instance.</summary>
     void WriteLog(string text) => throw new NotSupportedException();
+
+    /// <summary>pg_reload_conf.</summary>
+    bool Reload() => throw new NotSupportedException();
 
     /// <summary>pg_cancel_backend: false when there is no such session.</summary>
     bool CancelSession(int processId);

@@ -15,10 +15,29 @@ internal static class IndexRows
     }
 
     /// <summary>True when the index stands for a PRIMARY KEY or UNIQUE constraint.</summary>
-    public static bool IsConstraint(TableDef table, TableIndex index) => index.IsPrimary || (index.IsUnique && index.IsConstraint);
+    public static bool IsConstraint(TableDef table, TableIndex index) => index.IsPrimary || index.IsConstraint;
 
     /// <summary>Name of the constraint that an index stands for.</summary>
     public static string ConstraintName(TableDef table, TableIndex index) => index.IsPrimary ? table.PrimaryKeyName ?? index.Name : index.Name;
+
+    /// <summary>All indexes and constraints, with the oid of their catalog and their comment, or null.</summary>
+    public static IEnumerable<(uint Class, uint Oid, string? Text)> Comments(CatalogSnapshot catalog)
+    {
+        const uint relations = 1259, constraints = 2606;
+        foreach (TableDef table in catalog.Relations.OfType<TableDef>())
+        {
+            foreach (TableIndex index in table.Indexes)
+            {
+                yield return (relations, index.Oid, index.Options.Comment);
+                yield return (constraints, CatalogOids.IndexConstraint(index.Oid), index.Options.ConstraintComment);
+            }
+
+            for (int i = 0; i < table.Checks.Count; i++)
+            {
+                yield return (constraints, CatalogOids.CheckConstraint(table.Oid, i), table.Checks[i].Comment);
+            }
+        }
+    }
 
     private static IEnumerable<Datum[]> Indexes(SystemScan scan)
     {
@@ -34,15 +53,16 @@ internal static class IndexRows
     private static Datum[] Index(SystemScan scan, TableDef table, TableIndex index) => scan.Row()
         .Set("indexrelid", index.Oid)
         .Set("indrelid", table.Oid)
-        .Set("indnatts", index.Parts.Count)
+        .Set("indnatts", index.Ordinals.Count)
         .Set("indnkeyatts", index.Parts.Count)
-        .Set("indisunique", index.IsUnique)
+        .Set("indisunique", index.IsUnique || index.IsDeferrable)
+        .Set("indnullsnotdistinct", index.Storage.NullsAreEqual)
         .Set("indisprimary", index.IsPrimary)
-        .Set("indimmediate", true)
+        .Set("indimmediate", !index.IsDeferrable)
         .Set("indisvalid", index.IsUsable)
         .Set("indisready", true)
         .Set("indislive", true)
-        .SetArray("indkey", index.Parts.Select(part => (long)part.Ordinal + 1))
+        .SetArray("indkey", index.Ordinals.Select(ordinal => (long)ordinal + 1))
         .SetArray("indcollation", index.Parts.Select(part => (long)SystemScan.CollationOf(table.Columns[part.Ordinal].Type)))
         .SetArray("indclass", index.Parts.Select(part => (long)(table.Columns[part.Ordinal].Type.Kind == DatumKind.Text ? BtreeTextOps : BtreeInt8Ops)))
         .SetArray("indoption", index.Parts.Select(part => part.Descending ? 3L : 0L))
@@ -56,6 +76,8 @@ internal static class IndexRows
             {
                 yield return Constraint(scan, table, CatalogOids.IndexConstraint(index.Oid), ConstraintName(table, index), index.IsPrimary ? "p" : "u")
                     .Set("conindid", index.Oid)
+                    .Set("condeferrable", index.IsDeferrable)
+                    .Set("condeferred", index.Options.Deferral == Parsing.Deferral.Deferred)
                     .SetArray("conkey", index.Parts.Select(part => (long)part.Ordinal + 1))
                     .Done();
             }
@@ -63,6 +85,7 @@ internal static class IndexRows
             for (int i = 0; i < table.Checks.Count; i++)
             {
                 yield return Constraint(scan, table, CatalogOids.CheckConstraint(table.Oid, i), table.Checks[i].Name, "c")
+                    .Set("convalidated", !table.Checks[i].IsNotValid)
                     .Set("conbin", table.Checks[i].Text)
                     .SetArray("conkey", ColumnsIn(table, table.Checks[i].Text))
                     .Done();

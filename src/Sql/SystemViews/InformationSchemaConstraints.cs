@@ -5,7 +5,7 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>information_schema: table_constraints, key_column_usage, constraint_*_usage, check_constraints.</summary>
 internal static class InformationSchemaConstraints
 {
-    private sealed record Entry(TableDef Table, string Name, string Type, IReadOnlyList<int> Ordinals, string? Clause);
+    private sealed record Entry(TableDef Table, string Name, string Type, IReadOnlyList<int> Ordinals, string? Clause, TableIndex? Index = null);
 
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
     {
@@ -23,7 +23,7 @@ internal static class InformationSchemaConstraints
             foreach (TableIndex index in SystemScan.IndexesOf(table).Where(index => IndexRows.IsConstraint(table, index)))
             {
                 yield return new Entry(table, IndexRows.ConstraintName(table, index), index.IsPrimary ? "PRIMARY KEY" : "UNIQUE",
-                    [.. index.Parts.Select(part => part.Ordinal)], null);
+                    [.. index.Parts.Select(part => part.Ordinal)], null, index);
             }
 
             foreach (CheckDef check in table.Checks)
@@ -55,10 +55,10 @@ internal static class InformationSchemaConstraints
         {
             RowBuilder row = OfTable(scan, entry)
                 .Set("constraint_type", entry.Type)
-                .Yes("is_deferrable", false)
-                .Yes("initially_deferred", false)
+                .Yes("is_deferrable", entry.Index is { IsDeferrable: true })
+                .Yes("initially_deferred", entry.Index?.Options.Deferral == Parsing.Deferral.Deferred)
                 .Yes("enforced", true);
-            yield return (entry.Type == "UNIQUE" ? row.Yes("nulls_distinct", true) : row).Done();
+            yield return (entry.Type == "UNIQUE" ? row.Yes("nulls_distinct", !entry.Index!.Storage.NullsAreEqual) : row).Done();
         }
     }
 

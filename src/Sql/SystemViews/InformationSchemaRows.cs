@@ -29,7 +29,7 @@ internal static class InformationSchemaRows
 
     private static bool IsView(Relation relation) => relation.Kind == RelationKind.View;
 
-    private static bool IsWritable(Relation relation) => relation is TableDef;
+    private static bool IsWritable(SystemScan scan, Relation relation) => Binder.WritableColumns(scan.Catalog, relation)?.Contains(true) == true;
 
     private static IEnumerable<Datum[]> Tables(SystemScan scan)
     {
@@ -40,7 +40,7 @@ internal static class InformationSchemaRows
                 .Set("table_schema", SystemScan.SchemaOf(relation))
                 .Set("table_name", relation.Name)
                 .Set("table_type", IsView(relation) ? "VIEW" : "BASE TABLE")
-                .Yes("is_insertable_into", IsWritable(relation))
+                .Yes("is_insertable_into", IsWritable(scan, relation))
                 .Yes("is_typed", false)
                 .Done();
         }
@@ -50,14 +50,15 @@ internal static class InformationSchemaRows
     {
         foreach (Relation relation in TablesAndViews(scan))
         {
+            bool[]? writable = Binder.WritableColumns(scan.Catalog, relation);
             foreach (ColumnDef column in SystemScan.ColumnsOf(relation))
             {
-                yield return Column(scan, relation, column);
+                yield return Column(scan, relation, column, writable?[column.Ordinal] == true);
             }
         }
     }
 
-    private static Datum[] Column(SystemScan scan, Relation relation, ColumnDef column)
+    private static Datum[] Column(SystemScan scan, Relation relation, ColumnDef column, bool isWritable)
     {
         int number = SystemScan.NumberOf(relation, column);
         RowBuilder row = scan.Row()
@@ -66,7 +67,7 @@ internal static class InformationSchemaRows
             .Set("table_name", relation.Name)
             .Set("column_name", column.Name)
             .Set("ordinal_position", number)
-            .Set("column_default", relation is TableDef ? SystemScan.DefaultOf(column) : null)
+            .Set("column_default", relation is TableDef && column.GeneratedText is null ? SystemScan.DefaultOf(column) : null)
             .Yes("is_nullable", column.IsNullable)
             .Set("data_type", DataType(column.Type))
             .Set("udt_catalog", scan.Database)
@@ -76,8 +77,9 @@ internal static class InformationSchemaRows
             .Yes("is_self_referencing", false)
             .Yes("is_identity", column.Identity != IdentityKind.None)
             .Yes("identity_cycle", false)
-            .Set("is_generated", "NEVER")
-            .Yes("is_updatable", IsWritable(relation));
+            .Set("is_generated", column.GeneratedText is null ? "NEVER" : "ALWAYS")
+            .Set("generation_expression", column.GeneratedText)
+            .Yes("is_updatable", isWritable);
         SetSizes(row, column);
         if (column.Identity != IdentityKind.None)
         {
@@ -152,9 +154,9 @@ internal static class InformationSchemaRows
                 .Set("table_schema", relation.Schema)
                 .Set("table_name", relation.Name)
                 .Set("view_definition", relation is ViewDef view ? view.Text : null)
-                .Set("check_option", "NONE")
-                .Yes("is_updatable", false)
-                .Yes("is_insertable_into", false)
+                .Set("check_option", (relation as ViewDef)?.Options.CheckOption?.ToUpperInvariant() ?? "NONE")
+                .Yes("is_updatable", IsWritable(scan, relation))
+                .Yes("is_insertable_into", IsWritable(scan, relation))
                 .Yes("is_trigger_updatable", false)
                 .Yes("is_trigger_deletable", false)
                 .Yes("is_trigger_insertable_into", false)

@@ -21,9 +21,12 @@ internal static class PgTypeShapes
         114 json -1 f b U f 0 199 321 322 323 324 0 0 0 i x 0
         194 pg_node_tree -1 f b Z f 0 0 195 196 197 198 0 0 0 i x 100
         199 _json -1 f b A f 114 0 750 751 2400 2401 0 0 6179 i x 0
+        650 cidr -1 f b I f 0 651 1267 1427 2498 2499 0 0 0 i m 0
+        651 _cidr -1 f b A f 650 0 750 751 2400 2401 0 0 6179 i x 0
         700 float4 4 t b N f 0 1021 200 201 2424 2425 0 0 0 i p 0
         701 float8 8 t b N t 0 1022 214 215 2426 2427 0 0 0 d p 0
         705 unknown -2 f p X f 0 0 109 110 2416 2417 0 0 0 c p 0
+        869 inet -1 f b I t 0 1041 910 911 2496 2497 0 0 0 i m 0
         1000 _bool -1 f b A f 16 0 750 751 2400 2401 0 0 6179 i x 0
         1001 _bytea -1 f b A f 17 0 750 751 2400 2401 0 0 6179 i x 0
         1002 _char -1 f b A f 18 0 750 751 2400 2401 0 0 6179 i x 0
@@ -43,6 +46,7 @@ internal static class PgTypeShapes
         1028 _oid -1 f b A f 26 0 750 751 2400 2401 0 0 6179 i x 0
         1033 aclitem 12 f b U f 0 1034 1031 1032 0 0 0 0 0 i p 0
         1034 _aclitem -1 f b A f 1033 0 750 751 2400 2401 0 0 6179 i x 0
+        1041 _inet -1 f b A f 869 0 750 751 2400 2401 0 0 6179 i x 0
         1042 bpchar -1 f b S f 0 1014 1044 1045 2430 2431 2913 2914 0 i x 100
         1043 varchar -1 f b S f 0 1015 1046 1047 2432 2433 2915 2916 0 i x 100
         1082 date 4 t b D f 0 1182 1084 1085 2468 2469 0 0 0 i p 0
@@ -56,9 +60,21 @@ internal static class PgTypeShapes
         1186 interval 16 f b T t 0 1187 1160 1161 2478 2479 2903 2904 0 d p 0
         1187 _interval -1 f b A f 1186 0 750 751 2400 2401 2903 2904 6179 d x 0
         1231 _numeric -1 f b A f 1700 0 750 751 2400 2401 2917 2918 6179 i x 0
+        1266 timetz 12 f b D f 0 1270 1350 1351 2472 2473 2911 2912 0 d p 0
+        1270 _timetz -1 f b A f 1266 0 750 751 2400 2401 2911 2912 6179 d x 0
+        1560 bit -1 f b V f 0 1561 1564 1565 2456 2457 2919 2920 0 i x 0
+        1561 _bit -1 f b A f 1560 0 750 751 2400 2401 2919 2920 6179 i x 0
+        1562 varbit -1 f b V t 0 1563 1579 1580 2458 2459 2902 2921 0 i x 0
+        1563 _varbit -1 f b A f 1562 0 750 751 2400 2401 2902 2921 6179 i x 0
         1700 numeric -1 f b N f 0 1231 1701 1702 2460 2461 2917 2918 0 i m 0
+        2202 regprocedure 4 t b N f 0 2207 2212 2213 2446 2447 0 0 0 i p 0
+        2203 regoper 4 t b N f 0 2208 2214 2215 2448 2449 0 0 0 i p 0
+        2204 regoperator 4 t b N f 0 2209 2216 2217 2450 2451 0 0 0 i p 0
         2205 regclass 4 t b N f 0 2210 2218 2219 2452 2453 0 0 0 i p 0
         2206 regtype 4 t b N f 0 2211 2220 2221 2454 2455 0 0 0 i p 0
+        2207 _regprocedure -1 f b A f 2202 0 750 751 2400 2401 0 0 6179 i x 0
+        2208 _regoper -1 f b A f 2203 0 750 751 2400 2401 0 0 6179 i x 0
+        2209 _regoperator -1 f b A f 2204 0 750 751 2400 2401 0 0 6179 i x 0
         2210 _regclass -1 f b A f 2205 0 750 751 2400 2401 0 0 6179 i x 0
         2211 _regtype -1 f b A f 2206 0 750 751 2400 2401 0 0 6179 i x 0
         2249 record -1 f p P f 0 2287 2290 2291 2402 2403 0 0 0 d x 0
@@ -70,12 +86,50 @@ internal static class PgTypeShapes
         2776 anynonarray 4 t p P f 0 0 2777 2778 0 0 0 0 0 i p 0
         2950 uuid 16 f b U f 0 2951 2952 2953 2961 2962 0 0 0 c p 0
         2951 _uuid -1 f b A f 2950 0 750 751 2400 2401 0 0 6179 i x 0
+        3614 tsvector -1 f b U f 0 3643 3610 3611 3639 3638 0 0 0 i x 0
+        3615 tsquery -1 f b U f 0 3645 3612 3613 3641 3640 0 0 0 i p 0
+        3643 _tsvector -1 f b A f 3614 0 750 751 2400 2401 0 0 6179 i x 0
+        3645 _tsquery -1 f b A f 3615 0 750 751 2400 2401 0 0 6179 i x 0
+        3734 regconfig 4 t b N f 0 3735 3736 3737 3738 3739 0 0 0 i p 0
+        3735 _regconfig -1 f b A f 3734 0 750 751 2400 2401 0 0 6179 i x 0
+        3769 regdictionary 4 t b N f 0 3770 3771 3772 3773 3774 0 0 0 i p 0
+        3770 _regdictionary -1 f b A f 3769 0 750 751 2400 2401 0 0 6179 i x 0
         3802 jsonb -1 f b U f 0 3807 3806 3804 3805 3803 0 0 6098 i x 0
         3807 _jsonb -1 f b A f 3802 0 750 751 2400 2401 0 0 6179 i x 0
+        3904 int4range -1 f r R f 0 3905 3834 3835 3836 3837 0 0 0 i x 0
+        3905 _int4range -1 f b A f 3904 0 750 751 2400 2401 0 0 6179 i x 0
+        3906 numrange -1 f r R f 0 3907 3834 3835 3836 3837 0 0 0 i x 0
+        3907 _numrange -1 f b A f 3906 0 750 751 2400 2401 0 0 6179 i x 0
+        3908 tsrange -1 f r R f 0 3909 3834 3835 3836 3837 0 0 0 d x 0
+        3909 _tsrange -1 f b A f 3908 0 750 751 2400 2401 0 0 6179 d x 0
+        3910 tstzrange -1 f r R f 0 3911 3834 3835 3836 3837 0 0 0 d x 0
+        3911 _tstzrange -1 f b A f 3910 0 750 751 2400 2401 0 0 6179 d x 0
+        3912 daterange -1 f r R f 0 3913 3834 3835 3836 3837 0 0 0 i x 0
+        3913 _daterange -1 f b A f 3912 0 750 751 2400 2401 0 0 6179 i x 0
+        3926 int8range -1 f r R f 0 3927 3834 3835 3836 3837 0 0 0 d x 0
+        3927 _int8range -1 f b A f 3926 0 750 751 2400 2401 0 0 6179 d x 0
+        4072 jsonpath -1 f b U f 0 4073 4001 4003 4002 4004 0 0 0 i x 0
+        4073 _jsonpath -1 f b A f 4072 0 750 751 2400 2401 0 0 6179 i x 0
         4089 regnamespace 4 t b N f 0 4090 4084 4085 4087 4088 0 0 0 i p 0
         4090 _regnamespace -1 f b A f 4089 0 750 751 2400 2401 0 0 6179 i x 0
+        4096 regrole 4 t b N f 0 4097 4098 4092 4094 4095 0 0 0 i p 0
+        4097 _regrole -1 f b A f 4096 0 750 751 2400 2401 0 0 6179 i x 0
+        4191 regcollation 4 t b N f 0 4192 4193 4194 4196 4197 0 0 0 i p 0
+        4192 _regcollation -1 f b A f 4191 0 750 751 2400 2401 0 0 6179 i x 0
+        4451 int4multirange -1 f m R f 0 6150 4231 4232 4233 4234 0 0 0 i x 0
+        4532 nummultirange -1 f m R f 0 6151 4231 4232 4233 4234 0 0 0 i x 0
+        4533 tsmultirange -1 f m R f 0 6152 4231 4232 4233 4234 0 0 0 d x 0
+        4534 tstzmultirange -1 f m R f 0 6153 4231 4232 4233 4234 0 0 0 d x 0
+        4535 datemultirange -1 f m R f 0 6155 4231 4232 4233 4234 0 0 0 i x 0
+        4536 int8multirange -1 f m R f 0 6157 4231 4232 4233 4234 0 0 0 d x 0
         5077 anycompatible 4 t p P f 0 0 5086 5087 0 0 0 0 0 i p 0
         5078 anycompatiblearray -1 f p P f 0 0 5088 5089 5090 5091 0 0 0 d x 0
+        6150 _int4multirange -1 f b A f 4451 0 750 751 2400 2401 0 0 6179 i x 0
+        6151 _nummultirange -1 f b A f 4532 0 750 751 2400 2401 0 0 6179 i x 0
+        6152 _tsmultirange -1 f b A f 4533 0 750 751 2400 2401 0 0 6179 d x 0
+        6153 _tstzmultirange -1 f b A f 4534 0 750 751 2400 2401 0 0 6179 d x 0
+        6155 _datemultirange -1 f b A f 4535 0 750 751 2400 2401 0 0 6179 i x 0
+        6157 _int8multirange -1 f b A f 4536 0 750 751 2400 2401 0 0 6179 d x 0
         """;
 
     /// <summary>oid name result arguments of the functions named above.</summary>
@@ -116,6 +170,8 @@ internal static class PgTypeShapes
         461 int8out 2275 20
         750 array_in 2277 2275 26 23
         751 array_out 2275 2277
+        910 inet_in 869 2275
+        911 inet_out 2275 869
         1031 aclitemin 1033 2275
         1032 aclitemout 2275 1033
         1044 bpcharin 1042 2275 26 23
@@ -134,12 +190,26 @@ internal static class PgTypeShapes
         1243 boolout 2275 16
         1244 byteain 17 2275
         1245 charin 18 2275
+        1267 cidr_in 650 2275
         1312 timestamp_in 1114 2275 26 23
         1313 timestamp_out 2275 1114
+        1350 timetz_in 1266 2275 26 23
+        1351 timetz_out 2275 1266
+        1427 cidr_out 2275 650
+        1564 bit_in 1560 2275 26 23
+        1565 bit_out 2275 1560
+        1579 varbit_in 1562 2275 26 23
+        1580 varbit_out 2275 1562
         1701 numeric_in 1700 2275 26 23
         1702 numeric_out 2275 1700
         1798 oidin 26 2275
         1799 oidout 2275 26
+        2212 regprocedurein 2202 2275
+        2213 regprocedureout 2275 2202
+        2214 regoperin 2203 2275
+        2215 regoperout 2275 2203
+        2216 regoperatorin 2204 2275
+        2217 regoperatorout 2275 2204
         2218 regclassin 2205 2275
         2219 regclassout 2275 2205
         2220 regtypein 2206 2275
@@ -194,26 +264,43 @@ internal static class PgTypeShapes
         2441 xidsend 17 28
         2444 regprocrecv 24 2281
         2445 regprocsend 17 24
+        2446 regprocedurerecv 2202 2281
+        2447 regproceduresend 17 2202
+        2448 regoperrecv 2203 2281
+        2449 regopersend 17 2203
+        2450 regoperatorrecv 2204 2281
+        2451 regoperatorsend 17 2204
         2452 regclassrecv 2205 2281
         2453 regclasssend 17 2205
         2454 regtyperecv 2206 2281
         2455 regtypesend 17 2206
+        2456 bit_recv 1560 2281 26 23
+        2457 bit_send 17 1560
+        2458 varbit_recv 1562 2281 26 23
+        2459 varbit_send 17 1562
         2460 numeric_recv 1700 2281 26 23
         2461 numeric_send 17 1700
         2468 date_recv 1082 2281
         2469 date_send 17 1082
         2470 time_recv 1083 2281 26 23
         2471 time_send 17 1083
+        2472 timetz_recv 1266 2281 26 23
+        2473 timetz_send 17 1266
         2474 timestamp_recv 1114 2281 26 23
         2475 timestamp_send 17 1114
         2476 timestamptz_recv 1184 2281 26 23
         2477 timestamptz_send 17 1184
         2478 interval_recv 1186 2281 26 23
         2479 interval_send 17 1186
+        2496 inet_recv 869 2281
+        2497 inet_send 17 869
+        2498 cidr_recv 650 2281
+        2499 cidr_send 17 650
         2502 anyarray_recv 2277 2281
         2503 anyarray_send 17 2277
         2777 anynonarray_in 2776 2275
         2778 anynonarray_out 2275 2776
+        2902 varbittypmodin 23 1263
         2903 intervaltypmodin 23 1263
         2904 intervaltypmodout 2275 23
         2905 timestamptypmodin 23 1263
@@ -222,26 +309,67 @@ internal static class PgTypeShapes
         2908 timestamptztypmodout 2275 23
         2909 timetypmodin 23 1263
         2910 timetypmodout 2275 23
+        2911 timetztypmodin 23 1263
+        2912 timetztypmodout 2275 23
         2913 bpchartypmodin 23 1263
         2914 bpchartypmodout 2275 23
         2915 varchartypmodin 23 1263
         2916 varchartypmodout 2275 23
         2917 numerictypmodin 23 1263
         2918 numerictypmodout 2275 23
+        2919 bittypmodin 23 1263
+        2920 bittypmodout 2275 23
+        2921 varbittypmodout 2275 23
         2952 uuid_in 2950 2275
         2953 uuid_out 2275 2950
         2961 uuid_recv 2950 2281
         2962 uuid_send 17 2950
         3120 void_recv 2278 2281
         3121 void_send 17 2278
+        3610 tsvectorin 3614 2275
+        3611 tsvectorout 2275 3614
+        3612 tsqueryin 3615 2275
+        3613 tsqueryout 2275 3615
+        3638 tsvectorsend 17 3614
+        3639 tsvectorrecv 3614 2281
+        3640 tsquerysend 17 3615
+        3641 tsqueryrecv 3615 2281
+        3736 regconfigin 3734 2275
+        3737 regconfigout 2275 3734
+        3738 regconfigrecv 3734 2281
+        3739 regconfigsend 17 3734
+        3771 regdictionaryin 3769 2275
+        3772 regdictionaryout 2275 3769
+        3773 regdictionaryrecv 3769 2281
+        3774 regdictionarysend 17 3769
         3803 jsonb_send 17 3802
         3804 jsonb_out 2275 3802
         3805 jsonb_recv 3802 2281
         3806 jsonb_in 3802 2275
+        3834 range_in 3831 2275 26 23
+        3835 range_out 2275 3831
+        3836 range_recv 3831 2281 26 23
+        3837 range_send 17 3831
+        4001 jsonpath_in 4072 2275
+        4002 jsonpath_recv 4072 2281
+        4003 jsonpath_out 2275 4072
+        4004 jsonpath_send 17 4072
         4084 regnamespacein 4089 2275
         4085 regnamespaceout 2275 4089
         4087 regnamespacerecv 4089 2281
         4088 regnamespacesend 17 4089
+        4092 regroleout 2275 4096
+        4094 regrolerecv 4096 2281
+        4095 regrolesend 17 4096
+        4098 regrolein 4096 2275
+        4193 regcollationin 4191 2275
+        4194 regcollationout 2275 4191
+        4196 regcollationrecv 4191 2281
+        4197 regcollationsend 17 4191
+        4231 multirange_in 4537 2275 26 23
+        4232 multirange_out 2275 4537
+        4233 multirange_recv 4537 2281 26 23
+        4234 multirange_send 17 4537
         5086 anycompatible_in 5077 2275
         5087 anycompatible_out 2275 5077
         5088 anycompatiblearray_in 5078 2275

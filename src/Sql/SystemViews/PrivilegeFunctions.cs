@@ -18,7 +18,7 @@ internal static class PrivilegeFunctions
         AddOverloads("has_sequence_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T]], Table);
         AddOverloads("has_column_privilege", SqlType.Bool, [[T, T, T], [O, T, T], [O, SqlType.Int8, T]], (arguments, context) =>
             Allowed(context, context.System().User, arguments[0], arguments[2].AsText));
-        // every role may connect, and see the schemas, functions, types and languages; CREATE is the superuser's
+        // every role may connect, and see the schemas, functions, types and languages; CREATE is the right to create tables
         foreach (string name in (string[])["has_database_privilege", "has_schema_privilege", "has_function_privilege", "has_type_privilege", "has_language_privilege", "has_tablespace_privilege", "has_server_privilege", "has_foreign_data_wrapper_privilege"])
         {
             AddOverloads(name, SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T]], Open);
@@ -38,7 +38,7 @@ internal static class PrivilegeFunctions
     {
         string role = arguments.Length == 3 ? RoleOf(arguments[0], context) : context.System().User;
         bool creates = arguments[^1].AsText.Contains("CREATE", StringComparison.OrdinalIgnoreCase);
-        return Datum.Bool(!creates || context.System().Roles.Any(entry => entry.Name == role && entry.IsSuperuser));
+        return Datum.Bool(!creates || context.System().Roles.Any(entry => entry.Name == role && (entry.IsSuperuser || entry.CanCreateTable)));
     }
 
     private static Datum Allowed(EvaluationContext context, string role, Datum relation, string privileges)

@@ -38,7 +38,7 @@ internal static class RelationRows
 
         foreach (ViewDef view in scan.Views())
         {
-            yield return Class(scan, view).Set("reltype", CatalogOids.RowType(view.Oid)).Set("relhasrules", true).Set("reltuples", -1.0).Done();
+            yield return Class(scan, view).Set("reltype", CatalogOids.RowType(view.Oid)).Set("relhasrules", true).Set("reloptions", view.Options.AsArray()).Set("reltuples", -1.0).Done();
         }
 
         foreach (SequenceDef sequence in scan.Sequences())
@@ -70,6 +70,8 @@ internal static class RelationRows
             .Set("relhasindex", SystemScan.IndexesOf(table).Any())
             .Set("relpersistence", table.IsUnlogged ? "u" : "p")
             .Set("relchecks", table.Checks.Count)
+            .Set("relrowsecurity", table.RowSecurity.IsEnabled)
+            .Set("relforcerowsecurity", table.RowSecurity.IsForced)
             .Done();
     }
 
@@ -84,7 +86,7 @@ internal static class RelationRows
         .Set("reltuples", (double)Math.Max(scan.RowsOf(table), 0))
         .Set("relpersistence", table.IsUnlogged ? "u" : "p")
         .Set("relkind", "i")
-        .Set("relnatts", index.Parts.Count)
+        .Set("relnatts", index.Ordinals.Count)
         .Set("relispopulated", true)
         .Set("relreplident", "n")
         .Done();
@@ -112,9 +114,9 @@ internal static class RelationRows
     {
         foreach (TableIndex index in SystemScan.IndexesOf(table))
         {
-            for (int i = 0; i < index.Parts.Count; i++)
+            for (int i = 0; i < index.Ordinals.Count; i++)
             {
-                ColumnDef column = table.Columns[index.Parts[i].Ordinal];
+                ColumnDef column = table.Columns[index.Ordinals[i]];
                 yield return Attribute(scan, index.Oid, column with { IsNullable = true, DefaultText = null, Identity = IdentityKind.None }, i + 1, false);
             }
         }
@@ -139,6 +141,7 @@ internal static class RelationRows
             .Set("attnotnull", !column.IsNullable)
             .Set("atthasdef", canHaveDefault && SystemScan.DefaultOf(column) is not null)
             .Set("attidentity", column.Identity switch { IdentityKind.Always => "a", IdentityKind.ByDefault => "d", _ => "" })
+            .Set("attgenerated", canHaveDefault && column.GeneratedText is not null ? "s" : "")
             .Set("attislocal", true)
             .Set("attcollation", SystemScan.CollationOf(column.Type))
             .Done();
@@ -178,6 +181,11 @@ internal static class RelationRows
 
     private static IEnumerable<Datum[]> Descriptions(SystemScan scan)
     {
+        foreach ((uint catalog, uint oid, string? comment) in IndexRows.Comments(scan.Catalog).Where(comment => comment.Text is not null))
+        {
+            yield return scan.Row().Set("objoid", oid).Set("classoid", catalog).Set("description", comment).Done();
+        }
+
         foreach (Relation relation in scan.Catalog.Relations.OrderBy(relation => relation.Oid))
         {
             for (int number = 0; number <= relation.Columns.Count; number++)

@@ -30,23 +30,7 @@ internal static class RelationSize
     public static Datum OfAll(ISystemAccess session) =>
         Datum.Int(session.Catalog.Relations.OfType<TableDef>().Sum(table => OfTable(session, table)));
 
-    /// <summary>PostgreSQL's rounding: bytes up to 10240, then kB, MB, GB, TB, PB by halves.</summary>
-    public static string Pretty(Datum size)
-    {
-        string[] units = ["bytes", "kB", "MB", "GB", "TB", "PB"];
-        decimal value = size.Kind == DatumKind.Numeric
-            ? (decimal)size.AsNumeric.Unscaled / (decimal)Math.Pow(10, size.AsNumeric.Scale)
-            : size.AsInt;
-        int unit = 0;
-        while (Math.Abs(value) >= 10 * 1024 - (unit == 0 ? 0 : 0.5m) && unit < units.Length - 1)
-        {
-            value /= 1024;
-            unit++;
-        }
-
-        decimal shown = unit == 0 ? value : Math.Round(value, MidpointRounding.AwayFromZero);
-        return $"{shown:0.##############} {units[unit]}";
-    }
+    public static string Pretty(Datum size) => Functions.ByteSizes.Pretty(size.Kind == DatumKind.Numeric ? size.AsNumeric : Numeric.FromInt64(size.AsInt));
 
     private static long OfTable(ISystemAccess session, TableDef table)
     {

@@ -13,8 +13,8 @@ internal static class ServerRows
     {
         rows["pg_database"] = Databases;
         rows["pg_tablespace"] = Tablespaces;
-        rows["pg_roles"] = Roles;
-        rows["pg_authid"] = Roles;
+        rows["pg_roles"] = scan => Roles(scan, (row, role) => role.Settings.Count == 0 ? row : row.SetArray("rolconfig", role.Settings));
+        rows["pg_authid"] = scan => Roles(scan, (row, _) => row);
         rows["pg_user"] = Users;
         rows["pg_shadow"] = Users;
         rows["pg_group"] = Groups;
@@ -72,23 +72,24 @@ internal static class ServerRows
         yield return scan.Row().Set("oid", 1664).Set("spcname", "pg_global").Set("spcowner", CatalogOids.Role(1)).Done();
     }
 
-    private static IEnumerable<Datum[]> Roles(SystemScan scan)
+    private static IEnumerable<Datum[]> Roles(SystemScan scan, Func<RowBuilder, RoleEntry, RowBuilder> more)
     {
         foreach (RoleEntry role in scan.Session.Roles)
         {
-            yield return scan.Row()
+            RowBuilder row = scan.Row()
                 .Set("oid", CatalogOids.Role(role.Id))
                 .Set("rolname", role.Name)
                 .Set("rolsuper", role.IsSuperuser)
-                .Set("rolinherit", true)
+                .Set("rolinherit", role.Inherits)
                 .Set("rolcreaterole", role.CanCreateRole || role.IsSuperuser)
                 .Set("rolcreatedb", role.IsSuperuser)
                 .Set("rolcanlogin", role.CanLogin)
                 .Set("rolreplication", false)
-                .Set("rolbypassrls", role.IsSuperuser)
-                .Set("rolconnlimit", -1)
-                .Set("rolpassword", "********")
-                .Done();
+                .Set("rolbypassrls", role.IsSuperuser || role.BypassesPolicies)
+                .Set("rolconnlimit", role.ConnectionLimit)
+                .Set("rolvaliduntil", role.ValidUntil is { } end ? Datum.Timestamp(end) : Datum.Null)
+                .Set("rolpassword", "********");
+            yield return more(row, role).Done();
         }
     }
 
@@ -102,7 +103,8 @@ internal static class ServerRows
                 .Set("usecreatedb", role.IsSuperuser)
                 .Set("usesuper", role.IsSuperuser)
                 .Set("userepl", false)
-                .Set("usebypassrls", role.IsSuperuser)
+                .Set("usebypassrls", role.IsSuperuser || role.BypassesPolicies)
+                .Set("valuntil", role.ValidUntil is { } end ? Datum.Timestamp(end) : Datum.Null)
                 .Set("passwd", "********")
                 .Done();
         }

@@ -16,6 +16,7 @@ internal static class SessionFunctions
         Add("pg_cancel_backend", SqlType.Bool, [I], (arguments, context) => Datum.Bool(context.System().CancelSession((int)arguments[0].AsInt)), Volatility.Volatile);
         AddOverloads("pg_terminate_backend", SqlType.Bool, [[I], [I, I]], (arguments, context) =>
             Datum.Bool(context.System().TerminateSession((int)arguments[0].AsInt)), Volatility.Volatile);
+        Add("pg_reload_conf", SqlType.Bool, [], (_, context) => Datum.Bool(context.System().Reload()), Volatility.Volatile);
         Add("version", SqlType.Text, [], (_, context) =>
             Datum.Text($"PostgreSQL {context.Settings?.Get("server_version") ?? "15"} compatible, Picodata.NET {typeof(SessionFunctions).Assembly.GetName().Version?.ToString(3)}"));
         Add("pg_is_in_recovery", SqlType.Bool, [], (_, context) => Datum.Bool(context.Settings?.Get("in_hot_standby") == "on"));
@@ -56,14 +57,14 @@ internal static class SessionFunctions
             foreach (bool ofTransaction in (bool[])[false, true])
             {
                 string end = (ofTransaction ? "advisory_xact_lock" : "advisory_lock") + mode;
-                var scope = new AdvisoryLocks.LockScope(shared, ofTransaction);
+                AdvisoryLocks.LockScope Scope(EvaluationContext context) => new(shared, ofTransaction, ofTransaction ? context.System().TransactionStamp : 0);
                 AddOverloads("pg_" + end, SqlType.Void, keys, (arguments, context) =>
                 {
-                    context.System().AdvisoryLocks.Lock(Key(arguments), Pid(context), scope, context);
+                    context.System().AdvisoryLocks.Lock(Key(arguments), Pid(context), Scope(context), context);
                     return Datum.Null;
                 }, Volatility.Volatile);
                 AddOverloads("pg_try_" + end, SqlType.Bool, keys, (arguments, context) =>
-                    Datum.Bool(context.System().AdvisoryLocks.TryLock(Key(arguments), Pid(context), scope)), Volatility.Volatile);
+                    Datum.Bool(context.System().AdvisoryLocks.TryLock(Key(arguments), Pid(context), Scope(context))), Volatility.Volatile);
             }
 
             AddOverloads("pg_advisory_unlock" + mode, SqlType.Bool, keys, (arguments, context) =>

@@ -10,7 +10,7 @@ internal static class SessionRows
         rows["pg_settings"] = Settings;
         rows["pg_stat_activity"] = Activity;
         rows["pg_stat_ssl"] = scan => scan.Session.Sessions.Select(session => scan.Row().Set("pid", session.ProcessId).Done());
-        rows["pg_locks"] = Locks;
+        rows["pg_locks"] = scan => Locks(scan).Concat(Advisory(scan));
         rows["pg_prepared_statements"] = Prepared;
         rows["pg_cursors"] = Cursors;
         rows["pg_timezone_names"] = TimeZones;
@@ -83,6 +83,25 @@ internal static class SessionRows
         }
     }
 
+    private static IEnumerable<Datum[]> Advisory(SystemScan scan)
+    {
+        foreach (((long key, bool isPair), int processId, bool isShared, bool isGranted) in scan.Session.AdvisoryLocks.Describe())
+        {
+            yield return scan.Row()
+                .Set("locktype", "advisory")
+                .Set("database", ServerRows.CurrentDatabase(scan.Database))
+                .Set("classid", (uint)(key >> 32))
+                .Set("objid", (uint)key)
+                .Set("objsubid", isPair ? 2 : 1)
+                .Set("virtualtransaction", $"{processId}/0")
+                .Set("pid", processId)
+                .Set("mode", isShared ? "ShareLock" : "ExclusiveLock")
+                .Set("granted", isGranted)
+                .Set("fastpath", false)
+                .Done();
+        }
+    }
+
     private static IEnumerable<Datum[]> Prepared(SystemScan scan)
     {
         foreach (PreparedEntry statement in scan.Session.PreparedStatements)
@@ -93,6 +112,8 @@ internal static class SessionRows
                 .Set("prepare_time", Datum.Timestamp(statement.PreparedAt))
                 .SetArray("parameter_types", statement.ParameterTypes.Select(type => (long)type.Oid))
                 .Set("from_sql", statement.FromSql)
+                .Set("generic_plans", statement.Runs)
+                .Set("custom_plans", 0)
                 .Done();
         }
     }
@@ -114,13 +135,14 @@ internal static class SessionRows
 
     private static IEnumerable<Datum[]> TimeZones(SystemScan scan)
     {
-        foreach (TimeZoneInfo zone in TimeZoneInfo.GetSystemTimeZones(skipSorting: true))
+        foreach (Types.SessionTimeZone zone in Types.ZoneDatabase.Current?.All ?? [])
         {
+            Types.ZonePeriod period = zone.PeriodAt(scan.Now);
             yield return scan.Row()
-                .Set("name", zone.Id)
-                .Set("abbrev", zone.StandardName)
-                .Set("utc_offset", Datum.Interval(new Interval(0, 0, zone.BaseUtcOffset.Ticks / 10)))
-                .Set("is_dst", false)
+                .Set("name", zone.Name)
+                .Set("abbrev", period.Abbreviation)
+                .Set("utc_offset", Datum.Interval(new Interval(0, 0, period.Offset * Types.Calendar.MicrosPerSecond)))
+                .Set("is_dst", period.IsSummer)
                 .Done();
         }
     }

@@ -15,7 +15,9 @@ public static class SystemCatalog
         PrivilegeFunctions.Register();
         TypeFunctions.Register();
         RecoveryRows.Register();
+        InstanceFunctions.Register();
         TableScript.Register();
+        PolicyRows.Register();
         FunctionRegistration.Finish();
         return true;
     });
@@ -36,6 +38,7 @@ public static class SystemCatalog
         SessionRows.AddTo(rows);
         ConvenienceRows.AddTo(rows);
         RecoveryRows.AddTo(rows);
+        PolicyRows.AddTo(rows);
         InformationSchemaRows.AddTo(rows);
         InformationSchemaConstraints.AddTo(rows);
         var relations = new List<VirtualTableDef>();

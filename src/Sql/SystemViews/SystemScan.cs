@@ -14,6 +14,8 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
 
     public string Database => context.DatabaseName;
 
+    public long Now => context.Now;
+
     public RowBuilder Row() => new(shape);
 
     /// <summary>Tables of users and of the system, in order of their oids.</summary>
@@ -74,7 +76,12 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
     }
 
     /// <summary>A default that clients are shown: identity columns have none.</summary>
-    public static string? DefaultOf(ColumnDef column) => column.Identity == IdentityKind.None ? column.DefaultText : null;
+    public static string? DefaultOf(ColumnDef column) => column switch
+    {
+        { Identity: not IdentityKind.None } => null,
+        { DefaultText: { } text } when text.Split('\'') is ["nextval(", _, ")"] => text[..^1] + "::regclass)",
+        _ => column.DefaultText ?? column.GeneratedText,
+    };
 
     public string RoleName(uint id)
     {

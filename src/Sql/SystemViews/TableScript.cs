@@ -7,7 +7,8 @@ namespace Picodata.Sql.SystemViews;
 
 /// <summary>
 /// <c>pico_table_script('accounts', 'accounts_before')</c>: the statements that make a table of the same shape under another name, one a row: columns, keys, checks, indexes, distribution,
-/// comments, sequences that columns own. What has the old name at its beginning has the new one there. Indexes of Tarantool's other kinds are left out.
+/// comments, sequences that columns own. What has the old name at its beginning has the new one there. Indexes of Tarantool's other kinds are left out,
+/// and so are checks that are NOT VALID, which the table's own rows may break.
 /// </summary>
 internal sealed class TableScript
 {
@@ -54,12 +55,18 @@ internal sealed class TableScript
 
         foreach (TableIndex index in SystemScan.IndexesOf(table).Where(index => index is { IsPrimary: false, IsConstraint: false, IsUsable: true }))
         {
-            yield return $"CREATE {(index.IsUnique ? "UNIQUE " : "")}INDEX {Deparser.Identifier(Renamed(index.Name))} ON {Deparser.Identifier(name)} ({Parts(index)})";
+            yield return $"CREATE {(index.IsUnique ? "UNIQUE " : "")}INDEX {Deparser.Identifier(Renamed(index.Name))} ON {Deparser.Identifier(name)} {Deparser.IndexTail(table, index)}";
         }
 
         foreach (string comment in Comments())
         {
             yield return comment;
+        }
+
+        if (table.RowSecurity.IsEnabled)
+        {
+            // policies name roles, and other tables: without them nobody sees more than was meant
+            yield return $"ALTER TABLE {Deparser.Identifier(name)} ENABLE ROW LEVEL SECURITY";
         }
     }
 
@@ -75,18 +82,19 @@ internal sealed class TableScript
         [
             .. SystemScan.ColumnsOf(table).Select(Column),
             .. SystemScan.IndexesOf(table).Where(index => index.IsPrimary || index.IsConstraint).OrderByDescending(index => index.IsPrimary)
-                .Select(index => $"CONSTRAINT {Deparser.Identifier(Renamed(index.Name))} {(index.IsPrimary ? "PRIMARY KEY" : "UNIQUE")} ({Parts(index)})"),
-            .. table.Checks.Select(check => $"CONSTRAINT {Deparser.Identifier(check.Name)} CHECK ({check.Text})"),
+                .Select(index => $"CONSTRAINT {Deparser.Identifier(Renamed(index.Name))} {Deparser.Constraint(table, index, Parts(index))}"),
+            .. table.Checks.Where(check => !check.IsNotValid).Select(check => $"CONSTRAINT {Deparser.Identifier(check.Name)} CHECK ({check.Text})"),
         ];
         return $"CREATE {(table.IsUnlogged ? "UNLOGGED " : "")}TABLE {Deparser.Identifier(name)} ({string.Join(", ", parts)}){Distribution()}";
     }
 
     private string Column(ColumnDef column)
     {
-        string type = column.FieldType == Storage.FieldType.Unsigned ? "unsigned" : TypeNames.Display(column.Type);
+        string type = column.FieldType == Storage.FieldType.Unsigned ? "unsigned" : TypeModifier.Format(column.Type.Oid, column.TypeModifier);
         string value = column.Identity != IdentityKind.None
             ? $" GENERATED {(column.Identity == IdentityKind.Always ? "ALWAYS" : "BY DEFAULT")} AS IDENTITY{(sequences.TryGetValue(column, out SequenceDef? identity) ? $" ({Options(identity).TrimStart()})" : "")}"
             : sequences.TryGetValue(column, out SequenceDef? serial) && column.DefaultText == SequenceDdl.NextValueText(serial.Name) ? $" DEFAULT {SequenceDdl.NextValueText(SequenceOf(column))}"
+            : column.GeneratedText is { } generated ? $" GENERATED ALWAYS AS ({generated}) STORED"
             : column.DefaultText is { } text ? $" DEFAULT {text}"
             : "";
         return $"{Deparser.Identifier(column.Name)} {type}{(column.IsNullable ? "" : " NOT NULL")}{value}";

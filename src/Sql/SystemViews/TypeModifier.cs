@@ -22,12 +22,12 @@ internal static class TypeModifier
         return type.IsArray && type.Name[0] == '_' ? Format(type.Element!, modifier) + "[]" : Format(type, modifier);
     }
 
-    /// <summary>Length of varchar(n) or char(n), null when it has none.</summary>
-    public static int? Length(SqlType type, int modifier) => type.Name is "varchar" or "bpchar" && modifier >= 4 ? modifier - 4 : null;
+    /// <summary>Length of varchar(n), char(n) or a bit string, null when it has none.</summary>
+    public static int? Length(SqlType type, int modifier) => type.Name is "varchar" or "bpchar" && modifier >= 4 ? modifier - 4 : type.Name is "bit" or "varbit" && modifier > 0 ? modifier : null;
 
     /// <summary>Precision and scale of numeric(p,s), null when it has none.</summary>
     public static (int Precision, int Scale)? Decimal(SqlType type, int modifier) =>
-        type.Name == "numeric" && modifier >= 4 ? ((modifier - 4) >> 16, (modifier - 4) & 0x7FF) : null;
+        type.Name == "numeric" && modifier >= 4 ? ((modifier - 4) >> 16, (((modifier - 4) & 0x7FF) ^ 1024) - 1024) : null;
 
     private static string Format(SqlType type, int? modifier)
     {
@@ -49,6 +49,9 @@ internal static class TypeModifier
             "timestamp" => $"timestamp({value}) without time zone",
             "timestamptz" => $"timestamp({value}) with time zone",
             "time" => $"time({value}) without time zone",
+            "timetz" => $"time({value}) with time zone",
+            "bit" or "varbit" => $"{type.DisplayName}({value})",
+            "interval" => $"interval{Types.IntervalFields.Describe(value)}",
             _ => type.DisplayName,
         };
     }

@@ -16,6 +16,7 @@ internal static class TypeRows
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
     {
         rows["pg_type"] = Types;
+        rows["pg_range"] = Ranges;
         rows["pg_proc"] = Functions;
         rows["pg_collation"] = Collations;
         rows["pg_am"] = AccessMethods;
@@ -26,6 +27,12 @@ internal static class TypeRows
 
     /// <summary>Input, output, receive and send functions of the types: oid, name, result, arguments.</summary>
     public static IReadOnlyList<(uint Oid, string Name, uint Result, uint[] Arguments)> TypeFunctions => TypeFunctionList;
+
+    public static IReadOnlyList<(uint Oid, string Name)> CollationNames { get; } = [(100, "default"), (950, "C"), (951, "POSIX")];
+
+    /// <summary>The types of pg_type: the built-in ones, and with a catalog those of its tables' and views' rows.</summary>
+    public static IEnumerable<(uint Oid, string Name)> Names(CatalogSnapshot? catalog) => BuiltIn.Select(type => (type.Key, type.Value[1])).Concat(
+        (catalog?.Relations ?? []).Where(relation => relation is TableDef or ViewDef).Select(relation => (CatalogOids.RowType(relation.Oid), relation.Name)));
 
     /// <summary>attbyval, attalign and attstorage of columns of a type.</summary>
     public static (bool ByValue, string Align, string Storage) Physical(SqlType type) =>
@@ -70,6 +77,12 @@ internal static class TypeRows
 
         return row.Done();
     }
+
+    private static IEnumerable<Datum[]> Ranges(SystemScan scan) => Sql.Types.RangeFamily.All.Select(family => scan.Row()
+        .Set("rngtypid", family.Range.Oid)
+        .Set("rngsubtype", family.Subtype.Oid)
+        .Set("rngmultitypid", family.Multirange.Oid)
+        .Done());
 
     private static Datum[] RowType(SystemScan scan, Relation relation) => scan.Row()
         .Set("oid", CatalogOids.RowType(relation.Oid))
@@ -146,7 +159,7 @@ internal static class TypeRows
 
     private static IEnumerable<Datum[]> Collations(SystemScan scan)
     {
-        foreach ((uint oid, string name) in new[] { (100u, "default"), (950u, "C"), (951u, "POSIX") })
+        foreach ((uint oid, string name) in CollationNames)
         {
             yield return scan.Row()
                 .Set("oid", oid)

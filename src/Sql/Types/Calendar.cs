@@ -28,6 +28,9 @@ public static class Calendar
     /// <summary>5874897-12-31, the last date.</summary>
     public const int MaxDays = 2145031948;
 
+    /// <summary>Years of the first and the last date.</summary>
+    public const int MinYear = -4713, MaxYear = 5874897;
+
     /// <summary>First moment of timestamps, and the first moment behind their end (294277-01-01).</summary>
     public const long MinTimestamp = -211813488000000000, EndTimestamp = 9223371331200000000;
 
@@ -111,8 +114,8 @@ public static class Calendar
     {
         DateInfinity => Infinity,
         DateNegativeInfinity => NegativeInfinity,
-        _ => (long)days * MicrosPerDay is var micros and < EndTimestamp
-            ? micros
+        _ => days < EndTimestamp / MicrosPerDay
+            ? days * MicrosPerDay
             : throw new DbException(SqlStates.DatetimeFieldOverflow, "date out of range for timestamp"),
     };
 

@@ -19,7 +19,8 @@ namespace Picodata.Sql.Types;
 /// | date, timestamp, timestamptz | ext 4 (datetime); infinities are seconds +-2^62 |
 /// | time | integer, microseconds since midnight |
 /// | interval | ext 6 (months, days, seconds, nanoseconds) |
-/// | arrays | array of elements, nested by dimension; other lower bounds than 1 are lost |
+/// | types of a <see cref="CustomCodec"/> | bin |
+/// | arrays | array of elements, nested by dimension; other lower bounds than 1 follow as a last item <c>{"lower": [..]}</c> |
 ///
 /// Fields of type any, map, array, scalar without a <c>pg_type</c> of ours (foreign spaces) are shown as json: any
 /// MessagePack value is printed as JSON, and JSON text is written back as MessagePack.
@@ -72,7 +73,7 @@ public abstract class ColumnCodec
         DatumKind.Double => FieldType.Double,
         DatumKind.Numeric => FieldType.Decimal,
         DatumKind.Bool => FieldType.Boolean,
-        DatumKind.Bytes => FieldType.Varbinary,
+        DatumKind.Bytes or DatumKind.Custom => FieldType.Varbinary,
         DatumKind.Uuid => FieldType.Uuid,
         DatumKind.Array => FieldType.Array,
         _ => FieldType.Any,
@@ -82,6 +83,7 @@ public abstract class ColumnCodec
     public static FieldType? KeyPartType(SqlType type) => type.Kind switch
     {
         DatumKind.Array => null,
+        DatumKind.Custom when TypeCodec.For(type) is CustomCodec { IsIndexable: false } => null,
         _ when type == SqlType.Json || type == SqlType.Jsonb => null,
         DatumKind.Date or DatumKind.Timestamp => FieldType.Datetime,
         DatumKind.Time => FieldType.Integer,
@@ -133,6 +135,7 @@ public abstract class ColumnCodec
         DatumKind.Date or DatumKind.Timestamp => new MomentColumn(type),
         DatumKind.Time => new TimeColumn(),
         DatumKind.Interval => new IntervalColumn(),
+        DatumKind.Custom => type == SqlType.Jsonb ? new JsonbColumn() : new CustomColumn((CustomCodec)TypeCodec.For(type)),
         _ => null,
     };
 }

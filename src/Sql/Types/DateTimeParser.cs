@@ -1,607 +1,434 @@
 using System.Globalization;
 using Picodata.Core;
-using Calendar = Picodata.Sql.Types.Calendar;
+using static Picodata.Sql.Types.DateTimeTokens;
+using Special = Picodata.Sql.Types.ParsedDateTime.SpecialValue;
 
 namespace Picodata.Sql.Types;
 
 /// <summary>
 /// Reads dates and times as leniently as PostgreSQL: ISO 8601, RFC 2822, month names, numbers in DateStyle's order,
-/// compact digits, zone names and offsets, BC, AM/PM and the words now, today, tomorrow, yesterday, epoch, infinity.
+/// compact digits, days of the year, Julian days, zone names and offsets, BC, AM/PM and the words now, today, tomorrow,
+/// yesterday, epoch, infinity. What a token means depends on the fields that are known before it. No field is given twice.
 /// </summary>
-internal ref struct DateTimeParser
+internal sealed class DateTimeParser(string text, TypeContext context, bool isTime)
 {
-    private readonly ReadOnlySpan<char> text;
-    private readonly DateOrder order;
-    private int at;
+    private static readonly string[] MonthNames =
+        Array.ConvertAll(CultureInfo.InvariantCulture.DateTimeFormat.MonthNames[..12], name => name.ToLowerInvariant());
+
     private ParsedDateTime result;
-    private bool hasYear, hasMonth, hasDay, isBc, hasMeridiem;
-    private int yearDigits;
+    private Fields known;
+    private bool isBc, isPm, hasShortYear, hasMonthName, isJulian;
+    private int dayOfYear;
 
-    private DateTimeParser(ReadOnlySpan<char> text, DateOrder order)
+    /// <summary>The word that says what the next number is: <c>t</c>, <c>j</c>, or a unit as in <c>y2024m02d13</c>.</summary>
+    private string? label;
+
+    [Flags]
+    private enum Fields
     {
-        this.text = text;
-        this.order = order;
+        None = 0, Year = 1, Month = 2, Day = 4, Hour = 8, Minute = 16, Second = 32,
+        Zone = 64, Era = 128, Meridiem = 256, Weekday = 512, Summer = 1024, Special = 2048,
+        Date = Year | Month | Day,
+        Time = Hour | Minute | Second,
     }
 
-    /// <summary>False for bad syntax; throws 22008 for fields out of range and 22023 for unknown zones.</summary>
-    internal static bool TryParse(ReadOnlySpan<char> text, DateOrder order, out ParsedDateTime result)
+    /// <summary>False for bad syntax; throws 22008 for fields out of range, 22009 for such offsets and 22023 for unknown zones.</summary>
+    /// <param name="isTime">A time of day is wanted: it needs no date, and compact digits are a clock.</param>
+    internal static bool TryParse(string text, TypeContext context, bool isTime, out ParsedDateTime result)
     {
-        text = text.Trim(" \t\n\r\v\f");
-        if (TryParseIso(text, out result))
+        if (IsoDateTime.TryParse(text, isTime, out result))
         {
             return true;
         }
 
-        var parser = new DateTimeParser(text, order);
-        bool done = parser.TryRun();
-        result = parser.result;
-        return done;
-    }
-
-    /// <summary>The common form: <c>YYYY-MM-DD[ T]HH:MM[:SS[.ffffff]][Z|+hh[:mm]]</c>, in order, nothing else.</summary>
-    private static bool TryParseIso(ReadOnlySpan<char> text, out ParsedDateTime result)
-    {
-        result = default;
-        if (text.Length < 10 || text[4] != '-' || text[7] != '-' || !TryDigits(text[..4], out int year)
-            || !TryDigits(text.Slice(5, 2), out int month) || !TryDigits(text.Slice(8, 2), out int day) || year == 0)
+        try
         {
-            return false;
-        }
-
-        (result.HasDate, result.Year, result.Month, result.Day) = (true, year, month, day);
-        if (text.Length == 10)
-        {
+            result = new DateTimeParser(text, context, isTime).Run();
             return true;
         }
-
-        if (text[10] is not (' ' or 'T') || text.Length < 16 || text[13] != ':' || !char.IsAsciiDigit(text[11]))
+        catch (FormatException)
         {
             return false;
         }
-
-        ReadOnlySpan<char> clock = text[11..];
-        int end = clock.IndexOfAny("Z+-");
-        if (end < 0)
+        catch (OverflowException)
         {
-            result.HasTime = TryParseClock(clock, out result.Micros);
-            return result.HasTime;
+            throw new DbException(SqlStates.DatetimeFieldOverflow, $"date/time field value out of range: \"{text}\"");
         }
+    }
 
-        ReadOnlySpan<char> zone = clock[end..];
-        result.HasTime = TryParseClock(clock[..end], out result.Micros);
+    /// <summary>Seconds east of a sign with <c>h</c>, <c>hmm</c>, <c>hhmmss</c> or <c>h:m[:s]</c>. Null from 16 hours on, and for other texts.</summary>
+    internal static int? OffsetOf(string signed)
+    {
+        string digits = signed[1..];
+        string[] parts = digits.Contains(':') || digits.Length < 3 ? digits.Split(':')
+            : digits.Length == 6 ? [digits[..2], digits[2..4], digits[4..]]
+            : [digits[..^2], digits[^2..]];
         int seconds = 0;
-        if (!result.HasTime || (zone[0] == 'Z' ? zone.Length > 1 : !SessionTimeZone.TryParseOffset(zone[1..], out seconds)))
+        for (int i = 0; i < 3; i++)
         {
-            return false;
-        }
-
-        result.Offset = zone[0] == '-' ? -seconds : seconds;
-        return true;
-    }
-
-    private bool TryRun()
-    {
-        if (text.IsEmpty)
-        {
-            return false;
-        }
-
-        while (at < text.Length)
-        {
-            char c = text[at];
-            if (char.IsWhiteSpace(c) || c == ',')
+            string part = "0" + parts.ElementAtOrDefault(i);
+            if (!int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out int value) || value >= (i == 0 ? 16 : 60))
             {
-                at++;
-            }
-            else if (char.IsAsciiDigit(c) ? !TryNumber() : char.IsLetter(c) ? !TryWord() : c is '+' or '-' ? !TrySigned() : !TrySkipPunctuation(c))
-            {
-                return false;
-            }
-        }
-
-        return TryFinish();
-    }
-
-    private bool TrySkipPunctuation(char c)
-    {
-        at++;
-        return c is '(' or ')' or '.' or ';';
-    }
-
-    private bool TryFinish()
-    {
-        if (result.Special != ParsedDateTime.SpecialValue.None)
-        {
-            return !hasYear && !hasMonth && !hasDay;
-        }
-
-        if (!(hasYear && hasMonth && hasDay))
-        {
-            return !hasYear && !hasMonth && !hasDay && result.HasTime;
-        }
-
-        result.HasDate = true;
-        if (isBc)
-        {
-            if (result.Year <= 0)
-            {
-                throw OutOfRange();
+                return null;
             }
 
-            result.Year = 1 - result.Year;
-        }
-        else if (result.Year == 0 && yearDigits > 2)
-        {
-            throw OutOfRange();
-        }
-        else if (yearDigits <= 2)
-        {
-            result.Year += result.Year < 70 ? 2000 : 1900;
+            seconds = seconds * 60 + value;
         }
 
-        return true;
+        return parts.Length > 3 ? null : signed[0] == '-' ? -seconds : seconds;
     }
 
-    private readonly DbException OutOfRange() =>
-        new(SqlStates.DatetimeFieldOverflow, $"date/time field value out of range: \"{text}\"");
-
-    private bool TrySigned()
-    {
-        int start = at++;
-        if (at < text.Length && char.IsLetter(text[at]))
-        {
-            ReadOnlySpan<char> word = ReadWord();
-            if (!IsInfinity(word))
-            {
-                return false;
-            }
-
-            result.Special = text[start] == '-' ? ParsedDateTime.SpecialValue.NegativeInfinity : ParsedDateTime.SpecialValue.Infinity;
-            return true;
-        }
-
-        int from = at;
-        while (at < text.Length && (char.IsAsciiDigit(text[at]) || text[at] == ':'))
-        {
-            at++;
-        }
-
-        if (result.Offset is not null || !(result.HasTime || hasDay) || at == from)
-        {
-            return false;
-        }
-
-        if (!SessionTimeZone.TryParseOffset(text[from..at], out int seconds))
-        {
-            throw new DbException("22009", $"time zone displacement out of range: \"{text}\"");
-        }
-
-        result.Offset = text[start] == '-' ? -seconds : seconds;
-        return true;
-    }
-
-    private static bool IsInfinity(ReadOnlySpan<char> word) =>
-        word.Equals("infinity", StringComparison.OrdinalIgnoreCase) || word.Equals("inf", StringComparison.OrdinalIgnoreCase);
-
-    private ReadOnlySpan<char> ReadWord()
-    {
-        int start = at;
-        while (at < text.Length && (char.IsLetter(text[at]) || text[at] is '_' or '/'))
-        {
-            at++;
-        }
-
-        return text[start..at];
-    }
-
-    private bool TryWord()
-    {
-        int start = at;
-        string word = ReadWord().ToString().ToLowerInvariant();
-        if (word is "t" && at < text.Length && char.IsAsciiDigit(text[at]) && hasDay)
-        {
-            return true;
-        }
-
-        if (word is "j" && at < text.Length && char.IsAsciiDigit(text[at]))
-        {
-            return TryJulian();
-        }
-
-        if (MonthOf(word) is > 0 and var month)
-        {
-            return SetMonth(month);
-        }
-
-        if (TrySpecialWord(word) || IsWeekday(word))
-        {
-            return true;
-        }
-
-        return TryZone(start, word);
-    }
-
-    private bool TrySpecialWord(string word)
-    {
-        switch (word)
-        {
-            case "bc" or "ad":
-                isBc = word == "bc";
-                return true;
-            case "am" or "pm":
-                return TryMeridiem(word == "pm");
-            case "at" or "on":
-                return true;
-            case "allballs":
-                (result.HasTime, result.Micros, result.Offset) = (true, 0, 0);
-                return true;
-        }
-
-        result.Special = word switch
-        {
-            "now" => ParsedDateTime.SpecialValue.Now,
-            "today" => ParsedDateTime.SpecialValue.Today,
-            "tomorrow" => ParsedDateTime.SpecialValue.Tomorrow,
-            "yesterday" => ParsedDateTime.SpecialValue.Yesterday,
-            "epoch" => ParsedDateTime.SpecialValue.Epoch,
-            "infinity" or "inf" => ParsedDateTime.SpecialValue.Infinity,
-            _ => result.Special,
-        };
-        return word is "now" or "today" or "tomorrow" or "yesterday" or "epoch" or "infinity" or "inf";
-    }
-
-    private bool TryMeridiem(bool isPm)
-    {
-        long hour = result.Micros / Calendar.MicrosPerHour;
-        if (!result.HasTime || hasMeridiem)
-        {
-            return false;
-        }
-
-        if (hour > 12)
-        {
-            throw OutOfRange();
-        }
-
-        hasMeridiem = true;
-        result.Micros += hour == 12 && !isPm ? -12 * Calendar.MicrosPerHour : hour != 12 && isPm ? 12 * Calendar.MicrosPerHour : 0;
-        return true;
-    }
-
-    private bool TryZone(int start, string word)
-    {
-        bool isLonger = at < text.Length && (char.IsLetterOrDigit(text[at]) || text[at] is '_' or '/');
-        if (!isLonger && SessionTimeZone.TryAbbreviation(word, out int seconds))
-        {
-            // "UTC+3" and "GMT-5": the sign is read as POSIX does
-            if (at < text.Length && text[at] is '+' or '-' && word is "utc" or "gmt")
-            {
-                int sign = at;
-                if (!TrySigned())
-                {
-                    return false;
-                }
-
-                result.Offset = -result.Offset;
-                return sign < at;
-            }
-
-            result.Offset = seconds;
-            return true;
-        }
-
-        while (at < text.Length && (char.IsLetterOrDigit(text[at]) || text[at] is '_' or '/' or '+' or '-'))
-        {
-            at++;
-        }
-
-        string name = text[start..at].ToString().ToLowerInvariant();
-        if (!name.Contains('/', StringComparison.Ordinal) && SessionTimeZone.TryFind(name) is null)
-        {
-            return false;
-        }
-
-        result.Zone = SessionTimeZone.Find(name);
-        return true;
-    }
-
-    private bool TryNumber()
-    {
-        int start = at;
-        while (at < text.Length && char.IsAsciiDigit(text[at]))
-        {
-            at++;
-        }
-
-        char next = at < text.Length ? text[at] : ' ';
-        if (next == ':')
-        {
-            return TryClock(start);
-        }
-
-        if (next is '-' or '/' or '.' && at + 1 < text.Length && char.IsLetterOrDigit(text[at + 1]) && !(hasDay && hasMonth && hasYear))
-        {
-            return TryDate(start, next);
-        }
-
-        return TryPlainNumber(text[start..at]);
-    }
-
-    private bool TryClock(int start)
-    {
-        while (at < text.Length && (char.IsAsciiDigit(text[at]) || text[at] is ':' or '.'))
-        {
-            at++;
-        }
-
-        if (result.HasTime)
-        {
-            return false;
-        }
-
-        result.HasTime = true;
-        if (TryParseClock(text[start..at], out result.Micros))
-        {
-            return true;
-        }
-
-        return text[start..at].IndexOfAnyExcept("0123456789:.") < 0 && text[start..at].Count(':') <= 2 ? throw OutOfRange() : false;
-    }
-
-    /// <summary>Reads <c>h:mm[:ss[.f]]</c>; false when it is something else or out of range.</summary>
-    internal static bool TryParseClock(ReadOnlySpan<char> clock, out long micros)
-    {
-        micros = 0;
-        clock = clock.TrimEnd(' ');
-        int first = clock.IndexOf(':');
-        if (first is < 1 or > 2 || !TryDigits(clock[..first], out int hours))
-        {
-            return false;
-        }
-
-        int width = clock[(first + 1)..].IndexOf(':') is > 0 and var second ? second : Math.Min(2, clock.Length - first - 1);
-        if (width is < 1 or > 2 || !TryDigits(clock.Slice(first + 1, width), out int minutes))
-        {
-            return false;
-        }
-
-        ReadOnlySpan<char> rest = clock[(first + 1 + width)..];
-        long seconds = 0;
-        if (!rest.IsEmpty && (rest[0] != ':' || !TryParseSeconds(rest[1..], out seconds)))
-        {
-            return false;
-        }
-
-        micros = hours * Calendar.MicrosPerHour + minutes * Calendar.MicrosPerMinute + seconds;
-        return minutes < 60 && seconds <= 60 * Calendar.MicrosPerSecond && micros <= Calendar.MicrosPerDay;
-    }
-
-    private static bool TryParseSeconds(ReadOnlySpan<char> text, out long micros)
-    {
-        micros = 0;
-        int point = text.IndexOf('.');
-        ReadOnlySpan<char> whole = point < 0 ? text : text[..point];
-        if (whole.Length is 0 or > 2 || !TryDigits(whole, out int seconds))
-        {
-            return false;
-        }
-
-        micros = seconds * Calendar.MicrosPerSecond;
-        long unit = 100_000;
-        foreach (char c in point < 0 ? default : text[(point + 1)..])
-        {
-            if (!char.IsAsciiDigit(c))
-            {
-                return false;
-            }
-
-            // the seventh digit rounds
-            micros += unit > 0 ? (c - '0') * unit : unit == 0 && c >= '5' ? 1 : 0;
-            unit = unit > 0 ? unit / 10 : -1;
-        }
-
-        return true;
-    }
-
-    private bool TryDate(int start, char separator)
-    {
-        Span<Range> parts = stackalloc Range[3];
-        int count = 0;
-        int from = start;
-        while (true)
-        {
-            bool letters = from < text.Length && char.IsLetter(text[from]);
-            int to = from;
-            while (to < text.Length && (letters ? char.IsLetter(text[to]) : char.IsAsciiDigit(text[to])))
-            {
-                to++;
-            }
-
-            parts[count++] = from..to;
-            at = to;
-            if (count == 3 || to >= text.Length || text[to] != separator || to + 1 >= text.Length || !char.IsLetterOrDigit(text[to + 1]))
-            {
-                break;
-            }
-
-            from = to + 1;
-        }
-
-        return count == 3 && !hasYear && !hasMonth && !hasDay && TryDateParts(text[parts[0]], text[parts[1]], text[parts[2]]);
-    }
-
-    private bool TryDateParts(ReadOnlySpan<char> first, ReadOnlySpan<char> second, ReadOnlySpan<char> third)
-    {
-        if (char.IsLetter(second[0]))
-        {
-            bool yearFirst = first.Length > 2 || (order == DateOrder.Ymd && third.Length <= 2);
-            return SetMonth(MonthOf(second.ToString().ToLowerInvariant())) && (yearFirst ? SetYear(first) && SetDay(third) : SetDay(first) && SetYear(third));
-        }
-
-        if (char.IsLetter(first[0]))
-        {
-            return SetMonth(MonthOf(first.ToString().ToLowerInvariant())) && SetDay(second) && SetYear(third);
-        }
-
-        if (first.Length > 2 || order == DateOrder.Ymd)
-        {
-            return SetYear(first)
-                && (char.IsLetter(third[0]) ? SetDay(second) && SetMonth(MonthOf(third.ToString().ToLowerInvariant())) : SetMonthDigits(second) && SetDay(third));
-        }
-
-        return order == DateOrder.Dmy
-            ? SetDay(first) && SetMonthDigits(second) && SetYear(third)
-            : SetMonthDigits(first) && SetDay(second) && SetYear(third);
-    }
-
-    /// <summary>J and a Julian day number.</summary>
-    private bool TryJulian()
-    {
-        int start = at;
-        while (at < text.Length && char.IsAsciiDigit(text[at]))
-        {
-            at++;
-        }
-
-        if (hasYear || hasMonth || hasDay || !int.TryParse(text[start..at], NumberStyles.None, CultureInfo.InvariantCulture, out int julian))
-        {
-            return false;
-        }
-
-        (result.Year, result.Month, result.Day) = Calendar.FromDays(julian - Calendar.JulianEpoch);
-        (isBc, yearDigits) = (result.Year <= 0, 4);
-        result.Year = isBc ? 1 - result.Year : result.Year;
-        hasYear = hasMonth = hasDay = true;
-        return true;
-    }
-
-    private bool TryPlainNumber(ReadOnlySpan<char> digits)
-    {
-        if (digits.Length == 6 && hasDay && hasMonth && !result.HasTime)
-        {
-            return TryCompactClock(digits);
-        }
-
-        if (digits.Length is 4 or 6 && hasYear && hasMonth && hasDay && !result.HasTime)
-        {
-            return TryCompactClock(digits);
-        }
-
-        if (digits.Length == 8 && !hasYear && !hasMonth && !hasDay)
-        {
-            return SetYear(digits[..4]) && SetMonthDigits(digits.Slice(4, 2)) && SetDay(digits[6..]);
-        }
-
-        if (digits.Length == 6 && !hasYear && !hasMonth && !hasDay)
-        {
-            return SetYear(digits[..2]) && SetMonthDigits(digits.Slice(2, 2)) && SetDay(digits[4..]);
-        }
-
-        if (digits.Length > 2 || hasDay)
-        {
-            return SetYear(digits);
-        }
-
-        return hasYear && !hasMonth ? SetMonthDigits(digits) : SetDay(digits);
-    }
-
-    private bool TryCompactClock(ReadOnlySpan<char> digits)
-    {
-        string fraction = "";
-        if (at < text.Length && text[at] == '.')
-        {
-            int start = at++;
-            while (at < text.Length && char.IsAsciiDigit(text[at]))
-            {
-                at++;
-            }
-
-            fraction = text[start..at].ToString();
-        }
-
-        string clock = digits.Length == 4 ? $"{digits[..2]}:{digits[2..]}" : $"{digits[..2]}:{digits.Slice(2, 2)}:{digits[4..]}{fraction}";
-        result.HasTime = true;
-        return TryParseClock(clock, out result.Micros) ? true : throw OutOfRange();
-    }
-
-    private bool SetYear(ReadOnlySpan<char> digits)
-    {
-        if (hasYear || digits.Length > 7 || !TryDigits(digits, out result.Year))
-        {
-            return false;
-        }
-
-        yearDigits = digits.Length;
-        hasYear = true;
-        return true;
-    }
-
-    private bool SetMonth(int month)
-    {
-        bool valid = month > 0 && !hasMonth;
-        (result.Month, hasMonth) = valid ? (month, true) : (result.Month, hasMonth);
-        return valid;
-    }
-
-    private bool SetMonthDigits(ReadOnlySpan<char> digits)
-    {
-        if (hasMonth || digits.Length > 2 || !TryDigits(digits, out result.Month))
-        {
-            return false;
-        }
-
-        hasMonth = true;
-        return true;
-    }
-
-    private bool SetDay(ReadOnlySpan<char> digits)
-    {
-        if (hasDay || digits.Length > 2 || !TryDigits(digits, out result.Day))
-        {
-            return false;
-        }
-
-        hasDay = true;
-        return true;
-    }
-
-    private static bool TryDigits(ReadOnlySpan<char> digits, out int value)
-    {
-        value = 0;
-        foreach (char c in digits)
-        {
-            if (!char.IsAsciiDigit(c))
-            {
-                return false;
-            }
-
-            value = value * 10 + (c - '0');
-        }
-
-        return digits.Length is > 0 and < 9;
-    }
-
-    /// <summary>Number of a month by its name or its first letters (three or more), 0 for other words.</summary>
-    internal static int MonthOf(string word)
-    {
-        if (word.Length < 3)
-        {
-            return 0;
-        }
-
-        for (int i = 0; i < 12; i++)
-        {
-            string name = CultureInfo.InvariantCulture.DateTimeFormat.MonthNames[i].ToLowerInvariant();
-            if (word == name || word == name[..3] || (word == "sept" && i == 8))
-            {
-                return i + 1;
-            }
-        }
-
-        return 0;
-    }
+    private static int MonthOf(string word) => word == "sept" ? 9
+        : Array.FindIndex(MonthNames, name => name == word || (word.Length == 3 && name.StartsWith(word, StringComparison.Ordinal))) + 1;
 
     private static bool IsWeekday(string word) =>
         word is "sun" or "sunday" or "mon" or "monday" or "tue" or "tues" or "tuesday" or "wed" or "weds" or "wednesday"
             or "thu" or "thur" or "thurs" or "thursday" or "fri" or "friday" or "sat" or "saturday";
+
+    private static bool IsLabel(string word) => word is "t" or "j" or "jd" or "julian" or "y" or "m" or "d" or "h" or "mm" or "s";
+
+    private static bool IsKeyword(string word) =>
+        IsLabel(word) || IsWeekday(word) || MonthOf(word) > 0 || word is "am" or "pm" or "ad" or "bc" or "at" or "on" or "today" or "tomorrow" or "yesterday";
+
+    private ParsedDateTime Run()
+    {
+        List<DateTimeToken> tokens = Split(text, IsKeyword);
+        bool mayBeDate = tokens.Count > 1 && (tokens[1].Kind == DateTimeTokenKind.Clock || tokens[^1].Kind == DateTimeTokenKind.Compound || tokens[1].Text == "t");
+        foreach ((DateTimeTokenKind kind, string token) in tokens)
+        {
+            switch (kind)
+            {
+                case DateTimeTokenKind.Word:
+                    Word(token);
+                    break;
+                case DateTimeTokenKind.Signed:
+                    Offset(token);
+                    break;
+                case DateTimeTokenKind.Clock:
+                    Require(label is null or "t");
+                    SetTime(Clock(token));
+                    break;
+                case DateTimeTokenKind.Number:
+                    Number(token);
+                    break;
+                case DateTimeTokenKind.Compound when isTime ? mayBeDate : label is null && !Has(Fields.Month | Fields.Day):
+                    Date(token);
+                    break;
+                default:
+                    ZoneOrTime(token);
+                    break;
+            }
+
+            label = kind == DateTimeTokenKind.Word ? label : null;
+            mayBeDate = false;
+        }
+
+        Require(label is null);
+        FinishDate();
+        FinishTime();
+        return result;
+    }
+
+    private bool Has(Fields fields) => (known & fields) == fields;
+
+    private void Claim(Fields fields)
+    {
+        Require((known & fields) == 0);
+        known |= fields;
+    }
+
+    private void Set(Fields field, long value)
+    {
+        Claim(field);
+        int number = checked((int)value);
+        switch (field)
+        {
+            case Fields.Year:
+                result.Year = number;
+                break;
+            case Fields.Month:
+                result.Month = number;
+                break;
+            case Fields.Day:
+                result.Day = number;
+                break;
+            default:
+                result.Micros += number * Calendar.MicrosPerSecond * (field == Fields.Hour ? 3600 : field == Fields.Minute ? 60 : 1);
+                break;
+        }
+    }
+
+    private void SetDate(int days)
+    {
+        Claim(Fields.Date);
+        (result.Year, result.Month, result.Day) = Calendar.FromDays(days);
+    }
+
+    private void SetTime(Int128 micros)
+    {
+        RequireInRange(micros <= Calendar.MicrosPerDay);
+        Claim(Fields.Time);
+        result.Micros = (long)micros;
+    }
+
+    private void Offset(string token)
+    {
+        Require(token.AsSpan(1).IndexOfAny('.', '-') < 0);
+        result.Offset = OffsetOf(token) ?? throw new DbException("22009", $"time zone displacement out of range: \"{text}\"");
+        Claim(Fields.Zone);
+    }
+
+    private void Word(string word)
+    {
+        switch (word)
+        {
+            case "at" or "on":
+                break;
+            case "bc" or "ad":
+                Claim(Fields.Era);
+                isBc = word == "bc";
+                break;
+            case "am" or "pm":
+                Claim(Fields.Meridiem);
+                isPm = word == "pm";
+                break;
+            case "dst":
+                Claim(Fields.Summer);
+                break;
+            case "allballs":
+                SetTime(0);
+                Offset("+0");
+                break;
+            case "now":
+                (int today, long micros) = Calendar.Split(context.TimeZone.ToLocal(context.TransactionTimestamp));
+                SetDate(today);
+                SetTime(micros);
+                Claim(Fields.Zone);
+                result.Offset = context.TimeZone.OffsetAt(context.TransactionTimestamp);
+                break;
+            case "today" or "tomorrow" or "yesterday" when !isTime:
+                SetDate(context.Today + (word == "today" ? 0 : word == "tomorrow" ? 1 : -1));
+                break;
+            case "epoch" or "infinity" or "+infinity" or "-infinity" or "inf" or "+inf" or "-inf" when !isTime:
+                Claim(Fields.Special);
+                result.Special = word[0] == 'e' ? Special.Epoch : word[0] == '-' ? Special.NegativeInfinity : Special.Infinity;
+                break;
+            default:
+                Name(word);
+                break;
+        }
+    }
+
+    private void Name(string word)
+    {
+        if (IsLabel(word))
+        {
+            Require(label is null && (word != "t" || isTime || Has(Fields.Date)));
+            label = word;
+        }
+        else if (IsWeekday(word))
+        {
+            Claim(Fields.Weekday);
+        }
+        else if (MonthOf(word) is > 0 and var month)
+        {
+            // in "13 Feb" the number was taken for the month
+            if (Has(Fields.Month) && !hasMonthName && result.Month is >= 1 and <= 31)
+            {
+                Set(Fields.Day, result.Month);
+                known &= ~Fields.Month;
+            }
+
+            Set(Fields.Month, month);
+            hasMonthName = true;
+        }
+        else
+        {
+            Claim(Fields.Zone);
+            result.Zone = SessionTimeZone.TryFind(word) ?? throw new FormatException();
+        }
+    }
+
+    private void ZoneOrTime(string token)
+    {
+        if (char.IsAsciiDigit(token[0]))
+        {
+            int minus = token.IndexOf('-');
+            Require(minus > 0 && !Has(Fields.Time));
+            Offset(token[minus..]);
+            Require(label is not null || minus >= 4);
+            Number(token[..minus]);
+        }
+        else if (token.Length == 8 && token[..4] is "gmt+" or "gmt-" or "utc+" or "utc-" && token[4..].All(char.IsAsciiDigit))
+        {
+            // JavaScript's GMT+0300 is east of Greenwich, unlike POSIX's GMT+3
+            Offset(token[3..]);
+        }
+        else
+        {
+            result.Zone = SessionTimeZone.Find(token);
+            Claim(Fields.Zone);
+        }
+    }
+
+    private void Date(string token)
+    {
+        string[] parts = token.Split(['-', '/', '.'], StringSplitOptions.RemoveEmptyEntries);
+        foreach (string name in parts.Where(part => char.IsAsciiLetter(part[0])))
+        {
+            Set(Fields.Month, MonthOf(name));
+            Require(result.Month > 0);
+            hasMonthName = true;
+        }
+
+        foreach (string digits in parts.Where(part => !char.IsAsciiLetter(part[0])))
+        {
+            DatePart(digits);
+        }
+
+        // "Feb. 13, 2024" goes on in other tokens
+        Require(Has(Fields.Date) || (parts.Length == 1 && hasMonthName));
+    }
+
+    private void Number(string token)
+    {
+        int point = token.IndexOf('.');
+        if (label is not (null or "t"))
+        {
+            Labelled(token);
+        }
+        else if (isTime || Has(Fields.Date))
+        {
+            CompactTime(token);
+        }
+        else if (point >= 0 && (known & Fields.Date) == 0)
+        {
+            Date(token);
+        }
+        else if (point >= 0)
+        {
+            CompactTime(token);
+        }
+        else if (token.Length >= 6 && ((known & Fields.Date) == 0 || (known & Fields.Time) == 0))
+        {
+            Set(Fields.Year, Integer(token.AsSpan()[..^4]));
+            Set(Fields.Month, Integer(token.AsSpan()[^4..^2]));
+            Set(Fields.Day, Integer(token.AsSpan()[^2..]));
+            hasShortYear = token.Length == 6;
+        }
+        else
+        {
+            DatePart(token);
+        }
+    }
+
+    private void Labelled(string token)
+    {
+        (long value, double fraction) = Decimal(token);
+        if (label![0] == 'j')
+        {
+            SetDate(checked((int)value) - Calendar.JulianEpoch);
+            isJulian = true;
+            if (token.Contains('.'))
+            {
+                SetTime((long)(fraction * Calendar.MicrosPerDay));
+            }
+
+            return;
+        }
+
+        Require(fraction == 0 || label == "s");
+        result.Micros += Micros(fraction);
+        Fields field = label switch
+        {
+            "y" => Fields.Year,
+            "m" when !Has(Fields.Month | Fields.Hour) => Fields.Month,
+            "d" => Fields.Day,
+            "h" => Fields.Hour,
+            "s" => Fields.Second,
+            _ => Fields.Minute,
+        };
+        Set(field, value);
+    }
+
+    private void CompactTime(string token)
+    {
+        int length = token.Contains('.') ? token.IndexOf('.') : token.Length;
+        Require(length is 4 or 6 && !Has(Fields.Time));
+        (long value, double fraction) = Decimal(token);
+        value *= length == 4 ? 100 : 1;
+        SetTime(Clock(value / 10000, value / 100 % 100, value % 100) + Micros(fraction));
+    }
+
+    /// <summary>A number that is a year, month or day, by its length, by what is known and by DateStyle.</summary>
+    private void DatePart(string digits)
+    {
+        long value = Integer(digits);
+        Fields before = known & Fields.Date;
+        if (before == Fields.Year && digits.Length == 3 && value is >= 1 and <= 366)
+        {
+            Claim(Fields.Month | Fields.Day);
+            dayOfYear = (int)value;
+            return;
+        }
+
+        if (before == (Fields.Year | Fields.Month) && hasMonthName && hasShortYear && digits.Length > 2)
+        {
+            // 13-Feb-2024 under YMD: the first number was the day
+            Set(Fields.Day, result.Year);
+            known &= ~Fields.Year;
+        }
+
+        bool isYear = digits.Length > 2 || context.DateOrder == DateOrder.Ymd;
+        Fields field = (known & Fields.Date) switch
+        {
+            Fields.None => isYear ? Fields.Year : context.DateOrder == DateOrder.Dmy ? Fields.Day : Fields.Month,
+            Fields.Month => isYear && hasMonthName ? Fields.Year : Fields.Day,
+            Fields.Year or Fields.Day => Fields.Month,
+            Fields.Year | Fields.Month => Fields.Day,
+            _ => Fields.Year,
+        };
+        Set(field, value);
+        hasShortYear = field == Fields.Year ? digits.Length <= 2 : hasShortYear;
+    }
+
+    private void FinishDate()
+    {
+        if (Has(Fields.Year) && !isJulian)
+        {
+            RequireInRange(result.Year > 0 || (hasShortYear && !isBc));
+            result.Year = isBc ? 1 - result.Year : !hasShortYear ? result.Year : result.Year + (result.Year < 70 ? 2000 : 1900);
+        }
+
+        if (dayOfYear > 0)
+        {
+            RequireInRange(result.Year is >= Calendar.MinYear and <= Calendar.MaxYear);
+            (result.Year, result.Month, result.Day) = Calendar.FromDays(Calendar.ToDays(result.Year, 1, 1) + dayOfYear - 1);
+        }
+
+        result.HasDate = Has(Fields.Date);
+        RequireInRange(!Has(Fields.Month) || result.Month is >= 1 and <= 12);
+        RequireInRange(!Has(Fields.Day) || (result.Day >= 1 && result.Day <= (result.HasDate ? Calendar.DaysInMonth(result.Year, result.Month) : 31)));
+        Require(Has(Fields.Special) ? (known & Fields.Date) == 0 : result.HasDate || (isTime && (known & Fields.Date) == 0));
+    }
+
+    private void FinishTime()
+    {
+        if (Has(Fields.Meridiem))
+        {
+            const long halfDay = 12 * Calendar.MicrosPerHour;
+            RequireInRange(result.Micros < halfDay + Calendar.MicrosPerHour);
+            result.Micros = result.Micros % halfDay + (isPm ? halfDay : 0);
+        }
+
+        if (Has(Fields.Summer))
+        {
+            Require(Has(Fields.Zone) && result.Zone is not { NeedsDate: true });
+            result.Offset = (result.Offset ?? result.Zone!.OffsetAt(context.TransactionTimestamp)) + 3600;
+        }
+
+        RequireInRange(result.Micros <= Calendar.MicrosPerDay);
+        result.HasTime = Has(Fields.Time);
+        Require(!isTime || (result.HasTime && (result.HasDate || result.Zone is not { NeedsDate: true })));
+    }
 }

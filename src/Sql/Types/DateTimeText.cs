@@ -65,11 +65,17 @@ internal static class DateTimeText
         return year > 0 ? at : at + Copy(" BC"u8, target[at..]);
     }
 
-    private static int WriteOffset(int seconds, Span<byte> target, int at)
+    internal static int WriteOffset(int seconds, Span<byte> target, int at)
     {
         target[at++] = (byte)(seconds < 0 ? '-' : '+');
         seconds = Math.Abs(seconds);
-        Two(target, at, seconds / 3600);
+        if (seconds >= 100 * 3600)
+        {
+            (seconds / (100 * 3600)).TryFormat(target[at..], out int hundreds, provider: System.Globalization.CultureInfo.InvariantCulture);
+            at += hundreds;
+        }
+
+        Two(target, at, seconds / 3600 % 100);
         at += 2;
         if (seconds % 3600 != 0)
         {

@@ -36,10 +36,10 @@ internal static class DateTimeUnits
         Add(DateTimeUnit.DayOfYear, "doy");
         Add(DateTimeUnit.IsoYear, "isoyear");
         Add(DateTimeUnit.Epoch, "epoch");
-        Add(DateTimeUnit.Julian, "julian");
+        Add(DateTimeUnit.Julian, "julian j jd");
         Add(DateTimeUnit.TimeZone, "timezone");
-        Add(DateTimeUnit.TimeZoneHour, "timezone_hour");
-        Add(DateTimeUnit.TimeZoneMinute, "timezone_minute");
+        Add(DateTimeUnit.TimeZoneHour, "timezone_hour timezone_h");
+        Add(DateTimeUnit.TimeZoneMinute, "timezone_minute timezone_m");
         return names;
 
         void Add(DateTimeUnit unit, string spellings)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Numerics;
 using System.Text;
 using Picodata.Core;
 
@@ -29,12 +30,29 @@ internal static class FloatText
             _ = isSingle
                 ? ((float)value).TryFormat(raw, out rawLength, "R", CultureInfo.InvariantCulture)
                 : value.TryFormat(raw, out rawLength, "R", CultureInfo.InvariantCulture);
+            for (int decimals = 0; Math.Abs(value) > (isSingle ? 1L << 24 : 1L << 53) && !IsNearest(raw[..rawLength], value, isSingle); decimals++)
+            {
+                value.TryFormat(raw, out rawLength, $"E{decimals}", CultureInfo.InvariantCulture);
+            }
+
             return Layout(raw[..rawLength], precision, target);
         }
 
         int digits = Math.Max(1, precision + extraDigits);
         value.TryFormat(raw, out rawLength, digits > 9 ? $"E{digits - 1:00}" : $"E{digits - 1}", CultureInfo.InvariantCulture);
         return Layout(raw[..rawLength], digits, target);
+    }
+
+    /// <summary>
+    /// True when a text is nearer to a large value than to its neighbours. .NET also takes digits that lie halfway, PostgreSQL does not:
+    /// they read back only where ties go to even.
+    /// </summary>
+    private static bool IsNearest(ReadOnlySpan<byte> text, double value, bool isSingle)
+    {
+        double size = Math.Abs(value);
+        double below = isSingle ? MathF.BitDecrement((float)size) : Math.BitDecrement(size);
+        BigInteger error = 2 * (BigInteger.Abs(Numeric.Parse(Encoding.ASCII.GetString(text)).Round(0).Unscaled) - new BigInteger(size));
+        return -error < new BigInteger(size - below) && error < new BigInteger((size - below) * (double.IsPow2(size) ? 2 : 1));
     }
 
     /// <summary>Lays out the digits of .NET's text as PostgreSQL does.</summary>
@@ -147,7 +165,7 @@ internal static class FloatText
 
             int mantissa = trimmed.IndexOfAny("eE");
             bool isZero = trimmed[..(mantissa < 0 ? trimmed.Length : mantissa)].IndexOfAnyInRange('1', '9') < 0;
-            double narrow = isSingle ? (float)value : value;
+            double narrow = isSingle ? float.Parse(trimmed, Style, CultureInfo.InvariantCulture) : value;
             if (double.IsInfinity(narrow) || (narrow == 0 && !isZero))
             {
                 throw new DbException(SqlStates.NumericValueOutOfRange, $"\"{trimmed}\" is out of range for type {type}");

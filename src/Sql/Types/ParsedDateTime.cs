@@ -5,7 +5,7 @@ namespace Picodata.Sql.Types;
 /// <summary>What a date or time text says, before it is turned into a value of one type.</summary>
 internal struct ParsedDateTime
 {
-    internal enum SpecialValue : byte { None, Infinity, NegativeInfinity, Now, Today, Tomorrow, Yesterday, Epoch }
+    internal enum SpecialValue : byte { None, Infinity, NegativeInfinity, Epoch }
 
     internal SpecialValue Special;
     internal bool HasDate;

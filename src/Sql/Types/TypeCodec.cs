@@ -23,6 +23,9 @@ public abstract class TypeCodec
     /// <summary>Reads the text form; 22P02, 22003, 22007, 22008 with PostgreSQL's texts.</summary>
     public abstract Datum ParseText(string text, TypeContext context);
 
+    /// <summary>Reads the text form for a type with a modifier, which can say how it is meant (<c>interval '1' year</c>). The value still has to be made to fit.</summary>
+    public virtual Datum ParseText(string text, int modifier, TypeContext context) => ParseText(text, context);
+
     /// <summary>Reads UTF-8 text without making a string where the type allows; 22021 for bytes that are not UTF-8.</summary>
     public virtual Datum ParseText(ReadOnlySpan<byte> utf8, TypeContext context) => ParseText(DecodeText(utf8), context);
 
@@ -116,17 +119,24 @@ public abstract class TypeCodec
         "int4" => new IntegerCodec(type, int.MinValue, int.MaxValue),
         "int2" => new IntegerCodec(type, short.MinValue, short.MaxValue),
         "oid" or "xid" => new OidCodec(type),
-        "regclass" or "regtype" or "regproc" or "regnamespace" => new RegCodec(type),
+        _ when type.IsObjectReference => new RegCodec(type),
+        "tsvector" => new TextSearch.TsVectorCodec(),
+        "tsquery" => new TextSearch.TsQueryCodec(),
         "float4" or "float8" => new FloatCodec(type),
         "numeric" => new NumericCodec(),
         "date" => new DateCodec(),
         "time" => new TimeCodec(),
+        "timetz" => new TimeTzCodec(),
+        "bit" or "varbit" => new BitCodec(type),
+        "inet" or "cidr" => new InetCodec(type),
         "timestamp" => new TimestampCodec(type),
         "timestamptz" => new TimestampCodec(type),
         "interval" => new IntervalCodec(),
         "uuid" => new UuidCodec(),
         "json" => new JsonCodec(),
         "jsonb" => new JsonbCodec(),
+        "jsonpath" => new PathCodec(),
+        _ when RangeFamily.Of(type) is { } family => new RangeCodec(type, family),
         "record" => new RecordCodec(),
         "void" => new VoidCodec(),
         "name" => new NameCodec(),

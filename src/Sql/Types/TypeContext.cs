@@ -21,8 +21,11 @@ public interface IObjectNames
 /// <summary>bytea_output.</summary>
 public enum ByteaOutput { Hex, Escape }
 
-/// <summary>Order of day, month, year in ambiguous dates (second half of DateStyle). Output is always ISO.</summary>
+/// <summary>Order of day, month, year in ambiguous dates (second half of DateStyle).</summary>
 public enum DateOrder { Mdy, Dmy, Ymd }
+
+/// <summary>The setting IntervalStyle.</summary>
+public enum IntervalStyle { Postgres, PostgresVerbose, SqlStandard, Iso8601 }
 
 /// <summary>Session settings that text forms of values depend on. Changed by SET; read on every value.</summary>
 public sealed class TypeContext
@@ -36,12 +39,25 @@ public sealed class TypeContext
 
     public ByteaOutput ByteaOutput { get; set; } = ByteaOutput.Hex;
 
+    public DateStyle DateStyle { get; set; }
+
+    public IntervalStyle IntervalStyle { get; set; }
+
     /// <summary>1 or more: shortest text that reads back; 0 or less: 15 (float4: 6) significant digits plus this number.</summary>
     public int ExtraFloatDigits { get; set; } = 1;
+
+    /// <summary>Of all text on the connection. Codecs apply it to text inside of binary forms; their text forms are UTF-8.</summary>
+    public ClientEncoding Encoding { get; set; } = ClientEncoding.Utf8;
 
     /// <summary>Catalog for reg* types; null where none is at hand (then only numbers are read and printed).</summary>
     public IObjectNames? Names { get; set; }
 
     /// <summary>Start of the transaction, microseconds since 2000-01-01 UTC: what 'now', 'today' and years of two digits refer to.</summary>
     public long TransactionTimestamp { get; set; }
+
+    /// <summary>Local day of the transaction's start, in days since 2000-01-01.</summary>
+    internal int Today => Calendar.Split(TimeZone.ToLocal(TransactionTimestamp)).Days;
+
+    /// <summary>For dates in JSON, which are in the ISO style whatever the session's is.</summary>
+    internal TypeContext WithIsoDates() => DateStyle == DateStyle.Iso ? this : new TypeContext { TimeZone = TimeZone };
 }

@@ -1,5 +1,4 @@
 using Picodata.Core;
-using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.Types;
 
@@ -41,22 +40,6 @@ public static class TypeNames
             ? isArray && type.ArrayOid != 0 ? SqlType.ArrayOf(type) : isArray ? null : type
             : null;
     }
-
-    /// <summary>Oid of the function with this name when there is exactly one, else null.</summary>
-    internal static uint? FindFunction(string name)
-    {
-        string plain = name.StartsWith("pg_catalog.", StringComparison.Ordinal) ? name[11..] : name;
-        FunctionDef[] found = [.. FunctionTable.BuiltIn.All.Where(function => function.Name == plain)];
-        return found.Length switch
-        {
-            0 => null,
-            1 => found[0].Oid,
-            _ => throw new DbException(SqlStates.AmbiguousFunction, $"more than one function named \"{name}\""),
-        };
-    }
-
-    internal static string? FunctionName(uint oid) =>
-        FunctionTable.BuiltIn.All.FirstOrDefault(function => function.Oid == oid)?.Name;
 
     private static Dictionary<string, SqlType> Make()
     {

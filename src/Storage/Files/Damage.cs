@@ -79,6 +79,9 @@ public static class DamageKinds
     /// <summary>A log starts later than the one before it ends.</summary>
     public const string HoleBetweenFiles = "HOLE_BETWEEN_FILES";
 
+    /// <summary>The directory holds files of two histories of one instance.</summary>
+    public const string TwoHistories = "TWO_HISTORIES";
+
     /// <summary>A request cannot be carried out.</summary>
     public const string ApplyError = "APPLY_ERROR";
 

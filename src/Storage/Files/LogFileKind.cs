@@ -37,4 +37,13 @@ public static class LogFileName
         return extension is ".snap" or ".xlog"
             && long.TryParse(name.AsSpan(0, dot), NumberStyles.None, CultureInfo.InvariantCulture, out signature);
     }
+
+    /// <summary>
+    /// True for any name that has one of a finished file in it: those files under other endings, and the working names of copying tools, as <c>.00000000000000000123.snap.x7Yz1Q</c>.
+    /// </summary>
+    public static bool IsIn(string name)
+    {
+        int at = Math.Max(name.IndexOf(Extension(LogFileKind.Snap), StringComparison.Ordinal), name.IndexOf(Extension(LogFileKind.Xlog), StringComparison.Ordinal));
+        return at >= 20 && name.AsSpan(at - 20, 20).IndexOfAnyExceptInRange('0', '9') < 0;
+    }
 }

@@ -36,7 +36,7 @@ internal sealed class GlobalRows(ReadView view)
     };
 
     /// <summary>True when statements are planned with what the space holds: definitions, users, settings, routines.</summary>
-    public bool IsCatalog(uint spaceId) => spaceId < SystemSpaces.FirstUserSpace || view.Catalog.Find(spaceId)?.Def.Name.StartsWith('_') == true;
+    public bool IsCatalog(uint spaceId) => spaceId < SystemSpaces.FirstUserSpace || view.Catalog.Find(spaceId)?.Def.IsSystem == true;
 
     /// <summary>Appends the global rows out of rows as they stand in a log, as far as their LSN is above <paramref name="afterLsn"/> and not above <paramref name="lastLsn"/>.</summary>
     public void Copy(ReadOnlySpan<byte> rows, long afterLsn, long lastLsn, MsgPackWriter target)
@@ -74,7 +74,7 @@ internal sealed class GlobalRows(ReadView view)
         {
             null => Kind.All,
             { IsLocal: true } or { IsTemporary: true } or { IsView: true } => Kind.None,
-            { } space => space.Name.StartsWith('_') || IsGlobalTable(spaceId) ? Kind.All : Kind.None,
+            { } space => space.IsSystem || IsGlobalTable(spaceId) ? Kind.All : Kind.None,
         },
     };
 

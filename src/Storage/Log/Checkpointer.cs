@@ -8,7 +8,7 @@ namespace Picodata.Storage.Log;
 /// <summary>
 /// Writes snapshots: on demand, by time, and by bytes of log; then removes old files. One thread of its own does one at a time.
 ///
-/// K1 The view is taken under the gate together with its clock and a request to close the log there: <c>V.snap</c> and <c>V.xlog</c> begin at one point.
+/// K1 The view is taken under the gate together with its clock and a request to close the log there: <c>V.snap</c> and <c>V.xlog</c> begin at one point, and the log is there first.
 /// K2 Nothing is written before the view's newest commit is durable: a snapshot never holds what a crash could take back.
 /// K3 A state that has its snapshot is not written again.
 /// K4 A failed attempt leaves no trace and is tried again; service goes on.
@@ -25,7 +25,7 @@ internal sealed class Checkpointer : IAsyncDisposable
     private readonly CommitPipeline pipeline;
     private readonly StorageEnvironment environment;
     private readonly Func<StorageOptions> options;
-    private readonly Guid instance;
+    private readonly FileHeaders headers;
     private readonly FileRemoval removal;
     private readonly ConcurrentQueue<TaskCompletionSource<long>> requests = new();
     private readonly AutoResetEvent wake = new(false);
@@ -42,13 +42,13 @@ internal sealed class Checkpointer : IAsyncDisposable
 
     /// <param name="newest">Clock of the newest snapshot in the directory.</param>
     /// <param name="logBytes">Bytes of log behind it.</param>
-    public Checkpointer(Engine engine, CommitPipeline pipeline, StorageEnvironment environment, Func<StorageOptions> options, Guid instance, FileRemoval removal, VClock? newest, long logBytes)
+    public Checkpointer(Engine engine, CommitPipeline pipeline, StorageEnvironment environment, Func<StorageOptions> options, FileHeaders headers, FileRemoval removal, VClock? newest, long logBytes)
     {
         this.engine = engine;
         this.pipeline = pipeline;
         this.environment = environment;
         this.options = options;
-        this.instance = instance;
+        this.headers = headers;
         this.removal = removal;
         this.newest = newest;
         bytesAtLast = -logBytes;
@@ -161,7 +161,7 @@ internal sealed class Checkpointer : IAsyncDisposable
         long bytesBefore;
         VClock clock;
         ReadView view;
-        Task rotation;
+        Task<bool> rotation;
         lock (engine.Gate)
         {
             clock = pipeline.AppliedClock;
@@ -177,7 +177,7 @@ internal sealed class Checkpointer : IAsyncDisposable
         using (view)
         {
             // K2: the rotation is done behind the sync of all that was applied before it
-            rotation.WaitAsync(cancel).GetAwaiter().GetResult();
+            bool hasLog = rotation.WaitAsync(cancel).GetAwaiter().GetResult();
             var pace = new CommitPace(() => pipeline.DurableNumber, environment.Time, stopping.Token);
             var how = new SnapWriterOptions
             {
@@ -185,7 +185,7 @@ internal sealed class Checkpointer : IAsyncDisposable
                 SyncEvery = SyncEvery,
                 Timestamp = environment.Time.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0,
             };
-            SnapshotFile.Write(view, new LogHeader(LogFileKind.Snap, instance, clock), environment, options().Directory, how, paced ? pace.Rest : null, cancel);
+            SnapshotFile.Write(view, headers.Snapshot(clock, hasLog), environment, options().Directory, how, paced ? pace.Rest : null, cancel);
         }
         Written++;
         Remember(clock, bytesBefore);

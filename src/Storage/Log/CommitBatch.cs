@@ -25,8 +25,8 @@ internal sealed class CommitBatch : IDisposable
     /// <summary>Timestamp at which the log thread took it.</summary>
     public long TakenAt { get; set; }
 
-    /// <summary>When set, the log is finished behind this batch and the next one begins a new file.</summary>
-    public TaskCompletionSource? Rotation { get; set; }
+    /// <summary>When set, the log is finished behind this batch and the next one begins a new file: told is whether that is there.</summary>
+    public TaskCompletionSource<bool>? Rotation { get; set; }
 
     public bool IsEmpty => Commits == 0;
 

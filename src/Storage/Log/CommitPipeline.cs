@@ -167,14 +167,16 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
         return task;
     }
 
-    /// <summary>Closes the file in use behind all commits applied so far (C6). Call under the gate when that moment matters.</summary>
-    public Task RequestRotation()
+    /// <summary>
+    /// Closes the file in use behind all commits applied so far (C6). Call under the gate when that moment matters. Gives true when a log that begins there has its name.
+    /// </summary>
+    public Task<bool> RequestRotation()
     {
         lock (sync)
         {
             EnsureWritable();
-            open.Rotation = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            Task rotation = open.Rotation.Task;
+            open.Rotation = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            Task<bool> rotation = open.Rotation.Task;
             SealOpen();
             Monitor.Pulse(sync);
             return rotation;
@@ -352,16 +354,17 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
 
     private void CompleteThenRotate(CommitBatch batch)
     {
-        TaskCompletionSource rotation = batch.Rotation!;
+        TaskCompletionSource<bool> rotation = batch.Rotation!;
         batch.Rotation = null;
         Complete(batch);
+        bool hasLog = false;
         try
         {
-            writer.Rotate();
+            hasLog = writer.Rotate(clock.At(written));
         }
         finally
         {
-            rotation.TrySetResult();
+            rotation.TrySetResult(hasLog);
         }
     }
 
@@ -391,7 +394,7 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
             environment.OnAcknowledged(environment.Time.GetElapsedTime(batch.TakenAt));
         free?.Succeed(mayRunHere: true);
         batch.Synced.Succeed();
-        batch.Rotation?.TrySetResult();
+        batch.Rotation?.TrySetResult(false);
         listener?.Synced(batch.End.Own);
         foreach (CommitUndo undo in batch.Undos)
             engine.Release(undo);

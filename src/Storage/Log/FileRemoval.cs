@@ -15,6 +15,7 @@ namespace Picodata.Storage.Log;
 /// E4 Logs that replicas, the archive or the next incremental backup need (<see cref="Pin"/>, <see cref="PinForArchive"/>, <see cref="PinForBackup"/>) stay as long as all of these together take no more than <c>pinned_log_share</c> of the free disk, and
 ///    no write found the disk full. One whose header is damaged cannot tell whether it is needed: it stays as if it were, and the log of the instance names it once.
 /// E5 Files that a new copy replaced (<c>.superseded</c>) go as those that stopped being needed when the copy came.
+/// E6 Marks of the newest log (<see cref="NewestLogMark"/>) stop being needed when a later one appears.
 ///
 /// Thread-safe: the checkpoint thread and, with a full disk, the log thread come here.
 /// </summary>
@@ -97,12 +98,15 @@ internal sealed class FileRemoval(StorageEnvironment environment, Func<StorageOp
         var snapshots = new List<(long Signature, FileEntry Entry)>();
         var logs = new List<(long Signature, FileEntry Entry)>();
         var superseded = new List<FileEntry>();
+        var marks = new List<(long Signature, FileEntry Entry)>();
         foreach (FileEntry entry in environment.Files.List(now.Directory))
         {
             if (!entry.IsDirectory && LogFileName.TryParse(entry.Name, out LogFileKind kind, out long signature, out bool isCanonical) && isCanonical)
                 (kind == LogFileKind.Snap ? snapshots : logs).Add((signature, entry));
             else if (!entry.IsDirectory && ReceivedSnapshot.IsSuperseded(entry.Name))
                 superseded.Add(entry);
+            else if (NewestLogMark.TryParse(entry.Name, out signature))
+                marks.Add((signature, entry));
         }
         int kept = Math.Max(1, now.CheckpointCount);
         var candidates = new List<Candidate>();
@@ -115,6 +119,8 @@ internal sealed class FileRemoval(StorageEnvironment environment, Func<StorageOp
             if (companion >= 0 && companion + kept - 1 < snapshots.Count)
                 candidates.Add(new Candidate(logs[i].Entry.Name, logs[i].Signature, snapshots[companion + kept - 1].Entry.ModifiedUtc));
         }
+        for (int i = 0; i + 1 < marks.Count; i++)
+            candidates.Add(new Candidate(marks[i].Entry.Name, marks[i].Signature, marks[i + 1].Entry.ModifiedUtc));
         if (snapshots.Count > 0)
             candidates.AddRange(superseded.Select(entry => new Candidate(entry.Name, -1, snapshots[0].Entry.ModifiedUtc)));
         candidates.Sort(static (left, right) => left.Signature.CompareTo(right.Signature));

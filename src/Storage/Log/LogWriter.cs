@@ -8,10 +8,10 @@ namespace Picodata.Storage.Log;
 /// The chain of log files: makes segments when there is something to write, rotates and finishes them. A segment is finished before its
 /// successor gets its name (S6), except when its marker could not be written. Used by the log thread only.
 /// </summary>
-internal sealed class LogWriter(StorageEnvironment environment, Func<StorageOptions> options, Guid instance, VClock? previous) : IDisposable
+internal sealed class LogWriter(StorageEnvironment environment, Func<StorageOptions> options, FileHeaders headers, FinishedLog? previous) : IDisposable
 {
     private LogSegment? segment;
-    private VClock? previous = previous;
+    private FinishedLog? previous = previous;
 
     public string? Path => segment?.Path;
 
@@ -30,11 +30,24 @@ internal sealed class LogWriter(StorageEnvironment environment, Func<StorageOpti
     /// <summary>Takes back what a failed <see cref="Append"/> left.</summary>
     public void CutBack() => segment?.CutBack();
 
-    /// <summary>Finishes the file in use when it holds rows; the next row begins a new one.</summary>
-    public void Rotate()
+    /// <summary>
+    /// Finishes the file in use when it holds rows, and makes the next one, which begins at <paramref name="end"/>: a snapshot of that state finds its log there. False when there is none: the disk
+    /// refused, and the next commit tries again.
+    /// </summary>
+    public bool Rotate(VClock end)
     {
-        if (segment is { HasRows: true })
-            TryFinish();
+        if (segment is { HasRows: true } && !TryFinish())
+            return false;
+        try
+        {
+            segment ??= Create(end);
+            return true;
+        }
+        catch (IOException unwritable)
+        {
+            environment.Log.LogWarning("the next log could not be made: {Reason}", unwritable.Message);
+            return false;
+        }
     }
 
     /// <summary>
@@ -64,8 +77,8 @@ internal sealed class LogWriter(StorageEnvironment environment, Func<StorageOpti
     private LogSegment Create(VClock start)
     {
         StorageOptions now = options();
-        LogSegment created = LogSegment.Create(environment.Files, now.Directory, new LogHeader(LogFileKind.Xlog, instance, start, previous), now.WalMode == WalMode.Fsync);
-        previous = start;
+        LogSegment created = LogSegment.Create(environment.Files, now.Directory, headers.Log(start, previous), now.WalMode == WalMode.Fsync);
+        NewestLogMark.Set(environment, now.Directory, start.Signature);
         return created;
     }
 
@@ -82,6 +95,8 @@ internal sealed class LogWriter(StorageEnvironment environment, Func<StorageOpti
             environment.Log.LogWarning("{Path} could not be finished: {Reason}", segment.Path, unwritable.Message);
             return false;
         }
+        if (segment.HasRows)
+            previous = new FinishedLog(segment.Start, segment.Position + BlockFormat.EofMarker.Length);
         segment.Dispose();
         segment = null;
         return true;

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Storage.Files;
+using Picodata.Storage.Log;
 using Picodata.Storage.Recovery;
 
 namespace Picodata.Storage;
@@ -9,7 +10,7 @@ namespace Picodata.Storage;
 /// A snapshot that is received from another instance and replaces everything that a directory holds.
 ///
 /// V1 Until the snapshot is whole and synced, nothing that was there is touched.
-/// V2 From the moment at which it has the name <c>*.snap.received</c>, it counts: old files are put aside (<c>.superseded</c>), then it gets its name. A
+/// V2 From the moment at which it has the name <c>*.snap.received</c>, it counts: old files are put aside (<c>.superseded</c>), the log that begins there is made, then it gets its name. A
 ///    start that finds it in between goes on there (<see cref="FinishInterrupted"/>), so old and new files are never mixed.
 /// V3 Rows of replica-local spaces of the old files go over into the new one when told, where their space is replica-local there too.
 /// The directory must be locked, and no database open on it. Used by one thread.
@@ -35,7 +36,8 @@ public sealed class ReceivedSnapshot : IDisposable
         this.localRows = new Queue<(uint, ReadOnlyMemory<byte>)>(localRows);
         file = environment.Files.Create(Path.Combine(directory, Part));
         var options = new SnapWriterOptions { Timestamp = environment.Time.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0 };
-        writer = new SnapWriter(file, new LogHeader(LogFileKind.Snap, instance, this.clock), options);
+        var header = new LogHeader(LogFileKind.Snap, instance, this.clock) { OtherLines = new FileOrigin(HistoryLines.Unknown) { HasLog = true }.ToHeader() };
+        writer = new SnapWriter(file, header, options);
     }
 
     /// <summary>Rows received so far.</summary>
@@ -103,6 +105,7 @@ public sealed class ReceivedSnapshot : IDisposable
         foreach (FileEntry old in entries.Where(entry => entry.Name.EndsWith(Superseded, StringComparison.Ordinal)))
             files.Delete(Path.Combine(directory, old.Name));
         PutAside(files, directory, entries);
+        BeginLog(files, directory, Path.Combine(directory, received));
         files.Rename(Path.Combine(directory, received), Path.Combine(directory, received[..^Received.Length]));
         files.SyncDirectory(directory);
         environment.Log.LogInformation("{Directory} holds a new copy now; its old files end in {Ending}", directory, Superseded);
@@ -116,15 +119,36 @@ public sealed class ReceivedSnapshot : IDisposable
     public static void PutForeignAside(StorageEnvironment environment, string directory, Guid instance)
     {
         IReadOnlyList<FileEntry> entries = environment.Files.List(directory);
-        string? snapshot = entries.Select(entry => entry.Name).LastOrDefault(name => LogFileName.TryParse(name, out LogFileKind kind, out _, out _) && kind == LogFileKind.Snap);
-        if (snapshot is null || LogFileReader.ReadHeader(environment.Files, Path.Combine(directory, snapshot)).Instance == instance)
+        string? newest = entries.Select(entry => entry.Name).LastOrDefault(name => LogFileName.TryParse(name, out _, out _, out _));
+        if (newest is null || LogFileReader.ReadHeader(environment.Files, Path.Combine(directory, newest)).Instance == instance)
             return;
         PutAside(environment.Files, directory, entries);
         environment.Log.LogWarning("files of another instance in {Directory} are put aside: they end in {Ending}, and go as old snapshots do", directory, Superseded);
     }
 
+    /// <summary>An empty finished log that begins with the snapshot's state, as a clean stop leaves one.</summary>
+    private static void BeginLog(IFileSystem files, string directory, string snapshot)
+    {
+        byte[] start = new byte[LogHeader.MaxLength];
+        using (IFile file = files.OpenRead(snapshot))
+            start = start[..file.Read(0, start)];
+        if (!LogHeader.TryParse(start, LogFileKind.Snap, out LogHeader header, out _, out LogProblem? problem))
+            throw problem!.ToException(snapshot, LogFileKind.Snap);
+        string log = Path.Combine(directory, LogFileName.Of(LogFileKind.Xlog, header.VClock.Signature)), temporary = log + LogFileName.InProgress;
+        if (files.FileExists(temporary))
+            files.Delete(temporary);
+        using (IFile file = files.Create(temporary))
+        {
+            file.Write(0, [.. new LogHeader(LogFileKind.Xlog, header.Instance, header.VClock).Encode(), .. BlockFormat.EofMarker]);
+            file.Sync();
+        }
+        files.Rename(temporary, log);
+        files.SyncDirectory(directory);
+    }
+
     private static void PutAside(IFileSystem files, string directory, IReadOnlyList<FileEntry> entries)
     {
+        NewestLogMark.Remove(files, directory);
         foreach (FileEntry entry in entries)
         {
             string path = Path.Combine(directory, entry.Name);

@@ -8,13 +8,20 @@ internal static class Bootstrap
 {
     public static RecoveredState Run(Engine engine, StorageOptions options, StorageEnvironment environment, InstanceDirectory directory)
     {
+        InstanceData.RequireNoneBelow(environment.Files, options.Directory);
         Guid instance = options.InstanceUuid ?? NewUuid(environment.Random);
         Guid replicaset = options.ReplicasetUuid ?? NewUuid(environment.Random);
+        Load(engine, instance, replicaset);
+        engine.FinishRecovery(1);
+        return new RecoveredState(VClock.Empty, instance, null) { Leftovers = directory.Leftovers, NeedsCheckpoint = true };
+    }
+
+    /// <summary>All that a new instance holds, as its first snapshot would give it.</summary>
+    public static void Load(Engine engine, Guid instance, Guid replicaset)
+    {
         foreach (BootstrapRow row in BootstrapRows.Create(instance, replicaset))
             engine.LoadSnapshotRow(row.SpaceId, row.Tuple.Span);
         engine.FinishSnapshot();
-        engine.FinishRecovery(1);
-        return new RecoveredState(VClock.Empty, instance, null) { Leftovers = directory.Leftovers, NeedsCheckpoint = true };
     }
 
     /// <summary>A version 4 UUID from the environment's chance.</summary>

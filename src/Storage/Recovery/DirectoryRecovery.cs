@@ -1,6 +1,7 @@
 using System.Globalization;
 using Picodata.Core;
 using Picodata.Storage.Files;
+using Picodata.Storage.Log;
 
 namespace Picodata.Storage.Recovery;
 
@@ -9,8 +10,7 @@ namespace Picodata.Storage.Recovery;
 /// and is done by <see cref="DirectoryRepair"/> when all went well.
 ///
 /// R1 The newest snapshot by name counts, no other. Traces of an instance without one are refused.
-/// R2 The first log is the last one whose clock is not behind the snapshot's; every later log must begin exactly where the one before
-///    it ended, told by the last row that was replayed, and its PrevVClock must name that one's beginning.
+/// R2 Which logs are needed, and whether one is missing, is for <see cref="LogChain"/> to say. How a log ended is told by the last row that was replayed.
 /// R3 Only the last log may end without proof: a partial block, or (in our own files) a torn last block, is left out and reported.
 /// R4 Any other damage refuses; forced, it is listed and passed over; to a gap, recovery ends before a hole and says where.
 /// R5 The state must be registered (<c>_cluster</c>) and versioned (<c>_schema</c>), and its unique keys unique.
@@ -22,11 +22,18 @@ internal sealed class DirectoryRecovery(Engine engine, StorageOptions options, S
 
     public RecoveredState Run(InstanceDirectory directory, HeadedFile snapshot)
     {
+        CorruptionException? missing = LogChain.MissingEnd(snapshot, directory.Logs, directory.Marks, directory.HasServed);
+        if (missing is not null && ((snapshot.Signature == 0 && directory.Logs.Count == 0) || !(options.RecoverToGap || report.IsForced)))
+            throw missing;
+        if (LogChain.Doubt(snapshot, directory.Logs) is { } doubt)
+            report.Doubt(doubt);
         List<HeadedFile> logs = NeededLogs(directory, snapshot);
         var progress = new RecoveryProgress(environment, snapshot.Length + logs.Sum(log => log.Length));
-        bool whole = SnapshotLoader.Load(engine, environment.Files, snapshot, report, progress, cancel);
+        bool whole = Load(snapshot, progress);
         var replay = new LogReplay(engine, environment.Files, snapshot.Clock, report, progress);
         ReplayedLog? last = ReplayChain(logs, replay);
+        if (missing is not null && !EndsAtGap(missing, logs, logs.Count, replay.Clock, replay.LastTimestamp))
+            report.Damage(missing);
         replay.Finish();
         FinishEngine(snapshot.Path);
         progress.Done();
@@ -41,9 +48,12 @@ internal sealed class DirectoryRecovery(Engine engine, StorageOptions options, S
             clock = clock.With(self, clock[self] + 1);
         }
         SetAsideRejected(directory, clock);
-        return new RecoveredState(clock, snapshot.Header.Instance, snapshot)
+        HeadedFile[] kept = [.. directory.Snapshots.Concat(directory.Logs).Where(file => file.Signature <= clock.Signature && !setAside.Exists(aside => aside.Path == file.Path))];
+        return new RecoveredState(clock, snapshot.Header.Instance, snapshot.IsLog ? null : snapshot)
         {
-            PreviousLog = directory.Logs.LastOrDefault(log => log.Clock.CompareTo(clock) == VClockOrder.Before && !setAside.Exists(aside => aside.Path == log.Path))?.Clock,
+            PreviousLog = last is null ? null : LogBefore(last, clock),
+            Lines = kept.MaxBy(file => (file.Signature, file.IsLog))?.Origin.Lines ?? HistoryLines.Unknown,
+            HasLog = kept.Any(file => file.IsLog) && missing is null,
             Unfinished = last is { End.IsFinished: false } ? last : null,
             LogBytes = logs.Sum(log => log.Length),
             Leftovers = directory.Leftovers,
@@ -52,19 +62,36 @@ internal sealed class DirectoryRecovery(Engine engine, StorageOptions options, S
         };
     }
 
+    /// <summary>The log that ended with a state; null when none did, because files are missing.</summary>
+    private static FinishedLog? LogBefore(ReplayedLog last, VClock clock)
+    {
+        HeadedFile log = last.Log;
+        if (log.Clock.Equals(clock)) // without rows: it makes room for the next one
+            return log.Header.PrevVClock is { } previous ? new FinishedLog(previous, log.Origin.PreviousLength) : null;
+        return last.Reached.Equals(clock) ? new FinishedLog(log.Clock, last.End.IsFinished ? log.Length : last.End.ValidBytes + BlockFormat.EofMarker.Length) : null;
+    }
+
+    /// <summary>The rows of the newest snapshot. A new instance's are the same for all: its first log alone gives them. True when nothing had to be skipped.</summary>
+    private bool Load(HeadedFile snapshot, RecoveryProgress progress)
+    {
+        if (!snapshot.IsLog)
+            return SnapshotLoader.Load(engine, environment.Files, snapshot, report, progress, cancel);
+        Bootstrap.Load(engine, snapshot.Header.Instance, snapshot.Origin.Replicaset!.Value);
+        needsCheckpoint = true;
+        return true;
+    }
+
     /// <summary>R2: from the last log that begins at or before the snapshot.</summary>
     private List<HeadedFile> NeededLogs(InstanceDirectory directory, HeadedFile snapshot)
     {
         List<HeadedFile> logs = [.. directory.Logs];
-        int first = logs.FindLastIndex(log => log.Clock.CompareTo(snapshot.Clock) is VClockOrder.Before or VClockOrder.Equal);
+        int first = LogChain.FirstNeeded(logs, snapshot.Clock);
         if (first >= 0)
             return logs[first..];
         if (logs.Count > 0)
         {
-            var gap = new CorruptionException(
-                DamageKinds.VClockGap, logs[0].Path, -1, $"a log that begins at or before {snapshot.Clock} of {Name(snapshot)}", $"{logs[0].Clock} as the first",
-                "bring the logs between from a backup, or start with --recover-to-gap, which ends at the hole");
-            if (!EndsAtGap(gap, logs, 0, snapshot.Clock, 0))
+            CorruptionException gap = LogChain.LateBeginning(snapshot, logs[0]);
+            if (snapshot.Signature == 0 || !EndsAtGap(gap, logs, 0, snapshot.Clock, 0))
                 report.Damage(gap);
             else
                 return [];
@@ -78,7 +105,7 @@ internal sealed class DirectoryRecovery(Engine engine, StorageOptions options, S
         for (int i = 0; i < logs.Count; i++)
         {
             HeadedFile log = logs[i];
-            if (last is not null && Hole(last, log, replay.Clock) is { } hole)
+            if (last is not null && LogChain.Breaks(last.Log, last.Reached, log, replay.Clock).FirstOrDefault() is { } hole)
             {
                 if (EndsAtGap(hole, logs, i, replay.Clock, replay.LastTimestamp))
                     break;
@@ -89,25 +116,13 @@ internal sealed class DirectoryRecovery(Engine engine, StorageOptions options, S
         return last;
     }
 
-    private CorruptionException? Hole(ReplayedLog before, HeadedFile log, VClock reached)
-    {
-        const string Hint = "bring the missing or newer file from a backup, or start with --recover-to-gap, which ends at the hole, or with --force-recovery, which passes over it";
-        if (log.Header.PrevVClock is { } previous && !previous.Equals(before.Log.Clock))
-            return new CorruptionException(DamageKinds.VClockGap, log.Path, -1, $"PrevVClock {before.Log.Clock}, where {Name(before.Log)} begins", previous.ToString(), Hint);
-        if (log.Clock.Equals(before.Reached))
-            return null;
-        VClockOrder order = log.Clock.CompareTo(reached);
-        string kind = order is VClockOrder.Before or VClockOrder.Equal ? DamageKinds.VClockGap : DamageKinds.HoleBetweenFiles;
-        return new CorruptionException(kind, log.Path, -1, $"a log that begins at {before.Reached}, where {Name(before.Log)} ends", log.Clock.ToString(), Hint);
-    }
-
     /// <summary>R4: leaves out the logs from a hole on. False when that was not asked for.</summary>
     private bool EndsAtGap(CorruptionException hole, List<HeadedFile> logs, int from, VClock reached, double time)
     {
         if (!options.RecoverToGap)
             return false;
         string when = time > 0 ? DateTimeOffset.FromUnixTimeMilliseconds((long)(time * 1000)).ToString("yyyy-MM-dd HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture) : "unknown time";
-        report.Remark($"recovery ended at a gap: LSN {reached.Signature} {reached}, {when}; {hole.Message}");
+        report.Gap($"recovery ended at a gap: LSN {reached.Signature} {reached}, {when}; {hole.Message}");
         setAside.AddRange(logs.Skip(from).Select(log => (log.Path, Recovery.SetAside.BeyondGap)));
         needsCheckpoint = true;
         return true;
@@ -136,6 +151,4 @@ internal sealed class DirectoryRecovery(Engine engine, StorageOptions options, S
             throw new CorruptionException(DamageKinds.ApplyError, path, -1, refused.Expected, refused.Found, "the files hold rows that contradict each other: take them from a backup or a replica");
         }
     }
-
-    private static string Name(HeadedFile file) => Path.GetFileName(file.Path);
 }

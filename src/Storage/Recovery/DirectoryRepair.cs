@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Storage.Files;
+using Picodata.Storage.Log;
 
 namespace Picodata.Storage.Recovery;
 
@@ -17,6 +18,8 @@ internal static class DirectoryRepair
             FinishLog(files, log, environment.Log);
         foreach (string leftover in state.Leftovers)
             files.Delete(leftover);
+        if (!state.HasLog || state.SetAside.Count > 0)
+            NewestLogMark.Remove(files, options.Directory, above: state.Clock.Signature);
         foreach ((string path, string ending) in state.SetAside)
         {
             files.Rename(path, path + ending);

@@ -1,14 +1,32 @@
-using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Storage.Files;
+using Picodata.Storage.Log;
 
 namespace Picodata.Storage.Recovery;
 
 /// <summary>A snapshot or log of the directory whose header could be read.</summary>
-/// <param name="Length">Bytes when the directory was listed.</param>
-internal sealed record HeadedFile(string Path, LogHeader Header, long Length)
+internal sealed class HeadedFile(string path, LogHeader header, long length)
 {
-    public VClock Clock => Header.VClock;
+    public string Path => path;
+
+    public LogHeader Header => header;
+
+    /// <summary>Bytes when the directory was listed.</summary>
+    public long Length => length;
+
+    public VClock Clock => header.VClock;
+
+    /// <summary>Rows before it, as in its name.</summary>
+    public long Signature { get; } = header.VClock.Signature;
+
+    public FileOrigin Origin { get; } = FileOrigin.Of(header);
+
+    public string Name => System.IO.Path.GetFileName(path);
+
+    public bool IsLog => header.Kind == LogFileKind.Xlog;
+
+    /// <summary>The order of a history; a snapshot comes before the log that begins with it.</summary>
+    public bool IsBefore(HeadedFile other) => Signature < other.Signature || (Signature == other.Signature && !IsLog && other.IsLog);
 }
 
 /// <summary>
@@ -16,7 +34,8 @@ internal sealed record HeadedFile(string Path, LogHeader Header, long Length)
 ///
 /// D1 Only names of 20 digits and an extension count; other numbers are refused, other names are none of ours.
 /// D2 Every header must be readable, fit its name, and carry the UUID of the newest snapshot. Forced, a file that does not is left out and listed.
-/// D3 Files of one kind must have clocks that grow with their names.
+/// D3 All files must be of one history (<see cref="DirectoryHistory"/>). Forced, those of one that can be started stay.
+/// D4 A new instance makes its log before its snapshot: the first log alone is an instance whose beginning was cut off, or copied. What its header tells gives the snapshot.
 /// </summary>
 internal sealed class InstanceDirectory
 {
@@ -26,6 +45,7 @@ internal sealed class InstanceDirectory
     private readonly List<HeadedFile> logs = [];
     private readonly List<string> leftovers = [];
     private readonly List<string> rejected = [];
+    private readonly List<long> marks = [];
 
     private InstanceDirectory(IFileSystem files, string path, RecoveryReport report)
     {
@@ -51,20 +71,29 @@ internal sealed class InstanceDirectory
     /// <summary>Names that tell that an instance has lived here, when there is no snapshot.</summary>
     public string? Trace { get; private set; }
 
+    /// <summary>Numbers of logs that were the newest (<see cref="NewestLogMark"/>); ascending.</summary>
+    public IReadOnlyList<long> Marks => marks;
+
+    /// <summary>An instance has run here, as its identity tells, and did not get the rows from another one since: earlier releases left a log then.</summary>
+    public bool HasServed { get; private set; }
+
     /// <summary>Lists a directory and reads all headers.</summary>
     public static InstanceDirectory Read(IFileSystem files, string path, RecoveryReport report)
     {
         var directory = new InstanceDirectory(files, path, report);
-        foreach (FileEntry entry in files.List(path).Where(entry => !entry.IsDirectory))
-            directory.Add(entry);
-        directory.CheckOrder(directory.snapshots);
-        directory.CheckOrder(directory.logs);
+        FileEntry[] entries = [.. files.List(path).Where(entry => !entry.IsDirectory)];
+        bool isJoining = entries.Any(entry => entry.Name == InstanceData.JoinFile), isReplaced = entries.Any(entry => ReceivedSnapshot.IsSuperseded(entry.Name));
+        directory.HasServed = !isJoining && !isReplaced && entries.Any(entry => entry.Name == InstanceData.IdentityFile);
+        foreach (FileEntry entry in entries)
+            directory.Add(entry, isJoining);
         return directory;
     }
 
     /// <summary>The newest snapshot; null in an empty directory. Throws NO_SNAPSHOT where there are traces of an instance without one.</summary>
     public HeadedFile? NewestSnapshot()
     {
+        if (snapshots.Count == 0 && logs is [{ Signature: 0, Origin.Replicaset: not null } first] && rejected.Count == 0)
+            return first;
         if (snapshots.Count == 0 && (Trace ?? rejected.FirstOrDefault()) is { } trace)
         {
             throw new CorruptionException(
@@ -76,25 +105,43 @@ internal sealed class InstanceDirectory
         {
             RejectForeign(snapshots, newest.Header.Instance);
             RejectForeign(logs, newest.Header.Instance);
+            RejectOtherHistories();
         }
-        return newest;
+        return snapshots.LastOrDefault();
     }
 
-    private void Add(FileEntry entry)
+    /// <summary>D3.</summary>
+    private void RejectOtherHistories()
+    {
+        var check = new DirectoryHistory(files, this);
+        if (check.FindFork() is not { } fork)
+            return;
+        IReadOnlyList<HistoryPart> parts = check.Parts();
+        report.Damage(fork.ToException(parts));
+        HistoryPart kept = parts.FirstOrDefault(part => part.IsWhole) ?? parts[0];
+        rejected.AddRange(snapshots.Concat(logs).Except(kept.Files).Select(other => other.Path));
+        snapshots.RemoveAll(file => !kept.Files.Contains(file));
+        logs.RemoveAll(file => !kept.Files.Contains(file));
+    }
+
+    private void Add(FileEntry entry, bool isJoining)
     {
         string path = System.IO.Path.Combine(Path, entry.Name);
         if (entry.Name.EndsWith(LogFileName.InProgress, StringComparison.Ordinal))
         {
             string finished = entry.Name[..^LogFileName.InProgress.Length];
-            if (LogFileName.TryParse(finished, out LogFileKind made, out long at, out _))
+            if (LogFileName.TryParse(finished, out _, out long at, out _))
             {
                 leftovers.Add(path);
-                if (made == LogFileKind.Xlog || at > 0)
+                if (at > 0)
                     Trace ??= path;
             }
             return;
         }
-        if (entry.Name.EndsWith(".vylog", StringComparison.Ordinal) || entry.Name.EndsWith(SetAside.Corrupted, StringComparison.Ordinal) || entry.Name.EndsWith(SetAside.BeyondGap, StringComparison.Ordinal))
+        bool isMark = NewestLogMark.TryParse(entry.Name, out long mark);
+        if (isMark)
+            marks.Add(mark);
+        if (isMark || entry.Name.EndsWith(".vylog", StringComparison.Ordinal) || (LogFileName.IsIn(entry.Name) && !(isJoining && ReceivedSnapshot.IsSuperseded(entry.Name))))
             Trace ??= path;
         if (!LogFileName.TryParse(entry.Name, out LogFileKind kind, out long signature, out bool isCanonical))
             return;
@@ -115,25 +162,13 @@ internal sealed class InstanceDirectory
         }
     }
 
-    private void CheckOrder(List<HeadedFile> list)
-    {
-        for (int i = list.Count - 1; i > 0; i--)
-        {
-            HeadedFile before = list[i - 1], after = list[i];
-            if (before.Clock.CompareTo(after.Clock) == VClockOrder.Before)
-                continue;
-            Reject(before.Path, new CorruptionException(
-                DamageKinds.BadFileName, before.Path, -1, $"a clock before {after.Clock} of {System.IO.Path.GetFileName(after.Path)}", before.Clock.ToString(), "the files come from different histories: keep those of one of them"));
-            list.RemoveAt(i - 1);
-        }
-    }
-
     private void RejectForeign(List<HeadedFile> list, Guid instance)
     {
         foreach (HeadedFile foreign in list.Where(file => file.Header.Instance != instance).ToList())
         {
             Reject(foreign.Path, new CorruptionException(
-                DamageKinds.UuidMismatch, foreign.Path, -1, $"instance {instance} as in the newest snapshot", foreign.Header.Instance.ToString(), "the file belongs to another instance: move it away"));
+                DamageKinds.UuidMismatch, foreign.Path, -1, $"instance {instance} as in the newest snapshot", foreign.Header.Instance.ToString(),
+                "files of two instances are here. If one directory was copied onto another, the newest snapshot may be of either: copy it again with `rsync -a --delete`. If this file alone has strayed, move it away"));
             list.Remove(foreign);
         }
     }

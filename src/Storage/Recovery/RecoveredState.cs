@@ -1,4 +1,5 @@
 using Picodata.Storage.Files;
+using Picodata.Storage.Log;
 
 namespace Picodata.Storage.Recovery;
 
@@ -8,8 +9,14 @@ namespace Picodata.Storage.Recovery;
 /// <param name="Snapshot">The snapshot that was loaded; null for a new directory.</param>
 internal sealed record RecoveredState(VClock Clock, Guid Instance, HeadedFile? Snapshot)
 {
-    /// <summary>VClock of the log before the next one, or null.</summary>
-    public VClock? PreviousLog { get; init; }
+    /// <summary>The log before the next one, or null.</summary>
+    public FinishedLog? PreviousLog { get; init; }
+
+    /// <summary>Who wrote the rows until now.</summary>
+    public HistoryLines Lines { get; init; } = HistoryLines.Unknown;
+
+    /// <summary>False when the directory has to get a log at once, so that its next start does not miss one.</summary>
+    public bool HasLog { get; init; }
 
     /// <summary>Bytes of log behind the snapshot.</summary>
     public long LogBytes { get; init; }

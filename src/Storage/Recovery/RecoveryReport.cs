@@ -9,6 +9,7 @@ public sealed class RecoveryReport(bool forced, ILogger log)
 {
     private readonly List<string> skipped = [];
     private readonly List<string> remarks = [];
+    private readonly List<CorruptionException> damages = [];
 
     public bool IsForced { get; } = forced;
 
@@ -18,19 +19,41 @@ public sealed class RecoveryReport(bool forced, ILogger log)
     /// <summary>What was odd but harmless, such as a torn tail.</summary>
     public IReadOnlyList<string> Remarks => remarks;
 
+    /// <summary>True when it was told to go on without rows that were committed here.</summary>
+    public bool HasGivenUp { get; private set; }
+
+    /// <summary>What <see cref="Skipped"/> tells in words.</summary>
+    internal IReadOnlyList<CorruptionException> Damages => damages;
+
     /// <summary>Throws the damage, or lists it when forced.</summary>
     internal void Damage(CorruptionException damage)
     {
         if (!IsForced)
             throw damage;
+        HasGivenUp = true;
         skipped.Add(damage.Message);
+        damages.Add(damage);
         log.LogWarning("skipped: {Damage}", damage.Message);
+    }
+
+    /// <summary>Recovery has ended where a log is missing.</summary>
+    internal void Gap(string text)
+    {
+        HasGivenUp = true;
+        Doubt(text);
     }
 
     internal void Remark(string text)
     {
         remarks.Add(text);
         log.LogInformation("{Remark}", text);
+    }
+
+    /// <summary>A remark about what may be missing.</summary>
+    internal void Doubt(string text)
+    {
+        remarks.Add(text);
+        log.LogWarning("{Remark}", text);
     }
 
     /// <summary>Takes over what a reader recorded about its file, from index <paramref name="from"/> on.</summary>

@@ -50,13 +50,14 @@ internal static class DefinitionReader
             IndexKind kind = ReadKind(reader.ReadString());
             bool isUnique = true;
             bool isFunctional = false;
+            bool nullsAreEqual = false;
             if (fields > 4)
             {
-                ReadIndexOptions(ref reader, ref isUnique, ref isFunctional);
+                ReadIndexOptions(ref reader, ref isUnique, ref isFunctional, ref nullsAreEqual);
             }
 
             List<KeyPart> parts = fields > 5 ? ReadParts(ref reader) : [];
-            return new IndexDef(space, id, name, kind, isUnique || id == 0, parts) { Tuple = tuple.ToArray() };
+            return new IndexDef(space, id, name, kind, isUnique || id == 0, parts) { Tuple = tuple.ToArray(), NullsAreEqual = nullsAreEqual };
         }
         catch (InvalidDataException e)
         {
@@ -68,7 +69,7 @@ internal static class DefinitionReader
     public static bool IsFunctional(IndexDef index)
     {
         var reader = new MsgPackReader(index.Tuple.Span);
-        bool isUnique = true, isFunctional = false;
+        bool isUnique = true, isFunctional = false, nullsAreEqual = false;
         if (reader.ReadArrayHead() > 4)
         {
             for (int i = 0; i < 4; i++)
@@ -76,7 +77,7 @@ internal static class DefinitionReader
                 reader.Skip();
             }
 
-            ReadIndexOptions(ref reader, ref isUnique, ref isFunctional);
+            ReadIndexOptions(ref reader, ref isUnique, ref isFunctional, ref nullsAreEqual);
         }
 
         return isFunctional;
@@ -201,7 +202,7 @@ internal static class DefinitionReader
         return new FieldDef(name ?? throw new InvalidDataException("a field of the format has no name"), type, isNullable, map.ToArray());
     }
 
-    private static void ReadIndexOptions(ref MsgPackReader reader, ref bool isUnique, ref bool isFunctional)
+    private static void ReadIndexOptions(ref MsgPackReader reader, ref bool isUnique, ref bool isFunctional, ref bool nullsAreEqual)
     {
         for (int left = reader.ReadMapHead(); left > 0; left--)
         {
@@ -209,6 +210,10 @@ internal static class DefinitionReader
             if (key == "unique")
             {
                 isUnique = reader.ReadBoolean();
+            }
+            else if (key == "nulls_equal")
+            {
+                nullsAreEqual = reader.ReadBoolean();
             }
             else
             {

@@ -21,6 +21,9 @@ public sealed record KeyPart(int Field, FieldType Type, bool IsNullable = false,
 /// <summary>An index as <c>_index</c> has it. Index 0 is the primary key and always unique.</summary>
 public sealed record IndexDef(uint SpaceId, uint Id, string Name, IndexKind Kind, bool IsUnique, IReadOnlyList<KeyPart> Parts)
 {
+    /// <summary>Keys with NULL conflict as others do: option <c>nulls_equal</c>, which is our own.</summary>
+    public bool NullsAreEqual { get; init; }
+
     /// <summary>The row of <c>_index</c> (MessagePack array).</summary>
     public required ReadOnlyMemory<byte> Tuple { get; init; }
 }
@@ -33,6 +36,9 @@ public sealed record SpaceDef(uint Id, uint Owner, string Name, string Engine, u
 
     /// <summary>True for replica-local spaces (group_id 1).</summary>
     public bool IsLocal { get; init; }
+
+    /// <summary>True for a name that begins with an underscore, unless CREATE TABLE made the space: its fields tell their SQL types then.</summary>
+    public bool IsSystem => Name.StartsWith('_') && (Format.Count == 0 || Format[0].Extra.Span.IndexOf("pg_type"u8) < 0);
 
     /// <summary>True for views (no rows of their own).</summary>
     public bool IsView { get; init; }

@@ -62,6 +62,9 @@ internal sealed partial class Engine : IDisposable
         set => Volatile.Write(ref memoryLimit, value);
     }
 
+    /// <summary>Bytes that system tables may use when users have taken all of <see cref="MemoryLimit"/>: without them nobody could drop a table, or hear of the cluster.</summary>
+    public long SystemMemory { get; init; }
+
     /// <summary>Bytes of rows and indexes in use.</summary>
     public long UsedMemory => Arena.UsedBytes;
 
@@ -79,6 +82,8 @@ internal sealed partial class Engine : IDisposable
     internal RowArena Arena { get; } = new();
 
     internal LockTable Locks { get; } = new();
+
+    internal Certifier Certifier { get; } = new();
 
     /// <summary>What reads of single rows have to wait for.</summary>
     internal KeyLsns KeyLsns { get; } = new();
@@ -195,7 +200,8 @@ internal sealed partial class Engine : IDisposable
                 : new SpaceStatistics(
                     space.Primary?.Count ?? 0,
                     space.State.RowBytes,
-                    space.Indexes.Sum(index => (index.Tree?.NodeCount ?? 0) * RowTree.NodeSize));
+                    space.Indexes.Sum(index => (index.Tree?.NodeCount ?? 0) * RowTree.NodeSize),
+                    space.State.Writes);
         }
     }
 
@@ -268,8 +274,10 @@ internal sealed partial class Engine : IDisposable
     }
 
     /// <summary>Throws 53200 when a row of this length does not fit any more, 54000 when it is too long.</summary>
-    internal void CheckRoom(int length)
+    internal void CheckRoom(uint spaceId, int length)
     {
+        bool isSystem = spaceId < SystemSpaces.FirstUserSpace;
+        long limit = isSystem ? MemoryLimit + Math.Min(SystemMemory, long.MaxValue - MemoryLimit) : MemoryLimit;
         if (length > maxTupleSize)
         {
             throw new DbException(
@@ -278,19 +286,19 @@ internal sealed partial class Engine : IDisposable
                 hint: "memtx.max_tuple_size sets the limit");
         }
 
-        if (Arena.UsedBytes + RowArena.BlockSize(length) <= MemoryLimit)
+        if (Arena.UsedBytes + RowArena.BlockSize(length) <= limit)
         {
             return;
         }
 
         DrainReleased(int.MaxValue);
         epochs.FreeDropped();
-        if (Arena.UsedBytes + RowArena.BlockSize(length) > MemoryLimit)
+        if (Arena.UsedBytes + RowArena.BlockSize(length) > limit)
         {
             throw new DbException(
                 SqlStates.OutOfMemory,
-                $"out of memory: rows and indexes use {Arena.UsedBytes} bytes of {MemoryLimit}",
-                hint: "delete rows, or raise memtx_memory");
+                $"out of memory: rows and indexes use {Arena.UsedBytes} bytes of {limit}",
+                hint: isSystem ? "delete rows, or raise memtx_memory; for system tables --memtx-system-memory" : "delete rows, or raise memtx_memory");
         }
     }
 

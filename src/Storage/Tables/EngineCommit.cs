@@ -215,6 +215,7 @@ internal sealed unsafe partial class Engine
         }
 
         space.State.RowBytes += RowArena.BlockSize(RowArena.Length(row));
+        space.State.Writes++;
         SpaceIndex[] indexes = space.Indexes;
         for (int i = 1; i < indexes.Length; i++)
         {
@@ -291,6 +292,7 @@ internal sealed unsafe partial class Engine
             return 0;
         }
 
+        space.State.Writes++;
         space.State.RowBytes -= RowArena.BlockSize(RowArena.Length(old));
         SpaceIndex[] indexes = space.Indexes;
         for (int i = 1; i < indexes.Length; i++)

@@ -185,7 +185,7 @@ internal sealed unsafe partial class Engine
 
         // what a replicaset writes about itself is nothing that statements are planned with
         bool isOwn = space.Id == SystemSpaces.Schema && (TakeNews(row.Tuple.Span) || GlobalRows.IsOwnKey(row.Key.IsEmpty ? row.Tuple.Span : row.Key.Span));
-        if (space.Def.Name.StartsWith('_') && space.Id != SystemSpaces.SequenceData && !isOwn)
+        if (space.Def.IsSystem && space.Id != SystemSpaces.SequenceData && !isOwn)
         {
             Volatile.Write(ref foreignCatalogChanges, foreignCatalogChanges + 1);
         }

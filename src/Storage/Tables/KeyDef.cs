@@ -34,12 +34,16 @@ internal sealed unsafe class KeyDef
     private readonly Part[] parts;
     private readonly bool integerFirst;
 
+    /// <summary>Of integers: no value has the same (K1, K2).</summary>
+    private readonly ulong hintOfNull;
+
     private KeyDef(Part[] parts, int own, bool isUnique)
     {
         this.parts = parts;
         Own = own;
         IsUnique = isUnique;
         integerFirst = parts[0].Kind == PartKind.Integer && parts[0].Path is null;
+        hintOfNull = parts[0].Descending ? ulong.MaxValue : 0;
         LeadsRow = true;
         for (int i = 0; i < parts.Length; i++)
         {
@@ -58,6 +62,8 @@ internal sealed unsafe class KeyDef
 
     /// <summary>True when the own parts without NULL may occur once only.</summary>
     public bool IsUnique { get; }
+
+    private bool NullsAreEqual { get; init; }
 
     /// <summary>True when the key is the beginning of the row, so that a key is a (short) row and the reverse.</summary>
     public bool LeadsRow { get; }
@@ -88,11 +94,11 @@ internal sealed unsafe class KeyDef
             }
         }
 
-        return new KeyDef([.. parts], index.Parts.Count, index.IsUnique || index.Id == 0);
+        return new KeyDef([.. parts], index.Parts.Count, index.IsUnique || index.Id == 0) { NullsAreEqual = index.NullsAreEqual };
     }
 
     /// <summary>True when trees of both definitions hold the same rows in the same order.</summary>
-    public bool OrdersAs(KeyDef other) => IsUnique == other.IsUnique && Own == other.Own && parts.AsSpan().SequenceEqual(other.parts);
+    public bool OrdersAs(KeyDef other) => IsUnique == other.IsUnique && NullsAreEqual == other.NullsAreEqual && Own == other.Own && parts.AsSpan().SequenceEqual(other.parts);
 
     public Probe ProbeRow(byte* tuple, int count) =>
         new() { Bytes = tuple, Parts = count, Hint = count == 0 ? 0 : HintOf(tuple) };
@@ -124,14 +130,20 @@ internal sealed unsafe class KeyDef
     }
 
     /// <summary>Order of the probe against a row with the same hint.</summary>
-    public int CompareBehindHint(in Probe probe, nint row) => probe.IsKey
-        ? CompareKey(probe.Bytes, probe.Parts, RowArena.Data(row))
-        : CompareRows(probe.Bytes, RowArena.Data(row), probe.Parts);
+    /// <remarks>What the hint says for certain is not looked up in the rows: many rows with NULL in a field far behind would cost a walk to it each.</remarks>
+    public int CompareBehindHint(in Probe probe, nint row)
+    {
+        int known = IsExact(probe.Hint) || (integerFirst && probe.Hint == hintOfNull) ? 1 : 0;
+        return probe.IsKey
+            ? CompareKey(probe.Bytes, probe.Parts, RowArena.Data(row), known)
+            : CompareRows(probe.Bytes, RowArena.Data(row), probe.Parts, known);
+    }
 
     /// <summary>Order of two rows by the first <paramref name="count"/> parts.</summary>
-    public int CompareRows(byte* a, byte* b, int count)
+    /// <param name="known">So many of them are known to be equal.</param>
+    public int CompareRows(byte* a, byte* b, int count, int known = 0)
     {
-        for (int i = 0; i < count; i++)
+        for (int i = known; i < count; i++)
         {
             ref readonly Part part = ref parts[i];
             int order = CompareValues(in part, FieldOf(a, in part), FieldOf(b, in part));
@@ -144,12 +156,12 @@ internal sealed unsafe class KeyDef
         return 0;
     }
 
-    /// <summary>True when one of the own parts is NULL: such keys never conflict.</summary>
+    /// <summary>True when one of the own parts is a NULL that differs from all others: such keys never conflict.</summary>
     public bool HasNull(byte* tuple)
     {
         for (int i = 0; i < Own; i++)
         {
-            if (parts[i].IsNullable && IsNull(FieldOf(tuple, in parts[i])))
+            if (parts[i].IsNullable && !NullsAreEqual && IsNull(FieldOf(tuple, in parts[i])))
             {
                 return true;
             }
@@ -267,12 +279,12 @@ internal sealed unsafe class KeyDef
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool IsExact(ulong hint) => integerFirst && hint - 2 < ulong.MaxValue - 3;
 
-    private int CompareKey(byte* value, int count, byte* tuple)
+    public int CompareKey(byte* value, int count, byte* tuple, int known)
     {
         for (int i = 0; i < count; i++)
         {
             ref readonly Part part = ref parts[i];
-            int order = CompareValues(in part, value, FieldOf(tuple, in part));
+            int order = i < known ? 0 : CompareValues(in part, value, FieldOf(tuple, in part));
             if (order != 0)
             {
                 return order;

@@ -78,6 +78,11 @@ internal sealed unsafe class MergedCursor : IndexCursor
         return true;
     }
 
+    /// <summary>The part of the index that the cursor has gone over; null when it was never moved.</summary>
+    public ScannedRange? Scanned() => state == State.New
+        ? null
+        : new ScannedRange(key, new KeyRange(from, fromInclusive, to, toInclusive), state == State.Ended ? null : Current.ToArray(), descending);
+
     private static byte[] CopyOf(ReadOnlyMemory<byte> bound, KeyDef key)
     {
         if (bound.IsEmpty || key.CheckKey(bound.Span) == 0)

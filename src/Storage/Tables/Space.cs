@@ -33,6 +33,9 @@ internal sealed class SpaceState(uint id)
     /// <summary>Bytes of committed rows.</summary>
     public long RowBytes { get; set; }
 
+    /// <summary>Rows that commits have put or deleted since the start.</summary>
+    public long Writes { get; set; }
+
     public TableLock Lock { get; } = new();
 }
 

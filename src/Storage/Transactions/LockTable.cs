@@ -6,8 +6,8 @@ namespace Picodata.Storage;
 /// <summary>
 /// Locks of rows, unique keys and tables. All calls under the gate.
 ///
-/// L1 A row lock has one owner; who waits is served in order of arrival, and gets the lock handed over: when its task completes it
-///    is the owner. L2 A transaction waits for at most one lock at a time. L3 The waiter whose request would close a circle gets 40P01
+/// L1 The modes in which a row lock is held go together; who waits is served in order of arrival as soon as its mode does, and gets the lock handed over: when its task completes it
+///    holds it. L2 A transaction waits for at most one lock at a time. L3 The waiter whose request would close a circle gets 40P01
 ///    at once and does not wait; so there is never a circle among waiters.
 /// </summary>
 internal sealed class LockTable
@@ -25,23 +25,12 @@ internal sealed class LockTable
     }
 
     /// <summary>Takes a row lock; the task to wait for, or null when the lock is held.</summary>
-    public Task? AcquireRow(Transaction transaction, in LockKey key)
+    public Task? AcquireRow(Transaction transaction, in LockKey key, RowLockMode mode)
     {
-        ref RowLock slot = ref CollectionsMarshal.GetValueRefOrAddDefault(rows, key, out bool exists);
-        if (!exists)
-        {
-            slot.Owner = transaction;
-            transaction.HeldRows.Add(key);
-            return null;
-        }
-
-        if (ReferenceEquals(slot.Owner, transaction))
-        {
-            return null;
-        }
-
-        slot.Waiters ??= [];
-        return Enqueue(new LockWait(transaction, key, null, null, default), slot.Waiters);
+        ref RowLock slot = ref CollectionsMarshal.GetValueRefOrAddDefault(rows, key, out _);
+        return slot.ModeOf(transaction) >= mode || TryGrant(ref slot, in key, transaction, mode)
+            ? null
+            : Enqueue(new LockWait(transaction, key, null, null, default) { RowMode = mode }, slot.Waiters ??= []);
     }
 
     /// <summary>Takes a table lock; the task to wait for, or null when the lock is held.</summary>
@@ -90,12 +79,15 @@ internal sealed class LockTable
     public void ReleaseAll(Transaction transaction)
     {
         StopWaiting(transaction);
-        foreach (ref readonly LockKey key in CollectionsMarshal.AsSpan(transaction.HeldRows))
+        foreach (ref readonly LockKey key in transaction.CommittedDeletions)
         {
-            ReleaseRow(in key);
+            foreach (LockWait wait in CollectionsMarshal.AsSpan(rows.GetValueOrDefault(key).Waiters))
+            {
+                wait.Transaction.NoteDeletedMeanwhile(key);
+            }
         }
 
-        transaction.HeldRows.Clear();
+        ReleaseRows(transaction, kept: 0);
         foreach ((SpaceState space, int modes) in transaction.HeldTables)
         {
             space.Lock.Remove(modes);
@@ -113,6 +105,53 @@ internal sealed class LockTable
         }
     }
 
+    /// <summary>Takes back all but the first entries of <see cref="Transaction.HeldRows"/>. The transaction does not wait.</summary>
+    public void ReleaseRows(Transaction transaction, int kept)
+    {
+        List<HeldRow> held = transaction.HeldRows;
+
+        // waiters are looked at when the last step is undone, so that they are served in their order
+        List<LockKey>? wanted = null;
+        for (int i = held.Count - 1; i >= kept; i--)
+        {
+            (LockKey key, RowLockMode before, _) = held[i];
+            ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(rows, key);
+            slot.Set(transaction, before);
+            if (slot.Waiters is { Count: > 0 })
+            {
+                (wanted ??= []).Add(key);
+            }
+            else if (slot.IsFree)
+            {
+                rows.Remove(key);
+            }
+        }
+
+        held.RemoveRange(kept, held.Count - kept);
+        wanted?.ForEach(GrantRow);
+    }
+
+    /// <summary>Weakens the table locks of a transaction that does not wait.</summary>
+    /// <param name="kept">Masks of the modes that stay, in the order of <see cref="Transaction.HeldTables"/>; none of tables behind them.</param>
+    /// <param name="keepsShared">Every table stays locked in Shared mode at least.</param>
+    public static void ReleaseTables(Transaction transaction, int[] kept, bool keepsShared)
+    {
+        for (int i = 0; i < transaction.HeldTables.Count; i++)
+        {
+            (SpaceState space, int modes) = transaction.HeldTables[i];
+            int staying = i < kept.Length ? kept[i] : 0;
+            space.Lock.Remove(modes & ~staying);
+            transaction.HeldTables[i] = (space, modes & staying);
+            if (staying == 0 && keepsShared)
+            {
+                space.Lock.Add(TableLockMode.Shared);
+                transaction.AddTableMode(space, TableLockMode.Shared);
+            }
+
+            GrantTable(space.Lock);
+        }
+    }
+
     private static bool IsBehindWaiters(TableLock table, TableLockMode mode)
     {
         int conflicts = TableLock.ConflictsOf(mode);
@@ -127,21 +166,33 @@ internal sealed class LockTable
         return false;
     }
 
-    private void ReleaseRow(in LockKey key)
+    private static bool TryGrant(ref RowLock slot, in LockKey key, Transaction transaction, RowLockMode mode)
     {
-        ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(rows, key);
-        if (slot.Waiters is not { Count: > 0 })
+        if (!slot.CanGrant(transaction, mode))
         {
-            rows.Remove(key);
-            return;
+            return false;
         }
 
-        LockWait next = slot.Waiters[0];
-        slot.Waiters.RemoveAt(0);
-        slot.Owner = next.Transaction;
-        next.Transaction.HeldRows.Add(key);
-        next.Transaction.Waiting = null;
-        next.Source.TrySetResult();
+        RowLockMode before = slot.ModeOf(transaction);
+        transaction.HeldRows.Add(new HeldRow(key, before, transaction.WriteCount));
+        slot.Set(transaction, mode > before ? mode : before);
+        return true;
+    }
+
+    private void GrantRow(LockKey key)
+    {
+        ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(rows, key);
+        List<LockWait> waiters = slot.Waiters!;
+        for (int i = 0; i < waiters.Count; i++)
+        {
+            LockWait next = waiters[i];
+            if (TryGrant(ref slot, in key, next.Transaction, next.RowMode))
+            {
+                waiters.RemoveAt(i--);
+                next.Transaction.Waiting = null;
+                next.Source.TrySetResult();
+            }
+        }
     }
 
     private static void GrantTable(TableLock table)
@@ -167,7 +218,7 @@ internal sealed class LockTable
         Transaction transaction = wait.Transaction;
         if (transaction.Waiting is { } old)
         {
-            if (ReferenceEquals(old.Table, wait.Table) && old.Row == wait.Row && old.Mode == wait.Mode)
+            if (ReferenceEquals(old.Table, wait.Table) && old.Row == wait.Row && old.Mode == wait.Mode && old.RowMode == wait.RowMode)
             {
                 return old.Source.Task;
             }
@@ -220,11 +271,9 @@ internal sealed class LockTable
     {
         if (wait.Table is not { } table)
         {
-            RowLock slot = rows[wait.Row];
-            yield return slot.Owner;
-            foreach (LockWait earlier in slot.Waiters!.TakeWhile(other => !ReferenceEquals(other, wait)))
+            foreach (Transaction holder in rows[wait.Row].BlockersOf(wait.Transaction, wait.RowMode))
             {
-                yield return earlier.Transaction;
+                yield return holder;
             }
 
             yield break;
@@ -244,11 +293,5 @@ internal sealed class LockTable
         {
             yield return earlier.Transaction;
         }
-    }
-
-    private struct RowLock
-    {
-        public Transaction Owner;
-        public List<LockWait>? Waiters;
     }
 }

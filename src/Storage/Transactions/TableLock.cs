@@ -59,6 +59,8 @@ internal sealed class LockWait(Transaction transaction, LockKey row, TableLock? 
 
     public TableLockMode Mode { get; } = mode;
 
+    public RowLockMode RowMode { get; init; }
+
     /// <summary>Completes when the lock has been given to the transaction.</summary>
     public TaskCompletionSource Source { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -66,6 +66,7 @@ public sealed unsafe partial class Transaction : IDisposable
     private long ownRestsOn;
     private long firstGeneration = -1;
     private bool isOver;
+    private bool isCommitted;
 
     internal Transaction(Engine engine, IsolationLevel isolation, bool readOnly)
     {
@@ -140,11 +141,16 @@ public sealed unsafe partial class Transaction : IDisposable
         EnsureView();
     }
 
-    public void EndStatement() => FinishStatement();
+    public void EndStatement()
+    {
+        FinishStatement();
+        (deletedMeanwhile, statementDeletions) = (null, deletions?.Count ?? 0);
+    }
 
     public void RollbackStatement()
     {
         RollbackTo(statementStart);
+        ForgetDeletions(statementDeletions);
         FinishStatement();
     }
 
@@ -173,6 +179,7 @@ public sealed unsafe partial class Transaction : IDisposable
             }
             else
             {
+                ReadsOf(space)?.Add(new ScannedRange(def, KeyRange.Prefix(key.ToArray())));
                 NoteRead(space.State);
             }
 
@@ -199,12 +206,12 @@ public sealed unsafe partial class Transaction : IDisposable
         nint touched = overlay?.RootFor(0, Statement) ?? 0;
         if (touched == 0)
         {
-            return new MergedCursor(index.Key!, View.RootOf(index.Tree!), in range, descending);
+            return NoteScan(space, new MergedCursor(index.Key!, View.RootOf(index.Tree!), in range, descending));
         }
 
         nint own = position == 0 ? touched : overlay!.RootFor(position, Statement);
-        return new MergedCursor(
-            index.Key!, View.RootOf(index.Tree!), own, space.Primary!.Key, position == 0 ? 0 : touched, in range, descending);
+        return NoteScan(space, new MergedCursor(
+            index.Key!, View.RootOf(index.Tree!), own, space.Primary!.Key, position == 0 ? 0 : touched, in range, descending));
     }
 
     /// <summary>Rows of the table as this statement sees them; O(1) where there is no overlay. For the planner: cheap estimates are enough.</summary>
@@ -217,12 +224,13 @@ public sealed unsafe partial class Transaction : IDisposable
             : committed;
     }
 
-    /// <summary>A number for <see cref="RollbackTo"/>; savepoints nest by position.</summary>
+    /// <summary>A number for <see cref="RollbackTo(int)"/>; savepoints nest by position.</summary>
     public int Savepoint() => journal.Count;
 
     public void RollbackTo(int savepoint)
     {
         CheckNotOver();
+        EndScans();
         for (int i = journal.Count - 1; i >= savepoint; i--)
         {
             TakeBack(journal[i]);
@@ -248,6 +256,11 @@ public sealed unsafe partial class Transaction : IDisposable
     /// <summary>Frees the locks that <see cref="CommitKeepingLocks"/> left.</summary>
     public void ReleaseLocks()
     {
+        if (isOver)
+        {
+            NoteCommitted(isKnown: true);
+        }
+
         if (isOver && HolderIndex >= 0)
         {
             lock (engine.Gate)
@@ -263,15 +276,30 @@ public sealed unsafe partial class Transaction : IDisposable
         bool applied = false;
         try
         {
-            if (journal.Count == 0)
+            if (journal.Count == 0 && readWriteSet is null)
             {
+                isCommitted = true;
                 return 0;
             }
 
+            CompleteReadWriteSet();
             lock (engine.Gate)
             {
-                CheckStillValid();
-                long lsn = engine.Commit(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(journal));
+                Certify(isPart: false);
+                long lsn = 0;
+                if (journal.Count > 0)
+                {
+                    CheckStillValid();
+                    lsn = engine.Commit(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(journal));
+                }
+
+                // a part that has only read shows nowhere yet: its reads are guarded until the locks go
+                if (!keepsLocks || readWriteSet is { Writes.Count: > 0 })
+                {
+                    NoteCommitted(isKnown: true);
+                }
+
+                isCommitted = true;
                 applied = true;
                 isOver = true;
                 if (!keepsLocks)
@@ -321,7 +349,7 @@ public sealed unsafe partial class Transaction : IDisposable
         if (view is null)
         {
             CheckNotOver();
-            view = engine.RentView();
+            view = isolation == IsolationLevel.Serializable ? OpenSerializableView() : engine.RentView();
             if (firstGeneration < 0)
             {
                 firstGeneration = view.Generation;
@@ -331,6 +359,7 @@ public sealed unsafe partial class Transaction : IDisposable
 
     private void FinishStatement()
     {
+        EndScans();
         if (isolation == IsolationLevel.ReadCommitted)
         {
             CloseView();
@@ -371,6 +400,7 @@ public sealed unsafe partial class Transaction : IDisposable
     /// <summary>The row of one primary key was read, or that there is none. Any view or gate that it is read by was taken before.</summary>
     private void NoteReadOfKey(Space space, ulong hash)
     {
+        ReadsOf(space)?.Add(hash);
         if (space.State.LastLsn > readLsn)
         {
             readLsn = Math.Max(readLsn, Math.Max(space.State.WholeLsn, engine.KeyLsns.Written(space.Id, hash)));
@@ -386,6 +416,7 @@ public sealed unsafe partial class Transaction : IDisposable
     /// </summary>
     private void NoteReadToWrite(Space space, ulong hash)
     {
+        ReadsOf(space)?.Add(hash);
         if (space.State.LastLsn > readLsn)
         {
             long whole = space.State.WholeLsn;
@@ -460,6 +491,7 @@ public sealed unsafe partial class Transaction : IDisposable
     {
         if (!isOver)
         {
+            ForgetReadWriteSet();
             if (HolderIndex >= 0)
             {
                 lock (engine.Gate)
@@ -471,6 +503,7 @@ public sealed unsafe partial class Transaction : IDisposable
             isOver = true;
         }
 
+        scans = null;
         FreeWrites(rowsWereApplied);
         versions?.FreeRetired();
         CloseView();

@@ -37,6 +37,23 @@ public sealed unsafe partial class Transaction
         }
     }
 
+    /// <summary>Copies of the committed rows that have a key now, whatever the transaction's view shows. None when only the transaction has that index.</summary>
+    public List<byte[]> CommittedRows(IndexDef index, ReadOnlyMemory<byte> key)
+    {
+        var rows = new List<byte[]>();
+        using ReadView now = engine.OpenReadView();
+        if (now.Schema.Space(index.SpaceId)?.Indexes.Any(other => other.Id == index.Id && other.Parts.SequenceEqual(index.Parts)) == true)
+        {
+            using IndexCursor cursor = now.OpenCursor(index.SpaceId, index.Id, KeyRange.Prefix(key), descending: false);
+            while (cursor.MoveNext())
+            {
+                rows.Add(cursor.Current.ToArray());
+            }
+        }
+
+        return rows;
+    }
+
     /// <summary>The order of an index, as this statement sees it.</summary>
     public IndexOrder OrderOf(uint spaceId, uint indexId) => new(IndexToRead(SpaceToRead(spaceId, out _), indexId).Index.Key!);
 

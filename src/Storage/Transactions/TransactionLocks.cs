@@ -5,7 +5,7 @@ namespace Picodata.Storage;
 /// <summary>Locks of a transaction. What is not public is used under the gate by <see cref="LockTable"/>.</summary>
 public sealed unsafe partial class Transaction
 {
-    private List<LockKey>? heldRows;
+    private List<HeldRow>? heldRows;
     private List<(SpaceState Space, int Modes)>? heldTables;
 
     /// <summary>Place in the list of transactions with locks; -1 when it has none.</summary>
@@ -14,7 +14,7 @@ public sealed unsafe partial class Transaction
     /// <summary>Order in which transactions began to hold locks.</summary>
     internal long HolderSequence { get; set; }
 
-    internal List<LockKey> HeldRows => heldRows ??= [];
+    internal List<HeldRow> HeldRows => heldRows ??= [];
 
     internal List<(SpaceState Space, int Modes)> HeldTables => heldTables ??= [];
 
@@ -25,7 +25,7 @@ public sealed unsafe partial class Transaction
     /// Locks a row for writing, or the place of one that does not exist. Done: the lock is held and <see cref="TryGetLatest"/> gives the
     /// version to change, or that there is none (any more). Conflict: in REPEATABLE READ, it is not the version that was seen.
     /// </summary>
-    public WriteResult LockRow(uint spaceId, ReadOnlySpan<byte> primaryKey)
+    public WriteResult LockRow(uint spaceId, ReadOnlySpan<byte> primaryKey, RowLockMode mode = RowLockMode.NoKeyUpdate)
     {
         lock (engine.Gate)
         {
@@ -38,14 +38,14 @@ public sealed unsafe partial class Transaction
             fixed (byte* bytes = primaryKey)
             {
                 byte* first = FullKey(overlay.Space, primaryKey, bytes, out Probe probe);
-                WriteResult result = LockExisting(overlay, first, in probe, isShown: true, out _);
+                WriteResult result = LockExisting(overlay, first, in probe, isShown: true, out _, mode);
                 return result.Outcome == WriteOutcome.Gone ? default : result;
             }
         }
     }
 
     /// <summary>
-    /// <see cref="LockRow(uint, ReadOnlySpan{byte})"/> and <see cref="TryGetLatest(uint, ReadOnlySpan{byte}, out ReadOnlySpan{byte})"/> in one step; Gone
+    /// <see cref="LockRow(uint, ReadOnlySpan{byte}, RowLockMode)"/> and <see cref="TryGetLatest(uint, ReadOnlySpan{byte}, out ReadOnlySpan{byte})"/> in one step; Gone
     /// when there is no row.
     /// </summary>
     /// <param name="spaceId">Table.</param>
@@ -148,6 +148,21 @@ public sealed unsafe partial class Transaction
         }
     }
 
+    /// <summary>Table locks that are held or waited for now. Any thread may ask.</summary>
+    public IReadOnlyList<(uint SpaceId, TableLockMode Mode, bool IsGranted)> TableLocks()
+    {
+        lock (engine.Gate)
+        {
+            List<(uint, TableLockMode, bool)> locks = Waiting is { Space: { } wanted } wait ? [(wanted.Id, wait.Mode, false)] : [];
+            foreach ((SpaceState space, int modes) in HeldTables)
+            {
+                locks.AddRange(Enum.GetValues<TableLockMode>().Where(mode => (modes & TableLock.Bit(mode)) != 0).Select(mode => (space.Id, mode, true)));
+            }
+
+            return locks;
+        }
+    }
+
     /// <summary>Modes that are held on a table, as a mask.</summary>
     internal int TableModes(SpaceState space)
     {
@@ -185,12 +200,12 @@ public sealed unsafe partial class Transaction
     }
 
     /// <summary>Takes the lock of a row or a unique key, unless the whole table is this transaction's.</summary>
-    private Task? LockKey(Space space, uint indexId, ulong hash)
+    private Task? LockKey(Space space, uint indexId, ulong hash, RowLockMode mode = RowLockMode.NoKeyUpdate)
     {
         Register();
         return (TableModes(space.State) & TableLock.Bit(TableLockMode.Exclusive)) != 0
             ? null
-            : engine.Locks.AcquireRow(this, new LockKey(space.Id, indexId, hash));
+            : engine.Locks.AcquireRow(this, new LockKey(space.Id, indexId, hash), mode);
     }
 
     private void Register()
@@ -202,13 +217,13 @@ public sealed unsafe partial class Transaction
     }
 
     /// <summary>Locks the row of a key and finds its newest version; Gone or, in REPEATABLE READ, Conflict when it is not the one that was seen.</summary>
-    private WriteResult LockExisting(SpaceOverlay overlay, byte* firstKeyValue, in Probe probe, bool isShown, out nint row)
+    private WriteResult LockExisting(SpaceOverlay overlay, byte* firstKeyValue, in Probe probe, bool isShown, out nint row, RowLockMode mode = RowLockMode.NoKeyUpdate)
     {
         row = 0;
         Space space = overlay.Space;
         RowTree primary = space.Primary!;
         ulong hash = primary.Key.HashKey(firstKeyValue);
-        if (LockKey(space, 0, hash) is { } wait)
+        if (LockKey(space, 0, hash, mode) is { } wait)
         {
             return MustWait(wait);
         }
@@ -235,7 +250,7 @@ public sealed unsafe partial class Transaction
             NoteReadToWrite(space, hash);
         }
 
-        if (isolation == IsolationLevel.RepeatableRead && RowTree.Find(View.RootOf(primary), primary.Key, in probe) != row)
+        if (isolation != IsolationLevel.ReadCommitted && RowTree.Find(View.RootOf(primary), primary.Key, in probe) != row)
         {
             row = 0;
             return new WriteResult(WriteOutcome.Conflict);

@@ -24,7 +24,7 @@ public sealed unsafe partial class Transaction
         lock (engine.Gate)
         {
             CheckStillValid();
-            record.ForEach(row => engine.CheckRoom(row.Tuple.Length));
+            record.ForEach(row => engine.CheckRoom(SystemSpaces.FirstUserSpace, row.Tuple.Length)); // it stands for users' rows
             number = engine.CommitForeign(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(record));
         }
 

@@ -21,7 +21,7 @@ public sealed unsafe partial class Transaction
     {
         get
         {
-            if (isolation == IsolationLevel.RepeatableRead)
+            if (isolation != IsolationLevel.ReadCommitted)
             {
                 EnsureView();
             }
@@ -403,11 +403,16 @@ public sealed unsafe partial class Transaction
         }
     }
 
+    /// <summary>Reads a copy of its own: the statement that draws the value may hold a row that TryGetLatest or LockRow gave.</summary>
     private bool TryGetSequenceData(uint sequenceId, out long value)
     {
-        bool found = TryGetLatest(SystemSpaces.SequenceData, SequenceKey(sequenceId), out ReadOnlySpan<byte> row);
-        value = found ? SequenceDefinition.ReadValue(row) : 0;
-        return found;
+        lock (engine.Gate)
+        {
+            byte[] row = CopyOfLatest(SystemSpaces.SequenceData, SequenceKey(sequenceId));
+            NoteRead(engine.Catalog.Find(SystemSpaces.SequenceData)!.State);
+            value = row.Length > 0 ? SequenceDefinition.ReadValue(row) : 0;
+            return row.Length > 0;
+        }
     }
 
     private void WriteSequenceData(uint sequenceId, long value, bool exists)

@@ -70,7 +70,7 @@ public sealed unsafe partial class Transaction
             throw new DbException(SqlStates.CannotConnectNow, "the database is not started yet");
         }
 
-        if (isolation == IsolationLevel.RepeatableRead)
+        if (isolation != IsolationLevel.ReadCommitted)
         {
             EnsureView();
         }
@@ -94,7 +94,7 @@ public sealed unsafe partial class Transaction
 
         Space space = overlay.Space;
         space.Format.Check(tuple);
-        engine.CheckRoom(tuple.Length);
+        engine.CheckRoom(spaceId, tuple.Length);
         fixed (byte* data = tuple)
         {
             WriteResult result = LockNewPrimary(overlay, data);
@@ -121,7 +121,7 @@ public sealed unsafe partial class Transaction
 
         Space space = overlay.Space;
         space.Format.Check(newTuple);
-        engine.CheckRoom(newTuple.Length);
+        engine.CheckRoom(spaceId, newTuple.Length);
         fixed (byte* key = oldPrimaryKey, data = newTuple)
         {
             byte* first = FullKey(space, oldPrimaryKey, key, out Probe probe);
@@ -133,6 +133,11 @@ public sealed unsafe partial class Transaction
 
             KeyDef primary = space.Primary!.Key;
             bool keepsKey = primary.CompareRows(RowArena.Data(old), data, primary.Own) == 0;
+            if (!keepsKey && LockKey(space, 0, primary.HashKey(first), RowLockMode.Update) is { } waitForKey)
+            {
+                return MustWait(waitForKey);
+            }
+
             result = keepsKey ? result : LockNewPrimary(overlay, data);
             if (result.Outcome == WriteOutcome.Done)
             {
@@ -163,7 +168,7 @@ public sealed unsafe partial class Transaction
         fixed (byte* key = primaryKey)
         {
             byte* first = FullKey(overlay.Space, primaryKey, key, out Probe probe);
-            WriteResult result = LockExisting(overlay, first, in probe, isShown: false, out nint old);
+            WriteResult result = LockExisting(overlay, first, in probe, isShown: false, out nint old, RowLockMode.Update);
             if (result.Outcome == WriteOutcome.Done)
             {
                 result = LockSecondary(overlay, null, RowArena.Data(old));
@@ -195,7 +200,7 @@ public sealed unsafe partial class Transaction
             return wait;
         }
 
-        if (isolation == IsolationLevel.RepeatableRead && pending?.ContainsKey(spaceId) != true && !ReferenceEquals(View.Catalog.Find(spaceId), space))
+        if (isolation != IsolationLevel.ReadCommitted && pending?.ContainsKey(spaceId) != true && !ReferenceEquals(View.Catalog.Find(spaceId), space))
         {
             throw new DbException(SqlStates.SerializationFailure, $"table \"{space.Def.Name}\" was altered after the transaction began");
         }
@@ -218,11 +223,10 @@ public sealed unsafe partial class Transaction
         nint own = overlay.Latest(data);
         if (own == 0 ? primary.FindRow(data) != 0 : !SpaceOverlay.IsTombstone(own))
         {
-            NoteRead(space.State);
-            return new WriteResult(WriteOutcome.Duplicate, space.Indexes[0].Def);
+            return Duplicate(space, space.Indexes[0], data);
         }
 
-        return default;
+        return WasFreedMeanwhile(overlay, primary, data) ? new WriteResult(WriteOutcome.Conflict) : default;
     }
 
     /// <summary>
@@ -244,6 +248,11 @@ public sealed unsafe partial class Transaction
                 continue;
             }
 
+            if (old != null && LockKey(space, 0, space.Primary!.Key.HashRow(old), RowLockMode.Update) is { } waitForRow)
+            {
+                return MustWait(waitForRow);
+            }
+
             if (old != null && !key.HasNull(old) && LockKey(space, index.Def.Id, key.HashRow(old)) is { } waitForOld)
             {
                 return MustWait(waitForOld);
@@ -261,8 +270,12 @@ public sealed unsafe partial class Transaction
 
             if (IsTaken(overlay, tree, overlay.Tree(i)!, data))
             {
-                NoteRead(space.State);
-                return new WriteResult(WriteOutcome.Duplicate, index.Def);
+                return Duplicate(space, index, data);
+            }
+
+            if (WasFreedMeanwhile(overlay, tree, data))
+            {
+                return new WriteResult(WriteOutcome.Conflict);
             }
         }
 

@@ -100,6 +100,38 @@ public sealed class GovernorTests
     }
 
     [Fact]
+    public void A_primary_that_cannot_write_is_relieved_by_members_that_can()
+    {
+        ClusterBuilder builder = Pair();
+        InstanceSight primary = builder.Sight("default_1_1", role: ReplicationRole.Primary, lsn: 12), replica = builder.Sight("default_1_2", lsn: 12);
+        TimeSpan soon = Timings.UnwritableLimit / 2, late = Timings.UnwritableLimit * 2;
+        Assert.Empty(Steps(builder, builder.See(Unwritable(primary, soon), replica)));
+        var elect = Assert.IsType<GovernorStep.Elect>(Assert.Single(Steps(builder, builder.See(Unwritable(primary, late), replica))));
+        Assert.Equal(["default_1_2"], elect.Ask);
+        Assert.Equal((12, 2), (elect.AcknowledgedLsn, elect.Term));
+
+        // it answers those who read: nobody else could do more
+        Assert.Empty(Steps(builder, builder.See(Unwritable(primary, late), Unwritable(replica, soon))));
+        builder.Apply(new ProposalBuilder(builder.Model).PutOptions("default", TierOptions.Default with { MinInSync = 2 }));
+        Assert.Empty(Steps(builder, builder.See(Unwritable(primary, late), replica)));
+
+        // who does not wait for replicas may have acknowledged what they lack: it has to hand over itself
+        builder.Apply(new ProposalBuilder(builder.Model).PutOptions("default", TierOptions.Default with { IsAsync = true }));
+        var handOver = Assert.IsType<GovernorStep.Switchover>(Assert.Single(Steps(builder, builder.See(Unwritable(primary, late), replica))));
+        Assert.Equal(("default_1_1", "default_1_2"), (handOver.From, handOver.To));
+    }
+
+    [Fact]
+    public void Nobody_who_cannot_write_becomes_primary_by_a_wish()
+    {
+        ClusterBuilder builder = Pair();
+        builder.Apply(new ProposalBuilder(builder.Model).Put(builder.Model.Replicasets["default_1"] with { TargetMaster = "default_1_2" }));
+        InstanceSight primary = builder.Sight("default_1_1", role: ReplicationRole.Primary), replica = builder.Sight("default_1_2");
+        Assert.IsType<GovernorStep.Switchover>(Assert.Single(Steps(builder, builder.See(primary, replica))));
+        Assert.Empty(Steps(builder, builder.See(primary, Unwritable(replica, Timings.StepRetry))));
+    }
+
+    [Fact]
     public void Who_was_stranded_by_an_election_gets_a_term_that_fulfils_its_promise()
     {
         ClusterBuilder builder = Pair();

@@ -23,9 +23,9 @@ public sealed class JoinRulesTests
     {
         var builder = new ClusterBuilder();
         Assert.Equal("default_1_1", builder.Join(1, Domain("planet=Earth")));
-        Assert.Equal("missing failure domain names: PLANET", Refusal(builder, Request(9, Domain("os=Arch"))));
+        Assert.StartsWith("missing failure domain names: PLANET; ", Refusal(builder, Request(9, Domain("os=Arch"))));
         Assert.Equal("default_1_2", builder.Join(2, Domain("planet=Mars", "os=Arch")));
-        Assert.Equal("missing failure domain names: OS", Refusal(builder, Request(9, Domain("planet=Venus"))));
+        Assert.StartsWith("missing failure domain names: OS; ", Refusal(builder, Request(9, Domain("planet=Venus"))));
         Assert.Equal("default_2_1", builder.Join(3, Domain("planet=Venus", "os=BSD")));
         Assert.Equal(3, builder.Model.Instances.Count);
     }
@@ -64,7 +64,7 @@ public sealed class JoinRulesTests
         var builder = new ClusterBuilder();
         builder.Join(1, Domain("dc=a"));
         string other = builder.Join(2, Domain("dc=b", "rack=1"));
-        Assert.Equal("missing failure domain names: RACK", Refusal(builder, Request(3, Domain("dc=c"))));
+        Assert.StartsWith("missing failure domain names: RACK; ", Refusal(builder, Request(3, Domain("dc=c"))));
         builder.State(other, StateVariant.Expelled, StateVariant.Expelled);
         Assert.Equal(other, builder.Join(3, Domain("dc=c")));
         Assert.Equal(3, builder.Model.Instances[other].RaftId);
@@ -83,6 +83,7 @@ public sealed class JoinRulesTests
         builder.Online("default_1_1");
         Assert.Equal("instance with UUID 00000001-0000-4000-8000-000000000000 is not in Offline state", Refusal(builder, Request(1, FailureDomain.Empty)));
         Assert.StartsWith("instance of version 26.4.0 cannot join", Refusal(builder, Request(2, FailureDomain.Empty) with { Version = "26.4.0" }), StringComparison.Ordinal);
+        Assert.StartsWith("version 26.2.0 is older than that of all instances", Refusal(builder, Request(2, FailureDomain.Empty) with { Version = "26.2.0" }), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -158,11 +159,26 @@ public sealed class JoinRulesTests
         Assert.Equal("default_1", builder.Model.Instances[name].ReplicasetName);
         Assert.Equal("{DC: B, X: Y}", builder.Model.Instances[name].FailureDomain.ToString());
         var refusal = Assert.Throws<PeerException>(() => ActivationRules.Decide(builder.Model, Start(Domain("x=y")), DateTimeOffset.UnixEpoch));
-        Assert.Equal("missing failure domain names: DC", refusal.Message);
+        Assert.Equal("missing failure domain names: DC; say where this instance stands: --failure-domain x=y,dc=... (default_1_2 has dc=b)", refusal.Message);
         Assert.Throws<PeerException>(() => ActivationRules.Decide(builder.Model, Start(Domain("dc=b")) with { ClusterUuid = Uuid(5) }, DateTimeOffset.UnixEpoch));
         builder.State(name, StateVariant.Expelled, StateVariant.Expelled);
         refusal = Assert.Throws<PeerException>(() => ActivationRules.Decide(builder.Model, Start(Domain("dc=b")), DateTimeOffset.UnixEpoch));
         Assert.Equal("cannot update expelled instance \"default_1_1\"", refusal.Message);
+    }
+
+    /// <summary>Else the next instance in the same zone would become its partner.</summary>
+    [Fact]
+    public void A_start_without_a_failure_domain_keeps_the_one_that_the_instance_has()
+    {
+        var builder = new ClusterBuilder();
+        string name = builder.Join(1, Domain("dc=a"));
+        foreach (FailureDomain? none in new[] { null, FailureDomain.Empty })
+        {
+            builder.Apply(ActivationRules.Decide(builder.Model, new InstanceUpdate(ClusterUuid, name, Uuid(1), StateVariant.Online, "wakeup", none, null, null, null, null, 0), DateTimeOffset.UnixEpoch)!);
+            Assert.Equal("{DC: A}", builder.Model.Instances[name].FailureDomain.ToString());
+        }
+
+        Assert.Equal("default_2_1", builder.Join(2, Domain("dc=a")));
     }
 
     [Fact]

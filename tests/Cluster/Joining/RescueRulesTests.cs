@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Picodata.ClusterUnit;
 
-/// <summary>S1-S7 of <see cref="RescueRules"/>.</summary>
+/// <summary>S1-S8 of <see cref="RescueRules"/>.</summary>
 public sealed class RescueRulesTests
 {
     private static readonly Guid New = new("22222222-2222-4222-8222-222222222222");
@@ -62,9 +62,33 @@ public sealed class RescueRulesTests
         Assert.Equal(StateVariant.Offline, anew.Instances["default_2_1"].TargetState.Variant);
         Assert.Equal("default_2_1", Assert.Single(anew.Reigns["default_2"].InSync));
         Assert.NotNull(anew.AddressOf(other));
-        Assert.True(RescueRules.TakesOver(anew, ClusterBuilder.ClusterUuid, other.Uuid));
-        Assert.False(RescueRules.TakesOver(anew, ClusterBuilder.ClusterUuid, builder.Model.Instances["default_1_1"].Uuid));
-        Assert.False(RescueRules.TakesOver(anew, New, other.Uuid));
+        Assert.True(RescueRules.TakesOver(anew, ClusterBuilder.ClusterUuid, other.Uuid, New));
+        Assert.False(RescueRules.TakesOver(anew, ClusterBuilder.ClusterUuid, builder.Model.Instances["default_1_1"].Uuid, New));
+        Assert.False(RescueRules.TakesOver(anew, New, other.Uuid, New));
+    }
+
+    [Fact]
+    public void Only_the_directories_that_were_there_go_over_and_a_second_copy_of_one_does_not()
+    {
+        InstanceRow self = builder.Model.Instances["default_1_2"], partner = builder.Model.Instances["default_1_1"];
+        Guid place = ClusterBuilder.Uuid(77);
+        Rescue rescue = RescueRules.Decide(
+            builder.Model, self, true, New, [], DateTimeOffset.UnixEpoch, [], ["default_2_1", "default_1_1"], [RescueRules.PlaceOf(builder.Model.Instances["default_2_1"].Uuid, New), RescueRules.PlaceOf(partner.Uuid, place)]);
+        ClusterModel anew = ClusterModel.From(rescue.Image);
+        Assert.Equal(["default_1_2"], anew.Reigns["default_1"].InSync);
+        Assert.Equal(["default_1_1", "default_1_2"], anew.MembersOf("default_1").Select(row => row.Name));
+        Assert.True(RescueRules.TakesOver(anew, ClusterBuilder.ClusterUuid, partner.Uuid, place));
+        Assert.False(RescueRules.TakesOver(anew, ClusterBuilder.ClusterUuid, partner.Uuid, New));
+    }
+
+    [Fact]
+    public void A_copy_whose_original_runs_gives_nothing_up()
+    {
+        InstanceRow self = builder.Model.Instances["default_1_2"];
+        ClusterModel beside = ClusterModel.From(RescueRules.Decide(builder.Model, self, false, New, [], DateTimeOffset.UnixEpoch, isBeside: true).Image);
+        Assert.Equal(New, beside.ClusterUuid);
+        Assert.False(RescueRules.Continues(beside, ClusterBuilder.ClusterUuid));
+        Assert.False(RescueRules.TakesOver(beside, ClusterBuilder.ClusterUuid, self.Uuid, New));
     }
 
     [Fact]

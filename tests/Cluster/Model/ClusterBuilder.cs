@@ -83,6 +83,9 @@ internal sealed class ClusterBuilder
         return new InstanceSight(report, isConnected, TimeSpan.FromMilliseconds(silentMs ?? (isConnected ? 10 : 500)), TimeSpan.FromMilliseconds(promisedMs));
     }
 
+    /// <summary>The same of one whose disk takes nothing.</summary>
+    public static InstanceSight Unwritable(InstanceSight sight, TimeSpan since) => sight with { Report = sight.Report with { UnwritableFor = since, Trouble = "no room is left" } };
+
     public Observations See(params InstanceSight[] sights) => new(
         "default_1_1",
         null,

@@ -18,6 +18,12 @@ internal sealed class CatalogCluster : IAsyncDisposable
 
     public SnapshotRule Snapshots { get; init; } = new();
 
+    /// <summary>See <see cref="CatalogOptions.Calm"/>.</summary>
+    public TimeSpan Calm { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>So long an answer to a voter waits until it is read: a machine that has too much to do.</summary>
+    public TimeSpan Delay { get; set; }
+
     public SortedDictionary<string, ReplicatedCatalog> Running { get; } = new(StringComparer.Ordinal);
 
     public Dictionary<string, MemoryImages> Applied { get; } = [];
@@ -43,11 +49,12 @@ internal sealed class CatalogCluster : IAsyncDisposable
             Seeds = [.. seeds],
             Start = start,
             Timing = VoterGroup.Timing,
+            Calm = Calm,
             Snapshots = Snapshots,
             Patience = TimeSpan.FromSeconds(20),
             FeedInterval = TimeSpan.FromMilliseconds(200),
         };
-        var environment = new CatalogEnvironment(Files, Network.From(name), TimeProvider.System, new Chance(new Random()), TestLog.For(name), identity, images);
+        var environment = new CatalogEnvironment(Files, new BusyNetwork(Network.From(name), () => Delay), TimeProvider.System, new Chance(new Random()), TestLog.For(name), identity, images);
         ReplicatedCatalog catalog = await ReplicatedCatalog.StartAsync(options, environment, CancellationToken.None);
         Network.Listen(name, catalog);
         Running[name] = catalog;

@@ -1,6 +1,7 @@
 using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Replication;
 using Xunit;
 using Survival = Picodata.Harness.Disk.Survival;
 
@@ -81,6 +82,21 @@ public sealed class InstanceIdentityTests
         Assert.Equal((IdentityVerdict.Own, true), (next.Verdict, next.AreRowsOld));
         next.TrustRows();
         Assert.False(InstanceIdentity.Load(disk.AfterPowerLoss(Survival.Nothing, 4), "/i").AreRowsOld);
+    }
+
+    /// <summary>A vote that is given up without need can be the one that the others lack for a majority.</summary>
+    [Fact]
+    public void A_member_that_lacks_logs_keeps_its_vote_and_distrusts_its_rows()
+    {
+        ModelledDisk disk = Booted(out InstanceIdentity identity);
+        var noted = new LastPosition(Instance, 1, new ReplicaPosition(1, 90), IsStopped: false);
+        noted.Write(disk, "/i", isDurable: true);
+        identity.LookAtRows(Instance, noted.End, isAlone: false);
+        Assert.Equal((IdentityVerdict.Own, false), (identity.Verdict, identity.AreRowsOld));
+        identity.LookAtRows(Instance, new ReplicaPosition(1, 50), isAlone: false);
+        Assert.Equal((IdentityVerdict.Own, true), (identity.Verdict, identity.AreRowsOld));
+        identity.LookAtRows(Instance, new ReplicaPosition(1, 50), isAlone: true);
+        Assert.Equal(IdentityVerdict.Copied, identity.Verdict);
     }
 
     [Fact]

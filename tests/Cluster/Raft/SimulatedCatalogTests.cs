@@ -88,6 +88,25 @@ public sealed class SimulatedCatalogTests
         Assert.True(unknown > 10 && group.Newest.Index > 50);
     }
 
+    /// <summary>On a busy machine an instance that founds its cluster is answered later than a proposal waits.</summary>
+    [Fact]
+    public async Task Who_insists_is_answered_when_there_is_a_leader()
+    {
+        SimulatedCatalog a = Join("a:1"), b = Join("b:1");
+        Wait(0.1);
+        network.Cut("a:1", "b:1");
+        network.Cut("b:1", "a:1");
+        Task<ProposalResult>? insisting = null;
+        b.Process.Start(() => insisting = b.InsistAsync(Put("k", 0, 1), CancellationToken.None).AsTask());
+        Do(b, async () => await Assert.ThrowsAsync<CatalogUnavailableException>(async () => await b.ProposeAsync(Put("x", 0, 1), CancellationToken.None)));
+        Wait(10);
+        Assert.False(insisting!.IsCompleted);
+        network.MendAll();
+        Assert.True(world.RunUntil(() => insisting.IsCompleted, TimeSpan.FromSeconds(60)));
+        Assert.True((await insisting).IsApplied);
+        Assert.NotNull(a.Image.Find("t", "k"));
+    }
+
     /// <summary>How many tries ended unknown.</summary>
     private static async Task<int> UntilAppliedAsync(SimulatedCatalog member, CatalogProposal proposal)
     {

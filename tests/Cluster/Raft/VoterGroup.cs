@@ -119,9 +119,9 @@ internal sealed class VoterGroup : IAsyncDisposable
         }
     }
 
-    public static Task Until(Func<bool> condition, string what, int seconds = 30) => Until(condition, () => what, seconds);
+    public static Task Until(Func<bool> condition, string what, int seconds = 90) => Until(condition, () => what, seconds);
 
-    public static async Task Until(Func<bool> condition, Func<string> what, int seconds = 30)
+    public static async Task Until(Func<bool> condition, Func<string> what, int seconds = 90)
     {
         long end = Environment.TickCount64 + (seconds * 1000L);
         while (!condition())

@@ -35,6 +35,13 @@ public sealed class RecoveryPlanTests
     }
 
     [Fact]
+    public void Of_two_directories_of_one_instance_the_one_with_more_rows_speaks_for_it()
+    {
+        RecoveryVoice older = Voice("default_1_2", term: 4, lsn: 80), newer = Voice("default_1_2", 4, 90) with { Address = "spare:3302" }, silent = new("host:3301", null, "connection refused");
+        Assert.Equal([newer, silent], RecoveryVoice.OfEach([older, silent, newer]));
+    }
+
+    [Fact]
     public void There_is_no_plan_while_the_cluster_can_come_back_or_when_nobody_has_the_rows()
     {
         Assert.Contains("the cluster lives", Plan(Voice("default_1_2", 4, 90, hasMajority: true)).Text(Now));
@@ -60,6 +67,16 @@ public sealed class RecoveryPlanTests
         string text = plan.Text(Now);
         Assert.Contains("nobody that answers holds the rows of default_2", text);
         Assert.Contains($"--rescue={ClusterBuilder.ClusterUuid:D}` in the directory of default_1_2", text);
+    }
+
+    [Fact]
+    public void Replicas_that_tell_their_directory_come_along_with_what_they_have()
+    {
+        RecoveryVoice[] voices = [.. new[] { Voice("default_1_2", 4, 90), Voice("default_1_3", 4, 80), Voice("default_2_1", 2, 500) }.Select(voice => voice with { Sight = voice.Sight! with { Place = ClusterBuilder.Uuid(9) } })];
+        RecoveryPlan plan = Plan(voices);
+        Assert.Equal(["default_1_3"], plan.ComeAlong.Select(voice => voice.Sight!.Name));
+        Assert.Equal(["default_2_1"], plan.Followers.Select(voice => voice.Sight!.Name));
+        Assert.Contains("2. default_1_3: replicas of it, with the rows that they have", plan.Text(Now));
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
 using Xunit;
@@ -19,10 +20,10 @@ public sealed class TarantoolBootsReplicasTests
         """;
 
     [Fact]
+    [Trait("peer", "tarantool")]
     public async Task Tarantool_boots_from_the_directory_of_each_member()
     {
-        string? tarantool = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Select(path => Path.Combine(path, "tarantool")).FirstOrDefault(File.Exists);
-        Assert.SkipWhen(tarantool is null, "tarantool is not installed");
+        string tarantool = PeerProgram.Require("tarantool");
         await using TestReplicaset set = await TestReplicaset.StartAsync(2);
         TestMember a = set["a"], b = set["b"];
         await a.Database.WaitDurableAsync(a.CreateTable(), CancellationToken.None);
@@ -43,7 +44,7 @@ public sealed class TarantoolBootsReplicasTests
         foreach (TestMember member in new[] { a, b })
         {
             await member.CrashAsync(Survival.Everything);
-            string[] lines = await BootAsync(tarantool!, member.Disk);
+            string[] lines = await BootAsync(tarantool, member.Disk);
             Assert.Equal("1=10 2=20 3=30 4=40", lines[0]);
             Assert.StartsWith(member.Uuid.ToString("D"), lines[1], StringComparison.Ordinal);
         }

@@ -151,6 +151,10 @@ internal sealed class CrowdInstance : IPeerService
 
         public string? Problem => null;
 
+        public TimeSpan UnwritableFor => TimeSpan.Zero;
+
+        public bool IsCutOff => false;
+
         public Task<CopyNeed> CopyNeeded { get; } = new TaskCompletionSource<CopyNeed>().Task;
 
         public void Take(Reign reign, string self)

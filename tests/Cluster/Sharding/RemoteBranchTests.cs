@@ -262,6 +262,46 @@ public sealed class RemoteBranchTests
         await Assert.ThrowsAsync<DbException>(() => BeginAsync(older));
     }
 
+    [Fact]
+    public async Task A_certified_branch_guards_its_reads_until_it_ends()
+    {
+        await using TestOwner owner = await TestOwner.StartAsync();
+        await using Owners owners = owner.Coordinator(new TestDecisions());
+        await using IBranch reader = await ReadAsync(), late = await ReadAsync(), refused = await ReadAsync(), writer = await ReadAsync();
+        await reader.CertifyAsync();
+        await WriteAsync(refused, BranchWrite.Insert, 1, 10);
+        Assert.Equal(SqlStates.SerializationFailure, (await Assert.ThrowsAsync<DbException>(() => refused.CertifyAsync().AsTask())).SqlState);
+        await refused.RollbackAsync();
+        await await reader.CommitAsync();
+        await WriteAsync(writer, BranchWrite.Insert, 1, 20);
+        await writer.CertifyAsync();
+        await writer.PrepareAsync(Id(1));
+        await await writer.CommitPreparedAsync();
+        Assert.Equal(SqlStates.SerializationFailure, (await Assert.ThrowsAsync<DbException>(() => late.CertifyAsync().AsTask())).SqlState);
+        await using IBranch next = await ReadAsync();
+        await next.CertifyAsync();
+
+        async Task<IBranch> ReadAsync()
+        {
+            IBranch branch = await owners.BeginAsync(TestOwner.Name, IsolationLevel.Serializable, CancellationToken.None);
+            await branch.BeginStatementAsync(opensView: true, CancellationToken.None);
+            await branch.GetAsync(TestOwner.Table, 0, TestTables.Tuple(1), isLatest: false);
+            return branch;
+        }
+    }
+
+    [Fact]
+    public async Task A_rollback_to_a_savepoint_frees_locks_without_another_call()
+    {
+        await using TestOwner owner = await TestOwner.StartAsync();
+        await using Owners owners = owner.Coordinator(new TestDecisions());
+        await using IBranch holding = await BeginAsync(owners), waiting = await BeginAsync(owners);
+        await WriteAsync(holding, BranchWrite.Insert, 1, 10);
+        Task write = WriteAsync(waiting, BranchWrite.Insert, 1, 20);
+        await holding.RollbackToAsync(0);
+        await write.WaitAsync(TimeSpan.FromMinutes(1));
+    }
+
     internal static Guid Id(int number) => new(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, (byte)number);
 
     internal static async Task<IBranch> BeginAsync(Owners owners)

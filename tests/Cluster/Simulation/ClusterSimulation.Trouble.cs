@@ -47,7 +47,8 @@ internal sealed partial class ClusterSimulation
         }
 
         int lsn = node.Disk.Log.Count + 1;
-        node.Write(++values, () => promises.Take(taker, lsn, isWrite: true));
+        long value = ++values;
+        node.Write(value, () => promises.TakeWrite(taker, lsn, value));
     }
 
     internal void Restart(Seat seat) => Kill(seat, World.Draw(TimeSpan.FromMilliseconds(300)), losesPower: false);
@@ -93,13 +94,16 @@ internal sealed partial class ClusterSimulation
             World.Schedule(World.Draw(TimeSpan.FromMilliseconds(World.Random.Next(3) switch { 0 => 0, 1 => 2, _ => 20 })), null, () =>
             {
                 TimeSpan span = World.Draw(TimeSpan.FromMilliseconds(2500));
-                switch (World.Random.Next(3))
+                switch (World.Random.Next(4))
                 {
                     case 0:
                         Isolate(seat, span);
                         break;
                     case 1:
                         Pause(seat, span);
+                        break;
+                    case 2:
+                        Fill(seat, span);
                         break;
                     default:
                         Strike(seat);
@@ -113,7 +117,7 @@ internal sealed partial class ClusterSimulation
     {
         Seat other = seats[World.Random.Next(seats.Count)];
         TimeSpan span = TimeSpan.FromMilliseconds(2) + World.Draw(TimeSpan.FromMilliseconds(World.Random.Next(4) == 0 ? 2500 : 600));
-        switch (World.Random.Next(14))
+        switch (World.Random.Next(16))
         {
             case 0 or 1:
                 Kill(victim, span, losesPower: false);
@@ -150,12 +154,59 @@ internal sealed partial class ClusterSimulation
             case 11:
                 Switch(victim);
                 break;
+            case 12:
+                Fill(victim, span * 2);
+                break;
+            case 13:
+                Fill(PrimaryOr(victim), span * 2);
+                break;
             default:
-                List<SimulatedInstance> primaries = alive.FindAll(one => one.Node is { Role: ReplicationRole.Primary });
-                Seat primary = primaries.Count > 0 ? primaries[World.Random.Next(primaries.Count)].Seat : victim;
+                Seat primary = PrimaryOr(victim);
                 primary.BehindLease = () => Isolate(primary, span * 2);
                 break;
         }
+    }
+
+    private Seat PrimaryOr(Seat other)
+    {
+        List<SimulatedInstance> primaries = alive.FindAll(one => one.Node is { Role: ReplicationRole.Primary });
+        return primaries.Count > 0 ? primaries[World.Random.Next(primaries.Count)].Seat : other;
+    }
+
+    /// <summary>A disk has no room for a while: none for rows, or none at all, and then its instance does not vote either.</summary>
+    private void Fill(Seat seat, TimeSpan span)
+    {
+        if (seat.Disk.Room != DiskRoom.All)
+        {
+            return;
+        }
+
+        DiskRoom left = World.Random.Next(2) == 0 ? DiskRoom.Promises : DiskRoom.None;
+        Fill(seat, left);
+        World.Schedule(span, null, () => Free(seat));
+    }
+
+    private void Fill(Seat seat, DiskRoom left)
+    {
+        Tell($"the disk of {seat.Joined?.Name} is full, there is room for {left}");
+        seat.Disk.Fill(left, World.Now);
+        seat.AppliedWhenFull = alive.Find(one => one.Seat == seat)?.Applied.Index ?? seat.Applied.Index;
+        if (left == DiskRoom.None)
+        {
+            Group.Unwritable.Add(seat.Address);
+        }
+    }
+
+    private void Free(Seat seat)
+    {
+        if (seat.Disk.Room == DiskRoom.All)
+        {
+            return;
+        }
+
+        Tell($"the disk of {seat.Joined?.Name} has room again");
+        seat.Disk.Fill(DiskRoom.All, World.Now);
+        Group.Unwritable.Remove(seat.Address);
     }
 
     /// <summary>
@@ -190,7 +241,8 @@ internal sealed partial class ClusterSimulation
         Network.Died(seat.Address, instance.Process);
         Group.Kill(seat.Address);
         // the last images may not have reached the disk
-        seat.Applied = Group.At(Math.Max(0, instance.Applied.Index - World.Random.Next(4)));
+        long written = seat.Disk.Room == DiskRoom.All ? instance.Applied.Index : Math.Min(instance.Applied.Index, seat.AppliedWhenFull);
+        seat.Applied = Group.At(Math.Max(0, written - World.Random.Next(4)));
         if (losesPower)
         {
             seat.Disk.LosePower(World.Random);
@@ -272,6 +324,7 @@ internal sealed partial class ClusterSimulation
         isFaulty = false;
         Network.LossShare = Network.DuplicateShare = Group.UnknownShare = 0;
         Network.MendAll();
+        seats.ForEach(Free);
         alive.ForEach(instance => instance.Process.Resume());
     }
 }

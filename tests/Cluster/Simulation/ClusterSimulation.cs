@@ -43,7 +43,7 @@ internal sealed partial class ClusterSimulation
         MinInSync = ReplicationFactor == 3 && chance.Next(3) == 0 ? 2 : 1;
         // a lease has to be longer than a few rounds to a majority; clocks run apart by less than its margin
         TimeSpan lease = TimeSpan.FromMilliseconds(isSlow ? 600 : 200);
-        Timings = ClusterTimings.Default with { AutoOffline = TimeSpan.FromSeconds(1.5), LeaseDuration = lease, LeaseMargin = lease / 10 };
+        Timings = ClusterTimings.Default with { AutoOffline = TimeSpan.FromSeconds(1.5), UnwritableLimit = TimeSpan.FromMilliseconds(200), LeaseDuration = lease, LeaseMargin = lease / 10 };
         LedgerTimings = planted switch
         {
             PlantedBug.GrantsWithinAnOlderLease => Timings with { LeaseMargin = -lease },
@@ -90,6 +90,47 @@ internal sealed partial class ClusterSimulation
     /// <summary>Joins everybody, makes trouble for a while, heals, and demands progress.</summary>
     public void Run(TimeSpan trouble)
     {
+        ComeUp();
+        Write();
+        BeginTrouble();
+        World.RunUntil(() => false, trouble);
+        Heal();
+        Demand(() => FindIll() is null, TimeSpan.FromSeconds(20), "the healed cluster does not come to rest");
+        long before = promises.Acknowledged;
+        Demand(() => promises.Acknowledged > before + 5, TimeSpan.FromSeconds(5), "the healed cluster takes no writes");
+        Rest();
+    }
+
+    /// <summary>The disk of one member of the first replicaset is full, and nobody frees it: the others take writes all the same. When there is room again, the cluster is whole again.</summary>
+    public void RunWithFullDisk()
+    {
+        ComeUp();
+        Network.DuplicateShare = Group.UnknownShare = 0;
+        Write();
+        // what the joining has left behind is another trouble
+        World.RunUntil(() => false, TimeSpan.FromSeconds(2));
+        Demand(() => FindIll() is null, TimeSpan.FromSeconds(20), "the cluster does not come to rest");
+        ReignRow reign = ClusterModel.From(Group.Newest).Reigns["default_1"];
+        bool isPrimary = World.Random.Next(2) == 0;
+        string full = reign.InSync.First(name => (name == reign.Primary) == isPrimary);
+        Fill(seats.First(seat => seat.Joined!.Name == full), World.Random.Next(2) == 0 ? DiskRoom.Promises : DiskRoom.None);
+        World.RunUntil(() => false, TimeSpan.FromSeconds(2));
+        SimulatedInstance other = alive.First(one => one.Name != full && reign.InSync.Contains(one.Name));
+        int before = promises.LastOf(other);
+        Demand(() => promises.LastOf(other) > before + 5, TimeSpan.FromSeconds(3), $"the full disk of {full}, which was {(isPrimary ? "primary" : "a replica")}, stops all writes");
+        Heal();
+        Demand(() => FindIll() is null, TimeSpan.FromSeconds(20), "the healed cluster does not come to rest");
+        Rest();
+    }
+
+    private void Rest()
+    {
+        isWriting = false;
+        Demand(() => promises.Difference(alive) is null, TimeSpan.FromSeconds(5), "replicas are not equal");
+    }
+
+    private void ComeUp()
+    {
         Boot(seats[0]);
         World.RunUntil(() => alive[0].Incarnation > 0, TimeSpan.FromSeconds(5));
         TimeSpan joining = World.Random.Next(2) == 0 ? TimeSpan.FromMilliseconds(50) : JoiningMax;
@@ -100,15 +141,6 @@ internal sealed partial class ClusterSimulation
         }
 
         Demand(() => FindIll() is null, TimeSpan.FromSeconds(20), "the cluster does not come up");
-        Write();
-        BeginTrouble();
-        World.RunUntil(() => false, trouble);
-        Heal();
-        Demand(() => FindIll() is null, TimeSpan.FromSeconds(20), "the healed cluster does not come to rest");
-        long before = promises.Acknowledged;
-        Demand(() => promises.Acknowledged > before + 5, TimeSpan.FromSeconds(5), "the healed cluster takes no writes");
-        isWriting = false;
-        Demand(() => promises.Difference(alive) is null, TimeSpan.FromSeconds(5), "replicas are not equal");
     }
 
     /// <summary>What is logged is printed when a single seed is repeated.</summary>

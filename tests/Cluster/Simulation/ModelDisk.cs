@@ -1,9 +1,21 @@
+using Picodata.Core;
 using Picodata.Storage;
 
 namespace Picodata.ClusterUnit.Simulation;
 
 /// <summary>A row of the modelled log; that with which a reign begins has the value 0.</summary>
 internal readonly record struct ModelRow(long Term, long Value);
+
+/// <summary>What a disk takes.</summary>
+internal enum DiskRoom
+{
+    All,
+
+    /// <summary>No rows; there is room for the few bytes of a promise, and for the catalog's votes.</summary>
+    Promises,
+
+    None,
+}
 
 /// <summary>
 /// What outlives a process. The log is written in blocks, one after the other, and synced as a whole; a process that dies leaves what was written, a machine
@@ -34,6 +46,24 @@ internal sealed class ModelDisk(PlantedBug planted)
 
     public long Boots { get; set; }
 
+    public DiskRoom Room { get; private set; }
+
+    /// <summary>When it got full.</summary>
+    public long FullSince { get; private set; }
+
+    public void Fill(DiskRoom room, long now) => (Room, FullSince) = (room, Room == DiskRoom.All ? now : FullSince);
+
+    public void RequireRoomForPromises()
+    {
+        if (Room == DiskRoom.None)
+        {
+            throw new DiskFullException("no room for a promise");
+        }
+    }
+
+    /// <summary>Rows that could not be written are gone.</summary>
+    public void TakeBack() => Cut(Written);
+
     public void Append(ModelRow row)
     {
         Log.Add(row);
@@ -60,7 +90,7 @@ internal sealed class ModelDisk(PlantedBug planted)
 
     public void SyncPromise() => Promise = PromiseOnItsWay;
 
-    /// <summary>A copy takes the place of all rows.</summary>
+    /// <summary>A copy takes the place of all rows. There must be room for it.</summary>
     public void Replace(IReadOnlyList<ModelRow> rows)
     {
         IEnumerable<ModelRow> old = planted == PlantedBug.KeepsOldRowsBehindACopy ? Log.Skip(rows.Count) : [];

@@ -89,6 +89,12 @@ internal sealed partial class ModelNode
             return;
         }
 
+        if (disk.Room != DiskRoom.All)
+        {
+            process.World.Schedule(LongestPause / 2, process, () => Connect(mine));
+            return;
+        }
+
         long promised = planted == PlantedBug.FollowsBelowPromise ? mine.Reign.Term : disk.Promise;
         var opening = new Opening(name, mine.Reign.Members.First(member => member.Name == name).Uuid, promised, Position);
         string address = mine.Reign.Members.First(member => member.Name == mine.Reign.Primary).Address;

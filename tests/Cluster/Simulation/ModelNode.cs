@@ -79,7 +79,7 @@ internal sealed partial class ModelNode : IReplicationNode
 
     public ModelDisk Disk => disk;
 
-    public AnswerRule Answers => primary is { } present && Role != ReplicationRole.Stopped
+    public AnswerRule Answers => primary is { } present && Role != ReplicationRole.Stopped && (HasBegun || planted == PlantedBug.AnswersWithoutItsReign)
         ? planted == PlantedBug.AnswersWhenFenced && present.Answers == AnswerRule.Never ? AnswerRule.WithLease : present.Answers
         : AnswerRule.Never;
 
@@ -99,7 +99,9 @@ internal sealed partial class ModelNode : IReplicationNode
 
     public IReadOnlyList<ReplicaProgress> Progress => primary?.Progress ?? [];
 
-    public string? Problem => null;
+    public string? Problem => disk.Room == DiskRoom.All ? null : "the disk is full";
+
+    public TimeSpan UnwritableFor => disk.Room == DiskRoom.All ? TimeSpan.Zero : TimeSpan.FromTicks(process.World.Now - disk.FullSince + 1);
 
     public Task<CopyNeed> CopyNeeded => copyNeeded.Task;
 
@@ -125,7 +127,7 @@ internal sealed partial class ModelNode : IReplicationNode
     /// <summary>A client's row; the callback is its acknowledgement. 0: this is no primary that may take it.</summary>
     public int Write(long value, Action acknowledge)
     {
-        if (Role != ReplicationRole.Primary || handsOver || !primary!.HasEnoughInSync)
+        if (Role != ReplicationRole.Primary || handsOver || !primary!.HasEnoughInSync || !HasBegun || IsCutOff)
         {
             return 0;
         }
@@ -144,6 +146,13 @@ internal sealed partial class ModelNode : IReplicationNode
             return false;
         }
 
+        if (planted == PlantedBug.AnswersWithoutItsReign && !HasBegun && around.IsOpen())
+        {
+            // what recovery has found waits for nothing but the reign's row
+            answer(disk.Log.Count);
+            return true;
+        }
+
         bool isOfBefore = planted == PlantedBug.TakesItsLogForCommitted && CommitLsn < disk.Reigns[^1].StartLsn;
         readers.Add((isOfBefore ? (int)disk.Reigns[^1].StartLsn - 1 : disk.Log.Count, answer));
         AnswerReaders();
@@ -152,8 +161,23 @@ internal sealed partial class ModelNode : IReplicationNode
 
     public Task ApplyReignAsync(Reign newer, CancellationToken cancel) => ApplyReignAsync(newer, isAnswer: false);
 
-    private Task ApplyReignAsync(Reign newer, bool isAnswer) => InTurnAsync(async () =>
+    private async Task ApplyReignAsync(Reign newer, bool isAnswer)
     {
+        try
+        {
+            await TakeOverAsync(newer, isAnswer);
+        }
+        catch (DiskFullException)
+        {
+            // its promise could not be kept: once more, when nothing newer has come
+            pending = newer;
+            process.World.Schedule(RetryAfter, process, () => _ = pending == newer ? ApplyReignAsync(newer, isAnswer: false) : Task.CompletedTask);
+        }
+    }
+
+    private Task TakeOverAsync(Reign newer, bool isAnswer) => InTurnAsync(async () =>
+    {
+        pending = null;
         if (Role is ReplicationRole.Stopped or ReplicationRole.NeedsCopy || !newer.IsNews(Reign, isAnswer && planted != PlantedBug.TakesMembersFromAnswers))
         {
             return true;
@@ -192,6 +216,7 @@ internal sealed partial class ModelNode : IReplicationNode
             throw new PeerException(PeerFailure.Refused, $"{name} is {Role} and has promised term {disk.Promise}");
         }
 
+        disk.RequireRoomForPromises();
         if ((reign?.Term == term && Role is ReplicationRole.Primary or ReplicationRole.Following) || planted == PlantedBug.AnswersWithoutPromise)
         {
             return Position;
@@ -269,12 +294,8 @@ internal sealed partial class ModelNode : IReplicationNode
         reign = newer;
         primary = new PrimaryReign(newer, Release, around.Options, process.Time, durable, known);
         Role = ReplicationRole.Primary;
-        if (planted != PlantedBug.BeginsWithoutRow || newer.Term == 1)
-        {
-            disk.Append(new ModelRow(newer.Term, 0));
-        }
-
-        Flush();
+        Touch();
+        Begin();
         Tick(primary);
     }
 
@@ -287,9 +308,9 @@ internal sealed partial class ModelNode : IReplicationNode
         }
 
         barred = planted == PlantedBug.FollowsBelowPromise ? newer.Term : Math.Max(barred, newer.Term);
-        await PromiseAsync(newer.Term);
         StopFollowing();
         Depose();
+        await PromiseAsync(newer.Term);
         reign = newer;
         Role = ReplicationRole.Following;
         Follow(newer);
@@ -300,6 +321,7 @@ internal sealed partial class ModelNode : IReplicationNode
     {
         if (primary is { } present)
         {
+            Role = Role == ReplicationRole.Primary ? ReplicationRole.Fenced : Role;
             present.Freeze();
             knownCommit = Math.Max(knownCommit, present.CommitLsn);
             primary = null;
@@ -364,9 +386,18 @@ internal sealed partial class ModelNode : IReplicationNode
             handsOver = false;
         }
 
+        if (!HasBegun)
+        {
+            Begin();
+        }
+
+        WatchTouch();
         present.Tick();
         AnswerReaders();
-        Negotiate();
+        if (HasBegun)
+        {
+            Negotiate();
+        }
     }
 
     /// <summary>Tells the catalog who is in sync and who is not; one proposal at a time.</summary>
@@ -413,6 +444,7 @@ internal sealed partial class ModelNode : IReplicationNode
             return;
         }
 
+        disk.RequireRoomForPromises();
         disk.PromiseOnItsWay = term;
         if (planted != PlantedBug.PromisesBeforeSync)
         {
@@ -476,6 +508,12 @@ internal sealed partial class ModelNode : IReplicationNode
     {
         if (isSyncing || disk.Written == disk.Log.Count)
         {
+            return;
+        }
+
+        if (disk.Room != DiskRoom.All)
+        {
+            TakeBack();
             return;
         }
 

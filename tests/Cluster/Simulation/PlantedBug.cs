@@ -114,6 +114,9 @@ public enum PlantedBug
     /// <summary>The files of a copy are not synced.</summary>
     DoesNotSyncACopy,
 
+    /// <summary>Who waits for a row that the full disk did not take is not told so, and hears of the next one with its number.</summary>
+    AcknowledgesWhatItTookBack,
+
     /// <summary>A directory that was put back from an older copy is taken for the instance's own.</summary>
     TrustsAnOldCopy,
 
@@ -127,6 +130,9 @@ public enum PlantedBug
 
     /// <summary>A primary whose in-sync set is itself alone needs no lease, also while another member is being added.</summary>
     TakesItselfForAlone,
+
+    /// <summary>A primary whose reign's row was taken back answers all the same.</summary>
+    AnswersWithoutItsReign,
 
     /// <summary>A replica answers current reads.</summary>
     AnswersAsReplica,

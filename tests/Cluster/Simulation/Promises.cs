@@ -94,8 +94,19 @@ internal sealed class Promises(SimulatedCatalogGroup catalog, IReadOnlyList<Seat
         }
     }
 
+    /// <summary>A client was told that its row is there.</summary>
+    public void TakeWrite(SimulatedInstance instance, int lsn, long value)
+    {
+        if (instance.Node!.Disk.Log[lsn - 1].Value != value)
+        {
+            throw broken($"S1: {instance.Name} acknowledged a row as number {lsn}, and has another one there", true);
+        }
+
+        Take(instance, lsn, isWrite: true);
+    }
+
     /// <summary>A client was told that its row is there, or saw everything up to a row.</summary>
-    public void Take(SimulatedInstance instance, int lsn, bool isWrite)
+    private void Take(SimulatedInstance instance, int lsn, bool isWrite)
     {
         CheckCatalog();
         Shard shard = ShardOf(instance);

@@ -43,6 +43,9 @@ internal sealed class Seat(int number, string address, FailureDomain domain, Pla
 
     /// <summary>The catalog as the directory holds it.</summary>
     public CatalogImage Applied { get; set; } = CatalogImage.Empty;
+
+    /// <summary>Index of the last catalog that a full disk has taken.</summary>
+    public long AppliedWhenFull { get; set; }
 }
 
 /// <summary>
@@ -196,6 +199,8 @@ internal sealed class SimulatedInstance : IPeerService
         Node?.PromisedTerm ?? 0, lease.Term)
     {
         Process = me,
+        Trouble = Node?.Problem,
+        UnwritableFor = Node?.UnwritableFor ?? TimeSpan.Zero,
     };
 
     private HeartbeatReport Tell()
@@ -291,6 +296,7 @@ internal sealed class SimulatedInstance : IPeerService
             IsAsync = planted == PlantedBug.AcknowledgesAlone,
             ReplicationTimeout = TimeSpan.FromMilliseconds(300),
             DisconnectGrace = TimeSpan.FromMilliseconds(100),
+            TouchLimit = TimeSpan.FromSeconds(1),
             MayAcknowledge = () => IsOpen,
         },
     });
@@ -341,7 +347,7 @@ internal sealed class SimulatedInstance : IPeerService
         while (true)
         {
             if (ClusterModel.From(catalog.Image).ReignOf(seat.Joined!.ReplicasetName) is { } reign && reign.Primary != Name
-                && reign.Members.FirstOrDefault(member => member.Name == reign.Primary) is { } primary && await FetchAsync(primary.Address) is { } image)
+                && reign.Members.FirstOrDefault(member => member.Name == reign.Primary) is { } primary && await FetchAsync(primary.Address) is { } image && seat.Disk.Room == DiskRoom.All)
             {
                 seat.Disk.Replace(image.Rows);
                 return;

@@ -13,16 +13,25 @@ public sealed class SimulationTests
     internal static readonly TimeSpan Trouble = TimeSpan.FromSeconds(3);
 
     [Fact]
-    public void Acknowledged_rows_survive_and_one_answers_at_a_time() => Run(Number("PICODATA_SEED", 1), Number("PICODATA_SEED", 0) == 0 ? 40 : 1);
+    public void Acknowledged_rows_survive_and_one_answers_at_a_time() => Run(Number("PICODATA_SEED", 1), Number("PICODATA_SEED", 0) == 0 ? 40 : 1, AllTroubles);
+
+    [Fact]
+    public void A_full_disk_stops_nobody_else() => Run(Number("PICODATA_SEED", 1), Number("PICODATA_SEED", 0) == 0 ? 40 : 1, static simulation => simulation.RunWithFullDisk());
 
     [Fact]
     [Trait("speed", "long")]
-    public void The_same_under_many_seeds() => Run(Number("PICODATA_FIRST_SEED", 1), Number("PICODATA_SEEDS", 2000));
+    public void The_same_under_many_seeds() => Run(Number("PICODATA_FIRST_SEED", 1), Number("PICODATA_SEEDS", 2000), AllTroubles);
+
+    [Fact]
+    [Trait("speed", "long")]
+    public void Full_disks_under_many_seeds() => Run(Number("PICODATA_FIRST_SEED", 1), Number("PICODATA_SEEDS", 2000), static simulation => simulation.RunWithFullDisk());
+
+    private static void AllTroubles(ClusterSimulation simulation) => simulation.Run(Trouble);
 
     internal static int Number(string variable, int otherwise) => int.TryParse(Environment.GetEnvironmentVariable(variable), out int value) ? value : otherwise;
 
     /// <summary>Throws with all that were broken; a seed is enough to repeat one.</summary>
-    private static void Run(int first, int count)
+    private static void Run(int first, int count, Action<ClusterSimulation> play)
     {
         bool isTold = Number("PICODATA_SEED", 0) != 0;
         var broken = new List<string>();
@@ -34,7 +43,7 @@ public sealed class SimulationTests
             var simulation = new ClusterSimulation(seed) { IsTold = isTold };
             try
             {
-                simulation.Run(Trouble);
+                play(simulation);
             }
             catch (BrokenPromiseException promise)
             {

@@ -63,7 +63,7 @@ public sealed class FairnessTests(SharedInstance shared) : IClassFixture<SharedI
         for (int i = 1; i <= 20; i++)
         {
             Assert.Equal(1, await change.ExecuteNonQueryAsync());
-            Assert.Equal((long)i, await look.ExecuteScalarAsync());
+            Assert.Equal(i, await look.ExecuteScalarAsync());
         }
     }
 

@@ -10,6 +10,9 @@ public sealed class NpgsqlTests(SharedInstance shared) : IClassFixture<SharedIns
     public static TheoryData<string, object> Values => new()
     {
         { "bool", true },
+        { "int2", short.MinValue },
+        { "int4", int.MaxValue },
+        { "int4[]", new[] { 1, -2, 3 } },
         { "int8", long.MinValue },
         { "int8", long.MaxValue },
         { "float8", 1.5e-300 },
@@ -50,6 +53,23 @@ public sealed class NpgsqlTests(SharedInstance shared) : IClassFixture<SharedIns
         Assert.Equal(value, await insert.ExecuteScalarAsync());
         Assert.Equal(value, await ScalarAsync(connection, $"select v from {table} where id = 1"));
         Assert.Equal(DBNull.Value, await ScalarAsync(connection, $"select v from {table} where id = 2"));
+    }
+
+    [Fact]
+    public async Task A_prepared_statement_goes_on_over_a_widened_column_and_cuts_no_value()
+    {
+        await using NpgsqlDataSource source = shared.DataSource("Pooling=false");
+        await using NpgsqlConnection connection = await source.OpenConnectionAsync();
+        await ExecuteAsync(connection, "create table widened (id int primary key, a int); insert into widened values (1, 7000)");
+        await using var read = new NpgsqlCommand("select a from widened where id = $1", connection) { Parameters = { new() { Value = 1 } } };
+        await read.PrepareAsync();
+        Assert.Equal("22003", (await Assert.ThrowsAsync<PostgresException>(() => ScalarAsync(connection, "select a * 1000000 from widened"))).SqlState);
+
+        await ExecuteAsync(connection, "insert into widened select 2, a * 1000000 from widened");
+        Assert.Equal(7000, await read.ExecuteScalarAsync());
+        read.Parameters[0].Value = 2;
+        Assert.Equal("0A000", (await Assert.ThrowsAsync<PostgresException>(() => read.ExecuteScalarAsync())).SqlState);
+        Assert.Equal(7_000_000_000L, await ScalarAsync(connection, "select a from widened where id = 2"));
     }
 
     [Fact]
@@ -158,7 +178,7 @@ public sealed class NpgsqlTests(SharedInstance shared) : IClassFixture<SharedIns
         {
             while (await export.StartRowAsync() != -1)
             {
-                long a = await export.ReadAsync<long>();
+                int a = await export.ReadAsync<int>();
                 Assert.Equal("row " + a, await export.ReadAsync<string>());
                 Assert.Equal(a / 4m, await export.ReadAsync<decimal>());
                 Assert.Equal(moment.AddSeconds(a), await export.ReadAsync<DateTime>());
@@ -214,7 +234,7 @@ public sealed class NpgsqlTests(SharedInstance shared) : IClassFixture<SharedIns
             Assert.Equal(["id", "name"], columns.Select(column => column.ColumnName));
             Assert.Equal([true, false], columns.Select(column => column.IsKey));
             Assert.Equal("schema1", columns[0].BaseTableName);
-            Assert.Null(columns[1].ColumnSize);
+            Assert.Equal(20, columns[1].ColumnSize);
         }
 
         foreach (string collection in (string[])["Tables", "Columns", "Indexes", "IndexColumns", "Constraints", "PrimaryKey", "Views", "Users", "Databases", "DataTypes"])

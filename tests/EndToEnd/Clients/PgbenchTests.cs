@@ -3,6 +3,7 @@ using Xunit;
 namespace Picodata.EndToEnd;
 
 /// <summary>pgbench in all its modes; afterwards the four sums must agree.</summary>
+[Trait("peer", "pgbench")]
 public sealed class PgbenchTests(SharedInstance shared) : IClassFixture<SharedInstance>
 {
     [Fact]

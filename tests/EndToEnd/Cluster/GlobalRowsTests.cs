@@ -31,7 +31,7 @@ public sealed class GlobalRowsTests : IDisposable
         {
             // the columns behind the new one keep their values, whatever plan the reader had
             await ExecuteAsync(writer, $"ALTER TABLE g ADD COLUMN c{i} INT DEFAULT {i}");
-            Assert.Equal((long)i, await ScalarAsync(reader, $"SELECT c{i} FROM g WHERE id = 1"));
+            Assert.Equal(i, await ScalarAsync(reader, $"SELECT c{i} FROM g WHERE id = 1"));
         }
 
         Assert.Equal("on", await ScalarAsync(reader, "SHOW in_hot_standby"));
@@ -139,7 +139,7 @@ public sealed class GlobalRowsTests : IDisposable
             }
 
             await ExecuteAsync(writer, "ALTER TABLE s ADD COLUMN c INT DEFAULT 7");
-            Assert.Equal(7L, await ScalarAsync(reader, "SELECT c FROM s WHERE id = 1"));
+            Assert.Equal(7, await ScalarAsync(reader, "SELECT c FROM s WHERE id = 1"));
             Assert.Equal("25006", await StateAsync(reader, "INSERT INTO s (id) VALUES (2)"));
         }
 

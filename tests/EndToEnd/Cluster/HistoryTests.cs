@@ -38,6 +38,7 @@ public sealed class HistoryTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public Task Reads_and_writes_are_linearizable_under_faults() => RunAsync(seed: 1, TimeSpan.FromSeconds(5));
 
     [Theory]

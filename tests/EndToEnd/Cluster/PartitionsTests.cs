@@ -7,6 +7,7 @@ namespace Picodata.EndToEnd;
 /// Issue 3 point 4: links between instances are cut while clients read and write through all of them. Nothing acknowledged is lost, nothing stale is read, and whoever can
 /// reach a majority that holds the rows is served; after the cuts are mended everything is whole again.
 /// </summary>
+[Trait("peer", "ip")]
 public sealed class PartitionsTests : IDisposable
 {
     private readonly TempDirectory directory = new();
@@ -14,7 +15,6 @@ public sealed class PartitionsTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    [Trait("speed", "long")]
     public async Task A_primary_that_is_cut_off_is_replaced_and_comes_back()
     {
         await using NetworkedCluster world = await NetworkedCluster.StartAsync(directory.Sub("c"), 3, [.. ClusterProcesses.Apart(3)]);

@@ -18,6 +18,7 @@ public sealed class ScenarioCopyTests : IDisposable
 
     [Fact]
     [Trait("speed", "long")]
+    [Trait("peer", "rsync")]
     public async Task Hot_copies_of_every_instance_rescue_the_rows_and_given_back_end_equal()
     {
         InstanceProcess[] instances =
@@ -89,6 +90,7 @@ public sealed class ScenarioCopyTests : IDisposable
 
     /// <summary>As after `rsync` to a spare machine, with the configuration: the copy says that it is where the original is, so that nobody can ask that one first.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_copy_started_beside_the_original_does_not_take_its_place()
     {
         InstanceProcess first = await cluster.StartAsync("i1", "--init-replication-factor", "2", "--failure-domain", "zone=a");

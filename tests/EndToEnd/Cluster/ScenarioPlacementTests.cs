@@ -23,6 +23,22 @@ public sealed class ScenarioPlacementTests : IDisposable
         await ScenarioCluster.WaitAsync(first, "SELECT name, state FROM _pico_replicaset ORDER BY name", "default_1|ready", "default_2|ready");
     }
 
+    /// <summary>Else the next instance in the same zone would become its partner.</summary>
+    [Fact]
+    public async Task A_start_without_failure_domain_keeps_the_one_that_the_instance_has()
+    {
+        const string Domains = "SELECT name, CAST(failure_domain AS TEXT) FROM _pico_instance ORDER BY name";
+        InstanceProcess first = await cluster.StartAsync("i1", "--init-replication-factor", "2", "--failure-domain", "region=us,zone=us-west-1");
+        string[] before = await ScenarioCluster.RowsAsync(first, Domains);
+        Assert.Equal(0, await first.StopAsync());
+        first.Reconfigure();
+        await first.StartAgainAsync();
+        Assert.Equal(before, await ScenarioCluster.RowsAsync(first, Domains));
+        await cluster.StartAsync("i2", "--failure-domain", "region=us,zone=us-west-1");
+        await ScenarioCluster.PlacedAsync(first, "default_1_1|default_1", "default_2_1|default_2");
+        Assert.Contains("--failure-domain", await cluster.RefusedAsync("i3"), StringComparison.Ordinal);
+    }
+
     [Fact]
     [Trait("speed", "long")]
     public async Task With_one_region_for_all_the_tier_says_which_label_must_differ()

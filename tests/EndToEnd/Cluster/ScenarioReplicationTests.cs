@@ -38,6 +38,7 @@ public sealed class ScenarioReplicationTests : IDisposable
 
     /// <summary>The order does not go through the log, which takes nothing then; what waited is acknowledged.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Writes_that_are_refused_for_want_of_copies_go_on_when_less_is_asked_for()
     {
         string[] tier = ["-c", "cluster.tier={default: {replication_factor: 3, min_in_sync: 3}}"];

@@ -12,6 +12,23 @@ public sealed class ScenarioRestartTests : IDisposable
 
     public void Dispose() => cluster.Dispose();
 
+    /// <summary>At whatever moment: the next start goes on from there.</summary>
+    [Fact]
+    [Trait("speed", "long")]
+    public async Task A_founding_that_was_killed_goes_on()
+    {
+        for (int after = 300; after <= 1500; after += 200)
+        {
+            InstanceProcess founder = cluster.Planned($"i{after}", "--peer", "{iproto}");
+            founder.Launch();
+            await Task.Delay(after);
+            founder.Kill();
+            await founder.StartAgainAsync();
+            Assert.Equal(["default_1_1"], await ScenarioCluster.RowsAsync(founder, "SELECT name FROM _pico_instance"));
+            Assert.Equal(0, await founder.StopAsync());
+        }
+    }
+
     [Fact]
     [Trait("speed", "long")]
     public async Task Masters_stop_and_return_joiners_find_their_way_and_a_cold_cluster_starts_with_two_of_three()

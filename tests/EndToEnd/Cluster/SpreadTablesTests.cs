@@ -15,6 +15,7 @@ public sealed class SpreadTablesTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Rows_go_to_another_replicaset_under_writers_survive_its_primary_and_come_back_from_a_backup()
     {
         await using ClusterProcesses cluster = await StartAsync();
@@ -73,6 +74,7 @@ public sealed class SpreadTablesTests : IDisposable
 
     [Fact]
     [Trait("speed", "long")]
+    [Trait("peer", "pgbench")]
     public async Task Pgbench_runs_while_rows_move()
     {
         await using ClusterProcesses cluster = await StartAsync();

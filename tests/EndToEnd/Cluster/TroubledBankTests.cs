@@ -24,6 +24,7 @@ public sealed class TroubledBankTests : IDisposable
 
     [Fact]
     [Trait("speed", "long")]
+    [Trait("peer", "ip")]
     public async Task Nothing_is_lost_and_every_backup_is_one_moment()
     {
         int seed = Number("PICODATA_SEED", 1), seconds = Number("PICODATA_SECONDS", 600);

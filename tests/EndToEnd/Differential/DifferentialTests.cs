@@ -125,7 +125,7 @@ public sealed class DifferentialTests
     /// <param name="atEnd">Called behind each seed's last commit, with the connection to PostgreSQL.</param>
     private static async Task CompareChangesAsync(InstanceProcess instance, int pause = 0, Func<NpgsqlConnection, Task>? atEnd = null)
     {
-        await using PostgresPeer peer = await PostgresPeer.StartAsync();
+        await using PostgresPeer peer = await PostgresPeer.StartAsync(Peer.Require("initdb"));
         await using var theirs = new NpgsqlConnection(peer.ConnectionString);
         await theirs.OpenAsync();
         var differences = new List<string>();
@@ -177,7 +177,7 @@ public sealed class DifferentialTests
     /// <param name="settle">Called when the tables are filled.</param>
     private static async Task CompareAsync(InstanceProcess instance, Func<NpgsqlConnection, Task> settle)
     {
-        await using PostgresPeer peer = await PostgresPeer.StartAsync();
+        await using PostgresPeer peer = await PostgresPeer.StartAsync(Peer.Require("initdb"));
         await using var ours = new NpgsqlConnection(instance.ConnectionString);
         await using var theirs = new NpgsqlConnection(peer.ConnectionString);
         await ours.OpenAsync();
@@ -324,44 +324,5 @@ public sealed class DifferentialTests
             // PostgreSQL has two codes for types that do not fit, and chooses by the place
             return new Result("ERR " + error.SqlState.Replace("42846", "42804", StringComparison.Ordinal), [error.MessageText]);
         }
-    }
-}
-
-/// <summary>A PostgreSQL of the test's own, on a socket in a temporary folder.</summary>
-internal sealed class PostgresPeer : IAsyncDisposable
-{
-    private readonly string folder;
-
-    private PostgresPeer(string folder) => this.folder = folder;
-
-    public string ConnectionString => $"Host={folder};Username=postgres;Database=postgres;Pooling=false;Command Timeout=60";
-
-    public static async Task<PostgresPeer> StartAsync()
-    {
-        string initdb = Peer.Require("initdb");
-        string folder = Directory.CreateTempSubdirectory("picodata-pg-").FullName;
-        File.SetUnixFileMode(folder, (UnixFileMode)0b111_111_111);
-        var peer = new PostgresPeer(folder);
-        await RunAsync(initdb, "-D", folder + "/data", "-U", "postgres", "--locale=C", "-E", "UTF8", "-N");
-        await RunAsync(
-            Peer.Require("pg_ctl"), "-D", folder + "/data", "-l", folder + "/log", "-w", "-s",
-            "-o", $"-k {folder} -c listen_addresses= -c fsync=off -c timezone=UTC", "start");
-        return peer;
-    }
-
-    /// <summary>Runs one of PostgreSQL's programs, which refuse to run as root; output goes nowhere, as the server keeps it open.</summary>
-    private static async Task RunAsync(string program, params string[] arguments)
-    {
-        string quoted = string.Join(' ', new[] { program }.Concat(arguments).Select(word => $"'{word}'")) + " >/dev/null 2>&1";
-        bool isRoot = Environment.UserName == "root";
-        (int exitCode, _, string errors) = await Peer.RunAsync(
-            isRoot ? "runuser" : "/bin/sh", isRoot ? ["-u", "postgres", "--", "/bin/sh", "-c", quoted] : ["-c", quoted]);
-        Assert.True(exitCode == 0, $"{program} ended with {exitCode}: {errors}");
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        await RunAsync(Peer.Require("pg_ctl"), "-D", folder + "/data", "-m", "immediate", "-w", "-s", "stop");
-        Directory.Delete(folder, recursive: true);
     }
 }

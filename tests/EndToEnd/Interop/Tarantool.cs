@@ -38,7 +38,7 @@ internal static class Tarantool
         Directory.CreateDirectory(directory);
         string end = kill ? "\nrequire('ffi').cdef[[int kill(int pid, int sig); int getpid(void);]]\nio.stdout:flush()\nrequire('ffi').C.kill(require('ffi').C.getpid(), 9)\n" : Epilogue;
         await File.WriteAllTextAsync(script, Prelude + lua + end);
-        (int exitCode, string output, string errors) = await Peer.RunAsync(Peer.Require("timeout"), ["-s", "KILL", "120", Peer.Require("tarantool"), script, directory]);
+        (int exitCode, string output, string errors) = await Peer.RunAsync("timeout", ["-s", "KILL", "120", Peer.Require("tarantool"), script, directory]);
         string log = File.Exists(directory + ".tarantool.log") ? string.Join('\n', File.ReadLines(directory + ".tarantool.log").TakeLast(15)) : "";
         Assert.True(exitCode == 0 || (kill && exitCode == 137), $"tarantool ended with {exitCode}: {errors}\n{log}");
         return output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -47,7 +47,7 @@ internal static class Tarantool
     /// <summary>A copy of a directory, as a person would make it.</summary>
     public static async Task CopyAsync(string from, string to)
     {
-        (int exitCode, _, string errors) = await Peer.RunAsync(Peer.Require("cp"), ["-r", from, to]);
+        (int exitCode, _, string errors) = await Peer.RunAsync("cp", ["-r", from, to]);
         Assert.True(exitCode == 0, errors);
     }
 

@@ -4,6 +4,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Interop;
 
 /// <summary>Promise P5, one way: stock Tarantool boots from directories that we wrote, and reads the same rows.</summary>
+[Trait("peer", "tarantool")]
 public sealed class TarantoolReadsOursTests : IDisposable
 {
     private const string SumsInLua = """

@@ -1,4 +1,5 @@
-using System.Text.Json;
+using System.Formats.Tar;
+using System.IO.Compression;
 using Xunit;
 
 namespace Picodata.EndToEnd.Interop;
@@ -7,6 +8,7 @@ namespace Picodata.EndToEnd.Interop;
 /// Promise P5, the other way: we start on directories that Tarantool wrote, serve them by SQL, and go on writing such that it can read them
 /// again; over and over.
 /// </summary>
+[Trait("peer", "tarantool")]
 public sealed class WeReadTarantoolsTests : IDisposable
 {
     private const string Make = """
@@ -150,20 +152,18 @@ public sealed class WeReadTarantoolsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("02_types")]
-    [InlineData("05_sql")]
-    public Task Vectors_are_served_by_sql_and_written_on(string vector) => ServeAsync(vector);
+    [InlineData("types")]
+    [InlineData("sql")]
+    public Task Directories_are_served_by_sql_and_written_on(string name) => ServeAsync(name);
 
     [Theory]
     [Trait("speed", "long")]
-    [InlineData("03_transactions")]
-    [InlineData("06_sigkill")]
-    [InlineData("09_rotation")]
-    [InlineData("10a_hot_copy_rotation")]
-    [InlineData("11_functions")]
-    [InlineData("12_minimal_full")]
-    [InlineData("15_ddl")]
-    public Task More_vectors_are_served_by_sql_and_written_on(string vector) => ServeAsync(vector);
+    [InlineData("transactions")]
+    [InlineData("rotation")]
+    [InlineData("copied")]
+    [InlineData("functions")]
+    [InlineData("schema")]
+    public Task More_directories_are_served_by_sql_and_written_on(string name) => ServeAsync(name);
 
     private static async Task StopAsync(InstanceProcess instance, bool kill)
     {
@@ -177,44 +177,29 @@ public sealed class WeReadTarantoolsTests : IDisposable
         }
     }
 
-    private async Task ServeAsync(string vector)
+    /// <summary>Directories that Tarantool made once, with what it says of them.</summary>
+    private async Task ServeAsync(string name)
     {
         Peer.Require("tarantool");
-        string source = Path.Combine(VectorsRoot(), vector);
-        string data = directory.Sub("data");
-        await Tarantool.CopyAsync(Path.Combine(source, "data"), data);
-        await Peer.RunAsync("chmod", ["-R", "u+w", data]);
-        using var expected = JsonDocument.Parse(await File.ReadAllBytesAsync(Path.Combine(source, "expected.json")));
-        (string Name, long Count)[] spaces = [.. expected.RootElement.GetProperty("spaces").EnumerateArray()
-            .Where(space => space.GetProperty("definition")[3].GetString() == "memtx" && space.GetProperty("indexes").GetArrayLength() > 0)
-            .Select(space => (space.GetProperty("name").GetString()!, space.GetProperty("count").GetInt64()))];
+        await using (FileStream file = File.OpenRead(Path.Combine(InstanceProcess.Root, "tests/Unit/Files/Tarantool/directories.tar.gz")))
+        {
+            await TarFile.ExtractToDirectoryAsync(new GZipStream(file, CompressionMode.Decompress), directory.Path, overwriteFiles: false);
+        }
+
+        string data = directory.Sub(name);
+        (string Name, string Count)[] spaces = [.. File.ReadLines(data + ".txt").Where(line => line.StartsWith("space ", StringComparison.Ordinal)).Select(line => line.Split(' ')).Select(words => (words[4], words[2]))];
         Assert.NotEmpty(spaces);
         using InstanceProcess instance = await InstanceProcess.StartAsync(data);
-        foreach ((string name, long count) in spaces)
+        foreach ((string space, string count) in spaces)
         {
-            Assert.Equal(count, Convert.ToInt64(await instance.ScalarAsync($"SELECT count(*) FROM \"{name}\"")));
+            Assert.Equal([count], await Tarantool.RowsAsync(instance, $"SELECT count(*) FROM \"{space}\""));
         }
 
         await instance.ScalarAsync("CREATE TABLE written_on (id INT PRIMARY KEY)");
         await instance.ScalarAsync("INSERT INTO written_on VALUES (1), (2)");
         Assert.Equal(0, await instance.StopAsync());
         string lua = string.Concat(spaces.Select(space => $"out(box.space['{space.Name}']:len())\n")) + "out(box.space.written_on:len())";
-        Assert.Equal(spaces.Select(space => space.Count).Append(2).Select(count => count.ToString()), await Tarantool.RunAsync(data, lua));
-    }
-
-    private static string VectorsRoot()
-    {
-        for (DirectoryInfo? at = new(AppContext.BaseDirectory); at is not null; at = at.Parent)
-        {
-            string candidate = Path.Combine(at.FullName, "shared", "vectors");
-            if (Directory.Exists(candidate))
-            {
-                return candidate;
-            }
-        }
-
-        Assert.Skip("the folder shared/vectors is not here");
-        return "";
+        Assert.Equal(spaces.Select(space => space.Count).Append("2"), await Tarantool.RunAsync(data, lua));
     }
 
     private static async Task<string[]> OursAsync(InstanceProcess instance) =>

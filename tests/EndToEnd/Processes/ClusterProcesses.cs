@@ -8,7 +8,8 @@ namespace Picodata.EndToEnd;
 /// <param name="Name">Its name in the cluster.</param>
 /// <param name="FailureDomain">As of <c>--failure-domain</c>.</param>
 /// <param name="Place">Its network namespace, or null for loopback.</param>
-internal sealed record NodePlan(string Name, string FailureDomain, NetworkPlace? Place = null);
+/// <param name="Server">The program that it is started with; null is the one that was built with the tests.</param>
+internal sealed record NodePlan(string Name, string FailureDomain, NetworkPlace? Place = null, string? Server = null);
 
 /// <summary>Who rules a replicaset's rows, as <c>_pico_reign</c> says.</summary>
 internal sealed record ReignSeen(string Primary, long Term, IReadOnlySet<string> InSync);
@@ -34,6 +35,7 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
                 Path.Combine(directory, plan.Name),
                 [.. peer, "--instance-name", plan.Name, "--failure-domain", plan.FailureDomain, "--init-replication-factor", replicationFactor.ToString(), .. arguments],
                 plan.Place);
+            node.Server = plan.Server ?? InstanceProcess.Program;
             founder ??= node.IprotoAddress;
             nodes.Add(plan.Name, node);
         }

@@ -8,7 +8,9 @@ namespace Picodata.EndToEnd;
 internal static class HotCopier
 {
     /// <summary>Ways to copy.</summary>
-    public const int Ways = 5;
+    public const int Rsync = 0, Cp = 1, Tar = 2, SlowRsync = 3, InRandomOrder = 4;
+
+    private const int Ways = 5;
 
     /// <summary>
     /// Makes one copy. Returns what was said of files that had been listed and were gone when their turn came, apart from working names (<c>.inprogress</c>) and files that
@@ -21,15 +23,15 @@ internal static class HotCopier
     {
         string oldest = OldestNeeded(source);
         long bytes = new DirectoryInfo(source).EnumerateFiles().Sum(file => file.Exists ? file.Length : 0);
-        if (way % Ways == 4)
+        if (way % Ways == InRandomOrder)
             return await CopyRandomlyAsync(source, target, chance, length, bytes, oldest);
         long kilobytes = Math.Max(1, (long)(bytes / 1024 / length.TotalSeconds));
         long records = Math.Max(1, (long)(bytes / 10240 / (length.TotalSeconds / 0.05)));
         (int exitCode, _, string errors) = (way % Ways) switch
         {
-            0 => await Peer.RunAsync(Peer.Require("rsync"), ["-r", source + "/", target]),
-            1 => await Peer.RunAsync(Peer.Require("cp"), ["-r", source, target]),
-            2 => await Peer.RunAsync("/bin/sh", ["-c", $"mkdir '{target}' && tar -C '{source}' --warning=no-file-changed --checkpoint={records} --checkpoint-action=exec='sleep 0.05' -cf - . | tar -C '{target}' -xf -"]),
+            Rsync => await Peer.RunAsync(Peer.Require("rsync"), ["-r", source + "/", target]),
+            Cp => await Peer.RunAsync("cp", ["-r", source, target]),
+            Tar => await Peer.RunAsync("/bin/sh", ["-c", $"mkdir '{target}' && tar -C '{source}' --warning=no-file-changed --checkpoint={records} --checkpoint-action=exec='sleep 0.05' -cf - . | tar -C '{target}' -xf -"]),
             _ => await Peer.RunAsync(Peer.Require("rsync"), ["-r", $"--bwlimit={kilobytes}K", source + "/", target]),
         };
         // 1: cp met a socket or a vanished file, tar a growing one; 23 and 24: rsync met such files

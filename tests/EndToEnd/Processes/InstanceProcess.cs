@@ -44,16 +44,26 @@ internal sealed class InstanceProcess : IDisposable
     /// <summary>What other instances reach it by.</summary>
     public string IprotoAddress => $"{Host}:{IprotoPort}";
 
-    /// <summary>Where it listens.</summary>
-    public string Host => place?.Address ?? "127.0.0.1";
+    /// <summary>Where it listens; an IPv6 address in brackets. To be set before its first start.</summary>
+    public string Host
+    {
+        get => field ?? place?.Address ?? "127.0.0.1";
+        set;
+    }
+
+    /// <summary>The server that the next start runs.</summary>
+    public string Server { get; set; } = Program;
 
     public int ProcessId => process!.Id;
+
+    /// <summary>Variables of the process, from its next start on.</summary>
+    public Dictionary<string, string> Environment { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Not running: ended, or not started yet.</summary>
     public bool HasExited => process is null or { HasExited: true };
 
     public string ConnectionString =>
-        $"Host={Host};Port={PgPort};Username=admin;Password={AdminPassword};Database=postgres;Pooling=false;Timeout=30;Command Timeout=60;Include Error Detail=true";
+        $"Host={Host.Trim('[', ']')};Port={PgPort};Username=admin;Password={AdminPassword};Database=postgres;Pooling=false;Timeout=30;Command Timeout=60;Include Error Detail=true";
 
     /// <summary>The repository's root.</summary>
     public static string Root { get; } = FindRoot();
@@ -263,11 +273,22 @@ internal sealed class InstanceProcess : IDisposable
         former.ForEach(ended => ended.Dispose());
     }
 
+    /// <summary>Access keys of whoever runs the tests are for nobody here, and no machine is asked for its role's.</summary>
+    public static void HideCredentials(ProcessStartInfo start)
+    {
+        start.Environment["AWS_EC2_METADATA_DISABLED"] = "true";
+        start.Environment["AWS_CONFIG_FILE"] = start.Environment["AWS_SHARED_CREDENTIALS_FILE"] = Path.Combine(Path.GetTempPath(), "picodata-tests-have-no-credentials");
+        foreach (string name in start.Environment.Keys.Where(name => name is "AWS_PROFILE" or "AWS_ACCESS_KEY_ID" or "AWS_SECRET_ACCESS_KEY" or "AWS_SESSION_TOKEN").ToArray())
+        {
+            start.Environment.Remove(name);
+        }
+    }
+
     private ProcessStartInfo StartOptions()
     {
-        string[] inside = place is not null ? ["netns", "exec", place.Namespace, Program] : ignoresHangups ? ["-c", "trap '' HUP; exec \"$0\" \"$@\"", Program] : [];
+        string[] inside = place is not null ? ["netns", "exec", place.Namespace, Server] : ignoresHangups ? ["-c", "trap '' HUP; exec \"$0\" \"$@\"", Server] : [];
         var start = new ProcessStartInfo(
-            place is not null ? "ip" : ignoresHangups ? "/bin/sh" : Program,
+            place is not null ? "ip" : ignoresHangups ? "/bin/sh" : Server,
             [.. inside, "run", "--instance-dir", Directory, "--pg-listen", $"{Host}:{PgPort}", "--iproto-listen", IprotoAddress, "-c", "instance.http.enabled=false", .. arguments.Select(argument => argument.Replace("{iproto}", IprotoAddress, StringComparison.Ordinal))])
         {
             RedirectStandardOutput = true,
@@ -275,6 +296,12 @@ internal sealed class InstanceProcess : IDisposable
             WorkingDirectory = Path.GetTempPath(),
         };
         start.Environment["PICODATA_ADMIN_PASSWORD"] = AdminPassword;
+        HideCredentials(start);
+        foreach ((string name, string value) in Environment)
+        {
+            start.Environment[name] = value;
+        }
+
         return start;
     }
 

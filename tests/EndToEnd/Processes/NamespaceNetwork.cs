@@ -1,3 +1,4 @@
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -32,7 +33,7 @@ internal sealed class NamespaceNetwork : IAsyncDisposable
         (int code, _, string refused) = await Peer.RunAsync("ip", ["link", "add", network.Bridge, "type", "bridge"]);
         if (code != 0)
         {
-            Assert.Skip($"network namespaces cannot be made here: {refused.Trim()}");
+            PeerProgram.Miss($"network namespaces cannot be made here: {refused.Trim()}");
         }
 
         try

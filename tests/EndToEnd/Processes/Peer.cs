@@ -1,28 +1,14 @@
 using System.Diagnostics;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
 
-/// <summary>Programs that tests compare with. A missing one skips the test on a user's machine and fails it in CI.</summary>
+/// <summary>Runs programs: the product's own and those that tests compare with.</summary>
 internal static class Peer
 {
-    /// <summary>Path of a program, looked for on PATH and where Debian puts PostgreSQL's.</summary>
-    public static string Require(string program)
-    {
-        string[] folders = [.. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':'), "/usr/lib/postgresql/15/bin"];
-        if (folders.Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists) is { } found)
-        {
-            return found;
-        }
-
-        if (Environment.GetEnvironmentVariable("PICODATA_TEST_REQUIRE_PEERS") == "1")
-        {
-            Assert.Fail($"{program} is not installed, and PICODATA_TEST_REQUIRE_PEERS=1 says that it must be");
-        }
-
-        Assert.Skip($"{program} is not installed");
-        return "";
-    }
+    /// <inheritdoc cref="PeerProgram.Require"/>
+    public static string Require(string program) => PeerProgram.Require(program);
 
     /// <summary>Runs a program to its end.</summary>
     public static async Task<(int ExitCode, string Output, string Errors)> RunAsync(
@@ -34,6 +20,7 @@ internal static class Peer
             RedirectStandardError = true,
             RedirectStandardInput = true,
         };
+        InstanceProcess.HideCredentials(start);
         foreach ((string name, string value) in environment ?? new Dictionary<string, string>())
         {
             start.Environment[name] = value;

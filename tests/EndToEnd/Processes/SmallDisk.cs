@@ -1,4 +1,4 @@
-using Xunit;
+using Picodata.Peers;
 
 namespace Picodata.EndToEnd;
 
@@ -19,7 +19,11 @@ internal sealed class SmallDisk : IDisposable
     {
         Directory.CreateDirectory(path);
         (int code, _, string refused) = await Peer.RunAsync(Peer.Require("mount"), ["-t", "tmpfs", "-o", $"size={megabytes}m", "picodata-test", path]);
-        Assert.SkipUnless(code == 0, $"no file system can be mounted here: {refused.Trim()}");
+        if (code != 0)
+        {
+            PeerProgram.Miss($"no file system can be mounted here: {refused.Trim()}");
+        }
+
         return new SmallDisk(path);
     }
 

@@ -59,6 +59,9 @@ public sealed class SimulatedCatalogGroup
     /// <summary>Address of the leader, null while there is none.</summary>
     public string? Leader => leader?.Address;
 
+    /// <summary>Addresses of voters that can write nothing: they neither vote nor lead.</summary>
+    public ISet<string> Unwritable { get; } = new HashSet<string>(StringComparer.Ordinal);
+
     /// <summary>Voters in force.</summary>
     public ImmutableArray<string> Voters { get; private set; } = [];
 
@@ -274,7 +277,7 @@ public sealed class SimulatedCatalogGroup
     private bool HasMajority(SimulatedCatalog member)
     {
         int reached = 0;
-        foreach (string voter in Voters)
+        foreach (string voter in Unwritable.Contains(member.Address) ? [] : Voters.Where(voter => !Unwritable.Contains(voter)))
         {
             reached += members.TryGetValue(voter, out SimulatedCatalog? other) && Reaches(member, other) ? 1 : 0;
         }

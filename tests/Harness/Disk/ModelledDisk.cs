@@ -5,16 +5,15 @@ namespace Picodata.Harness.Disk;
 /// <summary>
 /// A disk in memory that keeps the contract of <see cref="IFileSystem"/> and not a bit more: what was not synced may be
 /// lost, reordered or torn by sector, names are lost unless their directory was synced, syncs fail or lie, space
-/// ends, and the power goes at any operation. All chance comes from one seed. Thread-safe. Directories themselves are durable at once.
+/// ends, and the power goes at any operation. All chance comes from one seed. Thread-safe. Directories themselves are durable at once, and each that is made has a number of its own.
 /// </summary>
 public sealed class ModelledDisk : IFileSystem
 {
     private readonly Dictionary<string, Inode> names = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Inode> durableNames = new(StringComparer.Ordinal);
     private readonly List<NameChange> unsyncedNames = [];
-    private readonly HashSet<string> directories = new(StringComparer.Ordinal) { "/" };
+    private readonly Dictionary<string, ulong> directories = new(StringComparer.Ordinal) { ["/"] = Inode.NextNumber() };
     private readonly HashSet<string> locked = new(StringComparer.Ordinal);
-    private ulong lineage = Inode.NextNumber();
 
     public ModelledDisk(int seed = 0, TimeProvider? time = null)
     {
@@ -63,14 +62,12 @@ public sealed class ModelledDisk : IFileSystem
                 if (survives)
                     unsyncedNames[i].Apply(survivors);
             }
-            foreach (string directory in directories)
-                found.directories.Add(directory);
+            found.TakeDirectories(directories);
             foreach ((string path, Inode inode) in survivors.OrderBy(pair => pair.Key, StringComparer.Ordinal))
             {
-                found.directories.Add(Parent(path)!);
+                found.directories.TryAdd(Parent(path), Inode.NextNumber());
                 found.Place(path, inode.Survivor(mode, chance), inode.Modified, inode.Number);
             }
-            found.lineage = lineage;
             IsDark = true;
             return found;
         }
@@ -82,11 +79,9 @@ public sealed class ModelledDisk : IFileSystem
         lock (Gate)
         {
             var found = new ModelledDisk(seed, Time) { Capacity = Capacity };
-            foreach (string directory in directories)
-                found.directories.Add(directory);
+            found.TakeDirectories(directories);
             foreach ((string path, Inode inode) in names)
                 found.Place(path, inode.Content.ToArray(), inode.Modified, inode.Number);
-            found.lineage = lineage;
             return found;
         }
     }
@@ -102,6 +97,18 @@ public sealed class ModelledDisk : IFileSystem
             inode.Number = number ?? inode.Number;
             names[path] = inode;
             durableNames[path] = inode;
+        }
+    }
+
+    /// <summary>Gives a file or directory another number, as a copy below the file system has that of its original.</summary>
+    public void Number(string path, ulong number)
+    {
+        lock (Gate)
+        {
+            if (directories.ContainsKey(path))
+                directories[path] = number;
+            else
+                Find(path).Number = number;
         }
     }
 
@@ -133,19 +140,19 @@ public sealed class ModelledDisk : IFileSystem
 
     public bool FileExists(string path) => Guarded(() => names.ContainsKey(path));
 
-    public bool DirectoryExists(string path) => Guarded(() => directories.Contains(path));
+    public bool DirectoryExists(string path) => Guarded(() => directories.ContainsKey(path));
 
     public void CreateDirectory(string path) => Guarded(() =>
     {
         for (string? directory = path; !string.IsNullOrEmpty(directory); directory = Path.GetDirectoryName(directory))
-            directories.Add(directory);
+            directories.TryAdd(directory, Inode.NextNumber());
         return 0;
     });
 
     public void DeleteDirectory(string path) => Guarded(() =>
     {
         RequireDirectory(path);
-        return !names.Keys.Concat(directories).Any(other => Parent(other) == path) && directories.Remove(path) ? 0 : throw new IOException($"rmdir {path}: Directory not empty");
+        return !names.Keys.Concat(directories.Keys).Any(other => Parent(other) == path) && directories.Remove(path) ? 0 : throw new IOException($"rmdir {path}: Directory not empty");
     });
 
     public void Rename(string from, string to)
@@ -153,11 +160,41 @@ public sealed class ModelledDisk : IFileSystem
         lock (Gate)
         {
             ThrowIfDark();
+            if (directories.ContainsKey(from))
+            {
+                RenameDirectory(from, to);
+                return;
+            }
+
             Inode inode = Find(from);
             DiskFault fault = Begin(DiskOperationKind.Rename, to, 0);
             if (fault is DiskFault.None or DiskFault.PowerLoss)
                 Change(new NameChange(to, inode, from));
             End(fault, to);
+        }
+    }
+
+    /// <summary>Durable at once, as all changes of directories are here, and with it the names of its files.</summary>
+    private void RenameDirectory(string from, string to)
+    {
+        foreach (string directory in directories.Keys.Where(IsMoved).ToList())
+        {
+            SyncDirectory(directory);
+        }
+
+        Move(directories);
+        Move(names);
+        Move(durableNames);
+
+        bool IsMoved(string path) => (path + "/").StartsWith(from + "/", StringComparison.Ordinal);
+
+        void Move<T>(Dictionary<string, T> entries)
+        {
+            foreach (string path in entries.Keys.Where(IsMoved).ToList())
+            {
+                entries.Remove(path, out T? entry);
+                entries[to + path[from.Length..]] = entry!;
+            }
         }
     }
 
@@ -196,7 +233,7 @@ public sealed class ModelledDisk : IFileSystem
         RequireDirectory(path);
         var entries = names.Where(pair => Parent(pair.Key) == path)
             .Select(pair => new FileEntry(Path.GetFileName(pair.Key), pair.Value.Length, false, pair.Value.Modified)).ToList();
-        entries.AddRange(directories.Where(directory => directory != path && Parent(directory) == path)
+        entries.AddRange(directories.Keys.Where(directory => directory != path && Parent(directory) == path)
             .Select(directory => new FileEntry(Path.GetFileName(directory), 0, true, default)));
         entries.Sort(static (left, right) => string.CompareOrdinal(left.Name, right.Name));
         return entries;
@@ -217,15 +254,7 @@ public sealed class ModelledDisk : IFileSystem
     public long TotalBytes(string path) => Capacity;
 
     /// <remarks>Files keep their numbers through a loss of power; what is placed is another file, as a copying tool would make it.</remarks>
-    public FileIdentity Identify(string path) => Guarded(() =>
-    {
-        if (!directories.Contains(path))
-            return new FileIdentity(1, Find(path).Number, 0);
-        ulong number = lineage;
-        foreach (char letter in path)
-            number = (number ^ letter) * 0x100000001b3;
-        return new FileIdentity(1, number, 0);
-    });
+    public FileIdentity Identify(string path) => Guarded(() => new FileIdentity(1, directories.TryGetValue(path, out ulong number) ? number : Find(path).Number, 0));
 
     internal T Guarded<T>(Func<T> action)
     {
@@ -271,6 +300,12 @@ public sealed class ModelledDisk : IFileSystem
 
     private static string Parent(string path) => Path.GetDirectoryName(path) ?? "/";
 
+    private void TakeDirectories(Dictionary<string, ulong> others)
+    {
+        foreach ((string path, ulong number) in others)
+            directories[path] = number;
+    }
+
     private void Change(NameChange change)
     {
         change.Apply(names);
@@ -281,7 +316,7 @@ public sealed class ModelledDisk : IFileSystem
 
     private void RequireDirectory(string path)
     {
-        if (!directories.Contains(path))
+        if (!directories.ContainsKey(path))
             throw new DirectoryNotFoundException($"{path}: no such directory");
     }
 

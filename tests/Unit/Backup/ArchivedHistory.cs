@@ -22,12 +22,20 @@ internal sealed class ArchivedHistory(ModelledDisk disk) : IAsyncDisposable
     public static readonly Guid Cluster = Guid.Parse("c0000000-0000-4000-8000-000000000001"), Owner = Guid.Parse("11111111-2222-4333-8444-555555555555");
     private static readonly CancellationToken Never = CancellationToken.None;
 
-    private readonly QuietTime time = new();
+    private QuietTime time = new();
     private SortedDictionary<long, long>? rows;
     private IArchiveWriter? run;
     private int drawn, begun;
 
     public ModelledDisk Disk { get; set; } = disk;
+
+    /// <summary>Whose backups and logs these are.</summary>
+    public Guid Uuid { get; set; } = Cluster;
+
+    public string ClusterName { get; set; } = "demo";
+
+    /// <summary>The instance's directory.</summary>
+    public string Home { get; init; } = Data;
 
     public Database Database { get; private set; } = null!;
 
@@ -48,9 +56,9 @@ internal sealed class ArchivedHistory(ModelledDisk disk) : IAsyncDisposable
 
     public long ArchivedLsn => run?.Lsn ?? 0;
 
-    public static async Task<ArchivedHistory> BeginAsync(ModelledDisk? disk = null)
+    public static async Task<ArchivedHistory> BeginAsync(ModelledDisk? disk = null, string home = Data)
     {
-        var history = new ArchivedHistory(disk ?? new ModelledDisk());
+        var history = new ArchivedHistory(disk ?? new ModelledDisk()) { Home = home };
         await history.OpenAsync();
         history.Reign();
         return history;
@@ -66,8 +74,25 @@ internal sealed class ArchivedHistory(ModelledDisk disk) : IAsyncDisposable
         return history;
     }
 
+    /// <summary>Another cluster begins in a directory on the same disk: in one that was restored, or in a copy.</summary>
+    /// <param name="from">The moment whose rows are there.</param>
+    public async Task<ArchivedHistory> BeginOtherAsync(string home, Guid uuid, Moment from, bool isCopy = false)
+    {
+        var other = new ArchivedHistory(Disk) { Home = home, Uuid = uuid, ClusterName = ClusterName, Archive = Archive, time = time, rows = from.Rows, Term = isCopy ? Term : 0 };
+        other.Moments.Add(from);
+        RestorePlace.FinishInterrupted(Disk, home, Replacement.Identity);
+        await other.OpenAsync();
+        if (isCopy)
+            FormerCluster.Note(other.Database, new FormerCluster(Uuid, other.Database.LogLsn, time.GetUtcNow()));
+        other.Reign();
+        return other;
+    }
+
+    /// <summary>The clock that all of this goes by.</summary>
+    public QuietTime Clock => time;
+
     public async Task OpenAsync() => Database = await Database.OpenAsync(
-        new StorageOptions { Directory = Data, CheckpointInterval = TimeSpan.Zero, WalMaxSize = 20_000, InstanceUuid = Owner }, new StorageEnvironment(Disk) { Time = time, Random = new Random(1) }, Never);
+        new StorageOptions { Directory = Home, CheckpointInterval = TimeSpan.Zero, WalMaxSize = 20_000, InstanceUuid = Disk.DirectoryExists(Home) ? null : Owner }, new StorageEnvironment(Disk) { Time = time, Random = new Random(1) }, Never);
 
     /// <summary>The disk is another one now, as after a loss of power or on a copy; what was committed up to an LSN is known to be there.</summary>
     public async Task GoOnAsync(ModelledDisk found, long upTo = long.MaxValue)
@@ -126,7 +151,7 @@ internal sealed class ArchivedHistory(ModelledDisk disk) : IAsyncDisposable
     public void Ship(int bytes = 1 << 20, long? upTo = null, long fileBytes = 64 << 20, long? from = null)
     {
         IReadOnlyList<ReignRow> reigns = Database.Reigns();
-        run ??= Begin(new ArchiveOrigin(Cluster, Owner, Term, Database.LogComponent, reigns), from, fileBytes);
+        run ??= Begin(new ArchiveOrigin(Uuid, Database.InstanceUuid, Term, Database.LogComponent, reigns) { Continues = FormerCluster.Of(Database) }, from, fileBytes);
         using LogCatchUp log = Database.OpenCatchUp(run.Lsn, upTo ?? long.MaxValue)!;
         var read = new MsgPackWriter();
         for (; log.TryRead(read, bytes); read.Clear())
@@ -137,10 +162,13 @@ internal sealed class ArchivedHistory(ModelledDisk disk) : IAsyncDisposable
     {
         bool isInBucket = BackupPath.IsInBucket(Archive);
         IFileSystem files = isInBucket ? Through! : Disk;
-        long place = from ?? ArchiveIndex.Read(files, [Archive], Cluster, origin.Reigns, from: Database.OldestLogLsn()!.Value).WhereToGoOn(Database.OldestLogLsn()!.Value);
+        long place = from ?? ArchiveIndex.Read(files, [Archive], Uuid, origin.Reigns, from: Database.OldestLogLsn()!.Value).WhereToGoOn(Database.OldestLogLsn()!.Value);
         ArchiveSeal? seal = Keys.Signers.Count + Keys.Readers.Count > 0 ? new ArchiveSeal(Keys.Signers.FirstOrDefault(), Keys.Readers) : null;
         return isInBucket ? new BucketArchive(files, Archive, origin, place, begun++, fileBytes, seal) : ArchiveRun.Begin(files, Archive, origin, place, fileBytes, seal);
     }
+
+    /// <summary>The archiver has nothing to do.</summary>
+    public void NoteIdle() => run!.NoteIdle(time.GetUtcNow());
 
     /// <summary>The archiver ends: cleanly, or as if it was killed.</summary>
     public void EndRun(bool cleanly = false)
@@ -164,13 +192,13 @@ internal sealed class ArchivedHistory(ModelledDisk disk) : IAsyncDisposable
         IReadOnlyList<ReignRow> reigns = Database.Reigns();
         var about = new BackupManifest
         {
-            Name = BackupName.Of(second), Version = "1", Moment = time.GetUtcNow(), ClusterName = "demo", ClusterUuid = Cluster, Instance = "i", Replicaset = "r", OtherReplicasets = others, Term = Term, TermStart = reigns[^1].StartLsn,
+            Name = BackupName.Of(second), Version = "1", Moment = time.GetUtcNow(), ClusterName = ClusterName, ClusterUuid = Uuid, Instance = "i", Replicaset = "r", OtherReplicasets = others, Term = Term, TermStart = reigns[^1].StartLsn,
         };
-        var order = new BackupOrder(Place, about, Owner, []);
+        var order = new BackupOrder(Place, about, Database.InstanceUuid, []);
         var writer = new BackupWriter(Through ?? Disk, Draw) { Signer = Keys.Signers.FirstOrDefault(), Recipients = Keys.Readers };
         BackupManifest made = !isIncremental ? writer.Write(order, image, cancel)
-            : LogSince.FindParent(Through ?? Disk, Place, Cluster, reigns, Keys, out string reason) is not { } parent ? throw new InvalidOperationException(reason)
-            : writer.Write(order, new LogSince(parent, new ArchiveOrigin(Cluster, Owner, Term, Database.LogComponent, reigns), Database.OpenCatchUp), image, cancel);
+            : LogSince.FindParent(Through ?? Disk, Place, Uuid, reigns, Keys, out string reason) is not { } parent ? throw new InvalidOperationException(reason)
+            : writer.Write(order, new LogSince(parent, new ArchiveOrigin(Uuid, Database.InstanceUuid, Term, Database.LogComponent, reigns) { Continues = FormerCluster.Of(Database) }, Database.OpenCatchUp), image, cancel);
         Database.KeepLogForBackups(made.Lsn, isIncremental);
         Remember(null);
         time.Advance(TimeSpan.FromMilliseconds(5));
@@ -187,8 +215,10 @@ internal sealed class ArchivedHistory(ModelledDisk disk) : IAsyncDisposable
         return await ReadAsync(Disk, Restored);
     }
 
-    public PointInTime Find(RecoveryTarget target, params string[] archives) =>
-        new PointInTimeSearch(Through ?? Disk, Place, archives.Length > 0 ? archives : [Archive], (_, _, _) => { }, Never) { Keys = Keys }.Find(target);
+    public PointInTime Find(RecoveryTarget target, params string[] archives) => Search(Place, archives.Length > 0 ? archives : [Archive]).Find(target);
+
+    public PointInTimeSearch Search(string path, string[] archives, ClusterWish? whose = null, bool acceptsLess = false) =>
+        new(Through ?? Disk, path, archives, (_, _, _) => { }, Never) { Keys = Keys, Time = time, Whose = whose ?? ClusterWish.Any, AcceptsLess = acceptsLess };
 
     public Task RestoreAsync(PointInTime point, string directory = Restored) =>
         Replacement.RunAsync(Through ?? Disk, directory, point.Backup, place => Restoration().RunAsync(new RestoreOrder(point.Backup, place), point, Never));
@@ -213,16 +243,18 @@ internal sealed class ArchivedHistory(ModelledDisk disk) : IAsyncDisposable
 
     private Restoration Restoration() => new(new StorageEnvironment(Through ?? Disk) { Time = time }, Draw, (_, _, _) => { }) { Keys = Keys };
 
-    public static void CopyFiles(ModelledDisk from, ModelledDisk to, string directory)
+    public static void CopyFiles(ModelledDisk from, ModelledDisk to, string directory) => CopyFiles(from, to, directory, directory);
+
+    public static void CopyFiles(ModelledDisk from, ModelledDisk to, string directory, string target)
     {
-        to.CreateDirectory(directory);
+        to.CreateDirectory(target);
         foreach (FileEntry entry in from.List(directory))
         {
-            string path = Path.Combine(directory, entry.Name);
+            (string path, string copy) = (Path.Combine(directory, entry.Name), Path.Combine(target, entry.Name));
             if (entry.IsDirectory)
-                CopyFiles(from, to, path);
+                CopyFiles(from, to, path, copy);
             else
-                to.Place(path, from.Fetch(path));
+                to.Place(copy, from.Fetch(path));
         }
     }
 

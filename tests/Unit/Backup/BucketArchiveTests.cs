@@ -64,6 +64,7 @@ public sealed class BucketArchiveTests(ITestOutputHelper output)
 
     /// <summary>One way for every third call, another one for the next.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public Task Whatever_a_call_does_nothing_archived_is_lost() => FailAsync(step: 3, call => [Ways[call % Ways.Length]]);
 
     [Fact]

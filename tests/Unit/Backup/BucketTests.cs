@@ -61,6 +61,49 @@ public sealed class BucketTests(ITestOutputHelper output)
         await Assert.ThrowsAsync<BackupException>(() => history.RestoreAsync(name));
     }
 
+    /// <summary>Storages take 10,000 parts at most, and some only such as are all of a size, but for the last.</summary>
+    [Theory]
+    [InlineData(5_000, 0)]
+    [InlineData(160_000, 160_000)]
+    [InlineData(2_000_000, 2_000_000)]
+    [InlineData(2_000_000, 1_200_000)]
+    public void A_file_of_any_size_goes_in_equal_parts(int length, int expected)
+    {
+        const string Place = "s3://safe/large";
+        var bucket = new ModelledBucket();
+        var files = new ReachableFiles(new ModelledDisk(), _ => bucket, CancellationToken.None) { LeastPart = 16 };
+        byte[] bytes = new byte[length];
+        new Random(length).NextBytes(bytes);
+        using (IFile file = files.Create(Place))
+        {
+            file.Reserve(0, expected);
+            for (int done = 0; done < length; done += 4099)
+                file.Write(done, bytes.AsSpan(done, Math.Min(4099, length - done)));
+            file.Sync();
+        }
+        Assert.Equal(bytes, bucket.Fetch("large"));
+        Assert.InRange(bucket.PartSizes.Count, 2, 10_000);
+        Assert.Single(bucket.PartSizes.SkipLast(1).Distinct());
+        Assert.True(bucket.PartSizes[^1] <= bucket.PartSizes[0]);
+    }
+
+    /// <summary>Nobody has said how large it becomes: that costs the equal size, and not the backup.</summary>
+    [Fact]
+    public void A_file_that_outgrows_what_was_expected_goes_in_all_the_same()
+    {
+        var bucket = new ModelledBucket();
+        var files = new ReachableFiles(new ModelledDisk(), _ => bucket, CancellationToken.None) { LeastPart = 16 };
+        byte[] bytes = new byte[350_000];
+        new Random(1).NextBytes(bytes);
+        using (IFile file = files.Create("s3://safe/large"))
+        {
+            file.Write(0, bytes);
+            file.Sync();
+        }
+        Assert.Equal(bytes, bucket.Fetch("large"));
+        Assert.InRange(bucket.PartSizes.Count, 9_000, 10_000);
+    }
+
     [Fact]
     public async Task A_cancelled_backup_leaves_nothing()
     {

@@ -57,6 +57,9 @@ internal sealed class ModelledBucket : IBucket
     /// <summary>Keys of uploads that nobody has completed or removed.</summary>
     public IReadOnlyCollection<string> Uploads => [.. uploads.Values.Select(upload => upload.Key)];
 
+    /// <summary>Bytes of the parts of the object that was made of parts last.</summary>
+    public IReadOnlyList<int> PartSizes { get; private set; } = [];
+
     /// <summary>From here on, the so-manyth call goes wrong.</summary>
     public void Arm(int call, BucketFault wrong) => (calls, at, fault, isKilled) = (0, call, wrong, false);
 
@@ -157,6 +160,7 @@ internal sealed class ModelledBucket : IBucket
     {
         if (!uploads.Remove(upload, out (string Key, SortedDictionary<int, byte[]> Parts) found) || !found.Parts.Values.Select(TagOf).SequenceEqual(tags))
             throw new IOException("there is no upload of these parts");
+        PartSizes = [.. found.Parts.Values.Select(part => part.Length)];
         return Keep(found.Key, [.. choose(found.Parts.Values).SelectMany(part => part)]);
     }
 

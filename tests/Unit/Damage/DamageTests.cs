@@ -38,11 +38,12 @@ public sealed class DamageTests
     {
         DamagedDirectory directory = await DamagedDirectory.CreateAsync(7, isKilled);
         Assert.True(await directory.StartAsync(directory.Files, mayLoseTail: false, "undamaged"));
-        foreach (string name in directory.Files.Keys)
+        foreach (string name in directory.Names)
         {
             Dictionary<string, byte[]> files = directory.Copy();
             files.Remove(name);
-            await directory.StartAsync(files, mayLoseTail: name == directory.LastLog, $"without {name}");
+            bool isStarted = await directory.StartAsync(files, mayLoseTail: false, $"without {name}");
+            Assert.False(isStarted && name == directory.LastLog, "started without the newest log");
         }
 
         Dictionary<string, byte[]> logsOnly = directory.Copy();
@@ -58,7 +59,7 @@ public sealed class DamageTests
     public async Task Swapped_and_renamed_files_are_refused()
     {
         DamagedDirectory directory = await DamagedDirectory.CreateAsync(8, isKilled: true);
-        string[] names = [.. directory.Files.Keys];
+        string[] names = [.. directory.Names];
         for (int left = 0; left < names.Length; left++)
         {
             for (int right = 0; right < names.Length; right++)
@@ -101,7 +102,7 @@ public sealed class DamageTests
         for (int round = 0; round < rounds; round++)
         {
             Dictionary<string, byte[]> files = directory.Copy();
-            string name = directory.Files.Keys.ElementAt(random.Next(files.Count));
+            string name = directory.Names[random.Next(directory.Names.Count)];
             int at = random.Next(files[name].Length);
             int bit = random.Next(8);
             files[name][at] ^= (byte)(1 << bit);
@@ -124,7 +125,7 @@ public sealed class DamageTests
         for (int round = 0; round < rounds; round++)
         {
             Dictionary<string, byte[]> files = directory.Copy();
-            string name = directory.Files.Keys.ElementAt(random.Next(files.Count));
+            string name = directory.Names[random.Next(directory.Names.Count)];
             int length = random.Next(3) == 0 ? Math.Max(0, files[name].Length - random.Next(1, 24)) : random.Next(files[name].Length);
             files[name] = files[name][..length];
             string what = $"seed {seed}, round {round}: {name} cut at {length} of {directory.Files[name].Length}";

@@ -28,6 +28,9 @@ internal sealed class DamagedDirectory
     /// <summary>LSN of the last commit.</summary>
     public long LastLsn { get; private set; }
 
+    /// <summary>Snapshots and logs: what a start reads.</summary>
+    public IReadOnlyList<string> Names => [.. Files.Keys.Where(name => LogFileName.TryParse(name, out _, out _, out _))];
+
     public string LastLog => Files.Keys.Last(name => name.EndsWith(".xlog", StringComparison.Ordinal));
 
     public string NewestSnapshot => Files.Keys.Last(name => name.EndsWith(".snap", StringComparison.Ordinal));

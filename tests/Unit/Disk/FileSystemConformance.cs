@@ -147,14 +147,13 @@ public sealed class RealFileSystemTests : FileSystemConformance, IDisposable
     public void Dispose() => Directory.Delete(root, recursive: true);
 
     [Fact]
-    public void Files_get_mode_0644_less_umask()
+    public void Files_are_not_for_others_whatever_the_umask()
     {
         if (!OperatingSystem.IsLinux())
             return;
         string path = Path.Combine(root, "a");
         Files.Create(path).Dispose();
-        UnixFileMode mode = File.GetUnixFileMode(path);
-        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, mode & (UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.GroupWrite | UnixFileMode.OtherWrite));
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(path) & ~UnixFileMode.GroupRead);
     }
 
     [Fact]

@@ -240,9 +240,8 @@ public sealed class DatabaseLifeTests
         await using Database database = await Open();
         database.Reconfigure(options => options with { CheckpointCount = 3, WalMaxSize = 1 << 20 });
         Assert.Equal(3, database.Options.CheckpointCount);
-        int logs = Logs().Length;
         await Write(database, 1, 40);
-        Assert.Equal(logs + 1, Logs().Length);
+        Assert.Single(Logs());
         Assert.Throws<ArgumentException>(() => database.Reconfigure(options => options with { WalMode = WalMode.None }));
     }
 

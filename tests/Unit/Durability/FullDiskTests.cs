@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Server;
 using Picodata.Storage;
 using Xunit;
@@ -11,6 +12,7 @@ namespace Picodata.Unit.Durability;
 /// A real file system that fills up: found while writing, while rotating, while finishing a log and while a snapshot is written, each made to happen at just
 /// that operation and seen to have happened there. Needs the right to mount.
 /// </summary>
+[Trait("peer", "mount")]
 public sealed class FullDiskTests : IDisposable
 {
     private const uint Table = 2000;
@@ -110,7 +112,8 @@ public sealed class FullDiskTests : IDisposable
     private async Task<(Database Database, WatchedFileSystem Files)> BeginAsync(long walMaxSize)
     {
         mounted = Run("mount", "-t", "tmpfs", "-o", "size=3m", "tmpfs", mountPoint);
-        Assert.SkipUnless(mounted, "a file system of the test's own cannot be mounted here");
+        if (!mounted)
+            PeerProgram.Miss("a file system of the test's own cannot be mounted here");
         var files = new WatchedFileSystem(new RealFileSystem());
         Database database = await Open(files, walMaxSize);
         using (Transaction setup = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))

@@ -7,12 +7,11 @@ namespace Picodata.Unit.Files;
 
 public class BootstrapRowsTests
 {
-    private static readonly Guid Instance = Guid.Parse("11111111-2222-4333-8444-555555555555");
-
     [Fact]
     public void They_equal_a_fresh_tarantool_byte_for_byte()
     {
-        ModelledDisk disk = Vectors.Disk("01_fresh_bootstrap", "data");
+        TarantoolDirectory fresh = TarantoolDirectory.Named("fresh");
+        ModelledDisk disk = fresh.Disk();
         using LogFileReader reader = LogFileReader.Open(disk, "/data/00000000000000000000.snap", new LogReadOptions());
         var expected = new List<(uint, string)>();
         while (reader.TryReadBlock(out LogBlock block))
@@ -23,15 +22,14 @@ public class BootstrapRowsTests
             }
         }
 
-        string cluster = Vectors.Json("01_fresh_bootstrap", "expected.json").GetProperty("cluster_uuid").GetString()!;
-        IReadOnlyList<BootstrapRow> made = BootstrapRows.Create(Instance, Guid.Parse(cluster));
+        IReadOnlyList<BootstrapRow> made = BootstrapRows.Create(fresh.Instance, fresh.Cluster);
         Assert.Equal(expected, made.Select(row => (row.SpaceId, Convert.ToHexStringLower(row.Tuple.Span))));
     }
 
     [Fact]
     public void They_are_ordered_and_whole()
     {
-        IReadOnlyList<BootstrapRow> rows = BootstrapRows.Create(Instance, Guid.NewGuid());
+        IReadOnlyList<BootstrapRow> rows = BootstrapRows.Create(Guid.NewGuid(), Guid.NewGuid());
         Assert.Equal(513, rows.Count);
         Assert.Equal(rows.Select(row => row.SpaceId).Order(), rows.Select(row => row.SpaceId));
         int[] counts = [.. new[] { SystemSpaces.Schema, SystemSpaces.Collation, SystemSpaces.Space, SystemSpaces.Index, SystemSpaces.Func, SystemSpaces.User, SystemSpaces.Priv, SystemSpaces.Cluster }

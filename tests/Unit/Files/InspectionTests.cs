@@ -74,28 +74,43 @@ public class InspectionTests
     }
 
     [Theory]
-    [InlineData("09_rotation", FileInspector.Fine, "")]
-    [InlineData("10a_hot_copy_rotation", FileInspector.Fine, "")]
-    [InlineData("10b_hot_copy_snapshots", FileInspector.Fine, "")]
-    [InlineData("10c_two_pass_copy_hole", FileInspector.Damaged, DamageKinds.HoleBetweenFiles)]
-    [InlineData("16_two_masters_1", FileInspector.Fine, "")]
-    public void A_directory_is_checked_as_a_chain(string vector, int code, string kind)
+    [InlineData("rotation")]
+    [InlineData("copied")]
+    [InlineData("master1")]
+    [InlineData("master2")]
+    public void A_directory_is_checked_as_a_chain(string name)
     {
-        (int found, string text) = Inspect(Vectors.Disk(vector, "data"), "/data", new InspectOptions { ShowRows = false });
-        Assert.Equal(code, found);
-        Assert.Contains(kind, text);
-        Assert.Equal(code == FileInspector.Fine, !text.Contains("DAMAGE ", StringComparison.Ordinal));
+        (int found, string text) = Inspect(TarantoolDirectory.Named(name).Disk(), "/data", new InspectOptions { ShowRows = false });
+        Assert.Equal(FileInspector.Fine, found);
+        Assert.DoesNotContain("DAMAGE ", text);
+    }
+
+    /// <summary>A copy in two passes: a log was copied before it had grown, and those behind it later.</summary>
+    [Fact]
+    public void A_log_that_ends_before_the_next_begins_is_a_hole()
+    {
+        ModelledDisk disk = TarantoolDirectory.Named("rotation").Disk();
+        string log = "/data/" + disk.List("/data").Select(entry => entry.Name).Where(name => name.EndsWith(".xlog", StringComparison.Ordinal)).ElementAt(3);
+        using (LogFileReader reader = LogFileReader.Open(disk, log, new LogReadOptions()))
+        {
+            Assert.True(reader.TryReadBlock(out LogBlock first));
+            disk.Place(log, disk.Fetch(log)[..(int)(first.Offset + first.StoredSize)]);
+        }
+
+        (int found, string text) = Inspect(disk, "/data", new InspectOptions { ShowRows = false });
+        Assert.Equal(FileInspector.Damaged, found);
+        Assert.Contains(DamageKinds.HoleBetweenFiles, text);
     }
 
     [Fact]
     public void A_missing_log_a_foreign_one_and_a_missing_snapshot_are_found()
     {
-        ModelledDisk disk = Vectors.Disk("09_rotation", "data");
+        ModelledDisk disk = TarantoolDirectory.Named("rotation").Disk();
         string[] logs = [.. disk.List("/data").Select(entry => entry.Name).Where(name => name.EndsWith(".xlog", StringComparison.Ordinal))];
         disk.Delete("/data/" + logs[^3]);
         Assert.Contains(DamageKinds.HoleBetweenFiles, Inspect(disk, "/data", new InspectOptions { ShowRows = false }).Text);
 
-        disk = Vectors.Disk("01_fresh_bootstrap", "data");
+        disk = TarantoolDirectory.Named("fresh").Disk();
         disk.Place("/data/00000000000000000004.xlog", [.. new LogHeader(LogFileKind.Xlog, Guid.NewGuid(), VClock.Of(1, 4)).Encode(), .. BlockFormat.EofMarker]);
         string text = Inspect(disk, "/data", new InspectOptions { ShowRows = false }).Text;
         Assert.Contains(DamageKinds.UuidMismatch, text);
@@ -106,11 +121,11 @@ public class InspectionTests
     [Fact]
     public void Rows_can_be_chosen_by_space()
     {
-        ModelledDisk disk = Vectors.Disk("02_types", "data");
-        string text = Inspect(disk, "/data/00000000000000001007.xlog", new InspectOptions { Spaces = ["counters"] }).Text;
+        ModelledDisk disk = TarantoolDirectory.Named("types").Disk();
+        string text = Inspect(disk, "/data/00000000000000000072.xlog", new InspectOptions { Spaces = ["bits"] }).Text;
         string[] rows = [.. text.Split('\n').Where(line => line.StartsWith("  @", StringComparison.Ordinal))];
-        Assert.Equal(12, rows.Length);
-        Assert.All(rows, row => Assert.Contains(" 601 counters ", row));
+        Assert.Equal(8, rows.Length);
+        Assert.All(rows, row => Assert.Contains(" 601 bits ", row));
     }
 
     private static (int Code, string Text) Inspect(ModelledDisk disk, string path, InspectOptions options)

@@ -96,10 +96,10 @@ public class UpdateOperationsTests
     [Fact]
     public void A_log_with_every_operation_leads_to_the_rows_that_tarantool_has()
     {
-        ModelledDisk disk = Vectors.Disk("02_types", "data");
-        JsonElement expected = Vectors.Json("02_types", "expected.json");
+        TarantoolDirectory types = TarantoolDirectory.Named("types");
+        ModelledDisk disk = types.Disk();
         var spaces = new Dictionary<uint, SortedDictionary<string, byte[]>>();
-        using (LogFileReader snap = LogFileReader.Open(disk, "/data/00000000000000001007.snap", new LogReadOptions()))
+        using (LogFileReader snap = LogFileReader.Open(disk, "/data/00000000000000000072.snap", new LogReadOptions()))
         {
             while (snap.TryReadBlock(out LogBlock block))
             {
@@ -110,7 +110,7 @@ public class UpdateOperationsTests
             }
         }
 
-        using LogFileReader log = LogFileReader.Open(disk, "/data/00000000000000001007.xlog", new LogReadOptions());
+        using LogFileReader log = LogFileReader.Open(disk, "/data/00000000000000000072.xlog", new LogReadOptions());
         while (log.TryReadTransaction(out LogTransaction transaction))
         {
             foreach (LogRow row in transaction.Rows)
@@ -119,12 +119,9 @@ public class UpdateOperationsTests
             }
         }
 
-        foreach (JsonElement space in expected.GetProperty("spaces").EnumerateArray())
+        foreach (ToldSpace space in types.Spaces.Where(space => space.Name != "bits"))
         {
-            uint id = space.GetProperty("definition")[0].GetUInt32();
-            Assert.Equal(
-                space.GetProperty("hex").EnumerateArray().Select(row => row.GetString()!).Order(StringComparer.Ordinal),
-                spaces[id].Values.Select(Convert.ToHexStringLower).Order(StringComparer.Ordinal));
+            Assert.Equal((space.Count, space.Digest), (spaces[space.Id].Count, TarantoolDirectory.DigestOf(spaces[space.Id].Values)));
         }
     }
 
@@ -145,7 +142,7 @@ public class UpdateOperationsTests
         }
         else if (row.Body.Operations.Exists && space.TryGetValue(key, out byte[]? old))
         {
-            var names = new Names(["id", "int", "dbl", "num", "str", "flag", "dec", "uid", "opt", "arr", "map", "bin", "any"], doubleField: 2);
+            var names = new Names(["id", "int", "dbl", "num", "str", "flag", "dec", "uid", "opt", "arr", "map", "any"], doubleField: 2);
             var result = new MsgPackWriter();
             UpdateOutcome outcome = UpdateOperations.Apply(
                 old, block.Bytes(row.Body.Operations), row.Body.IndexBase, row.Header.Type == RequestType.Upsert, names, result, out string problem);

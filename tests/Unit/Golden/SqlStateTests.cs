@@ -49,6 +49,7 @@ public sealed class SqlStateTests
         { SqlStates.TooManyColumns, $"create table wide (id int primary key{string.Concat(Enumerable.Range(1, 1601).Select(number => $", c{number} int"))})" },
         { SqlStates.ConfigurationLimitExceeded, string.Join(';', Enumerable.Range(1, 130).Select(number => $"create role r{number}")) },
         { SqlStates.StatementTooComplex, "select " + new string('(', 20_000) + "1" + new string(')', 20_000) },
+        { SqlStates.InvalidRecursion, "with recursive again (n) as (select n from again) select * from again" },
     };
 
     [Theory]

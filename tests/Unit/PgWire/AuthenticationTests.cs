@@ -76,11 +76,15 @@ public sealed class AuthenticationTests
     }
 
     [Fact]
-    public async Task A_denied_user_hears_why()
+    public async Task A_user_who_is_locked_out_hears_what_others_hear()
     {
         await using WireClient client = Connect();
         await client.SendAsync(new Frames().Startup("locked"));
-        await RefusedAsync(client, "28000", "role \"locked\" is not permitted to log in");
+        await client.ExpectAsync("R");
+        var scram = new ScramClient("secret", "n,,");
+        await client.SendAsync(scram.First());
+        await client.SendAsync(scram.Final((await client.ExpectAsync("R"))[0]));
+        await RefusedAsync(client, "28P01", "password authentication failed for user \"locked\"");
     }
 
     [Theory]

@@ -18,8 +18,11 @@ internal sealed class FakeEngine : ISqlEngine
     {
         ["scram"] = new(AuthenticationMethod.ScramSha256, ScramSecret("secret", 4096)),
         ["md5"] = new(AuthenticationMethod.Md5, "md5" + Convert.ToHexStringLower(MD5.HashData(Encoding.UTF8.GetBytes("secretmd5")))),
-        ["locked"] = new(AuthenticationMethod.Denied, "role \"locked\" is not permitted to log in"),
+        ["locked"] = new(AuthenticationMethod.ScramSha256, ScramSecret("secret", 4096)),
     };
+
+    /// <summary>Of all sessions.</summary>
+    public MemoryShare Memory { get; set; } = MemoryShare.Free;
 
     public List<(string User, bool Succeeded)> Attempts { get; } = [];
 
@@ -28,11 +31,16 @@ internal sealed class FakeEngine : ISqlEngine
     public AuthenticationRequirement GetAuthentication(string user) =>
         Users.GetValueOrDefault(user) ?? new(AuthenticationMethod.ScramSha256, ScramSecret(Guid.NewGuid().ToString(), 4096));
 
-    public void AuthenticationFinished(string user, bool succeeded) => Attempts.Add((user, succeeded));
+    public ValueTask<bool> JudgeAsync(string user, Func<bool> fits)
+    {
+        bool succeeded = fits() && user != "locked";
+        Attempts.Add((user, succeeded));
+        return new ValueTask<bool>(succeeded);
+    }
 
     public ISqlSession OpenSession(SessionOptions options)
     {
-        var session = new FakeSession(Interlocked.Increment(ref _lastProcessId), options);
+        var session = new FakeSession(Interlocked.Increment(ref _lastProcessId), options) { Memory = Memory };
         lock (Sessions)
         {
             Sessions.Add(session);
@@ -100,6 +108,8 @@ internal sealed class FakeSession(int processId, SessionOptions options) : ISqlS
     public int Fails { get; private set; }
 
     public TimeSpan IdleTimeLimit { get; set; }
+
+    public MemoryShare Memory { get; init; } = MemoryShare.Free;
 
     public StringBuilder Copied { get; } = new();
 

@@ -108,15 +108,40 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public async Task Surplus_logins_are_refused_and_do_not_touch_sessions()
+    public async Task Silent_connections_make_room_for_others_and_do_not_touch_sessions()
     {
         PgConnectionService service = WireClient.Service(_engine, Trusting with { MaxPendingLogins = 1 });
         await using WireClient session = await LogInAsync(service);
-        await using WireClient pending = WireClient.Connect(service);
-        await using WireClient surplus = WireClient.Connect(service);
-        Assert.Equal("53300", Assert.Single(await surplus.UntilClosedAsync()).SqlState);
+        await using WireClient silent = WireClient.Connect(service);
+        await using WireClient next = WireClient.Connect(service);
+        Assert.Equal("53300", Assert.Single(await silent.UntilClosedAsync()).SqlState);
         Assert.Equal("TDCZ", WireClient.Types(await session.AskAsync(new Frames().Query("rows 1"))));
-        await pending.AskAsync(new Frames().Startup("u"));
+        await next.AskAsync(new Frames().Startup("u"));
+    }
+
+    [Fact]
+    public async Task Long_messages_are_counted_before_they_are_kept_and_given_back()
+    {
+        _engine.Memory = new MemoryShare("all clients", 4 << 20);
+        PgConnectionService service = WireClient.Service(_engine, Trusting);
+        await using WireClient half = await LogInAsync(service);
+        await using WireClient other = await LogInAsync(service);
+        byte[] message = new Frames().Query("rows 1".PadRight(2_500_000)).ToArray();
+        await half.SendAsync(new Frames().Raw(message.AsSpan(0, 2_000_000)));
+        for (var watch = System.Diagnostics.Stopwatch.StartNew(); _engine.Memory.Used < 1_900_000;)
+        {
+            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(20), $"{_engine.Memory.Used}");
+            await Task.Yield();
+        }
+
+        // no room for another: it hears so, and goes on behind its message
+        Assert.Equal("EZ", WireClient.Types(await other.AskAsync(new Frames().Raw(message))));
+        Assert.Equal("TDCZ", WireClient.Types(await other.AskAsync(new Frames().Query("rows 1"))));
+        await half.CloseAsync();
+        await half.Served.WaitAsync(TimeSpan.FromSeconds(10));
+        Assert.Equal(0, _engine.Memory.Used);
+        Assert.Equal("TDCZ", WireClient.Types(await other.AskAsync(new Frames().Query("rows 1".PadRight(200_000)))));
+        Assert.Equal(0, _engine.Memory.Used);
     }
 
     [Fact]

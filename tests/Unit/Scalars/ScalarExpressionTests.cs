@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.Unit.Scalars;
@@ -105,8 +106,7 @@ internal sealed class PostgresServer : IDisposable
     {
         if (!File.Exists(Programs + "initdb"))
         {
-            Assert.SkipWhen(Environment.GetEnvironmentVariable("PICODATA_TEST_REQUIRE_PEERS") != "1", "PostgreSQL 15 is not installed");
-            Assert.Fail("PostgreSQL 15 is not installed, and PICODATA_TEST_REQUIRE_PEERS=1 says that it must be");
+            PeerProgram.Miss("PostgreSQL 15 is not installed");
         }
 
         string folder = Directory.CreateTempSubdirectory("picodata-pg-").FullName;

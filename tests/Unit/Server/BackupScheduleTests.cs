@@ -60,6 +60,43 @@ public sealed class BackupScheduleTests : IScheduledBackups
         Assert.Equal([.. Enumerable.Repeat("scheduled_backup_failed", 3), "scheduled_backup_finished"], told);
     }
 
+    /// <summary>A clock was wrong for a while, here or on the machine that was primary then.</summary>
+    [Fact]
+    public async Task A_backup_dated_in_the_future_stops_nothing()
+    {
+        shelf.Add(time.GetUtcNow());
+        shelf.Add(time.GetUtcNow().AddYears(1));
+        BackupSchedule schedule = Begin();
+        Assert.Equal(["make 01 02:00", "prove", "prune 7"], await PassAsync(schedule, TimeSpan.FromHours(25)));
+        Assert.Equal(["make 02 02:00", "prove", "prune 7"], await PassAsync(schedule, TimeSpan.FromHours(24)));
+    }
+
+    /// <summary>A cluster that goes on from another one, and archives its log, needs one backup to begin with.</summary>
+    [Fact]
+    public async Task Without_a_schedule_there_is_one_backup_where_the_archive_needs_it()
+    {
+        BackupSchedule schedule = Begin();
+        Assert.Empty(await PassAsync(schedule, TimeSpan.FromHours(25), new BackupPolicy(null, 0, true)));
+        Assert.Equal(["make 02 01:00", "prove"], await PassAsync(schedule, TimeSpan.FromHours(50), new BackupPolicy(null, 0, false) { WantsFirst = true }));
+    }
+
+    [Theory]
+    [InlineData("30 2 * * *", "2030-01-01T02:30 2030-01-02T02:30 2030-01-03T02:30")]
+    [InlineData("0 0 15 * 1", "2030-01-07T00:00 2030-01-14T00:00 2030-01-15T00:00")] // on Mondays, and on the 15th
+    [InlineData("0 0 0 15 * 1", "2030-01-07T00:00 2030-01-14T00:00 2030-01-15T00:00")]
+    [InlineData("0 0 */2 * 1", "2030-01-07T00:00 2030-01-21T00:00 2030-02-11T00:00")] // a field that begins with a star restricts nothing by itself
+    [InlineData("0\t0\t15\t*\t*", "2030-01-15T00:00 2030-02-15T00:00 2030-03-15T00:00")]
+    public void Days_are_those_of_cron(string schedule, string expected)
+    {
+        var found = new List<DateTimeOffset>();
+        for (DateTimeOffset last = time.GetUtcNow(); found.Count < 3; found.Add(last))
+        {
+            last = BackupSlots.Parse(schedule)!.After(last)!.Value;
+        }
+
+        Assert.Equal(expected, string.Join(' ', found.Select(slot => slot.ToString("yyyy-MM-dd'T'HH:mm"))));
+    }
+
     [Fact]
     public void What_is_no_schedule_is_refused_when_it_is_set()
     {
@@ -72,7 +109,7 @@ public sealed class BackupScheduleTests : IScheduledBackups
         }
     }
 
-    Task<DateTimeOffset?> IScheduledBackups.FindNewestAsync(CancellationToken cancel) => Task.FromResult<DateTimeOffset?>(shelf.Count == 0 ? null : shelf.Max());
+    Task<IReadOnlyList<DateTimeOffset>> IScheduledBackups.FindAsync(CancellationToken cancel) => Task.FromResult<IReadOnlyList<DateTimeOffset>>([.. shelf]);
 
     Task<string?> IScheduledBackups.MakeAsync(CancellationToken cancel)
     {
@@ -102,10 +139,10 @@ public sealed class BackupScheduleTests : IScheduledBackups
     private BackupSchedule Begin() => new(this, time, NullLogger.Instance);
 
     /// <summary>Lets it look every minute; gives what it had done.</summary>
-    private async Task<string[]> PassAsync(BackupSchedule schedule, TimeSpan span)
+    private async Task<string[]> PassAsync(BackupSchedule schedule, TimeSpan span, BackupPolicy? policy = null)
     {
         done.Clear();
-        var policy = new BackupPolicy(BackupSchedule.Parse("0 2 * * *"), 7, true);
+        policy = policy ?? new BackupPolicy(BackupSlots.Parse("0 2 * * *"), 7, true);
         for (DateTimeOffset end = time.GetUtcNow() + span; time.GetUtcNow() < end; time.Advance(TimeSpan.FromMinutes(1)))
         {
             await schedule.LookAsync(policy, CancellationToken.None);

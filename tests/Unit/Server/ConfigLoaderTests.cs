@@ -96,12 +96,22 @@ public sealed class ConfigLoaderTests : IDisposable
     [Fact]
     public void Unknown_keys_are_named_together_with_a_suggestion() =>
         Assert.Equal(
-            "unknown parameters: `instance.instance_id` (did you mean `name`?), `instance.memtx.memori` (did you mean `memory`?), `nothing`",
+            "unknown parameters: `instance.instance_id` in line 4 (did you mean `name`?), `instance.memtx.memori` in line 6 (did you mean `memory`?), `nothing` in line 7",
             Refusal("cluster:\n  name: c\ninstance:\n  instance_id: x\n  memtx:\n    memori: 1G\nnothing: 1\n"));
 
     [Fact]
     public void A_file_needs_the_name_of_the_cluster() =>
         Assert.Equal("empty `cluster.name` parameter which is required to define instance membership", Refusal("instance:\n  name: i1\n"));
+
+    [Fact]
+    public void A_tab_is_shown_where_it_stands() =>
+        Assert.Contains("line 4: it is indented with a tab", Refusal("cluster:\n  name: c\ninstance:\n\tname: i1\n"));
+
+    [Theory]
+    [InlineData("cluster:\n  name: c\n  default_replication_factor: 0\n")]
+    [InlineData("cluster:\n  name: c\n  tier:\n    default:\n      replication_factor: 0\n")]
+    public void Rows_without_a_copy_are_refused(string yaml) =>
+        Assert.Contains("invalid replication factor 0 of tier 'default'", Refusal(yaml));
 
     [Fact]
     public void An_empty_tier_section_is_refused() =>

@@ -177,6 +177,8 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask RollbackToAsync(int savepoint) => CallAsync("savepoint", () => branch.RollbackToAsync(savepoint));
 
+    public ValueTask CertifyAsync() => CallAsync("certify", branch.CertifyAsync);
+
     public ValueTask<Task> CommitAsync() => CallAsync("commit", branch.CommitAsync);
 
     public ValueTask PrepareAsync(Guid transaction) => CallAsync("prepare", () => branch.PrepareAsync(transaction));

@@ -72,6 +72,7 @@ internal sealed class UnaryCall(Func<Datum, Datum> body, Evaluator argument) : E
     public override Datum Evaluate(Datum[] row, ExecutionContext context)
     {
         Datum value = argument.Evaluate(row, context);
+        context.CheckCancelled();
         return value.IsNull ? Datum.Null : body(value);
     }
 }
@@ -83,6 +84,7 @@ internal sealed class BinaryCall(Func<Datum, Datum, Datum> body, Evaluator left,
     {
         Datum first = left.Evaluate(row, context);
         Datum second = right.Evaluate(row, context);
+        context.CheckCancelled();
         return first.IsNull || second.IsNull ? Datum.Null : body(first, second);
     }
 }
@@ -119,6 +121,7 @@ internal sealed class FunctionCall(ScalarBody body, bool isStrict, Evaluator[] a
             missing |= values[i].IsNull;
         }
 
+        context.CheckCancelled();
         return missing && isStrict ? Datum.Null : body(values, context.Evaluation);
     }
 }
@@ -141,6 +144,7 @@ internal sealed class CastEvaluator(BoundCast cast, Evaluator operand) : Evaluat
 
         if (apply is not null)
         {
+            context.CheckCancelled();
             value = apply(value, context.Evaluation);
         }
 

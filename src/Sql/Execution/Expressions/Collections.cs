@@ -83,9 +83,7 @@ internal sealed class InListEvaluator(Evaluator operand, Evaluator[] items, bool
                 continue;
             }
 
-            Truth equal = value.Kind == DatumKind.Record
-                ? RecordComparison.Compare(ComparisonOperator.Equal, value.AsRecord, candidate.AsRecord)
-                : DatumComparer.Equal(value, candidate) ? Truth.True : Truth.False;
+            Truth equal = DatumComparer.Equal(value, candidate) ? Truth.True : Truth.False;
             if (equal == Truth.True)
             {
                 return negated ? Truth.False : Truth.True;
@@ -202,18 +200,19 @@ internal sealed class ArrayEvaluator(Evaluator[] elements, bool isNested, SqlTyp
         foreach (Datum array in arrays)
         {
             int[] lengths = array.IsNull ? [] : array.AsArray.Lengths;
-            if (shape is not null && !lengths.AsSpan().SequenceEqual(shape))
+            if (shape is not null && (!lengths.AsSpan().SequenceEqual(shape) || (shape.Length > 0 && !array.AsArray.LowerBounds.SequenceEqual(arrays[0].AsArray.LowerBounds))))
             {
                 throw new DbException(SqlStates.ArraySubscriptError, "multidimensional arrays must have array expressions with matching dimensions");
             }
 
             shape = lengths;
+            Functions.ArrayShapes.CheckDimensions(shape.Length + 1);
             all.AddRange(array.IsNull ? [] : array.AsArray.Elements);
         }
 
         return shape is null || shape.Length == 0
             ? DatumArray.Of(elementType)
-            : new DatumArray(elementType, [.. all], [arrays.Length, .. shape], [.. Enumerable.Repeat(1, shape.Length + 1)]);
+            : new DatumArray(elementType, [.. all], [arrays.Length, .. shape], [1, .. arrays[0].AsArray.LowerBounds]);
     }
 }
 
@@ -324,10 +323,16 @@ internal sealed class SliceEvaluator(Evaluator array, (Evaluator? Lower, Evaluat
 }
 
 /// <summary>ROW(...).</summary>
-internal sealed class RowEvaluator(Evaluator[] fields, RecordShape shape) : Evaluator
+/// <param name="missing">True where there is no row.</param>
+internal sealed class RowEvaluator(Evaluator[] fields, RecordShape shape, Evaluator? missing) : Evaluator
 {
     public override Datum Evaluate(Datum[] row, ExecutionContext context)
     {
+        if (missing is not null && missing.Evaluate(row, context).AsBool)
+        {
+            return Datum.Null;
+        }
+
         var values = new Datum[fields.Length];
         for (int i = 0; i < values.Length; i++)
         {

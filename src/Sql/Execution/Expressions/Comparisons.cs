@@ -167,7 +167,6 @@ internal sealed class RecordComparison(ComparisonOperator comparison, Evaluator 
 
     private static Truth Pair(in Datum left, in Datum right) =>
         left.IsNull || right.IsNull ? Truth.Unknown
-        : left.Kind == DatumKind.Record ? Equality(left.AsRecord, right.AsRecord)
         : DatumComparer.Equal(left, right) ? Truth.True : Truth.False;
 
     private static Truth Order(ComparisonOperator comparison, Datum[] left, Datum[] right)
@@ -219,6 +218,9 @@ internal static class ComparisonFactory
         {
             DatumKind.Int or DatumKind.Bool or DatumKind.Date or DatumKind.Time or DatumKind.Timestamp => new BitsComparison<TRule>(left, right),
             DatumKind.Double => new DoubleComparison<TRule>(left, right),
+
+            // written rows are tested for equality field by field, so these records are values
+            DatumKind.Record when comparison is ComparisonOperator.Equal or ComparisonOperator.NotEqual => new OrderComparison<TRule>(left, right),
             DatumKind.Record => new RecordComparison(comparison, left, right),
             _ => new OrderComparison<TRule>(left, right),
         };

@@ -39,7 +39,7 @@ internal abstract class Evaluator
     }
 
     /// <summary>True when the condition is true, not when it is false or unknown.</summary>
-    public bool Holds(Datum[] row, ExecutionContext context) => Test(row, context) == Truth.True;
+    public virtual bool Holds(Datum[] row, ExecutionContext context) => Test(row, context) == Truth.True;
 }
 
 /// <summary>Three-valued truth.</summary>

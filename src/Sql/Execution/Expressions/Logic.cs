@@ -4,6 +4,20 @@ namespace Picodata.Sql.Execution;
 
 internal sealed class AndEvaluator(Evaluator[] operands) : ConditionEvaluator
 {
+    /// <summary>What follows an operand that is not true is not looked at: a row that a policy hides is shown to nobody.</summary>
+    public override bool Holds(Datum[] row, ExecutionContext context)
+    {
+        foreach (Evaluator operand in operands)
+        {
+            if (!operand.Holds(row, context))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
     public override Truth Test(Datum[] row, ExecutionContext context)
     {
         Truth result = Truth.True;

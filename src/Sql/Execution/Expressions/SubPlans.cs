@@ -70,7 +70,7 @@ internal abstract class SubPlanEvaluator(CompiledNode plan, CellBinding[] bindin
             key[i] = context.Cells[Plan.FreeCells[i]];
         }
 
-        kept.Results ??= new Dictionary<Datum[], Datum>(RowEquality.Instance);
+        kept.Results ??= new Dictionary<Datum[], Datum>(RowIdentity.Instance);
         if (!kept.Results.TryGetValue(key, out Datum result))
         {
             result = Result(Run(kept, context), context);

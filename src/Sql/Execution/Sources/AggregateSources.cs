@@ -7,6 +7,9 @@ namespace Picodata.Sql.Execution;
 /// <summary>A compiled aggregate call.</summary>
 internal sealed record AggregateShape(ResolvedFunction Function, Evaluator[] Arguments, bool Distinct, Evaluator? Filter, SortKeyShape[] OrderBy)
 {
+    /// <summary>So many first arguments are over the group's keys.</summary>
+    public int KeyArguments { get; init; }
+
     public bool IsPlain => !Distinct && OrderBy.Length == 0;
 
     /// <summary>For sorted aggregates.</summary>
@@ -34,7 +37,7 @@ internal sealed class AggregateRun
     }
 
     /// <summary>Takes in a row of the input.</summary>
-    public void Add(Datum[] row, ExecutionContext context)
+    public void Add(Datum[] row, ExecutionContext context, Datum[]? keys = null)
     {
         if (shape.Filter is not null && !shape.Filter.Holds(row, context))
         {
@@ -57,7 +60,7 @@ internal sealed class AggregateRun
         var values = new Datum[arguments.Length];
         for (int i = 0; i < values.Length; i++)
         {
-            values[i] = arguments[i].Evaluate(row, context);
+            values[i] = arguments[i].Evaluate(i < shape.KeyArguments ? keys! : row, context);
         }
 
         AddValues(values, row, context);
@@ -299,7 +302,7 @@ internal sealed class HashAggregateSource : RowSource
 
                 foreach (AggregateRun run in groups[FindByKey(key)].Runs)
                 {
-                    run.Add(row, context);
+                    run.Add(row, context, key);
                 }
             }
         }

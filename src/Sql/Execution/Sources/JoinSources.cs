@@ -100,6 +100,9 @@ internal sealed class JoinTable(Evaluator[] keys, bool bitsKey, bool keepAll, Ex
         return byKey.TryGetValue(probe, out Chain found) ? found.First : -1;
     }
 
+    /// <summary>True when a row has this key, which is one value held in bits.</summary>
+    public bool Has(in Datum key) => !key.IsNull && byBits.ContainsKey(key.AsInt);
+
     public int NextOf(int row) => next[row];
 
     private bool TryKey(Evaluator[] expressions, Datum[] row, Datum[] key)
@@ -131,6 +134,9 @@ internal sealed class JoinTable(Evaluator[] keys, bool bitsKey, bool keepAll, Ex
 internal sealed record HashJoinShape(
     JoinKind Kind, bool IsNullAware, Evaluator[] LeftKeys, Evaluator[] RightKeys, bool BitsKey, Evaluator? Residual, bool RightIsFixed, int LeftWidth, int RightWidth)
 {
+    /// <summary>Where the left input is a scan whose rows mostly have no partner and are dropped then: decodes the key into slot 0.</summary>
+    public RowDecoder? ScanKey { get; init; }
+
     public bool GivesLeftOnly => Kind is JoinKind.Semi or JoinKind.Anti;
 
     public bool KeepsRight => Kind is JoinKind.Right or JoinKind.Full;
@@ -163,6 +169,10 @@ internal sealed class HashJoinSource : RowSource
         this.context = context;
         table = new JoinTable(shape.RightKeys, shape.BitsKey, shape.KeepsRight, context);
         pair = new Datum[shape.LeftWidth + shape.RightWidth];
+        if (shape.ScanKey is { } key && left is IndexScanSource scan)
+        {
+            scan.Partners = (key, table);
+        }
     }
 
     internal override bool RowsStay => shape.GivesLeftOnly && left.RowsStay;

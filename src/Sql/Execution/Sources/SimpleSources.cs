@@ -213,7 +213,7 @@ internal sealed class ProjectSetSource : RowSource
             if (items[i].Call is { } call)
             {
                 bool found = running[i]?.MoveNext() == true;
-                Row[i] = !found ? Datum.Null : call.IsRecord ? Datum.Record((Datum[])running[i]!.Current.Clone()) : running[i]!.Current[0];
+                Row[i] = !found ? Datum.Null : call.IsRecord ? Datum.Record((Datum[])running[i]!.Current.Clone(), call.Shape) : running[i]!.Current[0];
                 any |= found;
             }
         }
@@ -251,7 +251,9 @@ internal sealed record ProjectSetColumn(Evaluator? Value, SetCall? Call);
 internal sealed class SetCall(Functions.ResolvedFunction function, Evaluator[] arguments)
 {
     /// <summary>True when a row of it is a record.</summary>
-    public bool IsRecord { get; } = function.Columns.Count > 1;
+    public bool IsRecord { get; } = function.Columns.Count > 1 || (function.Definition.Columns is not null && function.ResultType == SqlType.Record);
+
+    public RecordShape Shape { get; } = new([.. function.Columns.Select(column => column.Type)], [.. function.Columns.Select(column => column.Name)]);
 
     /// <summary>Starts it; null (no rows) when it is strict and an argument is NULL.</summary>
     public IEnumerator<Datum[]>? Start(Datum[] row, ExecutionContext context)

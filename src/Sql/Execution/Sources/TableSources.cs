@@ -4,8 +4,8 @@ using Picodata.Storage;
 
 namespace Picodata.Sql.Execution;
 
-/// <summary>How a table scan turns tuples into rows: columns of the filter first, the rest only for rows that pass.</summary>
-internal sealed class ScanShape(uint spaceId, uint indexId, int width, RowDecoder first, RowDecoder? rest, Evaluator? filter)
+/// <summary>How a table scan turns tuples into rows: the columns of each step of the filter, and the rest, only for rows that pass.</summary>
+internal sealed class ScanShape(uint spaceId, uint indexId, int width, (RowDecoder Columns, Evaluator Filter)[] steps, RowDecoder rest)
 {
     public uint SpaceId => spaceId;
 
@@ -16,13 +16,16 @@ internal sealed class ScanShape(uint spaceId, uint indexId, int width, RowDecode
     /// <summary>Fills the row; false when the filter drops it.</summary>
     public bool TryRead(ReadOnlySpan<byte> tuple, Datum[] row, ExecutionContext context)
     {
-        first.Decode(tuple, row);
-        if (filter is not null && !filter.Holds(row, context))
+        foreach ((RowDecoder columns, Evaluator filter) in steps)
         {
-            return false;
+            columns.Decode(tuple, row);
+            if (!filter.Holds(row, context))
+            {
+                return false;
+            }
         }
 
-        rest?.Decode(tuple, row);
+        rest.Decode(tuple, row);
         return true;
     }
 }
@@ -34,14 +37,18 @@ internal sealed class KeyShape(Evaluator[] values, ColumnCodec[] codecs)
 
     public ColumnCodec[] Codecs => codecs;
 
-    /// <summary>Writes the key; false when a value is NULL, for which there are no rows.</summary>
+    /// <summary>True for NULL, and for NaN and the infinities of numeric, which no decimal field holds.</summary>
+    public static bool FindsNothing(in Datum value, ColumnCodec codec) =>
+        value.IsNull || (value.Kind == DatumKind.Numeric && !value.AsNumeric.IsFinite && codec is not ForeignNumberColumn);
+
+    /// <summary>Writes the key; false when there can be no rows for it.</summary>
     public bool TryWrite(Datum[] row, TupleWriter writer, ExecutionContext context)
     {
         writer.Begin(values.Length);
         for (int i = 0; i < values.Length; i++)
         {
             Datum value = values[i].Evaluate(row, context);
-            if (value.IsNull)
+            if (FindsNothing(value, codecs[i]))
             {
                 return false;
             }
@@ -52,13 +59,13 @@ internal sealed class KeyShape(Evaluator[] values, ColumnCodec[] codecs)
         return true;
     }
 
-    /// <summary>Evaluates the values; false when one is NULL.</summary>
+    /// <summary>Evaluates the values; false when there can be no rows for them.</summary>
     public bool TryEvaluate(Datum[] row, Datum[] key, ExecutionContext context)
     {
         for (int i = 0; i < values.Length; i++)
         {
             key[i] = values[i].Evaluate(row, context);
-            if (key[i].IsNull)
+            if (FindsNothing(key[i], codecs[i]))
             {
                 return false;
             }
@@ -132,7 +139,7 @@ internal sealed class IndexScanSource : RowSource
             while (cursor!.MoveNext())
             {
                 context.CheckCancelled();
-                if (shape.TryRead(cursor.Current, Row, context))
+                if (HasPartner(cursor.Current) && shape.TryRead(cursor.Current, Row, context))
                 {
                     return true;
                 }
@@ -147,6 +154,20 @@ internal sealed class IndexScanSource : RowSource
         }
 
         return false;
+    }
+
+    /// <summary>Set by a hash join above: a tuple whose key is not in its table is passed over without decoding the rest.</summary>
+    public (RowDecoder Key, JoinTable Table)? Partners { get; set; }
+
+    private bool HasPartner(ReadOnlySpan<byte> tuple)
+    {
+        if (Partners is not var (key, table))
+        {
+            return true;
+        }
+
+        key.Decode(tuple, Row);
+        return table.Has(Row[0]);
     }
 
     private bool OpenNext()

@@ -17,7 +17,7 @@ internal sealed record WindowCallShape(ResolvedFunction? Function, ResolvedFunct
 
 /// <summary>
 /// One partition as one window call sees it: rows in window order, peers, and the frame of each row.
-/// Offsets of a frame are checked: 22013-like values (negative, NULL) are refused with 22023.
+/// Offsets of a frame are checked: 22004 for NULL, 22013 for a negative one.
 /// </summary>
 internal sealed class WindowPartition : IWindowRows
 {
@@ -72,6 +72,40 @@ internal sealed class WindowPartition : IWindowRows
 
     public int FrameEnd(int row) => Math.Clamp(Bound(row, call.Frame.EndKind, endOffset, false), 0, Count);
 
+    public int FrameCount(int row) => Pieces(row).Sum(piece => piece.Count);
+
+    public int FrameRow(int row, long place)
+    {
+        foreach ((int start, int count) in Pieces(row))
+        {
+            if (place >= 0 && place < count)
+            {
+                return start + (int)place;
+            }
+
+            place -= count;
+        }
+
+        return -1;
+    }
+
+    /// <summary>The runs of rows that EXCLUDE leaves of a frame.</summary>
+    private (int Start, int Count)[] Pieces(int row)
+    {
+        int start = FrameStart(row), end = FrameEnd(row);
+        (int, int) Within(int from, int to) => (Math.Max(from, start), Math.Max(0, Math.Min(to, end) - Math.Max(from, start)));
+        return call.Frame.Exclusion switch
+        {
+            FrameExclusion.CurrentRow => [Within(0, row), Within(row + 1, Count)],
+            FrameExclusion.Group => [Within(0, PeerStart(row)), Within(PeerEnd(row), Count)],
+            FrameExclusion.Ties => [Within(0, PeerStart(row)), Within(row, row + 1), Within(PeerEnd(row), Count)],
+            _ => [Within(0, Count)],
+        };
+    }
+
+    private static bool IsNaN(in Datum value) =>
+        value.Kind == DatumKind.Double ? double.IsNaN(value.AsDouble) : value.Kind == DatumKind.Numeric && value.AsNumeric.IsNaN;
+
     private Datum Offset(Evaluator? offset, string which)
     {
         if (offset is null)
@@ -82,12 +116,12 @@ internal sealed class WindowPartition : IWindowRows
         Datum value = offset.Evaluate(rows[first].Row, context);
         if (value.IsNull)
         {
-            throw new DbException(SqlStates.InvalidParameterValue, $"frame {which} offset must not be null");
+            throw new DbException(SqlStates.NullValueNotAllowed, $"frame {which} offset must not be null");
         }
 
-        if (value.Kind == DatumKind.Int && value.AsInt < 0)
+        if (IsNaN(value) || DatumComparer.Compare(value, value.Kind == DatumKind.Interval ? Datum.Interval(new Interval(0, 0, 0)) : Datum.Int(0)) < 0)
         {
-            throw new DbException(SqlStates.InvalidParameterValue, $"frame {which} offset must not be negative");
+            throw new DbException("22013", $"frame {which} offset must not be negative");
         }
 
         return value;
@@ -134,7 +168,7 @@ internal sealed class WindowPartition : IWindowRows
         bool up = (kind == FrameBoundKind.Following) != order[0].Descending;
         ResolvedFunction function = (up ? call.Frame.Add : call.Frame.Subtract)
             ?? throw new DbException(SqlStates.FeatureNotSupported, "RANGE with offset PRECEDING/FOLLOWING is not supported for this column type");
-        Datum limit = function.Invoke([key, offset], context.Evaluation);
+        Datum limit = Moved(function, key, offset, up, isLeast: isStart != order[0].Descending);
         int low = 0;
         int high = Count;
         while (low < high)
@@ -151,6 +185,26 @@ internal sealed class WindowPartition : IWindowRows
         }
 
         return low;
+    }
+
+    /// <summary>The key moved by an offset. Integers do not overflow, and times do not go round midnight.</summary>
+    /// <param name="isLeast">The result is the frame's least value, not its greatest.</param>
+    private Datum Moved(ResolvedFunction function, in Datum key, in Datum offset, bool up, bool isLeast)
+    {
+        if (key.Kind == DatumKind.Int)
+        {
+            Int128 exact = key.AsInt + (up ? offset.AsInt : -(Int128)offset.AsInt);
+            return exact == (long)exact ? Datum.Int((long)exact) : Datum.Numeric(new Numeric(exact, 0));
+        }
+
+        if (key.Kind == DatumKind.Time)
+        {
+            return Datum.Time(key.AsMicroseconds + ((up ? 1 : -1) * Math.Clamp(offset.AsInterval.Microseconds, 0, 2 * Types.Calendar.MicrosPerDay)));
+        }
+
+        // an infinite distance from infinity reaches every number
+        Datum limit = function.Invoke([key, offset], context.Evaluation);
+        return IsNaN(limit) && !IsNaN(key) ? Datum.Double(isLeast ? double.NegativeInfinity : double.PositiveInfinity) : limit;
     }
 
     /// <summary>True when a row with this key stands before the bound (start: key before the limit; end: key not behind it).</summary>
@@ -197,6 +251,12 @@ internal sealed class WindowPartition : IWindowRows
 
     private void ComputeAggregate(Datum[] results)
     {
+        if (!call.Frame.IsRunning && call.Frame.Exclusion == FrameExclusion.None && call.Aggregate!.NewState(context.Evaluation).Sliding() is { } sliding)
+        {
+            Slide(results, sliding);
+            return;
+        }
+
         AggregateState? state = null;
         int from = 0;
         int to = 0;
@@ -220,7 +280,10 @@ internal sealed class WindowPartition : IWindowRows
 
             for (; to < end; to++)
             {
-                Accumulate(state, row, to);
+                if (ArgumentsOf(row, to) is { } values)
+                {
+                    state.Accumulate(values);
+                }
             }
 
             from = start;
@@ -229,12 +292,40 @@ internal sealed class WindowPartition : IWindowRows
         }
     }
 
-    private void Accumulate(AggregateState state, int row, int other)
+    /// <summary>Bounds of frames never go back from row to row: each row comes into the frame once, and leaves it once.</summary>
+    private void Slide(Datum[] results, SlidingState state)
+    {
+        int from = 0, to = 0;
+        for (int row = 0; row < results.Length; row++)
+        {
+            int start = FrameStart(row), end = Math.Max(start, FrameEnd(row));
+            for (; to < end; to++)
+            {
+                if (ArgumentsOf(row, to) is { } values)
+                {
+                    state.Accumulate(values);
+                }
+            }
+
+            for (; from < start; from++)
+            {
+                if (ArgumentsOf(row, from) is { } values)
+                {
+                    state.Retract(values);
+                }
+            }
+
+            results[row] = state.Finish();
+        }
+    }
+
+    /// <summary>Null for a row that does not count in the frame of <paramref name="row"/>.</summary>
+    private Datum[]? ArgumentsOf(int row, int other)
     {
         context.CheckCancelled();
         if (IsExcluded(row, other) || (call.Filter is not null && !call.Filter.Holds(Row(other), context)))
         {
-            return;
+            return null;
         }
 
         var values = new Datum[arguments.Length];
@@ -243,9 +334,6 @@ internal sealed class WindowPartition : IWindowRows
             values[i] = arguments[i][other];
         }
 
-        if (!call.Aggregate!.IsStrict || !RowEquality.HasNull(values))
-        {
-            state.Accumulate(values);
-        }
+        return !call.Aggregate!.IsStrict || !RowEquality.HasNull(values) ? values : null;
     }
 }

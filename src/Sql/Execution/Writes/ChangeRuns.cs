@@ -49,7 +49,7 @@ internal sealed class ChangeRun : WriteRun
         while (source.MoveNext())
         {
             Context.CheckCancelled();
-            if (!FoundKeys.Write(source.Row, shape.KeySlots, shape.Target.KeyCodecs, key) || (shape.Unique && !seen.Add(key.Written.ToArray())))
+            if (!TakeKey(source.Row) || (shape.Unique && !seen.Add(key.Written.ToArray())))
             {
                 continue;
             }
@@ -64,6 +64,24 @@ internal sealed class ChangeRun : WriteRun
         return null;
     }
 
+    /// <summary>Changes one row that MERGE has found, and that policies have not been asked about yet.</summary>
+    public Task? ChangeMatched(Datum[] row)
+    {
+        FoundKeys.Write(row, shape.KeySlots, shape.Target.KeyCodecs, key);
+        if (LockFound(shape.Target, key.Written, out ReadOnlySpan<byte> latest) is { } wait)
+        {
+            return wait;
+        }
+
+        shape.WholeRow?.Decode(latest, whole);
+        shape.Target.Guard(CheckKind.TakenRow, whole, Context);
+        return isDelete ? Delete(row, latest) : Update(row, latest);
+    }
+
+    /// <summary>Writes the key of a found row; false when there is nothing to change.</summary>
+    private bool TakeKey(Datum[] row) =>
+        FoundKeys.Write(row, shape.KeySlots, shape.Target.KeyCodecs, key) && !Context.LeavesAlone(shape.Target.SpaceId, key.Written);
+
     /// <summary>As <see cref="Run"/>, many rows at a time: each question to another place takes its time.</summary>
     private Task? RunSpread(SpreadTable table)
     {
@@ -74,7 +92,7 @@ internal sealed class ChangeRun : WriteRun
         for (bool hasMore = true; hasMore;)
         {
             hasMore = source.MoveNext();
-            if (hasMore && FoundKeys.Write(source.Row, shape.KeySlots, shape.Target.KeyCodecs, key) && key.Written.ToArray() is var found && seen.Add(found))
+            if (hasMore && TakeKey(source.Row) && key.Written.ToArray() is var found && seen.Add(found))
             {
                 rows.Add(KeptRows.Take(source));
                 keys.Add(found);
@@ -125,10 +143,11 @@ internal sealed class ChangeRun : WriteRun
                 whole[shape.Assignments[i].Ordinal] = values[i];
             }
 
+            shape.Target.Generate(whole, shape.Assignments, values, Context);
             shape.Target.CheckConditions(whole, Context);
         }
 
-        shape.Target.WriteChanged(latest, shape.Assignments, values, tuple);
+        shape.Target.WriteChanged(latest, shape.Assignments, values, tuple, Context);
         WriteResult result = Context.Update(shape.Target.SpaceId, key.Written, tuple.Written);
         if (result.Outcome == WriteOutcome.Duplicate)
         {
@@ -183,7 +202,7 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
     public override Task? Run()
     {
         TupleWriter key = Context.Writer;
-        if (!shape.Key.TryWrite([], key, Context))
+        if (!shape.Key.TryWrite([], key, Context) || Context.LeavesAlone(shape.Target.SpaceId, key.Written))
         {
             return null;
         }
@@ -234,9 +253,10 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
             row[assignments[i].Ordinal] = values[i];
         }
 
+        shape.Target.Generate(row, assignments, values, Context);
         shape.Target.CheckConditions(row, Context);
         TupleWriter tuple = Context.TupleWriter;
-        shape.Target.WriteChanged(latest, assignments, values, tuple);
+        shape.Target.WriteChanged(latest, assignments, values, tuple, Context);
         WriteResult result = Context.Update(shape.Target.SpaceId, key.Written, tuple.Written);
         if (result.Outcome == WriteOutcome.Duplicate)
         {
@@ -269,7 +289,10 @@ internal sealed record LockShape(WriteTarget Target, int[] KeySlots);
 /// <summary>Compiled FOR UPDATE and FOR SHARE.</summary>
 /// <param name="Count">With SKIP LOCKED: rows to lock at most; rows that are skipped do not count. Null for all.</param>
 /// <param name="Offset">With SKIP LOCKED: locked rows to leave out.</param>
-internal sealed record LockRowsShape(CompiledNode Input, LockShape[] Targets, RowLockWait Waiting, int OutputCount, Evaluator? Count, Evaluator? Offset);
+internal sealed record LockRowsShape(CompiledNode Input, LockShape[] Targets, RowLockWait Waiting, int OutputCount, Evaluator? Count, Evaluator? Offset)
+{
+    public required RowLockMode Mode { get; init; }
+}
 
 /// <summary>FOR UPDATE and FOR SHARE: all rows are found and locked before the first is given.</summary>
 internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context) : WriteRun(context, [], shape.OutputCount)
@@ -311,32 +334,34 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
             }
 
             ReadOnlySpan<byte> key = writer.Written;
-            if (shape.Waiting != RowLockWait.Wait && IsHeldByOther(target.Target, key))
+            uint space = target.Target.SpaceId;
+            if (Context.LeavesAlone(space, key))
             {
                 skip = true;
                 return null;
             }
 
-            if (LockFound(target.Target, key, out _) is { } wait)
+            WriteResult result = Context.Transaction.LockRow(space, key, shape.Mode);
+            if (result.Outcome == WriteOutcome.MustWait && shape.Waiting != RowLockWait.Wait)
+            {
+                Context.Transaction.StopWaiting();
+                skip = true;
+                return shape.Waiting == RowLockWait.SkipLocked
+                    ? null
+                    : throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on row in relation \"{target.Target.Table.Name}\"");
+            }
+
+            if (result.Outcome == WriteOutcome.Done)
+            {
+                result = shape.Mode < RowLockMode.NoKeyUpdate ? Context.CheckFound(space, key) : Context.LockFound(space, key, out _);
+            }
+
+            if (Unless(result, target.Target, null) is { } wait)
             {
                 return wait;
             }
         }
 
         return null;
-    }
-
-    /// <summary>Tries the lock without waiting; 55P03 for NOWAIT.</summary>
-    private bool IsHeldByOther(WriteTarget target, ReadOnlySpan<byte> key)
-    {
-        if (Context.LockRow(target.SpaceId, key, isShown: true, out _).Outcome != WriteOutcome.MustWait)
-        {
-            return false;
-        }
-
-        Context.StopWaiting(target.SpaceId);
-        return shape.Waiting != RowLockWait.NoWait
-            ? true
-            : throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on row in relation \"{target.Table.Name}\"");
     }
 }

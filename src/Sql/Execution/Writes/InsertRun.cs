@@ -78,14 +78,16 @@ internal sealed class InsertRun : WriteRun
             row[i] = shape.Values[i].Evaluate(from, Context);
         }
 
+        shape.Target.Generate(row, [], [], Context);
         shape.Target.Check(row, Context);
-        shape.Target.WriteTuple(row, tuple);
+        shape.Target.WriteTuple(row, tuple, Context.Transaction);
         if (pending is not null)
         {
             Task? full = pending.Add(tuple.Written);
             if (full is null)
             {
                 AffectedRows++;
+                shape.Target.NoteInserted(row, tuple.Written, Context);
                 Return(row);
             }
 
@@ -103,6 +105,7 @@ internal sealed class InsertRun : WriteRun
         {
             AffectedRows++;
             Touch();
+            shape.Target.NoteInserted(row, tuple.Written, Context);
             Return(row);
         }
 
@@ -123,14 +126,16 @@ internal sealed class InsertRun : WriteRun
     private Task? Resolve(IndexDef? taken)
     {
         TableIndex index = shape.Target.IndexOf(taken);
-        if (shape.Arbiter is not null && shape.Arbiter.Storage.Id != index.Storage.Id)
+        if (shape.Arbiter is { } arbiter && arbiter.Storage.Id != index.Storage.Id)
         {
-            throw shape.Target.UniqueViolation(taken, row, Context);
+            // the index that the statement names decides, whichever was looked at first
+            index = IsTaken(arbiter) ? arbiter : throw shape.Target.UniqueViolation(taken, row, Context);
         }
 
         if (shape.Action == ConflictAction.Nothing)
         {
-            return null;
+            // 40001 when the row in the way is one that the transaction cannot see
+            return Context.Transaction.KeepsView ? LockTaken(index, out _, out _) : null;
         }
 
         Task? wait = LockTaken(index, out byte[] takenKey, out ReadOnlySpan<byte> old);
@@ -140,6 +145,23 @@ internal sealed class InsertRun : WriteRun
         }
 
         return shape.Action == ConflictAction.Replace ? Replace(index, takenKey) : Update(takenKey, old);
+    }
+
+    private bool IsTaken(TableIndex index)
+    {
+        WriteKeyIn(index);
+        return (index.Storage.NullsAreEqual || !index.Parts.Any(part => row[part.Ordinal].IsNull)) && Context.TryGetLatest(shape.Target.SpaceId, index.Storage.Id, key.Written, out _);
+    }
+
+    /// <summary>The new row's key in an index.</summary>
+    private void WriteKeyIn(TableIndex index)
+    {
+        ColumnCodec[] codecs = TableCodecs.OfKey(shape.Target.Table, index);
+        key.Begin(index.Parts.Count);
+        for (int i = 0; i < codecs.Length; i++)
+        {
+            codecs[i].Write(row[index.Parts[i].Ordinal], key.Output);
+        }
     }
 
     /// <summary>Locks the row in the way and reads its newest version.</summary>
@@ -154,13 +176,7 @@ internal sealed class InsertRun : WriteRun
             return Unless(Context.LockRow(shape.Target.SpaceId, takenKey, isShown: true, out old), shape.Target, row);
         }
 
-        ColumnCodec[] codecs = TableCodecs.OfKey(shape.Target.Table, index);
-        key.Begin(index.Parts.Count);
-        for (int i = 0; i < codecs.Length; i++)
-        {
-            codecs[i].Write(row[index.Parts[i].Ordinal], key.Output);
-        }
-
+        WriteKeyIn(index);
         if (!Context.TryGetLatest(shape.Target.SpaceId, index.Storage.Id, key.Written, out ReadOnlySpan<byte> taken))
         {
             return Again();
@@ -171,38 +187,21 @@ internal sealed class InsertRun : WriteRun
         return Unless(Context.LockRow(shape.Target.SpaceId, takenKey, isShown: true, out old), shape.Target, row);
     }
 
-    /// <summary>DO REPLACE: the row in the way becomes the new row; further rows in the way of other indexes go.</summary>
+    /// <summary>DO REPLACE: the row in the way becomes the new row, or goes when it has another primary key. What is in the way of other indexes is an error.</summary>
     private Task? Replace(TableIndex index, byte[] takenKey)
     {
-        shape.Target.WriteKey(row, key);
-        if (!index.IsPrimary)
+        if (!index.IsPrimary && Unless(Context.Delete(shape.Target.SpaceId, takenKey), shape.Target, row) is { } locked)
         {
-            Task? gone = Unless(Context.Delete(shape.Target.SpaceId, takenKey), shape.Target, row);
-            return gone ?? Insert(row, again: true);
+            return locked;
         }
 
-        WriteResult result = Context.Update(shape.Target.SpaceId, takenKey, tuple.Written);
-        if (result.Outcome == WriteOutcome.Duplicate)
-        {
-            return Resolve(result.Index);
-        }
-
-        return Finish(result);
-    }
-
-    private Task? Insert(Datum[] same, bool again)
-    {
-        WriteResult result = Context.Insert(shape.Target.SpaceId, tuple.Written);
-        return result.Outcome == WriteOutcome.Duplicate && again ? Resolve(result.Index) : Finish(result, same);
-    }
-
-    private Task? Finish(in WriteResult result, Datum[]? same = null)
-    {
+        WriteResult result = index.IsPrimary ? Context.Update(shape.Target.SpaceId, takenKey, tuple.Written) : Context.Insert(shape.Target.SpaceId, tuple.Written);
         Task? wait = Unless(result, shape.Target, row);
         if (wait is null)
         {
             AffectedRows++;
-            Return(same ?? row);
+            shape.Target.NoteInserted(row, tuple.Written, Context);
+            Return(row);
         }
 
         return wait;
@@ -211,7 +210,7 @@ internal sealed class InsertRun : WriteRun
     /// <summary>DO UPDATE SET over the row in the way (first half) and the proposed row (second half).</summary>
     private Task? Update(byte[] takenKey, ReadOnlySpan<byte> old)
     {
-        if (touched?.Contains(takenKey) == true)
+        if (touched?.Contains(takenKey) == true || Context.HasChanged(shape.Target.SpaceId, takenKey))
         {
             throw new DbException(SqlStates.CardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time",
                 hint: "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.");
@@ -221,6 +220,7 @@ internal sealed class InsertRun : WriteRun
         var both = new Datum[2 * width];
         RowDecoder.InPlace(shape.Target.Table, Enumerable.Range(0, width)).Decode(old, both);
         row.CopyTo(both, width);
+        shape.Target.Guard(CheckKind.TakenRow, both, Context);
         if (shape.Where is not null && !shape.Where.Holds(both, Context))
         {
             return null;
@@ -234,8 +234,9 @@ internal sealed class InsertRun : WriteRun
             changed[shape.Assignments[i].Ordinal] = values[i];
         }
 
-        shape.Target.Check(changed, Context);
-        shape.Target.WriteChanged(old, shape.Assignments, values, tuple);
+        shape.Target.Generate(changed, shape.Assignments, values, Context);
+        shape.Target.Check(changed, Context, CheckKind.ChangedRow);
+        shape.Target.WriteChanged(old, shape.Assignments, values, tuple, Context);
         WriteResult result = Context.Update(shape.Target.SpaceId, takenKey, tuple.Written);
         Task? wait = Unless(result, shape.Target, changed);
         if (wait is null)

@@ -6,8 +6,8 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Sql.Execution;
 
-/// <summary>A compiled CHECK.</summary>
-internal sealed record CheckShape(string Name, Evaluator Condition);
+/// <summary>A compiled check.</summary>
+internal sealed record CheckShape(string Name, CheckKind Kind, Evaluator Condition);
 
 /// <summary>A compiled assignment.</summary>
 internal sealed record AssignmentShape(int Ordinal, Evaluator Value);
@@ -22,17 +22,33 @@ internal sealed class WriteTarget
     private readonly ColumnCodec[] keyCodecs;
     private readonly int[] keyOrdinals;
     private readonly bool[] notNull;
+
+    /// <summary>By ordinal: the type of a column that a value may outgrow, else null.</summary>
+    private readonly SqlType?[] narrow;
     private readonly CheckShape[] checks;
+    private readonly CheckShape[] guards;
+    private readonly (int Ordinal, Evaluator Value)[] generated;
+
+    /// <summary>Its rows are looked at again when the statement or the transaction ends (<see cref="PendingChecks"/>).</summary>
+    private readonly bool isWatched;
+
+    /// <summary>Errors tell no values: policies or a view may hide them from the user.</summary>
+    private readonly bool hidesValues;
 
     public WriteTarget(TableDef table, CheckShape[] checks)
     {
         Table = table;
-        this.checks = checks;
+        this.checks = [.. checks.Where(check => check.Kind is CheckKind.Constraint or CheckKind.View)];
+        guards = [.. checks.Where(check => check.Kind is CheckKind.NewRow or CheckKind.TakenRow or CheckKind.ChangedRow)];
+        generated = [.. checks.Where(check => check.Kind == CheckKind.Generated).Select(check => (table.FindColumn(check.Name), check.Condition))];
+        isWatched = table.IsEmptiedAtCommit || table.Indexes.Any(index => index.IsDeferrable);
+        hidesValues = guards.Length > 0 || checks.Any(check => check.Kind == CheckKind.View);
         TableIndex primary = table.PrimaryIndex
             ?? throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"table \"{table.Name}\" has no primary key in storage yet");
         codecs = [.. table.Columns.Select(TableCodecs.Of)];
         keyOrdinals = [.. primary.Parts.Select(part => part.Ordinal)];
         keyCodecs = TableCodecs.OfKey(table, primary);
+        narrow = [.. table.Columns.Select(column => NarrowIntegers.IsNarrow(column.Type) ? column.Type : null)];
         notNull = [.. table.Columns.Select(column => !column.IsNullable)];
         foreach (int ordinal in keyOrdinals)
         {
@@ -50,16 +66,62 @@ internal sealed class WriteTarget
 
     public ColumnCodec[] KeyCodecs => keyCodecs;
 
-    public bool HasChecks => checks.Length > 0;
+    public bool HasChecks => checks.Length + guards.Length + generated.Length > 0;
 
     /// <summary>The whole row as a tuple.</summary>
-    public void WriteTuple(Datum[] row, TupleWriter writer)
+    public void WriteTuple(Datum[] row, TupleWriter writer, Transaction transaction)
     {
         writer.Begin(codecs.Length);
         MsgPackWriter output = writer.Output;
         for (int i = 0; i < codecs.Length; i++)
         {
+            MemberVersions.RequireForm(transaction, codecs[i], row[i]);
             codecs[i].Write(row[i], output);
+        }
+    }
+
+    /// <summary>Notes a new row for the end of the statement: the columns that it has outgrown, and checks that wait.</summary>
+    public void NoteInserted(Datum[] row, ReadOnlySpan<byte> tuple, ExecutionContext context)
+    {
+        for (int i = 0; i < narrow.Length; i++)
+        {
+            NoteWidth(i, row[i], context);
+        }
+
+        Watch(tuple, context);
+    }
+
+    /// <summary>Computes the generated columns of a new row, and of the assigned values that it was made with.</summary>
+    public void Generate(Datum[] row, AssignmentShape[] assignments, Span<Datum> values, ExecutionContext context)
+    {
+        foreach ((int ordinal, Evaluator value) in generated)
+        {
+            row[ordinal] = value.Evaluate(row, context);
+            if (notNull[ordinal] && row[ordinal].IsNull)
+            {
+                throw NotNullViolation(ordinal, null, context);
+            }
+
+            for (int i = 0; i < values.Length; i++)
+            {
+                values[i] = row[assignments[i].Ordinal];
+            }
+        }
+    }
+
+    private void Watch(ReadOnlySpan<byte> tuple, ExecutionContext context)
+    {
+        if (isWatched)
+        {
+            context.Evaluation.PendingChecks?.Add(context.Transaction, SpaceId, tuple);
+        }
+    }
+
+    private void NoteWidth(int ordinal, in Datum value, ExecutionContext context)
+    {
+        if (narrow[ordinal] is { } type && !NarrowIntegers.Fits(value, type))
+        {
+            context.NoteOutgrown(Table, ordinal);
         }
     }
 
@@ -88,7 +150,7 @@ internal sealed class WriteTarget
     /// An old tuple with some fields replaced; fields that nobody assigned are copied as bytes, also those behind the table's columns.
     /// </summary>
     /// <param name="assignments">Sorted by ordinal.</param>
-    public void WriteChanged(ReadOnlySpan<byte> old, AssignmentShape[] assignments, ReadOnlySpan<Datum> values, TupleWriter writer)
+    public void WriteChanged(ReadOnlySpan<byte> old, AssignmentShape[] assignments, ReadOnlySpan<Datum> values, TupleWriter writer, ExecutionContext context)
     {
         var reader = new MsgPackReader(old);
         int present = reader.ReadArrayHead();
@@ -111,7 +173,9 @@ internal sealed class WriteTarget
                 output.WriteNil();
             }
 
+            MemberVersions.RequireForm(context.Transaction, codecs[ordinal], values[i]);
             codecs[ordinal].Write(values[i], output);
+            NoteWidth(ordinal, values[i], context);
             if (field < present)
             {
                 reader.Skip();
@@ -124,11 +188,27 @@ internal sealed class WriteTarget
         {
             output.WriteRaw(reader.Rest);
         }
+
+        Watch(writer.Written, context);
     }
 
-    /// <summary>NOT NULL and CHECK over a whole new row.</summary>
-    public void Check(Datum[] row, ExecutionContext context)
+    /// <summary>42501 when a policy for rows of this kind does not let the row pass.</summary>
+    public void Guard(CheckKind kind, Datum[] row, ExecutionContext context)
     {
+        foreach (CheckShape guard in guards)
+        {
+            if (guard.Kind == kind && !guard.Condition.Holds(row, context))
+            {
+                string name = guard.Name.Length == 0 ? "" : $" \"{guard.Name}\"", what = kind == CheckKind.TakenRow ? " (USING expression)" : "";
+                throw new DbException(SqlStates.InsufficientPrivilege, $"new row violates row-level security policy{name}{what} for table \"{Table.Name}\"") { SchemaName = Table.Schema, TableName = Table.Name };
+            }
+        }
+    }
+
+    /// <summary>Policies, NOT NULL and CHECK over a whole new row.</summary>
+    public void Check(Datum[] row, ExecutionContext context, CheckKind kind = CheckKind.NewRow)
+    {
+        Guard(kind, row, context);
         for (int i = 0; i < notNull.Length; i++)
         {
             if (notNull[i] && row[i].IsNull)
@@ -137,18 +217,30 @@ internal sealed class WriteTarget
             }
         }
 
-        CheckConditions(row, context);
+        CheckConstraints(row, context);
     }
 
-    /// <summary>True when the column refuses NULL.</summary>
-    public bool IsNotNull(int ordinal) => notNull[ordinal];
+    /// <summary>True when the column refuses to be assigned NULL.</summary>
+    public bool IsNotNull(int ordinal) => notNull[ordinal] && Table.Columns[ordinal].GeneratedText is null;
 
-    /// <summary>CHECK constraints over a new row.</summary>
+    /// <summary>Policies and CHECK constraints over a new row.</summary>
     public void CheckConditions(Datum[] row, ExecutionContext context)
+    {
+        Guard(CheckKind.NewRow, row, context);
+        CheckConstraints(row, context);
+    }
+
+    private void CheckConstraints(Datum[] row, ExecutionContext context)
     {
         foreach (CheckShape check in checks)
         {
-            if (check.Condition.Test(row, context) == Truth.False)
+            Truth truth = check.Condition.Test(row, context);
+            if (check.Kind == CheckKind.View && truth != Truth.True)
+            {
+                throw new DbException("44000", $"new row violates check option for view \"{check.Name}\"");
+            }
+
+            if (truth == Truth.False)
             {
                 throw new DbException(SqlStates.CheckViolation, $"new row for relation \"{Table.Name}\" violates check constraint \"{check.Name}\"", FailingRow(row, context))
                 {
@@ -173,7 +265,7 @@ internal sealed class WriteTarget
         string columns = string.Join(", ", index.Parts.Select(part => Table.Columns[part.Ordinal].Name));
         string values = string.Join(", ", index.Parts.Select(part => Text(row[part.Ordinal], Table.Columns[part.Ordinal].Type, context)));
         return new DbException(
-            SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{index.Name}\"", $"Key ({columns})=({values}) already exists.")
+            SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{index.Name}\"", hidesValues ? null : $"Key ({columns})=({values}) already exists.")
         {
             SchemaName = Table.Schema, TableName = Table.Name, ConstraintName = index.Name,
         };
@@ -183,8 +275,14 @@ internal sealed class WriteTarget
     public TableIndex IndexOf(IndexDef? storageIndex) =>
         Table.Indexes.FirstOrDefault(index => index.Storage.Id == (storageIndex?.Id ?? 0)) ?? Table.Indexes[0];
 
-    private string FailingRow(Datum[] row, ExecutionContext context)
+    /// <summary>Null where policies hide rows: some of it may be of one that the user does not see.</summary>
+    private string? FailingRow(Datum[] row, ExecutionContext context)
     {
+        if (hidesValues)
+        {
+            return null;
+        }
+
         var text = new StringBuilder("Failing row contains (");
         bool first = true;
         for (int i = 0; i < row.Length && i < Table.Columns.Count; i++)

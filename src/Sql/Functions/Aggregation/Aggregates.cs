@@ -13,8 +13,8 @@ internal static class Aggregates
         builder.Add(Define("count", [SqlType.Any], SqlType.Int8, (_, _, _) => new CountState()));
         AddSums(builder);
         AddAverages(builder);
-        builder.Add(Define("min", [SqlType.AnyElement], SqlType.AnyElement, (types, _, _) => new ExtremeState(Ordered("min", types[0]), -1)));
-        builder.Add(Define("max", [SqlType.AnyElement], SqlType.AnyElement, (types, _, _) => new ExtremeState(Ordered("max", types[0]), 1)));
+        builder.Add(Define("min", [SqlType.AnyElement], SqlType.AnyElement, (types, _, _) => Extreme("min", types[0], -1)));
+        builder.Add(Define("max", [SqlType.AnyElement], SqlType.AnyElement, (types, _, _) => Extreme("max", types[0], 1)));
         AddLogic(builder);
         AddCollectors(builder);
         builder.Add(FingerprintState.Definition);
@@ -23,8 +23,8 @@ internal static class Aggregates
     internal static FunctionDef Define(string name, SqlType[] parameters, SqlType result, AggregateFactory factory, bool isStrict = true) =>
         new() { Name = name, Kind = FunctionKind.Aggregate, Parameters = parameters, Result = result, Aggregate = factory, IsStrict = isStrict };
 
-    private static SqlType Ordered(string name, SqlType type) => OperatorTable.IsOrdered(type)
-        ? type
+    private static ExtremeState Extreme(string name, SqlType type, int sign) => OperatorTable.IsOrdered(type)
+        ? new ExtremeState(sign)
         : throw new DbException(SqlStates.UndefinedFunction, $"function {name}({type.DisplayName}) does not exist");
 
     private static void AddSums(FunctionBuilder builder)
@@ -90,22 +90,27 @@ internal sealed class CountState : AggregateState
     public override void Accumulate(ReadOnlySpan<Datum> arguments) => count++;
 
     public override Datum Finish() => Datum.Int(count);
+
+    public override SlidingState Sliding() => new SlidingCount();
 }
 
-internal sealed class ExtremeState(SqlType type, int sign) : AggregateState
+internal sealed class ExtremeState(int sign) : AggregateState
 {
-    private readonly bool isJsonb = type == SqlType.Jsonb;
     private Datum best;
 
     public override void Accumulate(ReadOnlySpan<Datum> arguments) => Take(arguments[0]);
 
     private void Take(in Datum value)
     {
-        if (best.IsNull || (isJsonb ? JsonOperators.Compare(value.AsText, best.AsText) : DatumComparer.Compare(value, best)) * sign > 0)
+        if (best.IsNull || Prefer(value, best) > 0)
         {
             best = value;
         }
     }
+
+    private int Prefer(Datum value, Datum other) => DatumComparer.Compare(value, other) * sign;
+
+    public override SlidingState Sliding() => new SlidingExtreme(Prefer);
 
     public override Datum Finish() => best;
 }
@@ -187,7 +192,7 @@ internal sealed class ArrayState(SqlType element) : AggregateState
     public override void Accumulate(ReadOnlySpan<Datum> arguments)
     {
         items.Add(arguments[0]);
-        bytes += arguments[0].Kind == DatumKind.Text ? arguments[0].AsText.Length * 2L + 24 : 0;
+        bytes += arguments[0].Kind == DatumKind.Text ? arguments[0].AsText.Length * 2L + 24 : arguments[0].Kind == DatumKind.Custom ? arguments[0].As<CustomValue>().Size : 0;
     }
 
     public override Datum Finish() => items.Count == 0 ? Datum.Null : Datum.Array(DatumArray.Of(element, [.. items]));
@@ -205,7 +210,7 @@ internal sealed class JsonArrayState(SqlType type, bool isBinary, EvaluationCont
     public override Datum Finish()
     {
         string array = "[" + text + "]";
-        return text.Length == 0 ? Datum.Null : Datum.Text(isBinary ? JsonText.Parse(array).ToNormalText() : array);
+        return text.Length == 0 ? Datum.Null : JsonFunctions.Finish(array, isBinary);
     }
 
     public override long HeldBytes => text.Capacity * 2L;
@@ -222,14 +227,14 @@ internal sealed class JsonObjectState(SqlType keyType, SqlType valueType, bool i
             throw new DbException(SqlStates.InvalidParameterValue, "field name must not be null");
         }
 
-        text.Append(text.Length == 0 ? "" : ", ").Append(JsonText.Quote(TextFunctions.Printer(keyType)(arguments[0], context)));
+        text.Append(text.Length == 0 ? "" : ", ").Append(JsonFunctions.WriteKey(keyType, arguments[0], context));
         text.Append(" : ").Append(JsonFunctions.Write(valueType, arguments[1], context));
     }
 
     public override Datum Finish()
     {
         string members = "{ " + text + " }";
-        return text.Length == 0 ? Datum.Null : Datum.Text(isBinary ? JsonText.Parse(members).ToNormalText() : members);
+        return text.Length == 0 ? Datum.Null : JsonFunctions.Finish(members, isBinary);
     }
 
     public override long HeldBytes => text.Capacity * 2L;

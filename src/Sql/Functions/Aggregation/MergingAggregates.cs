@@ -25,7 +25,7 @@ internal static class MergingAggregates
                 return new MergedAggregate([("sum", SqlType.Int8)], Resolved(Counts, [SqlType.Int8], SqlType.Int8));
             case "sum" when argument == SqlType.Int8 || argument == SqlType.Numeric:
                 return new MergedAggregate([("sum", SqlType.Numeric)], FunctionTable.BuiltIn.Resolve("sum", [SqlType.Numeric]));
-            case "avg" when argument == SqlType.Int8 || argument == SqlType.Numeric:
+            case "avg" when argument is { IsInteger: true } || argument == SqlType.Numeric:
                 return new MergedAggregate([("sum", SqlType.Numeric), ("count", SqlType.Int8)], Resolved(Average, [SqlType.Numeric, SqlType.Int8], SqlType.Numeric));
             case "min" or "max" or "bool_and" or "bool_or" or "every" or "bit_and" or "bit_or" or "bit_xor" when argument == function.ResultType && argument != SqlType.Jsonb:
                 return new MergedAggregate([(function.Name, function.ResultType)], function);

@@ -80,7 +80,7 @@ internal sealed class PercentileState(SqlType type, Func<List<Datum>, double, Da
     }
 
     public override Datum Finish() => values.Count == 0 ? Datum.Null
-        : fractions.Kind == DatumKind.Array ? Datum.Array(DatumArray.Of(type, Array.ConvertAll(fractions.AsArray.Elements, At)))
+        : fractions.Kind == DatumKind.Array ? Datum.Array(new DatumArray(type, Array.ConvertAll(fractions.AsArray.Elements, At), fractions.AsArray.Lengths, fractions.AsArray.LowerBounds))
         : At(fractions);
 
     private Datum At(Datum fraction)

@@ -147,6 +147,12 @@ internal sealed class PairState(Func<PairState, double?> finish) : AggregateStat
             Syy += dy * dy * scale;
             Sxy += dx * dy * scale;
         }
+        else
+        {
+            Sxx = double.IsFinite(x) ? 0 : double.NaN;
+            Syy = double.IsFinite(y) ? 0 : double.NaN;
+            Sxy = Sxx + Syy;
+        }
     }
 
     public override Datum Finish() => finish(this) is { } value ? Datum.Double(value) : Datum.Null;

@@ -14,10 +14,13 @@ internal sealed class IntSumState(bool asNumeric) : AggregateState
         any = true;
     }
 
-    public override Datum Finish() =>
-        !any ? Datum.Null
-        : asNumeric ? Datum.Numeric(new Numeric(sum, 0))
-        : sum >= long.MinValue && sum <= long.MaxValue ? Datum.Int((long)sum)
+    public override Datum Finish() => any ? Result(sum) : Datum.Null;
+
+    public override SlidingState Sliding() => new SlidingIntegers((total, _) => Result(total));
+
+    private Datum Result(Int128 total) =>
+        asNumeric ? Datum.Numeric(new Numeric(total, 0))
+        : total >= long.MinValue && total <= long.MaxValue ? Datum.Int((long)total)
         : throw NumberOperators.OutOfRange();
 }
 
@@ -33,6 +36,8 @@ internal sealed class IntAverageState : AggregateState
     }
 
     public override Datum Finish() => count == 0 ? Datum.Null : Datum.Numeric(new Numeric(sum, 0) / Numeric.FromInt64(count));
+
+    public override SlidingState Sliding() => new SlidingIntegers((total, rows) => Datum.Numeric(new Numeric(total, 0) / Numeric.FromInt64(rows)));
 }
 
 internal sealed class NumericSumState : AggregateState
@@ -43,6 +48,8 @@ internal sealed class NumericSumState : AggregateState
         sum = sum is null ? arguments[0].AsNumeric : sum + arguments[0].AsNumeric;
 
     public override Datum Finish() => sum is null ? Datum.Null : Datum.Numeric(sum);
+
+    public override SlidingState Sliding() => new SlidingNumerics(isAverage: false);
 }
 
 internal sealed class NumericAverageState : AggregateState
@@ -57,6 +64,8 @@ internal sealed class NumericAverageState : AggregateState
     }
 
     public override Datum Finish() => count == 0 ? Datum.Null : Datum.Numeric(sum / Numeric.FromInt64(count));
+
+    public override SlidingState Sliding() => new SlidingNumerics(isAverage: true);
 }
 
 internal sealed class DoubleSumState(bool isSingle) : AggregateState

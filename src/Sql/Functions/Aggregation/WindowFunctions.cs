@@ -21,10 +21,8 @@ internal static class WindowFunctions
             Define(builder, name, [SqlType.AnyCompatible, SqlType.Int8, SqlType.AnyCompatible], SqlType.AnyCompatible, (rows, row) => Offset(rows, row, sign, true));
         }
 
-        Define(builder, "first_value", [SqlType.AnyElement], SqlType.AnyElement, (rows, row) =>
-            rows.FrameStart(row) < rows.FrameEnd(row) ? rows.Argument(rows.FrameStart(row), 0) : Datum.Null);
-        Define(builder, "last_value", [SqlType.AnyElement], SqlType.AnyElement, (rows, row) =>
-            rows.FrameStart(row) < rows.FrameEnd(row) ? rows.Argument(rows.FrameEnd(row) - 1, 0) : Datum.Null);
+        Define(builder, "first_value", [SqlType.AnyElement], SqlType.AnyElement, (rows, row) => InFrame(rows, row, 0));
+        Define(builder, "last_value", [SqlType.AnyElement], SqlType.AnyElement, (rows, row) => InFrame(rows, row, rows.FrameCount(row) - 1));
         Define(builder, "nth_value", [SqlType.AnyElement, SqlType.Int8], SqlType.AnyElement, NthValue);
     }
 
@@ -36,7 +34,7 @@ internal static class WindowFunctions
 
     private static Datum Ntile(IWindowRows rows, int row)
     {
-        Datum buckets = rows.Argument(row, 0);
+        Datum buckets = rows.Argument(0, 0);
         if (buckets.IsNull)
         {
             return Datum.Null;
@@ -67,6 +65,8 @@ internal static class WindowFunctions
             : Datum.Null;
     }
 
+    private static Datum InFrame(IWindowRows rows, int row, long place) => rows.FrameRow(row, place) is var found and >= 0 ? rows.Argument(found, 0) : Datum.Null;
+
     private static Datum NthValue(IWindowRows rows, int row)
     {
         Datum position = rows.Argument(row, 1);
@@ -80,7 +80,6 @@ internal static class WindowFunctions
             throw new DbException("22016", "argument of nth_value must be greater than zero");
         }
 
-        long target = rows.FrameStart(row) + position.AsInt - 1;
-        return target < rows.FrameEnd(row) ? rows.Argument((int)target, 0) : Datum.Null;
+        return InFrame(rows, row, position.AsInt - 1);
     }
 }

@@ -9,7 +9,7 @@ namespace Picodata.Sql.Functions;
 /// <summary>to_char for moments and intervals with PostgreSQL's templates.</summary>
 internal static class DateTimeFormat
 {
-    private static readonly string[] Romans = ["I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X", "XI", "XII"];
+    internal static readonly string[] Romans = ["I", "II", "III", "IV", "V", "VI", "VII", "VIII", "IX", "X", "XI", "XII"];
 
     /// <summary>The fields of a value that templates name.</summary>
     private sealed record Fields
@@ -30,7 +30,7 @@ internal static class DateTimeFormat
 
         internal int Offset { get; init; }
 
-        internal SessionTimeZone? Zone { get; init; }
+        internal string Zone { get; init; } = "";
 
         internal int Minute => (int)(Rest / Calendar.MicrosPerMinute);
 
@@ -49,7 +49,7 @@ internal static class DateTimeFormat
         return Format(template, new Fields
         {
             Year = year, Month = month, Day = day, Days = days, Hour = micros / Calendar.MicrosPerHour, Rest = micros % Calendar.MicrosPerHour,
-            Zone = zone, Offset = zone?.OffsetAt(utc) ?? 0,
+            Zone = zone?.PeriodAt(utc).Abbreviation ?? "", Offset = zone?.OffsetAt(utc) ?? 0,
         });
     }
 
@@ -80,7 +80,9 @@ internal static class DateTimeFormat
 
         (long value, int width) = ClockField(part.Pattern, f) ?? DateField(part.Pattern, f) ?? throw new DbException(
             SqlStates.InvalidDatetimeFormat, "invalid format specification for an interval value", hint: "Intervals are not tied to specific calendar dates.");
-        string digits = Digits(value, part.NoPadding ? 1 : width);
+        bool isFraction = part.Pattern is "MS" or "US" or ['F', 'F', _];
+        bool signTakesPlace = value < 0 && (isFraction || part.Pattern is "DD" or "DDD" or "WW");
+        string digits = Digits(value, part.NoPadding && !isFraction ? 1 : signTakesPlace ? width - 1 : width);
         return part.Ordinal.Length == 0 ? digits : digits + Ordinal(value, part.Ordinal);
     }
 
@@ -117,8 +119,11 @@ internal static class DateTimeFormat
         "Y" => (f.ShownYear % 10, 1),
         "MM" => (f.Month, 2),
         "DD" => (f.Day, 2),
-        "Q" when f.Days is not null || f.Month != 0 => ((f.Month - 1) / 3 + 1, 1),
-        "CC" => (f.ShownYear > 0 && f.Days is not null && f.Year > 0 ? (f.Year + 99) / 100 : f.ShownYear / 100, 2),
+        "Q" => ((f.Month - 1) / 3 + 1, 1),
+        "CC" => (f.Days is null ? f.Year / 100 : f.Year > 0 ? (f.Year + 99) / 100 : f.Year / 100 - 1, 2),
+        "DDD" when f.Days is null => ((f.Year * 12L + f.Month) * 30 + f.Day, 3),
+        "WW" when f.Days is null => (((f.Year * 12L + f.Month) * 30 + f.Day - 1) / 7 + 1, 2),
+        "W" => ((f.Day - 1) / 7 + 1, 1),
         _ => f.Days is { } days ? DayField(pattern.ToUpperInvariant(), f, days) : null,
     };
 
@@ -128,16 +133,17 @@ internal static class DateTimeFormat
         "IDDD" => ((Calendar.IsoWeek(days).Week - 1) * 7 + IsoDay(days), 3),
         "D" => (Calendar.DayOfWeek(days) + 1, 1),
         "ID" => (IsoDay(days), 1),
-        "W" => ((f.Day - 1) / 7 + 1, 1),
         "WW" => ((Calendar.DayOfYear(days) - 1) / 7 + 1, 2),
         "IW" => (Calendar.IsoWeek(days).Week, 2),
-        "IYYY" => (Calendar.IsoWeek(days).Year, 4),
-        "IYY" => (Calendar.IsoWeek(days).Year % 1000, 3),
-        "IY" => (Calendar.IsoWeek(days).Year % 100, 2),
-        "I" => (Calendar.IsoWeek(days).Year % 10, 1),
+        "IYYY" => (IsoYear(days), 4),
+        "IYY" => (IsoYear(days) % 1000, 3),
+        "IY" => (IsoYear(days) % 100, 2),
+        "I" => (IsoYear(days) % 10, 1),
         "J" => (days + (long)Calendar.JulianEpoch, 1),
         _ => null,
     };
+
+    private static int IsoYear(int days) => Calendar.IsoWeek(days).Year is var year && year > 0 ? year : 1 - year;
 
     private static int IsoDay(int days) => Calendar.DayOfWeek(days) is 0 ? 7 : Calendar.DayOfWeek(days);
 
@@ -147,10 +153,16 @@ internal static class DateTimeFormat
         DateTimeFormatInfo names = CultureInfo.InvariantCulture.DateTimeFormat;
         switch (part.Pattern.ToUpperInvariant())
         {
+            case "FX":
+            case "Q" when f.Month == 0:
+            case "RM" when f is { Month: 0, Year: 0 }:
+                return "";
+            case "MONTH" or "MON" or "BC" or "AD" or "B.C." or "A.D." or "TZ" or "TZH" or "TZM" or "OF" when f.Days is null:
+                return null;
             case "MONTH":
-                return f.Month == 0 ? "" : Cased(part, names.MonthNames[f.Month - 1], 9);
+                return Cased(part, names.MonthNames[f.Month - 1], 9);
             case "MON":
-                return f.Month == 0 ? "" : Cased(part, names.AbbreviatedMonthNames[f.Month - 1], 3);
+                return Cased(part, names.AbbreviatedMonthNames[f.Month - 1], 3);
             case "DAY" when f.Days is { } days:
                 return Cased(part, names.DayNames[Calendar.DayOfWeek(days)], 9);
             case "DY" when f.Days is { } days:
@@ -160,33 +172,29 @@ internal static class DateTimeFormat
             case "BC" or "AD" or "B.C." or "A.D.":
                 return Era(part.Pattern, f.Year <= 0);
             case "RM":
-                string roman = f.Month == 0 ? "" : Romans[(f.Month + 11) % 12];
+                string roman = Romans[(f.Month + (f.Days is null && (f.Month < 0 || f.Year < 0) ? 12 : 11)) % 12];
                 roman = part.NoPadding ? roman : roman.PadRight(4);
                 return part.Pattern == "rm" ? roman.ToLowerInvariant() : roman;
             case "Y,YYY":
-                return $"{f.ShownYear / 1000},{f.ShownYear % 1000:000}";
+                return $"{f.ShownYear / 1000},{f.ShownYear % 1000:000}" + (part.Ordinal.Length > 0 ? Ordinal(f.ShownYear, part.Ordinal) : "");
             default:
-                return ZoneField(part.Pattern, f);
+                return ZoneField(part.Pattern, part.NoPadding, f);
         }
     }
 
-    private static string? ZoneField(string pattern, Fields f)
+    private static string? ZoneField(string pattern, bool noPadding, Fields f)
     {
         int magnitude = Math.Abs(f.Offset);
         string sign = f.Offset < 0 ? "-" : "+";
         return pattern.ToUpperInvariant() switch
         {
-            "TZ" => f.Zone is null ? "" : pattern == "tz" ? ZoneName(f).ToLowerInvariant() : ZoneName(f),
+            "TZ" => pattern == "tz" ? f.Zone.ToLowerInvariant() : f.Zone,
             "TZH" => FormattableString.Invariant($"{sign}{magnitude / 3600:00}"),
             "TZM" => FormattableString.Invariant($"{magnitude / 60 % 60:00}"),
-            "OF" => FormattableString.Invariant($"{sign}{magnitude / 3600:00}") + (magnitude / 60 % 60 == 0 ? "" : FormattableString.Invariant($":{magnitude / 60 % 60:00}")),
+            "OF" => sign + Digits(magnitude / 3600, noPadding ? 1 : 2) + (magnitude / 60 % 60 == 0 ? "" : FormattableString.Invariant($":{magnitude / 60 % 60:00}")),
             _ => null,
         };
     }
-
-    private static string ZoneName(Fields f) => f.Zone!.IsUtc ? "UTC"
-        : !f.Zone.Name.Contains('/') && !f.Zone.Name.StartsWith('<') ? f.Zone.Name
-        : FormattableString.Invariant($"{(f.Offset < 0 ? "-" : "+")}{Math.Abs(f.Offset) / 3600:00}") + (f.Offset % 3600 == 0 ? "" : FormattableString.Invariant($"{Math.Abs(f.Offset) / 60 % 60:00}"));
 
     private static string Cased(in TemplatePart part, string name, int width)
     {

@@ -13,6 +13,7 @@ internal static class DateTimeFunctions
         AddZones(builder);
         AddAges(builder);
         AddJustify(builder);
+        Overlaps.Add(builder);
     }
 
     private static void AddNow(FunctionBuilder builder)
@@ -68,7 +69,10 @@ internal static class DateTimeFunctions
         builder.Scalar("make_timestamp", [n, n, n, n, n, real], SqlType.Timestamp, (a, _) => Datum.Timestamp(MakeTimestamp(a)));
         builder.Scalar("make_timestamptz", [n, n, n, n, n, real], SqlType.TimestampTz, (a, context) => Datum.Timestamp(context.Types.TimeZone.ToUtc(MakeTimestamp(a))), Volatility.Stable);
         builder.Scalar("make_timestamptz", [n, n, n, n, n, real, SqlType.Text], SqlType.TimestampTz, (a, _) =>
-            Datum.Timestamp(SessionTimeZone.Find(a[6].AsText, plainNumberIsEast: true).ToUtc(MakeTimestamp(a))));
+        {
+            long local = MakeTimestamp(a);
+            return Datum.Timestamp(ZoneOrOffset(a[6].AsText).ToUtc(local));
+        });
         for (int count = 0; count <= 7; count++)
         {
             SqlType[] parameters = [.. Enumerable.Repeat(n, Math.Min(count, 6)), .. Enumerable.Repeat(real, Math.Max(0, count - 6))];
@@ -76,7 +80,27 @@ internal static class DateTimeFunctions
         }
 
         builder.Unary("to_timestamp", real, SqlType.TimestampTz, a => Datum.Timestamp(FromEpoch(a.AsDouble)));
+        foreach (SqlType type in new[] { SqlType.Timestamp, SqlType.TimestampTz })
+        {
+            builder.Binary(type.Name, type, n, type, (a, b) => b.AsInt == -1 ? a : b.AsInt is >= 0 and <= 6 || !Calendar.IsFinite(a.AsMicroseconds) ? Rounded(type, a, b)
+                : throw new DbException(SqlStates.InvalidParameterValue, $"timestamp({b.AsInt}) precision must be between 0 and 6"));
+        }
+
+        builder.Binary("timestamp", SqlType.Date, SqlType.Time, SqlType.Timestamp, (a, b) => Datum.Timestamp(OnDay(a.AsDate, b.AsMicroseconds)));
+        builder.Scalar("timestamptz", [SqlType.Date, SqlType.Time], SqlType.TimestampTz, (a, context) =>
+            Datum.Timestamp(context.Types.TimeZone.ToUtc(OnDay(a[0].AsDate, a[1].AsMicroseconds))), Volatility.Stable);
     }
+
+    internal static long OnDay(int days, long micros) => Calendar.IsFiniteDate(days) ? Calendar.Combine(days, micros) : Calendar.DateToTimestamp(days);
+
+    /// <summary>An offset counts east here, as behind a timestamp.</summary>
+    private static SessionTimeZone ZoneOrOffset(string name) => name switch
+    {
+        ['+' or '-', ..] when DateTimeParser.OffsetOf(name) is { } offset => SessionTimeZone.Fixed(offset),
+        ['+' or '-' or (>= '0' and <= '9'), ..] => throw new DbException(
+            SqlStates.InvalidParameterValue, $"invalid numeric time zone \"{name}\"", hint: "Write a sign and less than 16 hours: +05:30."),
+        _ => SessionTimeZone.Find(name),
+    };
 
     private static int MakeDate(long year, long month, long day)
     {
@@ -92,7 +116,7 @@ internal static class DateTimeFunctions
 
     private static long MakeTime(long hour, long minute, double second)
     {
-        if (hour is < 0 or > 24 || minute is < 0 or > 59 || second is not (>= 0 and <= 60) || (hour == 24 && (minute > 0 || second > 0)))
+        if (hour is < 0 or > 24 || minute is < 0 or > 59 || Math.Round(second * 1e6) is not (>= 0 and <= 60e6) || (hour == 24 && (minute > 0 || second > 0)))
         {
             throw new DbException(SqlStates.DatetimeFieldOverflow, FormattableString.Invariant($"time field value out of range: {hour}:{minute:00}:{second:00.######}"));
         }
@@ -147,14 +171,14 @@ internal static class DateTimeFunctions
         builder.Binary("timezone", SqlType.Text, SqlType.Timestamp, SqlType.TimestampTz, (zone, value) =>
             Datum.Timestamp(SessionTimeZone.Find(zone.AsText).ToUtc(value.AsMicroseconds)));
         builder.Binary("timezone", SqlType.Text, SqlType.TimestampTz, SqlType.Timestamp, (zone, value) =>
-            Datum.Timestamp(SessionTimeZone.Find(zone.AsText).ToLocal(value.AsMicroseconds)));
+            Datum.Timestamp(Calendar.CheckTimestamp(SessionTimeZone.Find(zone.AsText).ToLocal(value.AsMicroseconds))));
         builder.Binary("timezone", SqlType.Interval, SqlType.Timestamp, SqlType.TimestampTz, (zone, value) =>
             Datum.Timestamp(ZoneOf(zone.AsInterval).ToUtc(value.AsMicroseconds)));
         builder.Binary("timezone", SqlType.Interval, SqlType.TimestampTz, SqlType.Timestamp, (zone, value) =>
-            Datum.Timestamp(ZoneOf(zone.AsInterval).ToLocal(value.AsMicroseconds)));
+            Datum.Timestamp(Calendar.CheckTimestamp(ZoneOf(zone.AsInterval).ToLocal(value.AsMicroseconds))));
     }
 
-    private static SessionTimeZone ZoneOf(Interval offset) => offset.Months == 0 && offset.Days == 0
+    internal static SessionTimeZone ZoneOf(Interval offset) => offset.Months == 0 && offset.Days == 0
         ? SessionTimeZone.Fixed((int)(offset.Microseconds / Calendar.MicrosPerSecond))
         : throw new DbException(SqlStates.InvalidParameterValue, $"interval time zone \"{IntervalText.Format(offset)}\" must not include months or days");
 

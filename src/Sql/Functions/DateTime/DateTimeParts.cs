@@ -18,6 +18,7 @@ internal static class DateTimeParts
         Both(builder, SqlType.TimestampTz, (unit, value, context) =>
             OfTimestamp(unit, context.Types.TimeZone.ToLocal(value.AsMicroseconds), value.AsMicroseconds, context.Types.TimeZone), Volatility.Stable);
         Both(builder, SqlType.Time, (unit, value, _) => OfTime(unit, value.AsMicroseconds), Volatility.Immutable);
+        Both(builder, SqlType.TimeTz, (unit, value, _) => OfTimeTz(unit, value.As<TimeTz>()), Volatility.Immutable);
         Both(builder, SqlType.Interval, (unit, value, _) => OfInterval(unit, value.AsInterval), Volatility.Immutable);
         builder.Binary("date_trunc", text, SqlType.Timestamp, SqlType.Timestamp, (a, b) => Datum.Timestamp(Truncate(Unit(a, "timestamp without time zone"), b.AsMicroseconds)));
         builder.Scalar("date_trunc", [text, SqlType.TimestampTz], SqlType.TimestampTz, (a, context) =>
@@ -38,11 +39,6 @@ internal static class DateTimeParts
         builder.Scalar("date_part", [SqlType.Text, type], SqlType.Float8, (a, context) =>
         {
             DateTimeUnit unit = Unit(a[0], type.DisplayName);
-            if (Grows(unit) && a[1].Kind == DatumKind.Timestamp && !Calendar.IsFinite(a[1].AsMicroseconds))
-            {
-                return Datum.Double(a[1].AsMicroseconds > 0 ? double.PositiveInfinity : double.NegativeInfinity);
-            }
-
             return part(unit, a[1], context) is { } value ? Datum.Double(value.ToDouble()) : Datum.Null;
         }, volatility);
     }
@@ -87,7 +83,7 @@ internal static class DateTimeParts
 
         if (!Calendar.IsFiniteDate(days))
         {
-            return Infinite(unit, days > 0, "date");
+            return Infinite(unit, days > 0);
         }
 
         return unit switch
@@ -98,13 +94,8 @@ internal static class DateTimeParts
         };
     }
 
-    /// <summary>Fields that grow without end are infinite, which numeric cannot be here; the others are NULL.</summary>
-    private static Numeric? Infinite(DateTimeUnit unit, bool isPositive, string type)
-    {
-        return Grows(unit)
-            ? throw new DbException(SqlStates.FeatureNotSupported, $"the {UnitName(unit)} of {(isPositive ? "" : "-")}infinity of type {type} has no finite value")
-            : null;
-    }
+    /// <summary>Fields that grow without end are infinite; the others are NULL.</summary>
+    private static Numeric? Infinite(DateTimeUnit unit, bool isPositive) => !Grows(unit) ? null : isPositive ? Numeric.Infinity : Numeric.NegativeInfinity;
 
     /// <summary>Fields that a day alone has.</summary>
     private static Numeric? OfDay(DateTimeUnit unit, int days)
@@ -133,7 +124,7 @@ internal static class DateTimeParts
     {
         if (!Calendar.IsFinite(local))
         {
-            return Infinite(unit, local > 0, zone is null ? "timestamp" : "timestamptz");
+            return Infinite(unit, local > 0);
         }
 
         (int days, long micros) = Calendar.Split(local);
@@ -143,7 +134,7 @@ internal static class DateTimeParts
                 return Fraction((Int128)utc + (Int128)Calendar.UnixDays * Calendar.MicrosPerDay, 6);
             case DateTimeUnit.Julian:
                 Numeric fraction = Whole(micros) / Whole(Calendar.MicrosPerDay);
-                return micros == 0 ? Whole(days + (long)Calendar.JulianEpoch) : Whole(days + (long)Calendar.JulianEpoch) + fraction;
+                return Whole(days + (long)Calendar.JulianEpoch) + fraction;
             case DateTimeUnit.TimeZone when zone is not null:
                 return Whole(zone.OffsetAt(utc));
             case DateTimeUnit.TimeZoneHour when zone is not null:
@@ -168,6 +159,15 @@ internal static class DateTimeParts
 
     private static Numeric? OfTime(DateTimeUnit unit, long micros) =>
         unit == DateTimeUnit.Epoch ? Fraction(micros, 6) : OfClock(unit, micros) ?? throw NotSupported(unit, "time without time zone");
+
+    private static Numeric OfTimeTz(DateTimeUnit unit, TimeTz time) => unit switch
+    {
+        DateTimeUnit.Epoch => Fraction(time.Utc, 6),
+        DateTimeUnit.TimeZone => Whole(time.Offset),
+        DateTimeUnit.TimeZoneHour => Whole(time.Offset / 3600),
+        DateTimeUnit.TimeZoneMinute => Whole(time.Offset / 60 % 60),
+        _ => OfClock(unit, time.Micros) ?? throw NotSupported(unit, "time with time zone"),
+    };
 
     private static Numeric? OfInterval(DateTimeUnit unit, Interval span)
     {
@@ -259,7 +259,7 @@ internal static class DateTimeParts
 
     private static long Bin(Interval stride, long value, long origin)
     {
-        long step = stride.Days * Calendar.MicrosPerDay + stride.Microseconds;
+        Int128 step = (Int128)stride.Days * Calendar.MicrosPerDay + stride.Microseconds;
         if (stride.Months != 0)
         {
             throw new DbException(SqlStates.FeatureNotSupported, "timestamps cannot be binned into intervals containing months or years");
@@ -281,7 +281,12 @@ internal static class DateTimeParts
         }
 
         Int128 distance = (Int128)value - origin;
+        if (step > long.MaxValue || distance != (long)distance)
+        {
+            throw new DbException(SqlStates.DatetimeFieldOverflow, "interval out of range");
+        }
+
         Int128 rest = distance % step;
-        return Calendar.CheckTimestamp((long)(origin + distance - (rest < 0 ? rest + step : rest)));
+        return Calendar.Combine(0, long.CreateSaturating(origin + distance - (rest < 0 ? rest + step : rest)));
     }
 }

@@ -8,7 +8,8 @@ namespace Picodata.Sql.Functions;
 /// <param name="Literal">Text that is printed as it is.</param>
 /// <param name="NoPadding">FM was in front.</param>
 /// <param name="Ordinal">TH or th behind, or empty.</param>
-internal readonly record struct TemplatePart(string Pattern, string Literal, bool NoPadding = false, string Ordinal = "");
+/// <param name="IsQuoted">The literal stood in double quotes.</param>
+internal readonly record struct TemplatePart(string Pattern, string Literal, bool NoPadding = false, string Ordinal = "", bool IsQuoted = false);
 
 /// <summary>
 /// PostgreSQL's date templates: patterns such as <c>YYYY-MM-DD HH24:MI:SS</c>, prefixes FM, FX and TM, suffixes TH and th, text in
@@ -19,11 +20,11 @@ internal static class DateTimeTemplate
     /// <summary>Patterns whose letters' case chooses the case of the output; longer ones before their beginnings.</summary>
     private static readonly string[] CasedPatterns =
         ["MONTH", "Month", "month", "MON", "Mon", "mon", "DAY", "Day", "day", "DY", "Dy", "dy", "A.M.", "P.M.", "a.m.", "p.m.", "AM", "PM", "am", "pm",
-         "B.C.", "A.D.", "b.c.", "a.d.", "BC", "AD", "bc", "ad", "RM", "rm", "TZH", "TZM", "TZ", "tz", "OF"];
+         "B.C.", "A.D.", "b.c.", "a.d.", "BC", "AD", "bc", "ad", "RM", "rm", "TZ", "tz"];
 
     private static readonly string[] PlainPatterns =
         ["HH24", "HH12", "HH", "MI", "SSSSS", "SSSS", "SS", "MS", "US", "FF1", "FF2", "FF3", "FF4", "FF5", "FF6", "Y,YYY", "YYYY", "YYY", "YY", "Y",
-         "IYYY", "IYY", "IY", "IDDD", "IW", "ID", "I", "MM", "DDD", "DD", "D", "WW", "W", "CC", "J", "Q"];
+         "IYYY", "IYY", "IY", "IDDD", "IW", "ID", "I", "MM", "DDD", "DD", "D", "WW", "W", "CC", "J", "Q", "OF", "FX"];
 
     private static readonly ConcurrentDictionary<string, TemplatePart[]> Cache = new();
 
@@ -49,9 +50,10 @@ internal static class DateTimeTemplate
         bool noPadding = false;
         while (at < template.Length)
         {
-            if (StartsWith(template, at, "FM") || StartsWith(template, at, "FX") || StartsWith(template, at, "TM"))
+            Core.RunningStatement.ThrowIfCancelled(parts.Count);
+            if (StartsWith(template, at, "FM") || StartsWith(template, at, "TM"))
             {
-                noPadding |= char.ToUpperInvariant(template[at]) == 'F' && char.ToUpperInvariant(template[at + 1]) == 'M';
+                noPadding = true;
                 at += 2;
                 continue;
             }
@@ -59,7 +61,8 @@ internal static class DateTimeTemplate
             string? pattern = PatternAt(template, at);
             if (pattern is null)
             {
-                parts.Add(new TemplatePart("", Literal(template, ref at)));
+                bool isQuoted = template[at] == '"';
+                parts.Add(new TemplatePart("", Literal(template, ref at), IsQuoted: isQuoted));
                 noPadding = false;
                 continue;
             }
@@ -77,7 +80,9 @@ internal static class DateTimeTemplate
     private static bool StartsWith(string text, int at, string word) => string.Compare(text, at, word, 0, word.Length, StringComparison.OrdinalIgnoreCase) == 0;
 
     private static string? PatternAt(string template, int at) =>
-        Array.Find(CasedPatterns, pattern => string.CompareOrdinal(template, at, pattern, 0, pattern.Length) == 0)
+        StartsWith(template, at, "TZH") ? "TZH"
+        : StartsWith(template, at, "TZM") ? "TZM"
+        : Array.Find(CasedPatterns, pattern => string.CompareOrdinal(template, at, pattern, 0, pattern.Length) == 0)
         ?? Array.Find(PlainPatterns, pattern => StartsWith(template, at, pattern));
 
     private static string Literal(string template, ref int at)

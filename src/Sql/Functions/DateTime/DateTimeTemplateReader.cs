@@ -1,133 +1,155 @@
 using System.Globalization;
 using Picodata.Core;
-using Picodata.Sql.Types;
-using Calendar = Picodata.Sql.Types.Calendar;
 
 namespace Picodata.Sql.Functions;
 
-/// <summary>to_date and to_timestamp: reads a text by a template. Blanks and punctuation in the template match any such characters.</summary>
-internal sealed class DateTimeTemplateReader
+/// <summary>
+/// to_date and to_timestamp: reads a text by a template. Blanks and punctuation in the template match any such characters, and blanks around
+/// fields are passed over, unless FX is said. A number takes all its digits, unless another number follows at once in the template.
+/// </summary>
+internal sealed class DateTimeTemplateReader(string text)
 {
-    private readonly string text;
+    private static readonly DateTimeFormatInfo Names = DateTimeFormatInfo.InvariantInfo;
+
+    private readonly TemplateFields fields = new(text);
     private int at;
-    private int year = 1, month = 1, day = 1, dayOfYear, isoYear, isoWeek, isoDay = 1, julian = int.MinValue;
-    private long hour, minute, second, micros;
-    private bool isPm, hasMeridiem, isBc, hasYear;
-    private int? zoneHours;
-    private int zoneMinutes;
+    private bool isExact;
 
-    private DateTimeTemplateReader(string text) => this.text = text;
+    /// <summary>Blanks and separators of the text that were passed over, less those that the template has.</summary>
+    private int extra;
 
-    /// <summary>Local microseconds when <paramref name="zone"/> is null, else UTC.</summary>
-    internal static long Parse(string text, string template, SessionTimeZone? zone)
+    /// <summary>22007 for a text that does not fit the template.</summary>
+    internal static TemplateFields Parse(string text, string template) => new DateTimeTemplateReader(text).Run(DateTimeTemplate.Get(template));
+
+    private TemplateFields Run(TemplatePart[] parts)
     {
-        var reader = new DateTimeTemplateReader(text);
-        TemplatePart[] parts = DateTimeTemplate.Get(template);
-        for (int i = 0; i < parts.Length && reader.at < text.Length; i++)
+        for (int i = 0; i < parts.Length && at < text.Length; i++)
         {
-            bool isAdjacent = i + 1 < parts.Length && parts[i + 1].Pattern.Length > 0 && IsNumeric(parts[i + 1].Pattern);
-            reader.Read(parts[i], isAdjacent);
-        }
-
-        return reader.Finish(zone);
-    }
-
-    private static bool IsNumeric(string pattern) => pattern.ToUpperInvariant() is not ("MONTH" or "MON" or "DAY" or "DY" or "AM" or "PM" or "A.M." or "P.M."
-        or "BC" or "AD" or "B.C." or "A.D." or "RM" or "TZ" or "TZH" or "OF");
-
-    private void Read(in TemplatePart part, bool isAdjacent)
-    {
-        if (part.Pattern.Length == 0)
-        {
-            SkipLiteral(part.Literal);
-            return;
-        }
-
-        while (at < text.Length && char.IsWhiteSpace(text[at]))
-        {
-            at++;
-        }
-
-        string pattern = part.Pattern.ToUpperInvariant();
-        if (!ReadName(pattern))
-        {
-            ReadNumber(pattern, isAdjacent && !part.NoPadding);
-        }
-
-        if (part.Ordinal.Length > 0)
-        {
-            at = Math.Min(text.Length, at + 2);
-        }
-    }
-
-    private void SkipLiteral(string literal)
-    {
-        foreach (char c in literal)
-        {
-            if (at < text.Length && (char.IsLetterOrDigit(c) || !char.IsLetterOrDigit(text[at])) && !(char.IsWhiteSpace(c) && text[at] is '-' or '+' && NextIsDigit()))
+            RunningStatement.ThrowIfCancelled(i + 1);
+            TemplatePart part = parts[i];
+            isExact |= part.Pattern == "FX";
+            if (i == 0 || part.Pattern.Length > 0)
             {
-                at++;
+                SkipBlanks();
             }
+
+            if (part.Pattern.Length == 0)
+            {
+                SkipLiteral(part);
+                continue;
+            }
+
+            bool isFixed = !part.NoPadding && part.Ordinal.Length == 0 && i + 1 < parts.Length && IsNumeric(parts[i + 1]);
+            Read(part.Pattern, isFixed);
+            at = Math.Min(text.Length, at + part.Ordinal.Length);
+            extra = 0;
+            SkipBlanks();
+        }
+
+        return fields;
+    }
+
+    private static bool IsNumeric(TemplatePart part) => part.Literal is [>= '0' and <= '9', ..] || (NumberOf(part.Pattern) is not null && part.Pattern != "TZH");
+
+    private static (TemplateField Field, int Width)? NumberOf(string pattern) => pattern switch
+    {
+        "YYYY" or "YYY" or "YY" or "Y" or "IYYY" or "IYY" or "IY" or "I" or "Y,YYY" => (TemplateField.Year, pattern.Length),
+        "CC" => (TemplateField.Century, 2),
+        "Q" => (TemplateField.Quarter, 1),
+        "MM" => (TemplateField.Month, 2),
+        "WW" or "IW" => (TemplateField.Week, 2),
+        "W" => (TemplateField.WeekOfMonth, 1),
+        "DDD" or "IDDD" => (TemplateField.DayOfYear, 3),
+        "DD" => (TemplateField.Day, 2),
+        "D" or "ID" => (TemplateField.Weekday, 1),
+        "J" => (TemplateField.Julian, 7),
+        "HH" or "HH12" or "HH24" => (TemplateField.Hour, 2),
+        "MI" => (TemplateField.Minute, 2),
+        "SS" => (TemplateField.Second, 2),
+        "SSSS" or "SSSSS" => (TemplateField.SecondOfDay, pattern.Length),
+        "MS" => (TemplateField.Millisecond, 3),
+        "US" => (TemplateField.Microsecond, 6),
+        ['F', 'F', var digit] => (TemplateField.Microsecond, digit - '0'),
+        "TZH" => (TemplateField.ZoneHour, 2),
+        "TZM" => (TemplateField.ZoneMinute, 2),
+        _ => null,
+    };
+
+    private void SkipBlanks()
+    {
+        for (; !isExact && at < text.Length && char.IsWhiteSpace(text[at]); at++)
+        {
+            extra++;
         }
     }
 
-    private bool NextIsDigit() => at + 1 < text.Length && char.IsAsciiDigit(text[at + 1]);
-
-    private bool ReadName(string pattern)
+    /// <summary>A blank or a separator stands for any one of them, or for none; another character for any one that was not passed over yet.</summary>
+    private void SkipLiteral(TemplatePart part)
     {
+        foreach (char c in part.Literal)
+        {
+            bool isThere = isExact || (IsSeparator(c) && !part.IsQuoted ? at < text.Length && IsSeparator(text[at]) : extra <= 0);
+            at += isThere && at < text.Length ? 1 : 0;
+            extra -= isThere ? 0 : 1;
+        }
+    }
+
+    private static bool IsSeparator(char c) => char.IsWhiteSpace(c) || (char.IsAscii(c) && !char.IsAsciiLetterOrDigit(c));
+
+    private void Read(string written, bool isFixed)
+    {
+        string pattern = written.ToUpperInvariant();
+        bool isIso = pattern[0] == 'I';
+        if ((isIso || pattern[0] is 'Y' or 'W' || pattern is "MM" or "MON" or "MONTH" or "RM" or "D" or "DD" or "DDD") && (fields.IsIso ??= isIso) != isIso)
+        {
+            throw new DbException(SqlStates.InvalidDatetimeFormat, "invalid combination of date conventions",
+                hint: "Do not mix Gregorian and ISO week date conventions in a formatting template.");
+        }
+
         switch (pattern)
         {
-            case "MONTH" or "MON":
-                month = ReadWord(CultureInfo.InvariantCulture.DateTimeFormat.MonthNames.AsSpan(0, 12), pattern) + 1;
-                return true;
+            case "FX":
+                break;
+            case "MONTH" or "MON" or "RM":
+                string[] months = pattern == "RM" ? DateTimeFormat.Romans : pattern == "MON" ? Names.AbbreviatedMonthNames : Names.MonthNames;
+                fields.Set(TemplateField.Month, ReadWord(months, written) + 1, written);
+                break;
             case "DAY" or "DY":
-                ReadWord(CultureInfo.InvariantCulture.DateTimeFormat.DayNames, pattern);
-                return true;
+                fields.Set(TemplateField.Weekday, (ReadWord(pattern == "DY" ? Names.AbbreviatedDayNames : Names.DayNames, written) + 6) % 7 + 1, written);
+                break;
             case "AM" or "PM" or "A.M." or "P.M.":
-                isPm = ReadLetters(pattern).StartsWith("P", StringComparison.OrdinalIgnoreCase);
-                hasMeridiem = true;
-                return true;
+                fields.Set(TemplateField.IsPm, ReadWord(pattern.Length == 2 ? ["AM", "PM"] : ["A.M.", "P.M."], written), written);
+                fields.HasTwelveHours = true;
+                break;
             case "BC" or "AD" or "B.C." or "A.D.":
-                isBc = ReadLetters(pattern).StartsWith("B", StringComparison.OrdinalIgnoreCase);
-                return true;
-            case "TZH":
-                bool isWest = at < text.Length && text[at] == '-';
-                at += at < text.Length && text[at] is '+' or '-' ? 1 : 0;
-                zoneHours = (int)Digits(2, pattern) * (isWest ? -1 : 1);
-                return true;
-            case "TZM":
-                zoneMinutes = (int)Digits(2, pattern);
-                return true;
+                fields.Set(TemplateField.IsBc, ReadWord(pattern.Length == 2 ? ["AD", "BC"] : ["A.D.", "B.C."], written), written);
+                break;
             case "TZ" or "OF":
-                throw new DbException(SqlStates.FeatureNotSupported, $"formatting field \"{pattern}\" is only supported in to_char");
+                throw new DbException(SqlStates.FeatureNotSupported, $"formatting field \"{written}\" is only supported in to_char");
+            case "Y,YYY":
+                long thousands = Integer(pattern, 1, isFixed: false);
+                ReadWord([","], pattern);
+                fields.Set(TemplateField.Year, int.CreateSaturating(thousands * 1000 + Integer(pattern, 3, isFixed: true)), pattern);
+                break;
+            case "TZH":
+                bool isSigned = at < text.Length && text[at] is '+' or '-' or ' ';
+                bool isWest = isSigned ? text[at++] == '-' : extra > 0 && text[at - 1] == '-'; // the sign may have been taken for a separator
+                fields.ZoneSign = isWest ? -1 : 1;
+                ReadNumber(pattern, isFixed);
+                break;
             default:
-                return false;
+                ReadNumber(pattern, isFixed);
+                break;
         }
     }
 
-    private int ReadWord(ReadOnlySpan<string> names, string pattern)
+    /// <summary>The index of the longest of the words that the text goes on with.</summary>
+    private int ReadWord(string[] words, string pattern)
     {
-        for (int i = 0; i < names.Length; i++)
-        {
-            foreach (string name in new[] { names[i], names[i][..3] })
-            {
-                if (string.Compare(text, at, name, 0, name.Length, StringComparison.OrdinalIgnoreCase) == 0)
-                {
-                    at += name.Length;
-                    return i;
-                }
-            }
-        }
-
-        throw Invalid(pattern, text[at..], "The given value did not match any of the allowed values for this field.");
-    }
-
-    private string ReadLetters(string pattern)
-    {
-        int length = Math.Min(text.Length - at, pattern.Length);
-        string letters = text.Substring(at, length);
-        at += length;
-        return letters;
+        string word = words.Where(word => word.Length > 0 && text.AsSpan(at).StartsWith(word, StringComparison.OrdinalIgnoreCase)).MaxBy(word => word.Length)
+            ?? throw Invalid(pattern, text[at..].Split(' ', 2)[0], "The given value did not match any of the allowed values for this field.");
+        at += word.Length;
+        return Array.IndexOf(words, word);
     }
 
     private static DbException Invalid(string pattern, string value, string detail) =>
@@ -135,157 +157,56 @@ internal sealed class DateTimeTemplateReader
 
     private void ReadNumber(string pattern, bool isFixed)
     {
-        int width = pattern switch
+        (TemplateField field, int width) = NumberOf(pattern)!.Value;
+        int start = at, value = Integer(pattern, width, isFixed), digits = at - start;
+        switch (field)
         {
-            "YYYY" or "IYYY" => 4,
-            "YYY" or "MS" or "DDD" or "FF3" => 3,
-            "US" or "FF6" => 6,
-            "J" => 7,
-            "Y,YYY" => 5,
-            "SSSS" or "SSSSS" => 5,
-            "Y" or "D" or "ID" or "Q" or "W" or "FF1" => 1,
-            "FF4" => 4,
-            "FF5" => 5,
-            _ => 2,
-        };
-        if (pattern == "Y,YYY")
-        {
-            long thousands = Digits(6, pattern);
-            at += at < text.Length && text[at] == ',' ? 1 : 0;
-            (year, hasYear) = ((int)(thousands * 1000 + Digits(3, pattern)), true);
-            return;
+            case TemplateField.Year:
+                value = width < 4 && digits < 4 ? NearYear(value) : value;
+                fields.HasShortYear = width <= 2;
+                break;
+            case TemplateField.Millisecond or TemplateField.Microsecond:
+                value *= (int)Math.Pow(10, Math.Max(0, (pattern == "MS" ? 3 : 6) - digits));
+                fields.Precision = pattern[0] == 'F' ? width : fields.Precision;
+                break;
+            case TemplateField.Weekday when pattern == "D":
+                value = (value + 5) % 7 + 1;
+                break;
+            case TemplateField.Hour:
+                fields.HasTwelveHours |= pattern != "HH24";
+                break;
+            case TemplateField.ZoneMinute when fields.ZoneSign == 0:
+                fields.ZoneSign = 1;
+                break;
         }
 
-        int start = at;
-        bool isNegative = pattern is "YYYY" && at < text.Length && text[at] == '-' && NextIsDigit();
-        at += isNegative ? 1 : 0;
-        bool isGreedy = !isFixed && width > 1 && pattern is not ("MS" or "US") && !pattern.StartsWith("FF", StringComparison.Ordinal);
-        long value = Digits(isGreedy && pattern is "YYYY" or "J" ? 7 : width, pattern);
-        Store(pattern, isNegative ? -value : value, at - start);
+        fields.Set(field, value, pattern);
     }
 
-    private long Digits(int most, string pattern)
+    private int Integer(string pattern, int width, bool isFixed)
     {
-        int start = at;
-        while (at < text.Length && at - start < most && char.IsAsciiDigit(text[at]))
+        ReadOnlySpan<char> rest = text.AsSpan(at).TrimStart(), shown = rest[..Math.Min(width, rest.Length)];
+        at = text.Length - rest.Length;
+        if (isFixed && rest.Length < width)
         {
-            at++;
+            throw new DbException(SqlStates.InvalidDatetimeFormat, $"source string too short for \"{pattern}\" formatting field");
         }
 
-        return at > start
-            ? long.Parse(text.AsSpan(start, at - start), NumberStyles.None, CultureInfo.InvariantCulture)
-            : throw Invalid(pattern, text.Substring(start, Math.Min(most, text.Length - start)), "Value must be an integer.");
-    }
-
-    private void Store(string pattern, long value, int digits)
-    {
-        switch (pattern)
+        rest = isFixed ? shown : rest;
+        int sign = rest is ['+' or '-', ..] ? 1 : 0;
+        int length = rest.Length - rest[sign..].TrimStart("0123456789").Length;
+        if (length == sign || (isFixed && length < width))
         {
-            case "YYYY":
-                (year, hasYear, isBc) = value < 0 ? ((int)-value, true, true) : ((int)value, true, isBc);
-                break;
-            case "YYY" or "YY" or "Y":
-                (year, hasYear) = (NearYear((int)value, digits), true);
-                break;
-            case "IYYY":
-                isoYear = (int)value;
-                break;
-            case "IW":
-                isoWeek = (int)value;
-                break;
-            case "ID":
-                isoDay = (int)value;
-                break;
-            case "MM":
-                month = (int)value;
-                break;
-            case "DD":
-                day = (int)value;
-                break;
-            case "DDD":
-                dayOfYear = (int)value;
-                break;
-            case "J":
-                julian = (int)value - Calendar.JulianEpoch;
-                break;
-            default:
-                StoreClock(pattern, value, digits);
-                break;
+            string detail = length == sign ? "Value must be an integer." : $"Field requires {width} characters, but only {length} could be parsed.";
+            throw Invalid(pattern, shown.ToString(), detail);
         }
-    }
 
-    private void StoreClock(string pattern, long value, int digits)
-    {
-        switch (pattern)
-        {
-            case "HH24":
-                hour = value;
-                break;
-            case "HH12" or "HH":
-                hour = value is >= 1 and <= 12 ? value : throw new DbException(SqlStates.InvalidDatetimeFormat, $"hour \"{value}\" is invalid for the 12-hour clock", hint: "Use the 24-hour clock, or give an hour between 1 and 12.");
-                hasMeridiem |= pattern.Length == 4;
-                break;
-            case "MI":
-                minute = value;
-                break;
-            case "SS":
-                second = value;
-                break;
-            case "MS" or "US" or "FF1" or "FF2" or "FF3" or "FF4" or "FF5" or "FF6":
-                micros = value * (long)Math.Pow(10, 6 - digits);
-                break;
-            case "SSSS" or "SSSSS":
-                (hour, minute, second) = (value / 3600, value / 60 % 60, value % 60);
-                break;
-        }
+        at += length;
+        return int.TryParse(rest[..length], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int value)
+            ? value
+            : throw new DbException(SqlStates.DatetimeFieldOverflow, $"value for \"{pattern}\" in source string is out of range");
     }
 
     /// <summary>The year nearest to 2020 with these last digits.</summary>
-    private static int NearYear(int value, int digits) =>
-        digits >= 4 ? value : value < 70 ? value + 2000 : value < 100 ? value + 1900 : value < 520 ? value + 2000 : value + 1000;
-
-    private long Finish(SessionTimeZone? zone)
-    {
-        int shownYear = isBc ? 1 - year : !hasYear ? 0 : year;
-        int days = Days(shownYear);
-        if (hasMeridiem && (isPm || hour == 12))
-        {
-            hour = hour % 12 + (isPm ? 12 : 0);
-        }
-
-        if (hour > 23 || minute > 59 || second > 59)
-        {
-            throw OutOfRange();
-        }
-
-        long local = Calendar.Combine(days, hour * Calendar.MicrosPerHour + minute * Calendar.MicrosPerMinute + second * Calendar.MicrosPerSecond + micros);
-        return zoneHours is { } hours && zone is not null
-            ? Calendar.CheckTimestamp(local - (hours * 3600L + Math.Sign(hours) * zoneMinutes * 60L) * Calendar.MicrosPerSecond)
-            : zone?.ToUtc(local) ?? local;
-    }
-
-    private int Days(int shownYear)
-    {
-        if (julian != int.MinValue)
-        {
-            return julian;
-        }
-
-        if (isoYear != 0)
-        {
-            int fourth = Calendar.ToDays(isoYear, 1, 4);
-            return fourth - (Calendar.DayOfWeek(fourth) + 6) % 7 + (Math.Max(isoWeek, 1) - 1) * 7 + isoDay - 1;
-        }
-
-        if (dayOfYear > 0)
-        {
-            return dayOfYear <= (Calendar.IsLeap(shownYear) ? 366 : 365) ? Calendar.ToDays(shownYear, 1, 1) + dayOfYear - 1 : throw OutOfRange();
-        }
-
-        return month is >= 1 and <= 12 && day >= 1 && day <= Calendar.DaysInMonth(shownYear, month)
-            ? Calendar.ToDays(shownYear, month, day)
-            : throw OutOfRange();
-    }
-
-    private DbException OutOfRange() => new(SqlStates.DatetimeFieldOverflow, $"date/time field value out of range: \"{text}\"");
+    private static int NearYear(int value) => value < 70 ? value + 2000 : value < 100 ? value + 1900 : value < 520 ? value + 2000 : value + 1000;
 }

@@ -11,8 +11,17 @@ internal static class BuiltInOperators
         ComparisonOperators.Add(builder);
         NumberOperators.AddBinary(builder);
         DateTimeOperators.Add(builder);
+        TimeTzFunctions.AddOperators(builder);
+        ComparisonFunctions.AddOperators(builder);
+        BitFunctions.AddOperators(builder);
+        InetFunctions.AddOperators(builder);
         TextOperators.Add(builder);
+        TextSearch.VectorFunctions.AddOperators(builder);
+        TextSearch.QueryFunctions.AddOperators(builder);
+        TextSearch.DocumentFunctions.AddOperators(builder);
         ArrayOperators.Add(builder);
+        PathFunctions.AddOperators(builder);
+        RangeFunctions.AddOperators(builder, byName: false);
         JsonOperators.Add(builder);
         return builder.Functions;
     }
@@ -20,7 +29,10 @@ internal static class BuiltInOperators
     internal static IReadOnlyList<FunctionDef> MakePrefix()
     {
         var builder = new FunctionBuilder();
+        TextSearch.QueryFunctions.AddPrefix(builder);
         NumberOperators.AddPrefix(builder);
+        BitFunctions.AddPrefix(builder);
+        InetFunctions.AddPrefix(builder);
         return builder.Functions;
     }
 }

@@ -35,7 +35,7 @@ internal static class ComparisonOperators
         AddAll(builder, SqlType.NameType, SqlType.Text);
         AddAll(builder, SqlType.Text, SqlType.NameType);
         AddDates(builder);
-        AddJson(builder);
+        AddCustom(builder);
         AddArrays(builder, SqlType.AnyArray);
         AddArrays(builder, SqlType.OidVector);
     }
@@ -133,17 +133,15 @@ internal static class ComparisonOperators
         long micros = type == SqlType.Date ? Calendar.DateToTimestamp(value.AsDate) : value.AsMicroseconds;
         bool finite = Calendar.IsFinite(micros);
         return !finite ? (micros > 0 ? Int128.MaxValue : Int128.MinValue)
-            : zoned && type != SqlType.TimestampTz ? context.Types.TimeZone.ToUtc(micros)
+            : zoned && type != SqlType.TimestampTz ? micros - context.Types.TimeZone.OffsetOfLocal(micros) * Calendar.MicrosPerSecond
             : micros;
     }
 
-    /// <summary>jsonb: equality by value; order by kind, then number of members, then texts (as PostgreSQL's B-tree order in kind only).</summary>
-    private static void AddJson(FunctionBuilder builder)
+    private static void AddCustom(FunctionBuilder builder)
     {
-        for (int i = 0; i < Kinds.Length; i++)
+        foreach (SqlType type in SqlType.All.Where(type => TypeCodec.For(type) is CustomCodec { IsOrdered: true }))
         {
-            int kind = i;
-            builder.Binary(Kinds[i].Name, SqlType.Jsonb, SqlType.Jsonb, SqlType.Bool, (a, b) => OfSign(kind, JsonOperators.Compare(a.AsText, b.AsText)));
+            AddAll(builder, type, type);
         }
     }
 

@@ -71,7 +71,7 @@ internal static class DateTimeOperators
         builder.Binary("-", SqlType.Time, SqlType.Time, SqlType.Interval, (a, b) => Datum.Interval(new Interval(0, 0, a.AsMicroseconds - b.AsMicroseconds)));
     }
 
-    private static Datum WrapTime(long time, long micros)
+    internal static Datum WrapTime(long time, long micros)
     {
         long sum = (time + micros % Calendar.MicrosPerDay) % Calendar.MicrosPerDay;
         return Datum.Time(sum < 0 ? sum + Calendar.MicrosPerDay : sum);

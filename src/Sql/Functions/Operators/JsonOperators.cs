@@ -13,9 +13,9 @@ internal static class JsonOperators
         {
             bool isBinary = json == SqlType.Jsonb;
             builder.Binary("->", json, SqlType.Text, json, (a, b) => AsJson(a, Parse(a).Member(b.AsText), isBinary));
-            builder.Binary("->", json, SqlType.Int8, json, (a, b) => AsJson(a, Parse(a).Item(b.AsInt), isBinary));
+            builder.Binary("->", json, SqlType.Int8, json, (a, b) => AsJson(a, Element(Parse(a), b.AsInt, isBinary), isBinary));
             builder.Binary("->>", json, SqlType.Text, SqlType.Text, (a, b) => AsText(a, Parse(a).Member(b.AsText), isBinary));
-            builder.Binary("->>", json, SqlType.Int8, SqlType.Text, (a, b) => AsText(a, Parse(a).Item(b.AsInt), isBinary));
+            builder.Binary("->>", json, SqlType.Int8, SqlType.Text, (a, b) => AsText(a, Element(Parse(a), b.AsInt, isBinary), isBinary));
             builder.Binary("#>", json, texts, json, (a, b) => AsJson(a, Follow(Parse(a), b.AsArray.Elements), isBinary));
             builder.Binary("#>>", json, texts, SqlType.Text, (a, b) => AsText(a, Follow(Parse(a), b.AsArray.Elements), isBinary));
         }
@@ -39,26 +39,52 @@ internal static class JsonOperators
             JsonNode node = Parse(a);
             return Datum.Bool(Array.TrueForAll(b.AsArray.Elements, key => key.IsNull || HasKey(node, key.AsText)));
         });
-        builder.Binary("||", json, json, json, (a, b) => Normal(Concatenate(Parse(a), Parse(b))));
-        builder.Binary("-", json, SqlType.Text, json, (a, b) => Normal(Without(Parse(a), b.AsText)));
-        builder.Binary("-", json, SqlType.Int8, json, (a, b) => Normal(WithoutItem(Parse(a), b.AsInt)));
-        builder.Binary("-", json, texts, json, (a, b) => Normal(b.AsArray.Elements.Where(key => !key.IsNull).Aggregate(Parse(a), (node, key) => Without(node, key.AsText))));
+        builder.Binary("||", json, json, json, (a, b) => JsonbValue.Of(Concatenate(Parse(a), Parse(b))));
+        builder.Binary("-", json, SqlType.Text, json, (a, b) => JsonbValue.Of(Without(Parse(a), [b.AsText])));
+        builder.Binary("-", json, SqlType.Int8, json, (a, b) => JsonbValue.Of(WithoutItem(Parse(a), b.AsInt)));
+        builder.Binary("-", json, texts, json, (a, b) => JsonbValue.Of(Without(Parse(a), [.. JsonEdits.Flat(b).Where(key => !key.IsNull).Select(key => key.AsText)])));
         JsonEdits.AddOperator(builder);
     }
 
-    internal static JsonNode Parse(in Datum value) => JsonText.Parse(value.AsText);
+    /// <summary>The operators as functions, for drivers that take <c>?</c> for a parameter.</summary>
+    internal static void AddByName(FunctionBuilder builder)
+    {
+        var operators = new FunctionBuilder();
+        Add(operators);
+        foreach (FunctionDef each in operators.Functions.Where(each => each.Name is not ("#>" or "#>>") && each is not { Name: "-", Parameters: [_, { IsArray: true }] }))
+        {
+            string part = each.Parameters[1] == SqlType.Text ? "object_field" : "array_element";
+            string name = each.Name switch
+            {
+                "->" => part,
+                "->>" => part + "_text",
+                "@>" => "contains",
+                "<@" => "contained",
+                "?" => "exists",
+                "?|" => "exists_any",
+                "?&" => "exists_all",
+                "||" => "concat",
+                "-" => "delete",
+                _ => "delete_path",
+            };
+            builder.Binary($"{each.Parameters[0].Name}_{name}", each.Parameters[0], each.Parameters[1], each.Result, each.Binary!);
+        }
+    }
 
-    private static Datum Normal(JsonNode node) => Datum.Text(node.ToNormalText());
+    /// <summary>To jsonb a scalar is an array of one.</summary>
+    private static JsonNode? Element(JsonNode node, long index, bool isBinary) => isBinary && !node.IsContainer && index is 0 or -1 ? node : node.Item(index);
+
+    internal static JsonNode Parse(in Datum value) => value.Kind == DatumKind.Custom ? value.As<JsonbValue>().Parse() : JsonText.Parse(value.AsText);
 
     /// <summary>The found node as JSON: for json its own text, for jsonb the normal form; NULL when there is none.</summary>
     internal static Datum AsJson(in Datum source, JsonNode? node, bool isBinary) =>
-        node is null ? Datum.Null : Datum.Text(isBinary ? node.ToNormalText() : source.AsText[node.Source]);
+        node is null ? Datum.Null : isBinary ? JsonbValue.Of(node) : Datum.Text(source.AsText[node.Source]);
 
     /// <summary>The found node as text: strings without quotes, JSON null is NULL.</summary>
     internal static Datum AsText(in Datum source, JsonNode? node, bool isBinary) =>
         node is null || node.Kind == JsonKind.Null ? Datum.Null
         : node.Kind == JsonKind.String ? Datum.Text(node.Text)
-        : AsJson(source, node, isBinary);
+        : Datum.Text(isBinary ? node.ToNormalText() : source.AsText[node.Source]);
 
     /// <summary>Goes down keys and positions; null when a step finds nothing.</summary>
     internal static JsonNode? Follow(JsonNode? node, ReadOnlySpan<Datum> path)
@@ -91,6 +117,7 @@ internal static class JsonOperators
 
     private static bool Contains(JsonNode whole, JsonNode part, bool isTop)
     {
+        RunningStatement.ThrowIfCancelled();
         if (whole.Kind == JsonKind.Array && part.Kind == JsonKind.Array)
         {
             return part.Items.TrueForAll(wanted => whole.Items.Exists(item => item.Kind == wanted.Kind && Contains(item, wanted, false)));
@@ -98,7 +125,7 @@ internal static class JsonOperators
 
         if (whole.Kind == JsonKind.Object && part.Kind == JsonKind.Object)
         {
-            return part.Members.TrueForAll(member => whole.Member(member.Key) is { } value && Contains(value, member.Value, false));
+            return part.SortedMembers().TrueForAll(member => whole.Member(member.Key) is { } value && Contains(value, member.Value, false));
         }
 
         // an array at the top may contain a bare scalar
@@ -119,10 +146,10 @@ internal static class JsonOperators
         return new JsonNode { Kind = JsonKind.Array, Items = [.. first, .. second] };
     }
 
-    private static JsonNode Without(JsonNode node, string key) => node.Kind switch
+    private static JsonNode Without(JsonNode node, HashSet<string> keys) => node.Kind switch
     {
-        JsonKind.Object => new JsonNode { Kind = JsonKind.Object, Members = node.Members.FindAll(member => member.Key != key) },
-        JsonKind.Array => new JsonNode { Kind = JsonKind.Array, Items = node.Items.FindAll(item => item.Kind != JsonKind.String || item.Text != key) },
+        JsonKind.Object => new JsonNode { Kind = JsonKind.Object, Members = node.Members.FindAll(member => !keys.Contains(member.Key)) },
+        JsonKind.Array => new JsonNode { Kind = JsonKind.Array, Items = node.Items.FindAll(item => item.Kind != JsonKind.String || !keys.Contains(item.Text)) },
         _ => throw new DbException(SqlStates.InvalidParameterValue, "cannot delete from scalar"),
     };
 
@@ -135,69 +162,5 @@ internal static class JsonOperators
 
         JsonNode? removed = node.Item(index);
         return new JsonNode { Kind = JsonKind.Array, Items = node.Items.FindAll(item => !ReferenceEquals(item, removed)) };
-    }
-
-    /// <summary>A total order of jsonb values that agrees with equality by value.</summary>
-    internal static int Compare(string left, string right)
-    {
-        return string.Equals(left, right, StringComparison.Ordinal) ? 0 : Compare(JsonText.Parse(left), JsonText.Parse(right));
-    }
-
-    private static int Compare(JsonNode left, JsonNode right)
-    {
-        if (left.Kind != right.Kind)
-        {
-            return Rank(left).CompareTo(Rank(right));
-        }
-
-        switch (left.Kind)
-        {
-            case JsonKind.Bool:
-                return left.Bool.CompareTo(right.Bool);
-            case JsonKind.Number:
-                return Numeric.Compare(Numeric.Parse(left.Text), Numeric.Parse(right.Text));
-            case JsonKind.String:
-                return DatumComparer.CompareText(left.Text, right.Text);
-            case JsonKind.Array:
-                return CompareItems(left.Items, right.Items);
-            case JsonKind.Object:
-                return CompareMembers([.. left.SortedMembers()], [.. right.SortedMembers()]);
-            default:
-                return 0;
-        }
-    }
-
-    /// <summary>Object above array above boolean above number above string above null.</summary>
-    private static int Rank(JsonNode node) => node.Kind switch
-    {
-        JsonKind.Object => 5,
-        JsonKind.Array => node.Items.Count == 0 ? -1 : 4,
-        JsonKind.Bool => 3,
-        JsonKind.Number => 2,
-        JsonKind.String => 1,
-        _ => 0,
-    };
-
-    private static int CompareItems(List<JsonNode> left, List<JsonNode> right)
-    {
-        int order = left.Count.CompareTo(right.Count);
-        for (int i = 0; order == 0 && i < left.Count; i++)
-        {
-            order = Compare(left[i], right[i]);
-        }
-
-        return order;
-    }
-
-    private static int CompareMembers((string Key, JsonNode Value)[] left, (string Key, JsonNode Value)[] right)
-    {
-        int order = left.Length.CompareTo(right.Length);
-        for (int i = 0; order == 0 && i < left.Length; i++)
-        {
-            order = DatumComparer.CompareText(left[i].Key, right[i].Key);
-            order = order == 0 ? Compare(left[i].Value, right[i].Value) : order;
-        }
-
-        return order;
     }
 }

@@ -12,20 +12,32 @@ internal static class TextOperators
         builder.Binary("||", text, text, text, (a, b) => Datum.Text(Concat(a.AsText, b.AsText)));
         builder.Generic("||", [text, SqlType.AnyNonArray], text, (types, _) => Joined(types));
         builder.Generic("||", [SqlType.AnyNonArray, text], text, (types, _) => Joined(types));
+        foreach (SqlType type in new[] { SqlType.Date, SqlType.Time, SqlType.Timestamp, SqlType.TimestampTz, SqlType.Interval })
+        {
+            // their texts depend on the session, so no other instance may compute these
+            builder.Generic("||", [text, type], text, (types, _) => Joined(types), volatility: Volatility.Stable);
+            builder.Generic("||", [type, text], text, (types, _) => Joined(types), volatility: Volatility.Stable);
+        }
+
         builder.Binary("||", SqlType.Bytea, SqlType.Bytea, SqlType.Bytea, (a, b) => Datum.Bytes([.. a.AsBytes, .. b.AsBytes]));
         builder.Binary("~~", text, text, SqlType.Bool, (a, b) => Datum.Bool(LikePattern.Get(b.AsText).Matches(a.AsText)));
         builder.Binary("!~~", text, text, SqlType.Bool, (a, b) => Datum.Bool(!LikePattern.Get(b.AsText).Matches(a.AsText)));
+        builder.Binary("~~", SqlType.Bytea, SqlType.Bytea, SqlType.Bool, (a, b) => Datum.Bool(ByteFunctions.IsLike(a, b)));
+        builder.Binary("!~~", SqlType.Bytea, SqlType.Bytea, SqlType.Bool, (a, b) => Datum.Bool(!ByteFunctions.IsLike(a, b)));
         builder.Binary("~~*", text, text, SqlType.Bool, (a, b) => Datum.Bool(LikePattern.Get(b.AsText, true).Matches(a.AsText)));
         builder.Binary("!~~*", text, text, SqlType.Bool, (a, b) => Datum.Bool(!LikePattern.Get(b.AsText, true).Matches(a.AsText)));
-        builder.Binary("~", text, text, SqlType.Bool, StandIns.Around((a, b) => Datum.Bool(RegexPattern.IsMatch(a.AsText, b.AsText))));
-        builder.Binary("!~", text, text, SqlType.Bool, StandIns.Around((a, b) => Datum.Bool(!RegexPattern.IsMatch(a.AsText, b.AsText))));
-        builder.Binary("~*", text, text, SqlType.Bool, StandIns.Around((a, b) => Datum.Bool(RegexPattern.IsMatch(a.AsText, b.AsText, "i"))));
-        builder.Binary("!~*", text, text, SqlType.Bool, StandIns.Around((a, b) => Datum.Bool(!RegexPattern.IsMatch(a.AsText, b.AsText, "i"))));
+        builder.Binary("~", text, text, SqlType.Bool, (a, b) => Datum.Bool(RegexPattern.IsMatch(a.AsText, b.AsText)));
+        builder.Binary("!~", text, text, SqlType.Bool, (a, b) => Datum.Bool(!RegexPattern.IsMatch(a.AsText, b.AsText)));
+        builder.Binary("~*", text, text, SqlType.Bool, (a, b) => Datum.Bool(RegexPattern.IsMatch(a.AsText, b.AsText, "i")));
+        builder.Binary("!~*", text, text, SqlType.Bool, (a, b) => Datum.Bool(!RegexPattern.IsMatch(a.AsText, b.AsText, "i")));
         builder.Binary("^@", text, text, SqlType.Bool, (a, b) => Datum.Bool(a.AsText.StartsWith(b.AsText, StringComparison.Ordinal)));
     }
 
-    private static string Concat(string a, string b) =>
-        (long)a.Length + b.Length <= TextFunctions.MaxLength ? a + b : throw TextFunctions.TooLong();
+    private static string Concat(string a, string b)
+    {
+        TextFunctions.Require((long)a.Length + b.Length);
+        return a + b;
+    }
 
     /// <summary>Texts of two values of which one is no text.</summary>
     private static ScalarBody Joined(IReadOnlyList<SqlType> types)

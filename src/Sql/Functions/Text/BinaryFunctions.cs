@@ -26,22 +26,19 @@ internal static class BinaryFunctions
         builder.Unary("sha512", bytes, bytes, a => Datum.Bytes(SHA512.HashData(a.AsBytes)));
         builder.Binary("encode", bytes, text, text, (a, b) => Datum.Text(Encode(a.AsBytes, b.AsText)));
         builder.Binary("decode", text, text, bytes, (a, b) => Datum.Bytes(Decode(a.AsText, b.AsText)));
-        builder.Binary("substr", bytes, SqlType.Int8, bytes, (a, b) => Datum.Bytes(Slice(a.AsBytes, b.AsInt, int.MaxValue)));
+        builder.Binary("substr", bytes, SqlType.Int8, bytes, (a, b) => Datum.Bytes(Slice(a.AsBytes, b.AsInt, long.MaxValue)));
         builder.Scalar("substr", [bytes, SqlType.Int8, SqlType.Int8], bytes, (a, _) => Datum.Bytes(Slice(a[0].AsBytes, a[1].AsInt, a[2].AsInt)));
-        builder.Binary("substring", bytes, SqlType.Int8, bytes, (a, b) => Datum.Bytes(Slice(a.AsBytes, b.AsInt, int.MaxValue)));
+        builder.Binary("substring", bytes, SqlType.Int8, bytes, (a, b) => Datum.Bytes(Slice(a.AsBytes, b.AsInt, long.MaxValue)));
         builder.Scalar("substring", [bytes, SqlType.Int8, SqlType.Int8], bytes, (a, _) => Datum.Bytes(Slice(a[0].AsBytes, a[1].AsInt, a[2].AsInt)));
         builder.Binary("get_byte", bytes, SqlType.Int8, SqlType.Int4, (a, b) => b.AsInt >= 0 && b.AsInt < a.AsBytes.Length
             ? Datum.Int(a.AsBytes[b.AsInt])
             : throw new DbException(SqlStates.ArraySubscriptError, $"index {b.AsInt} out of valid range, 0..{a.AsBytes.Length - 1}"));
-        builder.Binary("convert_from", bytes, text, text, (a, b) => Utf8(b) ? Datum.Text(TypeCodec.DecodeText(a.AsBytes)) : throw UnknownEncoding(b));
-        builder.Binary("convert_to", text, text, bytes, (a, b) => Utf8(b) ? Datum.Bytes(Encoding.UTF8.GetBytes(a.AsText)) : throw UnknownEncoding(b));
+        builder.Binary("length", bytes, text, SqlType.Int4, (a, b) => Datum.Int(ClientEncoding.Get(b.AsText).Decode(a.AsBytes).EnumerateRunes().Count()));
+        builder.Binary("convert_from", bytes, text, text, (a, b) => Datum.Text(ClientEncoding.Get(b.AsText).Decode(a.AsBytes)));
+        builder.Binary("convert_to", text, text, bytes, (a, b) => Datum.Bytes(ClientEncoding.Get(b.AsText).Encode(a.AsText)));
+        builder.Scalar("convert", [bytes, text, text], bytes, (a, _) => Datum.Bytes(ClientEncoding.Get(a[2].AsText).Encode(ClientEncoding.Get(a[1].AsText).Decode(a[0].AsBytes))));
         builder.Scalar("gen_random_uuid", [], SqlType.Uuid, (_, context) => Datum.Uuid(RandomUuid(context.Random)), Volatility.Volatile);
     }
-
-    private static bool Utf8(in Datum name) => name.AsText.Replace("-", "", StringComparison.Ordinal).Equals("utf8", StringComparison.OrdinalIgnoreCase);
-
-    private static DbException UnknownEncoding(in Datum name) =>
-        new(SqlStates.FeatureNotSupported, $"encoding \"{name.AsText}\" is not supported, only UTF8 is");
 
     private static byte[] Overlay(byte[] bytes, byte[] part, long from, long count) => from < 1
         ? throw new DbException(SqlStates.SubstringError, "negative substring length not allowed")
@@ -54,7 +51,7 @@ internal static class BinaryFunctions
             throw new DbException(SqlStates.SubstringError, "negative substring length not allowed");
         }
 
-        long end = Math.Min(Math.Clamp(from, -bytes.Length, bytes.Length + 1L) + Math.Min(count, bytes.Length * 2L + 2), bytes.Length + 1L);
+        long end = (long)Int128.Min((Int128)from + count, bytes.Length + 1L);
         long start = Math.Max(from, 1);
         return end <= start ? [] : bytes[(int)(start - 1)..(int)(end - 1)];
     }

@@ -130,8 +130,9 @@ internal sealed class LikePattern
         }
 
         int at = 0, step = 0, manyStep = -1, manyAt = 0;
-        while (at < text.Length)
+        for (int done = 0; at < text.Length; done++)
         {
+            RunningStatement.ThrowIfCancelled(done);
             if (step < steps.Length && steps[step].Kind == Step.Many)
             {
                 manyStep = step++;

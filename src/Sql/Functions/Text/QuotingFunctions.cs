@@ -28,6 +28,9 @@ public static class QuotingFunctions
     {
         SqlType text = SqlType.Text;
         builder.Unary("quote_ident", text, text, a => Datum.Text(Identifier(a.AsText)));
+        builder.Unary("parse_ident", text, SqlType.ArrayOf(text), a => QualifiedName.Split(a.AsText, isStrict: true));
+        builder.Binary("parse_ident", text, SqlType.Bool, SqlType.ArrayOf(text), (a, b) => QualifiedName.Split(a.AsText, b.AsBool));
+        builder.Unary("unistr", text, text, a => Datum.Text(Parsing.UnicodeEscapes.Decode(a.AsText, '\\', isFunction: true)));
         builder.Unary("quote_literal", text, text, a => Datum.Text(Literal(a.AsText)));
         builder.Generic("quote_literal", [SqlType.AnyElement], text, (types, _) => Quoted(types[0]), volatility: Volatility.Stable);
         builder.Generic("quote_nullable", [SqlType.AnyElement], text, (types, _) =>
@@ -61,7 +64,7 @@ public static class QuotingFunctions
 
     private static ScalarBody Format(IReadOnlyList<SqlType> types)
     {
-        Func<Datum, EvaluationContext, string>[] printers = [.. types.Select(TextFunctions.Printer)];
+        Func<Datum, EvaluationContext, string>[] printers = TextFunctions.Printers(types);
         return (arguments, context) =>
         {
             if (arguments[0].IsNull)
@@ -72,6 +75,7 @@ public static class QuotingFunctions
             var texts = new string?[arguments.Length];
             for (int i = 1; i < texts.Length; i++)
             {
+                RunningStatement.ThrowIfCancelled(i);
                 texts[i] = arguments[i].IsNull ? null : printers[i](arguments[i], context);
             }
 
@@ -90,6 +94,8 @@ public static class QuotingFunctions
         {
             while (at < format.Length)
             {
+                RunningStatement.ThrowIfCancelled(at);
+                TextFunctions.Require(result.Length);
                 char c = format[at++];
                 if (c != '%')
                 {
@@ -148,14 +154,21 @@ public static class QuotingFunctions
 
             char type = format[at++];
             string text = Convert(type, Take(position));
-            result.Append(isLeft || width < 0 ? text.PadRight(Math.Abs(width)) : text.PadLeft(width));
+            int units = Math.Abs(width) + text.Length - TextFunctions.CountCharacters(text);
+            result.Append(isLeft || width < 0 ? text.PadRight(units) : text.PadLeft(units));
         }
 
         private int StarWidth()
         {
             at++;
-            string? text = Take(null);
-            return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int width) && Math.Abs(width) <= 1_000_000
+            int? position = Number();
+            if (position is not null && (at == format.Length || format[at++] != '$'))
+            {
+                throw Invalid("width argument position must be ended by \"$\"", null);
+            }
+
+            string? text = Take(position);
+            return int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int width) && Math.Abs((long)width) <= 1_000_000
                 ? width
                 : text is null ? 0 : throw Invalid("number is out of range", null);
         }

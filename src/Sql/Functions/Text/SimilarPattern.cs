@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.RegularExpressions;
 using Picodata.Core;
 
 namespace Picodata.Sql.Functions;
@@ -20,8 +19,7 @@ internal static class SimilarPattern
         }
 
         var result = new StringBuilder("^(?:");
-        bool inBracket = false;
-        int marks = 0;
+        int marks = 0, brackets = 0, firstMember = 0;
         for (int i = 0; i < pattern.Length; i++)
         {
             char c = pattern[i];
@@ -32,16 +30,18 @@ internal static class SimilarPattern
                     throw new DbException(SqlStates.InvalidEscapeSequence, "invalid escape string");
                 }
 
-                result.Append(pattern[i] == '"' && !inBracket ? Separator(++marks) : Quoted(pattern[i]));
+                result.Append(pattern[i] == '"' && brackets == 0 ? Separator(++marks) : "\\" + pattern[i]);
             }
-            else if (inBracket)
+            else if (brackets > 0)
             {
-                inBracket = c != ']';
+                bool opensClass = c == '[' && pattern.AsSpan(i + 1) is [':' or '.' or '=', ..];
+                brackets += opensClass ? 1 : c == ']' && i > firstMember ? -1 : 0;
                 result.Append(c == '\\' ? "\\\\" : c.ToString());
             }
             else
             {
-                inBracket = c == '[';
+                brackets = c == '[' ? 1 : 0;
+                firstMember = i + (pattern.AsSpan(i).StartsWith("[^") ? 2 : 1);
                 result.Append(c switch
                 {
                     '%' => ".*",
@@ -56,24 +56,11 @@ internal static class SimilarPattern
         return result.Append(")$").ToString();
     }
 
-    private static string Quoted(char c) => char.IsLetterOrDigit(c) ? c.ToString() : "\\" + c;
-
-    /// <summary>Around the wanted part: what stands before takes as little as it can, the part as well.</summary>
+    /// <summary>Around the wanted part: what stands before takes as little as it can, the part as much.</summary>
     private static string Separator(int number) => number switch
     {
         1 => "){1,1}?(",
         2 => "){1,1}(?:",
         _ => throw new DbException("2200C", "SQL regular expression may not contain more than two escape-double-quote separators"),
     };
-
-    /// <summary>substring(text similar pattern escape e): the marked part (or all) of a text that matches; null when it does not.</summary>
-    internal static string? Substring(string text, string pattern, string escape)
-    {
-        string regex = ToRegex(pattern, escape);
-        return RegexPattern.Guarded(() =>
-        {
-            Match match = RegexPattern.Get(regex).Match(text);
-            return !match.Success ? null : match.Groups.Count > 1 ? match.Groups[1].Value : match.Value;
-        });
-    }
 }

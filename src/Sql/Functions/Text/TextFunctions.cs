@@ -10,6 +10,17 @@ internal static class TextFunctions
     /// <summary>UTF-16 units of a text at most.</summary>
     internal const int MaxLength = 256 * 1024 * 1024;
 
+    /// <summary>Throws before a text of so many units is made that is too long for anybody, or for this statement.</summary>
+    internal static void Require(long units)
+    {
+        if (units > MaxLength)
+        {
+            throw TooLong();
+        }
+
+        RunningStatement.RequireRoom(units * sizeof(char));
+    }
+
     internal static DbException TooLong() => new(SqlStates.ProgramLimitExceeded, "requested length too large");
 
     internal static void Add(FunctionBuilder builder)
@@ -21,11 +32,12 @@ internal static class TextFunctions
         }
 
         builder.Unary("octet_length", text, SqlType.Int4, a => Datum.Int(Encoding.UTF8.GetByteCount(a.AsText)));
+        builder.Unary("octet_length", SqlType.Bpchar, SqlType.Int4, a => Datum.Int(Encoding.UTF8.GetByteCount(a.AsText)));
         builder.Unary("bit_length", text, SqlType.Int4, a => Datum.Int(Encoding.UTF8.GetByteCount(a.AsText) * 8L));
         builder.Unary("lower", text, text, a => Datum.Text(a.AsText.ToLowerInvariant()));
         builder.Unary("upper", text, text, a => Datum.Text(a.AsText.ToUpperInvariant()));
         builder.Unary("initcap", text, text, a => Datum.Text(Capitalize(a.AsText)));
-        builder.Unary("reverse", text, text, a => Datum.Text(string.Concat(a.AsText.EnumerateRunes().Reverse().Select(rune => rune.ToString()))));
+        builder.Unary("reverse", text, text, a => Datum.Text(Reverse(a.AsText)));
         AddParts(builder, text);
         AddTrims(builder, text);
         AddBuilders(builder, text);
@@ -73,7 +85,7 @@ internal static class TextFunctions
         builder.Unary("chr", int8, text, a => Datum.Text(Chr(a.AsInt)));
         builder.Unary("ascii", text, SqlType.Int4, a => Datum.Int(a.AsText.Length == 0 ? 0 : char.ConvertToUtf32(a.AsText, 0)));
         builder.Unary("to_hex", int8, text, a => Datum.Text(a.AsInt.ToString("x", CultureInfo.InvariantCulture)));
-        builder.Unary("to_hex", SqlType.Int4, text, a => Datum.Text(((int)a.AsInt).ToString("x", CultureInfo.InvariantCulture)));
+        builder.Unary("to_hex", SqlType.Int4, text, a => Datum.Text((a.AsInt == (int)a.AsInt ? (uint)a.AsInt : a.AsInt).ToString("x", CultureInfo.InvariantCulture)));
         builder.Generic("concat", [], text, (types, _) => Concat(types, null), SqlType.Any, isStrict: false, Volatility.Stable);
         builder.Generic("concat_ws", [text], text, (types, _) => Concat(types, 0), SqlType.Any, isStrict: false, Volatility.Stable);
     }
@@ -186,13 +198,27 @@ internal static class TextFunctions
         return string.Concat(rest.Select(rune => rune.ToString()));
     }
 
+    /// <summary>The units in the other order; those of a character above U+FFFF keep theirs.</summary>
+    private static string Reverse(string text) => string.Create(text.Length, text, static (target, source) =>
+    {
+        for (int i = 0, to = target.Length; i < source.Length; i++)
+        {
+            RunningStatement.ThrowIfCancelled(i);
+            if (i + 1 < source.Length && char.IsSurrogatePair(source[i], source[i + 1]))
+            {
+                target[--to] = source[i + 1];
+                target[--to] = source[i++];
+            }
+            else
+            {
+                target[--to] = source[i];
+            }
+        }
+    });
+
     private static string Pad(string text, long length, string fill, bool isLeft)
     {
-        if (length > MaxLength)
-        {
-            throw TooLong();
-        }
-
+        Require(length);
         int have = CountCharacters(text);
         if (length <= have || fill.Length == 0)
         {
@@ -212,9 +238,21 @@ internal static class TextFunctions
             return "";
         }
 
-        return count <= MaxLength / text.Length
-            ? text.Length == 1 ? new string(text[0], (int)count) : new StringBuilder(text.Length * (int)count).Insert(0, text, (int)count).ToString()
-            : throw TooLong();
+        if (count > MaxLength / text.Length)
+        {
+            throw TooLong();
+        }
+
+        Require(text.Length * count);
+        return string.Create(text.Length * (int)count, text, static (target, source) =>
+        {
+            // what is there already is doubled: long copies are quick
+            source.CopyTo(target);
+            for (int done = source.Length; done < target.Length; done *= 2)
+            {
+                target[..Math.Min(done, target.Length - done)].CopyTo(target[done..]);
+            }
+        });
     }
 
     private static string Replace(string text, string from, string to)
@@ -225,7 +263,8 @@ internal static class TextFunctions
         }
 
         long count = to.Length > from.Length ? text.AsSpan().Count(from) : 0;
-        return text.Length + count * (to.Length - from.Length) <= MaxLength ? text.Replace(from, to, StringComparison.Ordinal) : throw TooLong();
+        Require(text.Length + (count * (to.Length - from.Length)));
+        return text.Replace(from, to, StringComparison.Ordinal);
     }
 
     private static string Translate(string text, string from, string to)
@@ -240,9 +279,15 @@ internal static class TextFunctions
         }
 
         var result = new StringBuilder(text.Length);
+        Span<char> units = stackalloc char[2];
+        int step = 0;
         foreach (Rune rune in text.EnumerateRunes())
         {
-            result.Append(map.TryGetValue(rune, out Rune? target) ? target?.ToString() : rune.ToString());
+            RunningStatement.ThrowIfCancelled(step++);
+            if ((map.TryGetValue(rune, out Rune? target) ? target : rune) is { } kept)
+            {
+                result.Append(units[..kept.EncodeToUtf16(units)]);
+            }
         }
 
         return result.ToString();
@@ -262,6 +307,7 @@ internal static class TextFunctions
         bool inWord = false;
         foreach (char c in text)
         {
+            RunningStatement.ThrowIfCancelled(result.Length);
             result.Append(inWord ? char.ToLowerInvariant(c) : char.ToUpperInvariant(c));
             inWord = char.IsLetterOrDigit(c);
         }
@@ -272,7 +318,7 @@ internal static class TextFunctions
     /// <summary>Texts of all arguments that are not NULL, with the separator at position <paramref name="separator"/> between.</summary>
     private static ScalarBody Concat(IReadOnlyList<SqlType> types, int? separator)
     {
-        Func<Datum, EvaluationContext, string>[] printers = [.. types.Select(Printer)];
+        Func<Datum, EvaluationContext, string>[] printers = Printers(types);
         return (arguments, context) =>
         {
             string between = "";
@@ -293,12 +339,20 @@ internal static class TextFunctions
                 if (!arguments[i].IsNull)
                 {
                     text.Append(any ? between : "").Append(printers[i](arguments[i], context));
+                    Require(text.Length);
                     any = true;
                 }
             }
 
-            return text.Length <= MaxLength ? Datum.Text(text.ToString()) : throw TooLong();
+            return Datum.Text(text.ToString());
         };
+    }
+
+    /// <summary>A printer for each argument. Those of one type share theirs: a VARIADIC array may have millions.</summary>
+    internal static Func<Datum, EvaluationContext, string>[] Printers(IReadOnlyList<SqlType> types)
+    {
+        var byType = types.Distinct().ToDictionary(type => type, Printer);
+        return [.. types.Select(type => byType[type])];
     }
 
     /// <summary>Prints values of a type by its output function (bool as t and f).</summary>

@@ -17,6 +17,12 @@ internal sealed class LogicalText(Movement? movement)
     {
         var text = new LogicalText(movement);
         text.Statement(statement, 0);
+        foreach (BoundCte cte in statement.Ctes.Where(cte => cte.Query is not BoundQuery))
+        {
+            text.lines.Add($"with {Name(cte.Name)}:");
+            text.Statement(cte.Query!, 0);
+        }
+
         for (int i = 0; i < text.subqueries.Count; i++)
         {
             text.lines.Add($"subquery ${text.subqueries[i].Number}:");
@@ -55,6 +61,10 @@ internal sealed class LogicalText(Movement? movement)
                 Where(update.Where, ref depth);
                 Line(depth + 1, Scan(update.Target.Table.Name, update.Target.Range));
                 Optional(update.From, depth + 1);
+                break;
+            case BoundMerge merge:
+                Line(depth, $"merge into {Name(merge.Target.Table.Name)} ({string.Join(", ", merge.Clauses.Select(clause => clause.Action)).ToLowerInvariant()})");
+                Optional(merge.From, depth + 1);
                 break;
             case BoundDelete delete:
                 Line(depth, $"delete from {Name(delete.Target.Table.Name)}");
@@ -106,6 +116,7 @@ internal sealed class LogicalText(Movement? movement)
 
     private void Query(BoundQuery query, int depth)
     {
+        Execution.StackGuardEvaluator.Ensure();
         if (query.Limit is not null)
         {
             Line(depth++, query.Limit is BoundConstant { Value: { Kind: DatumKind.Int } count } ? $"limit {count.AsInt}" : $"limit {Of(query.Limit)}");
@@ -222,6 +233,11 @@ internal sealed class LogicalText(Movement? movement)
                 Side(join.Right, SiteOf(join), depth + 1);
                 break;
             case BoundTableSource table:
+                if (table.Policy is { } policy)
+                {
+                    Line(depth++, $"selection ({Of(policy)})");
+                }
+
                 Line(depth, Scan(table.Table.Name, table.Range));
                 break;
             case BoundVirtualSource table:
@@ -247,7 +263,13 @@ internal sealed class LogicalText(Movement? movement)
 
     private string List(IEnumerable<BoundExpression> items) => string.Join(", ", items.Select(Of));
 
-    private string Of(BoundExpression e) => e switch
+    private string Of(BoundExpression e)
+    {
+        Execution.StackGuardEvaluator.Ensure();
+        return Simple(e);
+    }
+
+    private string Simple(BoundExpression e) => e switch
     {
         BoundConstant c => $"{Literal(c.Value)}::{TypeOf(c.Type)}",
         BoundParameter p => $"${p.Index + 1}::{TypeOf(p.Type)}",
@@ -318,6 +340,7 @@ internal sealed class LogicalText(Movement? movement)
         DatumKind.Double => value.AsDouble.ToString("R", CultureInfo.InvariantCulture),
         DatumKind.Numeric => value.ToString(),
         DatumKind.Text => $"'{value.AsText.Replace("'", "''", StringComparison.Ordinal)}'",
+        DatumKind.Custom => Literal(Datum.Text(Types.CustomCodec.TextOf(value))),
         _ => $"'{value}'",
     };
 

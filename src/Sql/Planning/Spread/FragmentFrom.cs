@@ -50,16 +50,22 @@ internal sealed class FragmentFrom(FragmentText text, Func<uint, bool> isSpread,
             _ => [],
         };
         var rest = new List<BoundExpression>();
+        int guards = scan.Guards;
+        bool isGuardedAtHome = false;
         foreach (BoundExpression term in Terms(scan.Filter))
         {
-            if (text.Of(PlacedRows.Over(term, row)) is { } condition)
+            // behind a policy that is asked at home, so is everything
+            if (!isGuardedAtHome && text.Of(PlacedRows.Over(term, row)) is { } condition)
             {
                 conditions.Add(condition);
             }
             else
             {
                 rest.Add(term);
+                isGuardedAtHome |= guards > 0;
             }
+
+            guards--;
         }
 
         scans.Add(scan);

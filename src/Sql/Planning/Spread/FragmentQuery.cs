@@ -17,9 +17,9 @@ internal sealed class FragmentQuery
     private FragmentQuery(FragmentText text, FragmentFrom from, PlacedRows rows, PlanEstimate estimate) => (this.text, this.from, this.rows, this.estimate) = (text, from, rows, estimate);
 
     /// <summary>Over one scan of a spread table.</summary>
-    public static FragmentQuery OfScan(TableScanNode scan, CatalogSnapshot catalog)
+    public static FragmentQuery OfScan(TableScanNode scan, CatalogSnapshot catalog, Func<bool> hasOlderMembers)
     {
-        var text = new FragmentText(catalog, isAlone: true);
+        var text = new FragmentText(catalog, hasOlderMembers, isAlone: true);
         var from = new FragmentFrom(text, _ => true, _ => 0);
         PlacedRows rows = from.Scan(scan);
         var terms = new List<BoundExpression>();
@@ -28,9 +28,9 @@ internal sealed class FragmentQuery
     }
 
     /// <summary>Over joins that each place can make by itself; null when it cannot.</summary>
-    public static FragmentQuery? OfJoin(PlanNode join, CatalogSnapshot catalog, Func<uint, bool> isSpread, Func<uint, long> estimateRows)
+    public static FragmentQuery? OfJoin(PlanNode join, CatalogSnapshot catalog, Func<bool> hasOlderMembers, Func<uint, bool> isSpread, Func<uint, long> estimateRows)
     {
-        var text = new FragmentText(catalog, isAlone: false);
+        var text = new FragmentText(catalog, hasOlderMembers, isAlone: false);
         var from = new FragmentFrom(text, isSpread, estimateRows);
         return from.Of(join) is { } rows ? new FragmentQuery(text, from, rows, join.Estimate) : null;
     }

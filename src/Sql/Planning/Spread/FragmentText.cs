@@ -12,11 +12,12 @@ namespace Picodata.Sql;
 /// expression for which that fails is left to its owner, who computes it at home. So nothing here has to be complete to be right.
 /// </summary>
 /// <param name="isAlone">There will be one relation only, which needs no alias.</param>
-internal sealed class FragmentText(CatalogSnapshot catalog, bool isAlone)
+internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderMembers, bool isAlone)
 {
     private readonly List<FragmentParameter> parameters = [];
     private readonly List<(BoundRange Range, string Name)> relations = [];
     private readonly List<VirtualTableDef> brought = [];
+    private bool? isMixed;
 
     public IReadOnlyList<FragmentParameter> Parameters => parameters;
 
@@ -64,7 +65,7 @@ internal sealed class FragmentText(CatalogSnapshot catalog, bool isAlone)
 
         int before = parameters.Count;
         var text = new StringBuilder();
-        if (Fragment.CanCarry(expression.Type) && Write(expression, text) && MeansTheSame(expression, text.ToString(), before))
+        if (Fragment.CanCarry(expression.Type) && (IsSameInAllVersions(expression) || !(isMixed ??= hasOlderMembers())) && Write(expression, text) && MeansTheSame(expression, text.ToString(), before))
         {
             return text.ToString();
         }
@@ -73,6 +74,10 @@ internal sealed class FragmentText(CatalogSnapshot catalog, bool isAlone)
         return null;
     }
 
+    /// <summary>Version 0.1.0 lacks functions and types, and has other answers for some. Plain comparisons are alike.</summary>
+    private static bool IsSameInAllVersions(BoundExpression expression) => !ExpressionRewriter.Any(expression, part =>
+        (part.Type.Element ?? part.Type).Kind == DatumKind.Custom || (part is BoundCall or BoundCast or BoundSubscript or BoundRow or BoundNullIf && !IsValue(part)));
+
     private static string Quote(string name) => $"\"{name.Replace("\"", "\"\"")}\"";
 
     private bool MeansTheSame(BoundExpression expression, string text, int firstParameter)
@@ -80,7 +85,7 @@ internal sealed class FragmentText(CatalogSnapshot catalog, bool isAlone)
         try
         {
             SqlType[] types = [.. parameters.Select(parameter => parameter.Type)];
-            var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default), types) { Brought = brought };
+            var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default), types) { IsFragment = true, Brought = brought };
             BoundStatement bound = binder.Bind(SqlParser.ParseStatement($"SELECT {text} FROM {string.Join(", ", relations.Select(relation => relation.Name))}"));
             if (bound is not BoundQuery { Body: BoundSelect { From: { } from, IsGrouped: false } select })
             {
@@ -98,7 +103,7 @@ internal sealed class FragmentText(CatalogSnapshot catalog, bool isAlone)
             BoundExpression wanted = ExpressionRewriter.Rewrite(expression, part => part switch
             {
                 BoundColumn column => new BoundColumn(ranges[relations.FindIndex(relation => relation.Range == column.Range)], column.Column, column.Type),
-                BoundConstant or BoundParameter or BoundExecParameter => new BoundParameter(next++, part.Type),
+                _ when IsValue(part) => new BoundParameter(next++, part.Type),
                 _ => null,
             });
             return select.Targets[0].Expression.Equals(wanted);
@@ -109,16 +114,25 @@ internal sealed class FragmentText(CatalogSnapshot catalog, bool isAlone)
         }
     }
 
+    /// <summary>The same for all rows, and known at home alone: what the session says of itself, too.</summary>
+    private static bool IsValue(BoundExpression part) =>
+        part is BoundConstant or BoundParameter or BoundExecParameter
+        || (part is BoundCall { Function.Volatility: Volatility.Stable } && !ExpressionRewriter.Any(part, node => node is BoundColumn or BoundSlot or BoundSubquery or BoundCall { Function.Volatility: Volatility.Volatile }));
+
     private bool Write(BoundExpression expression, StringBuilder text)
     {
+        Execution.StackGuardEvaluator.Ensure();
         switch (expression)
         {
             case BoundColumn column:
                 text.Append(Column(column));
                 return true;
-            case BoundConstant or BoundParameter or BoundExecParameter:
+            case var value when IsValue(value):
                 text.Append(Parameter(expression, expression.Type));
                 return Fragment.CanCarry(expression.Type);
+            case BoundComparison { Left: BoundRow { Names: null } left, Right: BoundRow { Names: null } right } rows:
+                return WriteAll(text, "(ROW(", ", ", $") {PlanText.Operator(rows.Operator)} ", [.. left.Fields])
+                    && WriteAll(text, "ROW(", ", ", "))", [.. right.Fields]);
             case BoundComparison comparison:
                 return WriteAll(text, "(", $" {PlanText.Operator(comparison.Operator)} ", ")", comparison.Left, comparison.Right);
             case BoundDistinctFrom distinct:

@@ -8,7 +8,8 @@ namespace Picodata.Sql;
 /// result is that of the plan as it was. A plan stays right when a table comes home, or is spread further: it runs where there are rows.
 /// </summary>
 /// <param name="estimateRows">Rows of a space, roughly, wherever they are.</param>
-internal sealed class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSpread, Func<uint, long> estimateRows)
+/// <param name="hasOlderMembers">True while a place may run an earlier version; asked only for statements over spread tables.</param>
+internal sealed class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSpread, Func<uint, long> estimateRows, Func<bool> hasOlderMembers)
 {
     /// <summary>A join that gives more than so many times the rows of its tables is made at home: they are fewer on their way.</summary>
     private const double MostGrowth = 4;
@@ -17,10 +18,23 @@ internal sealed class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSprea
     private readonly HashSet<PlanNode> atHome = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>The whole plan of a statement. A join whose order nobody asks for is not put in order by the places: that could need more memory than they have.</summary>
-    public PlanNode Rewrite(PlanNode root, BoundStatement bound) => Rewrite(root, isOrdered: !IsJoin(root) || bound is not BoundQuery { OrderBy.Count: 0 });
+    public PlanNode Rewrite(PlanNode root, BoundStatement bound) => Rewrite(root, isOrdered: !IsJoin(root) || bound is not BoundQuery query || AsksForOrder(query));
+
+    private static bool AsksForOrder(BoundQuery query) => query.OrderBy.Count > 0 || (query.Body as BoundSelect)?.From switch
+    {
+        BoundSubquerySource subquery => AsksForOrder(subquery.Query),
+        BoundCteSource { Cte.Query: BoundQuery inner } => AsksForOrder(inner),
+        _ => false,
+    };
 
     /// <param name="isOrdered">Somebody above may rely on the order of the node's rows.</param>
-    private PlanNode Rewrite(PlanNode node, bool isOrdered) => node switch
+    private PlanNode Rewrite(PlanNode node, bool isOrdered)
+    {
+        Execution.StackGuardEvaluator.Ensure();
+        return RewriteNode(node, isOrdered);
+    }
+
+    private PlanNode RewriteNode(PlanNode node, bool isOrdered) => node switch
     {
         AggregateNode aggregate => Aggregate(aggregate, isOrdered),
         DistinctNode distinct => Distinct(distinct),
@@ -50,8 +64,8 @@ internal sealed class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSprea
 
     private FragmentQuery? Query(PlanNode node) => node switch
     {
-        FullScanNode or IndexScanNode => node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId) ? FragmentQuery.OfScan(scan, catalog) : null,
-        _ => IsJoin(node) && !atHome.Contains(JoinOf(node)) ? FragmentQuery.OfJoin(node, catalog, isSpread, estimateRows) : null,
+        FullScanNode or IndexScanNode => node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId) ? FragmentQuery.OfScan(scan, catalog, hasOlderMembers) : null,
+        _ => IsJoin(node) && !atHome.Contains(JoinOf(node)) ? FragmentQuery.OfJoin(node, catalog, hasOlderMembers, isSpread, estimateRows) : null,
     };
 
     /// <summary>A query whose conditions are all answered elsewhere, with the outputs of a projection over its rows, or the rows as they are.</summary>
@@ -212,6 +226,7 @@ internal sealed class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSprea
         InsertNode n => Placed(n with { Source = Rewrite(n.Source, true) }, n.Table, "each row's"),
         UpdateNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
         DeleteNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
+        MergeNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
         PointUpdateNode n => Placed(n, n.Table, "by the key"),
         PointDeleteNode n => Placed(n, n.Table, "by the key"),
         _ => node,

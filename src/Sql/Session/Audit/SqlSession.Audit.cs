@@ -6,22 +6,11 @@ namespace Picodata.Sql;
 /// <summary>What the audit log hears of a session (docs/internals/audit.md): definitions and users when the transaction has committed, refusals and audited writes at once.</summary>
 public sealed partial class SqlSession
 {
-    /// <summary>What the open transaction has changed for everybody.</summary>
-    private readonly List<AuditEvent> auditedChanges = [];
-
-    /// <summary>Takes what the ending transaction has to tell; null when that is nothing.</summary>
-    private AuditEvent[]? TakeAuditedChanges()
-    {
-        AuditEvent[]? changes = auditedChanges.Count == 0 ? null : [.. auditedChanges];
-        auditedChanges.Clear();
-        return changes;
-    }
-
     private void AuditDenial(Exception error)
     {
         if (error is DbException { Denial: { } denial } && engine.Options.Audit is { } audit)
         {
-            audit.Tell(new AuditEvent("access_denied", AuditSeverity.Medium, denial.User, error.Message)
+            audit.Tell(new AuditEvent("access_denied", AuditSeverity.Medium, LoginName, error.Message)
             {
                 Fields = [("privilege", denial.Privilege), ("object_type", denial.ObjectType), ("object", denial.Object), ("user", denial.User)],
             });
@@ -31,11 +20,11 @@ public sealed partial class SqlSession
     /// <summary>A statement has written rows; only those of users under <c>dml_default</c> are told.</summary>
     private void AuditWrite(CatalogState catalog)
     {
-        if (catalog.Users.AreWritesAudited(user.Id))
+        if (transaction.Users.AreWritesAudited(identity.LoginId))
         {
-            engine.Options.Audit?.Tell(new AuditEvent("dml", AuditSeverity.Medium, user.Name, $"user `{user.Name}` has changed rows")
+            engine.Options.Audit?.Tell(new AuditEvent("dml", AuditSeverity.Medium, LoginName, $"user `{LoginName}` has changed rows")
             {
-                Fields = [("sql", LastQuery), ("user", user.Name), ("remote_address", options.RemoteAddress ?? "")],
+                Fields = [("sql", work.LastQuery), ("user", LoginName), ("remote_address", options.RemoteAddress ?? "")],
             });
         }
     }
@@ -43,7 +32,7 @@ public sealed partial class SqlSession
     /// <summary><c>AUDIT POLICY dml_default BY user</c>; <c>EXCEPT</c> takes it from the user.</summary>
     private string SetAuditPolicy(DdlContext context, AuditPolicyStatement statement)
     {
-        AccessControl.RequireAdmin(context.State.Users, user.Id, "Audit policy");
+        context.Gate.RequireAdmin(AccessCommand.AuditPolicy, "Audit policy");
         if (statement.Policy != UserCatalog.AuditPolicyName)
         {
             throw new DbException(SqlStates.UndefinedObject, $"audit policy \"{statement.Policy}\" does not exist", hint: $"there is one: {UserCatalog.AuditPolicyName}", position: statement.Position);

@@ -5,7 +5,7 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// COPY's binary form: signature of 11 bytes, int32 flags, int32 length of an extension and the extension; per row int16
-/// number of fields, for each int32 length (-1 NULL) and the bytes; int16 -1 ends.
+/// number of fields, for each int32 length (-1 NULL) and the bytes; int16 -1 ends, and so does the end of the data behind a row.
 /// </summary>
 internal sealed class CopyBinaryReader : CopyReader
 {
@@ -24,7 +24,8 @@ internal sealed class CopyBinaryReader : CopyReader
         ReadOnlySpan<byte> bytes = Buffer.AsSpan(Start, End - Start);
         if (bytes.Length < 2)
         {
-            return Short(bytes.Length == 0 ? "missing trailer" : null);
+            IsFinished = IsComplete && bytes.IsEmpty;
+            return !IsFinished && Short();
         }
 
         int count = BinaryPrimitives.ReadInt16BigEndian(bytes);

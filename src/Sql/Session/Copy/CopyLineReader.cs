@@ -12,12 +12,16 @@ internal abstract class CopyLineReader(CopyOptions options) : CopyReader
 
     private LineEnd lineEnd;
     private int scanned;
+    private Range lastLine;
     private bool headerIsRead = options.Header == CopyHeader.None;
 
     protected CopyOptions Options { get; } = options;
 
     /// <summary>Fields of the header line, null when there is none or it was not read yet.</summary>
     public CopyRow? HeaderRow { get; private set; }
+
+    /// <summary>The line that was read or refused last, without its end. Valid until more data is appended.</summary>
+    public ReadOnlySpan<byte> Line => Buffer.AsSpan(lastLine);
 
     public override bool TryReadRow(CopyRow row)
     {
@@ -30,7 +34,7 @@ internal abstract class CopyLineReader(CopyOptions options) : CopyReader
                 return false;
             }
 
-            LineNumber++;
+            CountLine(length);
             row.Clear();
             SplitLine(line, row);
             Start += total;
@@ -40,6 +44,7 @@ internal abstract class CopyLineReader(CopyOptions options) : CopyReader
                 return true;
             }
 
+            _ = Types.TypeCodec.DecodeText(line);
             headerIsRead = true;
             HeaderRow = new CopyRow();
             for (int i = 0; i < row.Count; i++)
@@ -64,9 +69,14 @@ internal abstract class CopyLineReader(CopyOptions options) : CopyReader
     /// <summary>The error for a line end of the other kind.</summary>
     protected abstract DbException WrongLineEnd(bool isNewLine);
 
-    /// <summary>The data is at its end inside of a line; throws when the line cannot end there.</summary>
-    protected virtual void EndInsideLine()
+    /// <summary>A quoted field is open: the data cannot end here.</summary>
+    protected virtual bool IsInQuotes => false;
+
+    /// <summary>Line ends inside of fields count too, as an editor counts them.</summary>
+    private void CountLine(int length)
     {
+        lastLine = Start..(Start + length);
+        LineNumber += 1 + Line.Count(lineEnd == LineEnd.CarriageReturn ? (byte)'\r' : (byte)'\n');
     }
 
     private protected override void Moved(int by) => scanned -= by;
@@ -100,6 +110,7 @@ internal abstract class CopyLineReader(CopyOptions options) : CopyReader
 
             if (found != lineEnd)
             {
+                CountLine(at - Start);
                 throw WrongLineEnd(found == LineEnd.NewLine);
             }
 
@@ -117,7 +128,13 @@ internal abstract class CopyLineReader(CopyOptions options) : CopyReader
             return false;
         }
 
-        EndInsideLine();
+        if (IsInQuotes)
+        {
+            string detail = $"The row begins in line {LineNumber + 1}.";
+            CountLine(End - Start);
+            throw new DbException(SqlStates.BadCopyFileFormat, "unterminated CSV quoted field", detail);
+        }
+
         BeginLine();
         length = total = End - Start;
         return true;
@@ -299,13 +316,7 @@ internal sealed class CopyCsvReader(CopyOptions options) : CopyLineReader(option
 
     protected override void BeginLine() => inQuotes = afterEscape = false;
 
-    protected override void EndInsideLine()
-    {
-        if (inQuotes)
-        {
-            throw new DbException(SqlStates.BadCopyFileFormat, "unterminated CSV quoted field");
-        }
-    }
+    protected override bool IsInQuotes => inQuotes;
 
     protected override DbException WrongLineEnd(bool isNewLine) => isNewLine
         ? new DbException(SqlStates.BadCopyFileFormat, "unquoted newline found in data", hint: "Use quoted CSV field to represent newline.")

@@ -77,6 +77,12 @@ public sealed record CopyOptions
             throw new DbException(SqlStates.InvalidParameterValue, "COPY delimiter and quote must be different");
         }
 
+        if (nullText.Contains((char)delimiterByte) || (form == CopyForm.Csv && nullText.Contains((char)quoteByte)))
+        {
+            string what = nullText.Contains((char)delimiterByte) ? "COPY delimiter" : "CSV quote character";
+            throw new DbException(SqlStates.FeatureNotSupported, $"{what} must not appear in the NULL specification");
+        }
+
         return new CopyOptions
         {
             Form = form,

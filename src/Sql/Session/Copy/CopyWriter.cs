@@ -115,8 +115,16 @@ public sealed class CopyWriter(CopyOptions options)
         }
     }
 
+    /// <summary>At the start of the data a reader would take the value's first character for a byte order mark.</summary>
+    private bool LooksLikeMark(ReadOnlySpan<byte> value) => fieldsInRow == 1 && value.StartsWith(CopyDecoder.Mark);
+
     private void TextField(ReadOnlySpan<byte> value)
     {
+        if (LooksLikeMark(value))
+        {
+            Byte((byte)'\\');
+        }
+
         while (true)
         {
             int at = 0;
@@ -148,6 +156,7 @@ public sealed class CopyWriter(CopyOptions options)
             || value.IndexOfAny(options.Delimiter, options.Quote) >= 0
             || value.IndexOfAny((byte)'\n', (byte)'\r') >= 0
             || value.SequenceEqual(options.NullText)
+            || LooksLikeMark(value)
             || (columns == 1 && value.SequenceEqual("\\."u8));
         if (!needsQuotes)
         {

@@ -127,7 +127,7 @@ internal class ArrayCodec(SqlType type, TypeCodec element) : TypeCodec(type)
 
         // narrower integers and texts of another name are the same values
         SqlType? other = SqlType.ByOid(oid);
-        return other is not null && other.Kind == Element.Type.Kind && other.Category == Element.Type.Category
+        return other is not null && other.Kind == Element.Type.Kind && other.Kind != DatumKind.Custom && other.Category == Element.Type.Category
             ? For(other)
             : throw new DbException(SqlStates.DatatypeMismatch, $"binary data has array element type {oid} ({other?.DisplayName ?? "unknown"}) instead of expected {Element.Type.Oid} ({Element.Type.DisplayName})");
     }
@@ -251,9 +251,14 @@ internal sealed class ArrayTextReader(string text, TypeCodec element, TypeContex
             throw Malformed("Junk after closing right brace.");
         }
 
-        if (elements.Count == 0)
+        if (elements.Count == 0 && declared == 0)
         {
             return DatumArray.Of(element.Type);
+        }
+
+        if (lengths.Aggregate(1L, (product, length) => product * length) != elements.Count)
+        {
+            throw Malformed("Multidimensional arrays must have sub-arrays with matching dimensions.");
         }
 
         if (declared > 0 && !declaredLengths.SequenceEqual(lengths))
@@ -309,6 +314,7 @@ internal sealed class ArrayTextReader(string text, TypeCodec element, TypeContex
 
         while (true)
         {
+            RunningStatement.ThrowIfCancelled(count);
             SkipBlanks();
             if (at < text.Length && text[at] == '{')
             {
@@ -359,7 +365,7 @@ internal sealed class ArrayTextReader(string text, TypeCodec element, TypeContex
         depthOfElements = depth;
         var value = new StringBuilder();
         bool quoted = false;
-        int kept = 0;
+        int kept = 0, start = at;
         for (; at < text.Length && text[at] is not (',' or '}'); at++)
         {
             switch (text[at])
@@ -378,11 +384,11 @@ internal sealed class ArrayTextReader(string text, TypeCodec element, TypeContex
                     value.Append(text[++at]);
                     kept = value.Length;
                     break;
-                case var c when quoted && !char.IsWhiteSpace(c):
+                case var c when quoted && !IsBlank(c):
                     throw Malformed("Unexpected array element.");
                 case var c:
                     value.Append(c);
-                    kept = char.IsWhiteSpace(c) ? kept : value.Length;
+                    kept = IsBlank(c) ? kept : value.Length;
                     break;
             }
         }
@@ -394,7 +400,7 @@ internal sealed class ArrayTextReader(string text, TypeCodec element, TypeContex
             throw Malformed(at >= text.Length ? "Unexpected end of input." : $"Unexpected \"{text[at]}\" character.");
         }
 
-        elements.Add(!quoted && item.Equals("null", StringComparison.OrdinalIgnoreCase) ? Datum.Null : element.ParseText(item, context));
+        elements.Add(text.AsSpan(start..at).TrimEnd().Length == item.Length && item.Equals("null", StringComparison.OrdinalIgnoreCase) ? Datum.Null : element.ParseText(item, context));
     }
 
     private void ReadQuoted(StringBuilder value)
@@ -426,9 +432,11 @@ internal sealed class ArrayTextReader(string text, TypeCodec element, TypeContex
         at++;
     }
 
+    private static bool IsBlank(char c) => c is ' ' or (>= '\t' and <= '\r');
+
     private void SkipBlanks()
     {
-        while (at < text.Length && char.IsWhiteSpace(text[at]))
+        while (at < text.Length && IsBlank(text[at]))
         {
             at++;
         }
@@ -517,6 +525,7 @@ internal sealed class RecordCodec() : TypeCodec(SqlType.Record)
         DatumKind.Interval => SqlType.Interval,
         DatumKind.Array => SqlType.ArrayOf(value.AsArray.ElementType),
         DatumKind.Record => SqlType.Record,
+        DatumKind.Custom => value.As<CustomValue>().Type,
         _ => SqlType.Text,
     };
 }

@@ -9,10 +9,10 @@ using Special = ParsedDateTime.SpecialValue;
 
 internal abstract class DateTimeCodec(SqlType type) : TypeCodec(type)
 {
-    private protected ParsedDateTime Parse(string text, TypeContext context) =>
-        DateTimeParser.TryParse(text, context.DateOrder, out ParsedDateTime parsed)
+    private protected ParsedDateTime Parse(string text, TypeContext context, bool isTime = false) =>
+        DateTimeParser.TryParse(text, context, isTime, out ParsedDateTime parsed)
             ? parsed
-            : throw new DbException(SqlStates.InvalidDatetimeFormat, $"invalid input syntax for type {Type.DisplayName}: \"{text}\"");
+            : throw new DbException(SqlStates.InvalidDatetimeFormat, $"invalid input syntax for type {Type.DisplayName.Replace(" without time zone", "")}: \"{text}\"");
 
     private protected DbException FieldOutOfRange(string text) =>
         new(SqlStates.DatetimeFieldOverflow, $"date/time field value out of range: \"{text}\"");
@@ -22,11 +22,6 @@ internal abstract class DateTimeCodec(SqlType type) : TypeCodec(type)
         : parsed.Month is >= 1 and <= 12 && parsed.Day >= 1 && parsed.Day <= Calendar.DaysInMonth(parsed.Year, parsed.Month)
             ? throw new DbException(SqlStates.DatetimeFieldOverflow, $"{(Type == SqlType.Date ? "date" : "timestamp")} out of range: \"{text}\"")
             : throw FieldOutOfRange(text);
-
-    /// <summary>Local day of the transaction's start, for 'today' and its kin.</summary>
-    private protected static int Today(Special special, TypeContext context) =>
-        Calendar.Split(context.TimeZone.ToLocal(context.TransactionTimestamp)).Days
-        + (special == Special.Tomorrow ? 1 : special == Special.Yesterday ? -1 : 0);
 }
 
 internal sealed class DateCodec() : DateTimeCodec(SqlType.Date)
@@ -36,23 +31,25 @@ internal sealed class DateCodec() : DateTimeCodec(SqlType.Date)
         ParsedDateTime parsed = Parse(text, context);
         return parsed.Special switch
         {
-            Special.None when !parsed.HasDate => throw new DbException(SqlStates.InvalidDatetimeFormat, $"invalid input syntax for type date: \"{text}\""),
             Special.None => Datum.Date(Days(parsed, text)),
             Special.Infinity => Datum.Date(Calendar.DateInfinity),
             Special.NegativeInfinity => Datum.Date(Calendar.DateNegativeInfinity),
-            Special.Epoch => Datum.Date(-Calendar.UnixDays),
-            _ => Datum.Date(Today(parsed.Special, context)),
+            _ => Datum.Date(-Calendar.UnixDays),
         };
     }
 
     public override string ToText(in Datum value, TypeContext context)
     {
         Span<byte> target = stackalloc byte[DateTimeText.MaxLength];
-        return Encoding.ASCII.GetString(target[..DateTimeText.WriteDate(value.AsDate, target)]);
+        return Encoding.ASCII.GetString(target[..Write(value.AsDate, target, context)]);
     }
 
     public override void WriteText(in Datum value, IBufferWriter<byte> output, TypeContext context) =>
-        output.Advance(DateTimeText.WriteDate(value.AsDate, output.GetSpan(DateTimeText.MaxLength)));
+        output.Advance(Write(value.AsDate, output.GetSpan(DateTimeText.MaxLength), context));
+
+    private static int Write(int days, Span<byte> target, TypeContext context) => context.DateStyle == DateStyle.Iso || !Calendar.IsFiniteDate(days)
+        ? DateTimeText.WriteDate(days, target)
+        : Encoding.ASCII.GetBytes(DateStyles.Date(days, context), target);
 
     public override Datum ParseBinary(ReadOnlySpan<byte> bytes, TypeContext context)
     {
@@ -72,26 +69,7 @@ internal sealed class DateCodec() : DateTimeCodec(SqlType.Date)
 
 internal sealed class TimeCodec() : DateTimeCodec(SqlType.Time)
 {
-    public override Datum ParseText(string text, TypeContext context)
-    {
-        string trimmed = text.Trim();
-        if (trimmed.Length is 4 or 6 && !trimmed.AsSpan().ContainsAnyExceptInRange('0', '9'))
-        {
-            // compact digits are a clock time here, not a date
-            string clock = $"{trimmed[..2]}:{trimmed[2..4]}" + (trimmed.Length == 6 ? $":{trimmed[4..]}" : "");
-            return DateTimeParser.TryParseClock(clock, out long micros) ? Datum.Time(micros) : throw FieldOutOfRange(text);
-        }
-
-        ParsedDateTime parsed = Parse(text, context);
-        if (parsed.Special == Special.Now)
-        {
-            return Datum.Time(Calendar.Split(context.TimeZone.ToLocal(context.TransactionTimestamp)).Micros);
-        }
-
-        return parsed.HasTime && parsed.Special == Special.None
-            ? Datum.Time(parsed.Micros)
-            : throw new DbException(SqlStates.InvalidDatetimeFormat, $"invalid input syntax for type time: \"{text}\"");
-    }
+    public override Datum ParseText(string text, TypeContext context) => Datum.Time(Parse(text, context, isTime: true).Micros);
 
     public override string ToText(in Datum value, TypeContext context)
     {
@@ -128,38 +106,26 @@ internal sealed class TimestampCodec(SqlType type) : DateTimeCodec(type)
         ParsedDateTime parsed = Parse(text, context);
         return Datum.Timestamp(parsed.Special switch
         {
-            Special.None when !parsed.HasDate => throw new DbException(SqlStates.InvalidDatetimeFormat, $"invalid input syntax for type {Type.DisplayName}: \"{text}\""),
             Special.None => FromParts(parsed, text, context),
             Special.Infinity => Calendar.Infinity,
             Special.NegativeInfinity => Calendar.NegativeInfinity,
-            Special.Epoch => -Calendar.UnixDays * Calendar.MicrosPerDay,
-            Special.Now => hasZone ? context.TransactionTimestamp : context.TimeZone.ToLocal(context.TransactionTimestamp),
-            _ => Zoned(Today(parsed.Special, context) * Calendar.MicrosPerDay + parsed.Micros, parsed, context),
+            _ => -Calendar.UnixDays * Calendar.MicrosPerDay,
         });
     }
 
     private long FromParts(in ParsedDateTime parsed, string text, TypeContext context)
     {
-        int days = Days(parsed, text);
-        Int128 local = (Int128)days * Calendar.MicrosPerDay + parsed.Micros;
-        if (local < Calendar.MinTimestamp || local >= Calendar.EndTimestamp)
+        // an offset may bring the day before the first one into range
+        int days = (parsed.Year, parsed.Month, parsed.Day) == (Calendar.MinYear, 11, 23) ? Calendar.MinDays - 1 : Days(parsed, text);
+        Int128 moment = (Int128)days * Calendar.MicrosPerDay + parsed.Micros;
+        if (hasZone && moment < Calendar.EndTimestamp + Calendar.MicrosPerDay)
         {
-            throw new DbException(SqlStates.DatetimeFieldOverflow, $"timestamp out of range: \"{text}\"");
+            moment -= (parsed.Offset ?? (parsed.Zone ?? context.TimeZone).OffsetOfLocal((long)moment)) * Calendar.MicrosPerSecond;
         }
 
-        return Zoned((long)local, parsed, context);
-    }
-
-    private long Zoned(long local, in ParsedDateTime parsed, TypeContext context)
-    {
-        if (!hasZone)
-        {
-            return local;
-        }
-
-        return parsed.Offset is { } offset
-            ? Calendar.CheckTimestamp(local - offset * Calendar.MicrosPerSecond)
-            : (parsed.Zone ?? context.TimeZone).ToUtc(local);
+        return moment >= Calendar.MinTimestamp && moment < Calendar.EndTimestamp
+            ? (long)moment
+            : throw new DbException(SqlStates.DatetimeFieldOverflow, $"timestamp out of range: \"{text}\"");
     }
 
     public override string ToText(in Datum value, TypeContext context)
@@ -171,8 +137,9 @@ internal sealed class TimestampCodec(SqlType type) : DateTimeCodec(type)
     public override void WriteText(in Datum value, IBufferWriter<byte> output, TypeContext context) =>
         output.Advance(Write(value, output.GetSpan(DateTimeText.MaxLength), context));
 
-    private int Write(in Datum value, Span<byte> target, TypeContext context) => hasZone
-        ? DateTimeText.WriteTimestampTz(value.AsMicroseconds, context.TimeZone, target)
+    private int Write(in Datum value, Span<byte> target, TypeContext context) =>
+        context.DateStyle != DateStyle.Iso && Calendar.IsFinite(value.AsMicroseconds) ? Encoding.ASCII.GetBytes(DateStyles.Timestamp(value.AsMicroseconds, hasZone, context), target)
+        : hasZone ? DateTimeText.WriteTimestampTz(value.AsMicroseconds, context.TimeZone, target)
         : DateTimeText.WriteTimestamp(value.AsMicroseconds, target);
 
     public override Datum ParseBinary(ReadOnlySpan<byte> bytes, TypeContext context)
@@ -190,9 +157,11 @@ internal sealed class TimestampCodec(SqlType type) : DateTimeCodec(type)
 
 internal sealed class IntervalCodec() : TypeCodec(SqlType.Interval)
 {
-    public override Datum ParseText(string text, TypeContext context) => Datum.Interval(IntervalText.Parse(text));
+    public override Datum ParseText(string text, TypeContext context) => ParseText(text, -1, context);
 
-    public override string ToText(in Datum value, TypeContext context) => IntervalText.Format(value.AsInterval);
+    public override Datum ParseText(string text, int modifier, TypeContext context) => Datum.Interval(IntervalText.Parse(text, modifier, context.IntervalStyle));
+
+    public override string ToText(in Datum value, TypeContext context) => IntervalText.Format(value.AsInterval, context.IntervalStyle);
 
     public override Datum ParseBinary(ReadOnlySpan<byte> bytes, TypeContext context)
     {

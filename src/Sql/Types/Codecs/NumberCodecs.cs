@@ -53,6 +53,11 @@ internal sealed class IntegerCodec(SqlType type, long min, long max) : TypeCodec
 
     public override void WriteBinary(in Datum value, IBufferWriter<byte> output, TypeContext context)
     {
+        if (value.AsInt < min || value.AsInt > max)
+        {
+            throw NarrowIntegers.CannotSend(value.AsInt, Type);
+        }
+
         Span<byte> target = output.GetSpan(8);
         switch (Type.Length)
         {
@@ -144,7 +149,7 @@ internal sealed class FloatCodec(SqlType type) : TypeCodec(type)
 /// <summary>Binary form: int16 ndigits, weight, sign, dscale, then digits to base 10000; value = sum of digit[i] * 10000^(weight-i).</summary>
 internal sealed class NumericCodec() : TypeCodec(SqlType.Numeric)
 {
-    private const ushort Negative = 0x4000, NaNSign = 0xc000;
+    private const ushort Negative = 0x4000, InfinitySign = 0xd000, NegativeInfinitySign = 0xf000, NaNSign = 0xc000;
 
     public override Datum ParseText(string text, TypeContext context) => Datum.Numeric(Numeric.Parse(text));
 
@@ -177,9 +182,9 @@ internal sealed class NumericCodec() : TypeCodec(SqlType.Numeric)
             return Datum.Numeric(Numeric.NaN);
         }
 
-        if (sign is 0xd000 or 0xf000)
+        if (sign is InfinitySign or NegativeInfinitySign)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, "infinite values of type numeric are not supported");
+            return Datum.Numeric(sign == InfinitySign ? Numeric.Infinity : Numeric.NegativeInfinity);
         }
 
         if (sign is not (0 or Negative) || (scale & ~0x3fff) != 0 || count < 0 || bytes.Length != 8 + 2 * count)
@@ -211,9 +216,9 @@ internal sealed class NumericCodec() : TypeCodec(SqlType.Numeric)
     public override void WriteBinary(in Datum value, IBufferWriter<byte> output, TypeContext context)
     {
         Numeric number = value.AsNumeric;
-        if (number.IsNaN)
+        if (!number.IsFinite)
         {
-            WriteHead(output, 0, 0, NaNSign, 0);
+            WriteHead(output, 0, 0, number.IsNaN ? NaNSign : number.Sign > 0 ? InfinitySign : NegativeInfinitySign, 0);
             return;
         }
 

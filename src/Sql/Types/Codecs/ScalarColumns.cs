@@ -22,7 +22,7 @@ internal sealed class IntColumn(SqlType type) : ColumnCodec(type)
     {
         Datum number = StoredNumber.Read(ref reader) is { IsNull: false } found ? found : throw Wrong(reader);
         Numeric exact = number.Kind == DatumKind.Double ? Numeric.FromDouble(number.AsDouble, 17) : number.AsNumeric;
-        if (exact.IsNaN || Numeric.Compare(exact, exact.Round(0)) != 0)
+        if (!exact.IsFinite || Numeric.Compare(exact, exact.Round(0)) != 0)
         {
             throw new DbException(SqlStates.NumericValueOutOfRange, "value doesn't fit into integer range");
         }
@@ -132,7 +132,7 @@ internal class NumericColumn() : ColumnCodec(SqlType.Numeric)
             DatumKind.Numeric => number,
             DatumKind.Int => Datum.Numeric(Numeric.FromInt64(number.AsInt)),
             DatumKind.Double when double.IsFinite(number.AsDouble) => Datum.Numeric(Numeric.Parse(FloatText.ToText(number.AsDouble, false, 1))),
-            DatumKind.Double => throw new DbException(SqlStates.NumericValueOutOfRange, "a stored infinity or NaN cannot be shown as numeric"),
+            DatumKind.Double => Datum.Numeric(Numeric.FromDouble(number.AsDouble)),
             _ => throw Wrong(reader),
         };
     }
@@ -414,14 +414,35 @@ internal sealed class ArrayColumn(SqlType type, ColumnCodec element) : ColumnCod
 
         var elements = new List<Datum>();
         var lengths = new List<int>();
-        ReadDimension(ref reader, 0, elements, lengths);
-        int lower = Type == SqlType.Int2Vector || Type == SqlType.OidVector ? 0 : 1;
+        int[]? bounds = ReadDimension(ref reader, 0, elements, lengths);
         return Datum.Array(elements.Count == 0
             ? DatumArray.Of(element.Type)
-            : new DatumArray(element.Type, [.. elements], [.. lengths], [.. lengths.Select(_ => lower)]));
+            : new DatumArray(element.Type, [.. elements], [.. lengths], bounds ?? [.. lengths.Select(_ => UsualBound)]));
     }
 
-    private void ReadDimension(ref MsgPackReader reader, int depth, List<Datum> elements, List<int> lengths)
+    private int UsualBound => Type == SqlType.Int2Vector || Type == SqlType.OidVector ? 0 : 1;
+
+    /// <summary>True when the value is stored with its lower bounds, which version 0.1.0 cannot read.</summary>
+    internal bool StoresBounds(in Datum value) => !value.IsNull && value.AsArray.LowerBounds.AsSpan().ContainsAnyExcept(UsualBound);
+
+    private static int[] ReadBounds(ref MsgPackReader reader, int dimensions)
+    {
+        if (reader.ReadMapHead() != 1 || reader.ReadString() != "lower" || reader.ReadArrayHead() != dimensions)
+        {
+            throw new DbException(SqlStates.DataCorrupted, "a stored array has bounds that do not fit its dimensions");
+        }
+
+        var bounds = new int[dimensions];
+        for (int i = 0; i < dimensions; i++)
+        {
+            bounds[i] = (int)reader.ReadInt64();
+        }
+
+        return bounds;
+    }
+
+    /// <summary>Gives the lower bounds, where they are stored.</summary>
+    private int[]? ReadDimension(ref MsgPackReader reader, int depth, List<Datum> elements, List<int> lengths)
     {
         int count = reader.ReadArrayHead();
         if (depth == lengths.Count)
@@ -439,11 +460,18 @@ internal sealed class ArrayColumn(SqlType type, ColumnCodec element) : ColumnCod
             {
                 ReadDimension(ref reader, depth + 1, elements, lengths);
             }
+            else if (depth == 0 && i == count - 1 && reader.PeekKind() == MsgPackKind.Map)
+            {
+                lengths[0]--;
+                return ReadBounds(ref reader, lengths.Count);
+            }
             else
             {
                 elements.Add(element.Read(ref reader));
             }
         }
+
+        return null;
     }
 
     public override void Write(in Datum value, MsgPackWriter output)
@@ -462,16 +490,28 @@ internal sealed class ArrayColumn(SqlType type, ColumnCodec element) : ColumnCod
             return;
         }
 
+        bool storesBounds = StoresBounds(value);
+        output.WriteArrayHead(array.Lengths[0] + (storesBounds ? 1 : 0));
         WriteDimension(array, 0, ref next, output);
+        if (storesBounds)
+        {
+            output.WriteMapHead(1);
+            output.WriteString("lower");
+            output.WriteArrayHead(array.LowerBounds.Length);
+            foreach (int bound in array.LowerBounds)
+            {
+                output.WriteInt64(bound);
+            }
+        }
     }
 
     private void WriteDimension(DatumArray array, int dimension, ref int next, MsgPackWriter output)
     {
-        output.WriteArrayHead(array.Lengths[dimension]);
         for (int i = 0; i < array.Lengths[dimension]; i++)
         {
             if (dimension + 1 < array.Lengths.Length)
             {
+                output.WriteArrayHead(array.Lengths[dimension + 1]);
                 WriteDimension(array, dimension + 1, ref next, output);
             }
             else

@@ -16,9 +16,9 @@ internal class StringCodec(SqlType type) : TypeCodec(type)
 
     public override void WriteText(in Datum value, IBufferWriter<byte> output, TypeContext context) => WriteUtf8(value.AsText, output);
 
-    public override Datum ParseBinary(ReadOnlySpan<byte> bytes, TypeContext context) => ParseText(DecodeText(bytes), context);
+    public override Datum ParseBinary(ReadOnlySpan<byte> bytes, TypeContext context) => ParseText(context.Encoding.Decode(bytes), context);
 
-    public override void WriteBinary(in Datum value, IBufferWriter<byte> output, TypeContext context) => WriteUtf8(value.AsText, output);
+    public override void WriteBinary(in Datum value, IBufferWriter<byte> output, TypeContext context) => context.Encoding.Write(value.AsText, output);
 }
 
 /// <summary>name: at most 63 bytes, longer ones are cut.</summary>
@@ -51,20 +51,26 @@ internal sealed class NameCodec() : StringCodec(SqlType.NameType)
     }
 }
 
-/// <summary>"char": one byte, shown as a character; empty for zero.</summary>
+/// <summary>"char": one byte, shown as a character; empty for zero, <c>\ooo</c> above 127.</summary>
 internal sealed class InternalCharCodec() : StringCodec(SqlType.InternalChar)
 {
-    public override Datum ParseText(string text, TypeContext context) => Datum.Text(text.Length > 1 ? text[..1] : text);
+    public override Datum ParseText(string text, TypeContext context) => Of(ByteOf(text));
+
+    internal static Datum Of(byte value) => Datum.Text(value == 0 ? "" : value < 128 ? $"{(char)value}" : "\\" + Convert.ToString(value, 8));
+
+    internal static byte ByteOf(string text) => text is ['\\', >= '0' and <= '3', >= '0' and <= '7', >= '0' and <= '7']
+        ? Convert.ToByte(text[1..], 8)
+        : Encoding.UTF8.GetBytes(text[..Math.Min(text.Length, 2)]).FirstOrDefault();
 
     public override Datum ParseBinary(ReadOnlySpan<byte> bytes, TypeContext context)
     {
         CheckLength(bytes, 1);
-        return Datum.Text(bytes[0] == 0 ? "" : ((char)bytes[0]).ToString());
+        return Of(bytes[0]);
     }
 
     public override void WriteBinary(in Datum value, IBufferWriter<byte> output, TypeContext context)
     {
-        output.GetSpan(1)[0] = value.AsText.Length == 0 ? (byte)0 : (byte)value.AsText[0];
+        output.GetSpan(1)[0] = ByteOf(value.AsText);
         output.Advance(1);
     }
 }
@@ -74,24 +80,8 @@ internal sealed class JsonCodec() : StringCodec(SqlType.Json)
 {
     public override Datum ParseText(string text, TypeContext context)
     {
-        JsonText.Parse(text);
+        JsonText.Parse(text, JsonEscapes.Any);
         return Datum.Text(text);
-    }
-}
-
-/// <summary>jsonb: kept in normal form; binary is a version byte 1 and the text.</summary>
-internal sealed class JsonbCodec() : StringCodec(SqlType.Jsonb)
-{
-    public override Datum ParseText(string text, TypeContext context) => Datum.Text(JsonText.Parse(text).ToNormalText());
-
-    public override Datum ParseBinary(ReadOnlySpan<byte> bytes, TypeContext context) =>
-        bytes.Length > 0 && bytes[0] == 1 ? ParseText(DecodeText(bytes[1..]), context) : throw BadBinary("unsupported jsonb version number");
-
-    public override void WriteBinary(in Datum value, IBufferWriter<byte> output, TypeContext context)
-    {
-        output.GetSpan(1)[0] = 1;
-        output.Advance(1);
-        WriteUtf8(value.AsText, output);
     }
 }
 

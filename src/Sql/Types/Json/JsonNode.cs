@@ -6,14 +6,22 @@ namespace Picodata.Sql.Types;
 public enum JsonKind : byte { Null, Bool, Number, String, Array, Object }
 
 /// <summary>A parsed JSON value. Nodes know where they stand in the text they were read from.</summary>
-public sealed class JsonNode
+public class JsonNode
 {
     public required JsonKind Kind { get; init; }
+
+    public bool IsContainer => Kind is JsonKind.Array or JsonKind.Object;
 
     public bool Bool { get; init; }
 
     /// <summary>String: its characters; number: its digits as written.</summary>
     public string Text { get; init; } = "";
+
+    /// <summary>The value of a number, parsed at each call; 22003 when numeric cannot hold it.</summary>
+    public Numeric Number => Numeric.Parse(Text);
+
+    /// <summary>As json_typeof says it.</summary>
+    public virtual string TypeName => Kind == JsonKind.Bool ? "boolean" : Kind.ToString().ToLowerInvariant();
 
     /// <summary>Elements of an array.</summary>
     public List<JsonNode> Items { get; init; } = [];
@@ -29,6 +37,12 @@ public sealed class JsonNode
     public static JsonNode OfString(string text) => new() { Kind = JsonKind.String, Text = text };
 
     public static JsonNode OfNumber(string digits) => new() { Kind = JsonKind.Number, Text = digits };
+
+    public static JsonNode OfNumber(Numeric value) => OfNumber(value.ToString());
+
+    public static JsonNode OfItems(List<JsonNode> items) => new() { Kind = JsonKind.Array, Items = items };
+
+    public static JsonNode OfMembers(List<(string Key, JsonNode Value)> members) => new() { Kind = JsonKind.Object, Members = members };
 
     public static JsonNode OfBool(bool value) => new() { Kind = JsonKind.Bool, Bool = value };
 
@@ -57,12 +71,18 @@ public sealed class JsonNode
     public string ToNormalText()
     {
         var text = new StringBuilder();
-        AppendNormal(text);
+        AppendNormal(text, 0);
         return text.ToString();
     }
 
-    private void AppendNormal(StringBuilder text)
+    private void AppendNormal(StringBuilder text, int depth)
     {
+        if (depth >= JsonText.MaxDepth && IsContainer)
+        {
+            throw JsonText.TooDeep();
+        }
+
+        RunningStatement.RequireRoom(2L * text.Length);
         switch (Kind)
         {
             case JsonKind.Null:
@@ -82,18 +102,18 @@ public sealed class JsonNode
                 for (int i = 0; i < Items.Count; i++)
                 {
                     text.Append(i > 0 ? ", " : "");
-                    Items[i].AppendNormal(text);
+                    Items[i].AppendNormal(text, depth + 1);
                 }
 
                 text.Append(']');
                 break;
             default:
-                AppendMembers(text);
+                AppendMembers(text, depth);
                 break;
         }
     }
 
-    private void AppendMembers(StringBuilder text)
+    private void AppendMembers(StringBuilder text, int depth)
     {
         text.Append('{');
         bool first = true;
@@ -102,7 +122,7 @@ public sealed class JsonNode
             text.Append(first ? "" : ", ");
             JsonText.AppendQuoted(text, key);
             text.Append(": ");
-            value.AppendNormal(text);
+            value.AppendNormal(text, depth + 1);
             first = false;
         }
 
@@ -110,19 +130,30 @@ public sealed class JsonNode
     }
 
     /// <summary>Members as jsonb keeps them: unique, by length of the key's UTF-8 form, then by its bytes.</summary>
-    public IEnumerable<(string Key, JsonNode Value)> SortedMembers()
+    public List<(string Key, JsonNode Value)> SortedMembers()
     {
+        int inOrder = 1;
+        while (inOrder < Members.Count && CompareKeys(Members[inOrder - 1].Key, Members[inOrder].Key) < 0)
+        {
+            inOrder++;
+        }
+
+        if (inOrder >= Members.Count)
+        {
+            return Members;
+        }
+
         var unique = new Dictionary<string, JsonNode>(StringComparer.Ordinal);
         foreach ((string key, JsonNode value) in Members)
         {
             unique[key] = value;
         }
 
-        return unique
-            .OrderBy(member => Encoding.UTF8.GetByteCount(member.Key))
-            .ThenBy(member => member.Key, Comparer<string>.Create(DatumComparer.CompareText))
-            .Select(member => (member.Key, member.Value));
+        return [.. unique.Select(member => (member.Key, member.Value)).OrderBy(member => member.Key, Comparer<string>.Create(CompareKeys))];
     }
+
+    private static int CompareKeys(string left, string right) =>
+        Encoding.UTF8.GetByteCount(left) - Encoding.UTF8.GetByteCount(right) is not 0 and var order ? order : DatumComparer.CompareText(left, right);
 
     /// <summary>Equality of jsonb values: numbers by value, objects without regard to order and earlier duplicates.</summary>
     public bool ValueEquals(JsonNode other) => Kind == other.Kind && ToNormalKey() == other.ToNormalKey();

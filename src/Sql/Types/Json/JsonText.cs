@@ -4,6 +4,16 @@ using Picodata.Core;
 
 namespace Picodata.Sql.Types;
 
+/// <summary>What becomes of escapes that no text can hold: <c>\u0000</c> and half a surrogate pair.</summary>
+public enum JsonEscapes
+{
+    /// <summary>They are errors: 22P05 and 22P02.</summary>
+    Characters,
+
+    /// <summary>They are read as U+FFFD. The type json keeps them as written.</summary>
+    Any,
+}
+
 /// <summary>Reads and writes JSON text (RFC 8259). Nesting is limited; bad text is 22P02 with the token in the detail.</summary>
 public static class JsonText
 {
@@ -11,9 +21,9 @@ public static class JsonText
     public const int MaxDepth = 512;
 
     /// <summary>Parses a whole text.</summary>
-    public static JsonNode Parse(string text)
+    public static JsonNode Parse(string text, JsonEscapes escapes = JsonEscapes.Characters)
     {
-        var reader = new Reader(text);
+        var reader = new Reader(text, escapes);
         return reader.ReadDocument();
     }
 
@@ -66,7 +76,24 @@ public static class JsonText
         target.Append('"');
     }
 
-    private sealed class Reader(string text)
+    internal static DbException TooDeep() =>
+        new(SqlStates.StatementTooComplex, "stack depth limit exceeded", $"JSON is nested deeper than {MaxDepth} levels");
+
+    /// <summary>Checks a string whose escapes were read.</summary>
+    internal static string Characters(string value, JsonEscapes escapes)
+    {
+        if (!value.Contains('\0') && !value.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF'))
+        {
+            return value;
+        }
+
+        string whole = Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(value)).Replace('\0', '\uFFFD');
+        return escapes == JsonEscapes.Any || whole == value ? whole
+            : value.Contains('\0') ? throw new DbException(SqlStates.UntranslatableCharacter, "unsupported Unicode escape sequence", "\\u0000 cannot be converted to text.")
+            : throw new DbException(SqlStates.InvalidTextRepresentation, "invalid input syntax for type json", "Unicode low surrogate must follow a high surrogate.");
+    }
+
+    private sealed class Reader(string text, JsonEscapes escapes)
     {
         private int at;
         private int depth;
@@ -114,6 +141,7 @@ public static class JsonText
                         throw Invalid();
                     }
 
+                    RunningStatement.ThrowIfCancelled(members.Count + 1);
                     string key = ReadString();
                     Take(':');
                     members.Add((key, ReadValue()));
@@ -134,6 +162,7 @@ public static class JsonText
             {
                 do
                 {
+                    RunningStatement.ThrowIfCancelled(items.Count + 1);
                     items.Add(ReadValue());
                 }
                 while (TryTake(','));
@@ -149,7 +178,7 @@ public static class JsonText
             at++;
             if (++depth > MaxDepth)
             {
-                throw new DbException(SqlStates.StatementTooComplex, "stack depth limit exceeded", $"JSON is nested deeper than {MaxDepth} levels");
+                throw TooDeep();
             }
         }
 
@@ -227,7 +256,7 @@ public static class JsonText
             }
 
             at++;
-            return value.ToString();
+            return Characters(value.ToString(), escapes);
         }
 
         private char ReadEscape()
@@ -250,7 +279,7 @@ public static class JsonText
                     return '\t';
                 case 'u' when at + 4 <= text.Length && ushort.TryParse(text.AsSpan(at, 4), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out ushort code):
                     at += 4;
-                    return code != 0 ? (char)code : throw new DbException(SqlStates.UntranslatableCharacter, "unsupported Unicode escape sequence", "\\u0000 cannot be converted to text.");
+                    return (char)code;
                 default:
                     throw new DbException(SqlStates.InvalidTextRepresentation, "invalid input syntax for type json", $"Escape sequence \"\\{c}\" is invalid.");
             }

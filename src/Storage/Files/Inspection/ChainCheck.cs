@@ -1,90 +1,84 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Picodata.Core;
+using Picodata.Storage.Recovery;
+
 namespace Picodata.Storage.Files.Inspection;
 
 /// <summary>
-/// Do the files of a directory fit together as a start needs them? The newest snapshot, then the last log that starts at or
-/// before it, then all later ones: each must start where the one before ends. Breaks before that point are remarks.
+/// Do the files of a directory fit together as a start needs them? The start's own judgement (<see cref="InstanceDirectory"/>, <see cref="LogChain"/>), about files that were read before. Breaks before the first file that
+/// a start needs are remarks.
 /// </summary>
-internal sealed class ChainCheck(string directory, IReadOnlyList<FileSummary> snapshots, IReadOnlyList<FileSummary> logs)
+internal sealed class ChainCheck(IFileSystem files, string directory, IReadOnlyList<FileSummary> read)
 {
-    private const string TakeFiles = "take the missing or whole files from a backup or a replica; with --force-recovery the rows in between are given up";
-
     /// <summary>The clock that a start would reach; valid after <see cref="Check"/> was read to its end.</summary>
     public VClock Reached { get; private set; } = VClock.Empty;
 
-    public IEnumerable<(string File, LogProblem Problem, string Hint)> Check()
+    public IEnumerable<(CorruptionException Damage, bool IsNeeded)> Check()
     {
-        if (snapshots.Count == 0)
+        var report = new RecoveryReport(forced: true, NullLogger.Instance);
+        InstanceDirectory found = InstanceDirectory.Read(files, directory, report);
+        HeadedFile? snapshot = Newest(found, out CorruptionException? none);
+        // what is wrong at a place in a file was told when that was read
+        foreach (CorruptionException damage in report.Damages.Where(damage => damage.Offset < 0))
         {
-            yield return (directory, Error(DamageKinds.NoSnapshot, "a readable snapshot", "none"), "restore the snapshot from a backup or take the data from a replica");
+            yield return (damage, true);
+        }
+
+        if (snapshot is null)
+        {
+            yield return (none!, true);
             yield break;
         }
 
-        FileSummary snapshot = snapshots[^1];
-        foreach (FileSummary foreign in snapshots.Concat(logs).Where(file => file.Header.Instance != snapshot.Header.Instance))
+        if (LogChain.MissingEnd(snapshot, found.Logs, found.Marks, found.HasServed) is { } missing)
         {
-            yield return (
-                foreign.Path, Error(DamageKinds.UuidMismatch, $"instance {snapshot.Header.Instance}", $"{foreign.Header.Instance}"),
-                "the file is of another instance: move it away");
+            yield return (missing, true);
         }
 
-        Reached = snapshot.Header.VClock;
-        int first = FirstNeeded(snapshot);
+        Reached = snapshot.Clock;
+        foreach ((CorruptionException, bool) broken in Join(found.Logs, snapshot))
+        {
+            yield return broken;
+        }
+    }
+
+    private static HeadedFile? Newest(InstanceDirectory found, out CorruptionException? none)
+    {
+        none = null;
+        try
+        {
+            return found.NewestSnapshot();
+        }
+        catch (CorruptionException refused)
+        {
+            none = refused;
+            return null;
+        }
+    }
+
+    private IEnumerable<(CorruptionException Damage, bool IsNeeded)> Join(IReadOnlyList<HeadedFile> logs, HeadedFile snapshot)
+    {
+        int first = LogChain.FirstNeeded(logs, snapshot.Clock);
         if (first < 0 && logs.Count > 0)
         {
             first = 0;
-            yield return (
-                logs[0].Path, Error(DamageKinds.VClockGap, $"a log that starts at or before {Reached}", $"{logs[0].Header.VClock}"), TakeFiles);
+            yield return (LogChain.LateBeginning(snapshot, logs[0]), true);
         }
 
-        for (int index = 0; index < logs.Count; index++)
+        for (int i = 0; i < logs.Count; i++)
         {
-            foreach ((string, LogProblem, string) found in CheckJoin(index, isNeeded: index > first))
+            VClock end = EndOf(logs[i]);
+            if (i > 0)
             {
-                yield return found;
+                foreach (CorruptionException broken in LogChain.Breaks(logs[i - 1], EndOf(logs[i - 1]), logs[i], i > first ? Reached : EndOf(logs[i - 1])))
+                {
+                    yield return (broken, i > first);
+                }
             }
 
-            if (index >= first)
-            {
-                Reached = Reached.Max(logs[index].Reached);
-            }
+            Reached = i >= first ? Reached.Max(end) : Reached;
         }
     }
 
-    private static LogProblem Error(string kind, string expected, string found) => new(kind, -1, expected, found, true);
-
-    private int FirstNeeded(FileSummary snapshot)
-    {
-        for (int index = logs.Count - 1; index >= 0; index--)
-        {
-            if (logs[index].Header.VClock.CompareTo(snapshot.Header.VClock) is VClockOrder.Equal or VClockOrder.Before)
-            {
-                return index;
-            }
-        }
-
-        return -1;
-    }
-
-    private IEnumerable<(string, LogProblem, string)> CheckJoin(int index, bool isNeeded)
-    {
-        if (index == 0)
-        {
-            yield break;
-        }
-
-        FileSummary log = logs[index];
-        FileSummary before = logs[index - 1];
-        VClock end = isNeeded ? Reached.Max(before.Reached) : before.Reached;
-        if (log.Header.PrevVClock is { } previous && !previous.Equals(before.Header.VClock))
-        {
-            LogProblem gap = Error(DamageKinds.VClockGap, $"PrevVClock {before.Header.VClock}, which the log before has", $"{previous}");
-            yield return (log.Path, gap with { IsError = isNeeded }, TakeFiles);
-        }
-
-        if (log.Header.VClock.CompareTo(end) is VClockOrder.After or VClockOrder.Incomparable)
-        {
-            LogProblem hole = Error(DamageKinds.HoleBetweenFiles, $"a start at {end}, where {System.IO.Path.GetFileName(before.Path)} ends", $"{log.Header.VClock}");
-            yield return (log.Path, hole with { IsError = isNeeded }, TakeFiles);
-        }
-    }
+    private VClock EndOf(HeadedFile log) => read.First(summary => summary.Path == log.Path).Reached;
 }

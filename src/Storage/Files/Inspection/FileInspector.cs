@@ -65,40 +65,27 @@ public sealed class FileInspector
 
     private int InspectDirectory(string path)
     {
-        var snapshots = new List<FileSummary>();
-        var logs = new List<FileSummary>();
-        bool isDamaged = false;
-        int count = 0;
-        foreach (FileEntry entry in files.List(path).Where(entry => !entry.IsDirectory))
+        if (!InstanceData.IsIn(files, path))
         {
-            if (!LogFileName.TryParse(entry.Name, out LogFileKind kind, out _, out _))
-            {
-                continue;
-            }
-
-            count++;
-            FileSummary? summary = InspectFile(Path.Combine(path, entry.Name));
-            isDamaged |= summary is null || summary.IsDamaged;
-            if (summary is not null)
-            {
-                (kind == LogFileKind.Snap ? snapshots : logs).Add(summary);
-            }
-        }
-
-        if (count == 0)
-        {
-            writer.Verdict(path, "holds neither snapshots nor logs", isDamaged: true);
+            writer.Verdict(path, InstanceData.FindBelow(files, path) is { } below ? $"holds neither snapshots nor logs, but {below} does" : "holds neither snapshots nor logs", isDamaged: true);
             return Unreadable;
         }
 
-        var chain = new ChainCheck(path, snapshots, logs);
-        foreach ((string file, LogProblem problem, string hint) in chain.Check())
+        var read = new List<FileSummary?>();
+        foreach (FileEntry entry in files.List(path).Where(entry => !entry.IsDirectory && LogFileName.TryParse(entry.Name, out _, out _, out _)))
         {
-            writer.Problem(file, problem, hint);
-            isDamaged |= problem.IsError;
+            read.Add(InspectFile(Path.Combine(path, entry.Name)));
         }
 
-        writer.Verdict(path, isDamaged ? "see the damage above" : $"{count} files; a start would reach {chain.Reached}", isDamaged);
+        bool isDamaged = read.Any(summary => summary is null or { IsDamaged: true });
+        var chain = new ChainCheck(files, path, [.. read.OfType<FileSummary>()]);
+        foreach ((CorruptionException damage, bool isNeeded) in chain.Check())
+        {
+            writer.Problem(damage.File, new LogProblem(damage.Kind, damage.Offset, damage.Expected, damage.Found, isNeeded), damage.Hint);
+            isDamaged |= isNeeded;
+        }
+
+        writer.Verdict(path, isDamaged ? "see the damage above" : $"{read.Count} files; a start would reach {chain.Reached}", isDamaged);
         return isDamaged ? Damaged : Fine;
     }
 

@@ -28,6 +28,11 @@ public readonly record struct MpDecimal(UInt128 Digits, int Scale, bool IsNegati
         }
 
         ReadOnlySpan<byte> packed = reader.Rest;
+        if (packed.Length <= 9)
+        {
+            return TryDecodeShort(packed, scale, out value);
+        }
+
         UInt128 digits = 0;
         int count = 0;
         for (int nibble = 0; nibble < packed.Length * 2 - 1; nibble++)
@@ -50,6 +55,23 @@ public readonly record struct MpDecimal(UInt128 Digits, int Scale, bool IsNegati
 
         value = new MpDecimal(digits, scale, sign is 0x0b or 0x0d && digits != 0);
         return true;
+    }
+
+    /// <summary>Up to 17 digits, which need no arithmetic of 128 bits.</summary>
+    private static bool TryDecodeShort(ReadOnlySpan<byte> packed, int scale, out MpDecimal value)
+    {
+        int last = packed[^1] >> 4, sign = packed[^1] & 0x0f;
+        bool isValid = last <= 9 && sign >= 0x0a;
+        long digits = 0;
+        foreach (byte pair in packed[..^1])
+        {
+            isValid &= pair < 0xa0 && (pair & 0x0f) <= 9;
+            digits = (digits * 100) + ((pair >> 4) * 10) + (pair & 0x0f);
+        }
+
+        digits = (digits * 10) + last;
+        value = isValid ? new MpDecimal((ulong)digits, scale, sign is 0x0b or 0x0d && digits != 0) : default;
+        return isValid;
     }
 
     /// <summary>Writes the value as extension 1. Throws ArgumentException when it is not <see cref="IsValid"/>.</summary>

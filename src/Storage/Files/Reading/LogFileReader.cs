@@ -146,11 +146,25 @@ public sealed class LogFileReader : IDisposable
     /// <summary>Before anything is read: passes over all blocks but the last two, by their lengths alone. For who only wants to know how a log ends.</summary>
     public void SkipToTail()
     {
-        Span<byte> fixheader = stackalloc byte[BlockFormat.FixheaderSize];
-        long before = HeaderLength, last = HeaderLength;
-        for (long at = HeaderLength; at < Length && file.Read(at, fixheader) == fixheader.Length && IsBlock(fixheader, out uint payload); at += fixheader.Length + (long)payload)
+        const int Ahead = 1 << 16;
+        byte[] read = new byte[Ahead];
+        long before = HeaderLength, last = HeaderLength, start = 0;
+        int length = 0;
+        for (long at = HeaderLength; at < Length;)
         {
+            if (at + BlockFormat.FixheaderSize > start + length)
+            {
+                (start, length) = (at, file.Read(at, read)); // small blocks come many at once
+            }
+
+            ReadOnlySpan<byte> fixheader = read.AsSpan(0, length)[(int)(at - start)..];
+            if (fixheader.Length < BlockFormat.FixheaderSize || !IsBlock(fixheader[..BlockFormat.FixheaderSize], out uint payload))
+            {
+                break;
+            }
+
             (before, last) = (last, at);
+            at += BlockFormat.FixheaderSize + (long)payload;
         }
 
         if (before > HeaderLength)

@@ -74,6 +74,40 @@ public sealed class PeerTlsTests : IDisposable
         Assert.Equal([0x90], (await network.CallAsync(AddressOf(port), ".proc_echo", new byte[] { 0x90 }, default)).ToArray());
     }
 
+    [Fact]
+    public async Task Certificates_may_lead_to_the_authority_through_others_and_can_be_renewed()
+    {
+        (string certificate, string key) = ours.IssueBelow("i1");
+        PeerTls tls = PeerTls.Read(certificate, key, ours.Authority);
+        await using WebApplication port = await OpenAsync(tls);
+        await using (var network = new PeerNetwork(new PeerProof(Cookie, PeerTls.Read(certificate, key, ours.Authority)), Identity))
+        {
+            Assert.Equal([0x90], (await network.CallAsync(AddressOf(port), ".proc_echo", new byte[] { 0x90 }, default)).ToArray());
+        }
+
+        (string next, string nextKey) = others.Issue("i1");
+        File.Copy(next, certificate, overwrite: true);
+        Assert.Throws<ConfigException>(tls.Renew); // the key is not its own yet
+        File.Copy(nextKey, key, overwrite: true);
+        File.Copy(others.Authority, ours.Authority, overwrite: true);
+        tls.Renew();
+        await using var later = new PeerNetwork(new PeerProof(Cookie, Tls(others, "i2")), Identity);
+        Assert.Equal([0x90], (await later.CallAsync(AddressOf(port), ".proc_echo", new byte[] { 0x90 }, default)).ToArray());
+    }
+
+    [Fact]
+    public async Task A_peer_may_take_seconds_for_its_first_word()
+    {
+        (string certificate, string key) = ours.Issue("i1");
+        PeerTls tls = PeerTls.Read(certificate, key, ours.Authority);
+        await using WebApplication port = await OpenAsync(tls);
+        using var socket = new System.Net.Sockets.TcpClient();
+        await socket.ConnectAsync(IPEndPoint.Parse(AddressOf(port)));
+        await Task.Delay(1500);
+        await using Stream stream = await tls.ConnectAsync(socket.GetStream(), AddressOf(port), default);
+        Assert.IsType<System.Net.Security.SslStream>(stream);
+    }
+
     private static async Task RefusedAsync(string address, PeerProof proof, string reason)
     {
         // the port waits a second for the first word of a TLS client before it says anything: the first try must last longer
@@ -85,7 +119,7 @@ public sealed class PeerTlsTests : IDisposable
     private static PeerTls Tls(CertificateFiles authority, string name, CertificateFiles? trusted = null)
     {
         (string certificate, string key) = authority.Issue(name);
-        return PeerTls.Read(certificate, key, (trusted ?? authority).Authority);
+        return PeerTls.Read(certificate, key, (trusted ?? authority).Authority, firstWord: TimeSpan.FromSeconds(1));
     }
 
     private static PeerIdentity Identity() => new("shop", Guid.Empty, Guid.Empty, "i");

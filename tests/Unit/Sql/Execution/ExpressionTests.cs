@@ -202,7 +202,7 @@ public sealed class ExpressionTests
         static BoundRow Row(params long?[] fields) => new([.. fields.Select(Int)]);
         Assert.True(Truth(Equal(Row(1, 2), Row(1, 2))));
         Assert.False(Truth(Equal(Row(1, null), Row(2, null))));
-        Assert.Null(Truth(Equal(Row(1, null), Row(1, 2))));
+        Assert.False(Truth(Equal(Row(1, null), Row(1, 2))));
         Assert.True(Truth(Less(Row(1, null), Row(2, null))));
         Assert.Null(Truth(Less(Row(1, null), Row(1, 2))));
         Assert.True(Truth(new BoundComparison(ComparisonOperator.NotEqual, Row(1, null), Row(2, 2))));

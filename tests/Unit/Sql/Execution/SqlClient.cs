@@ -21,13 +21,15 @@ internal sealed class SqlServer : IAsyncDisposable
         this.engine = engine;
     }
 
-    public static async Task<SqlServer> StartAsync(IAuditLog? audit = null)
+    /// <param name="version">Of the program, as other members see it; null for this one's.</param>
+    public static async Task<SqlServer> StartAsync(IAuditLog? audit = null, string? version = null)
     {
         var time = new QuietTime();
         Database database = await Database.OpenAsync(
             new StorageOptions { Directory = "/data", WalMode = WalMode.Fsync, MemtxMemory = 256L << 20, CheckpointInterval = TimeSpan.Zero },
             new StorageEnvironment(new ModelledDisk()) { Time = time, Random = new Random(1) }, CancellationToken.None);
         var options = new SqlEngineOptions { InstanceUuid = new Guid(1, 0, 0, new byte[8]), ReplicasetUuid = new Guid(2, 0, 0, new byte[8]), ClusterUuid = new Guid(3, 0, 0, new byte[8]), Audit = audit };
+        options = version is null ? options : options with { Version = version };
         return new SqlServer(database, await SqlEngine.OpenAsync(database, options, TimeProvider.System, new Random(1), NullLogger.Instance, CancellationToken.None));
     }
 
@@ -35,6 +37,15 @@ internal sealed class SqlServer : IAsyncDisposable
     public ISqlEngine Engine => engine;
 
     public SqlClient Connect(string user = "admin") => new(engine.OpenSession(new SessionOptions(user, "postgres", IsAdminSocket: true)));
+
+    /// <summary>A session as a log-in over the network gives it: it ends with the user's right to be there.</summary>
+    /// <param name="ended">Told when the connection is to end.</param>
+    public SqlClient LogIn(string user, Action<DbException>? ended = null)
+    {
+        ISqlSession session = engine.OpenSession(new SessionOptions(user, "postgres"));
+        session.SetTerminator(ended ?? (_ => { }));
+        return new SqlClient(session);
+    }
 
     /// <summary>Runs a text on a connection of its own.</summary>
     public async Task<string> RunAsync(string sql)
@@ -59,6 +70,9 @@ internal sealed class SqlClient(ISqlSession session) : ISessionOutput, IAsyncDis
 
     /// <summary>Completion tag of the last statement.</summary>
     public string Tag { get; private set; } = "";
+
+    /// <summary>Messages that came besides, since the session began or somebody emptied the list.</summary>
+    public List<string> Notices { get; } = [];
 
     /// <summary>Runs a text; its rows.</summary>
     public async Task<string> RunAsync(string sql)
@@ -112,9 +126,7 @@ internal sealed class SqlClient(ISqlSession session) : ISessionOutput, IAsyncDis
 
     void ISessionOutput.CommandComplete(string tag) => Tag = tag;
 
-    void ISessionOutput.Notice(Notice notice)
-    {
-    }
+    void ISessionOutput.Notice(Notice notice) => Notices.Add(notice.Message);
 
     void ISessionOutput.ParameterStatus(string name, string value)
     {

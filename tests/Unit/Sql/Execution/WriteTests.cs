@@ -215,7 +215,7 @@ public sealed class WriteTests
     }
 
     [Fact]
-    public async Task On_conflict_replace_takes_the_place_of_all_rows_in_the_way()
+    public async Task On_conflict_replace_takes_the_place_of_one_row_only()
     {
         await using TestDatabase database = await OpenAsync();
         TableDef t = Table(database);
@@ -223,10 +223,9 @@ public sealed class WriteTests
         await database.RunAsync(Insert(t, [Row(1, 10, "x", 1), Row(2, 20, "y", 2), Row(3, 30, "z", 3)]));
         await database.RunAsync(Insert(t, [Row(1, 11, "new", 1)], replace));
         Assert.Equal("(1,11,new,1) (2,20,y,2) (3,30,z,3)", await database.ContentAsync(t));
-        await database.RunAsync(Insert(t, [Row(1, 20, "both", 1)], replace));
-        Assert.Equal("(1,20,both,1) (3,30,z,3)", await database.ContentAsync(t));
+        await Assert.ThrowsAsync<DbException>(() => database.RunAsync(Insert(t, [Row(1, 20, "both", 1)], replace)));
         await database.RunAsync(Insert(t, [Row(5, 30, "other", 5)], replace));
-        Assert.Equal("(1,20,both,1) (5,30,other,5)", await database.ContentAsync(t));
+        Assert.Equal("(1,11,new,1) (2,20,y,2) (5,30,other,5)", await database.ContentAsync(t));
     }
 
     [Fact]

@@ -17,8 +17,7 @@ public sealed class DialectTests
     [Fact]
     public void Statements_of_real_clients_parse()
     {
-        string folder = Path.GetFullPath(Path.Combine(Here(), "../../../../../shared/reference/pgwire-queries"));
-        Assert.SkipUnless(Directory.Exists(folder), "the recorded statements of clients are not beside this checkout");
+        string folder = Path.GetFullPath(Path.Combine(Here(), "../../../Clients"));
         int count = 0;
         var failures = new List<string>();
         foreach (string file in Directory.GetFiles(folder, "*.sql"))
@@ -31,7 +30,7 @@ public sealed class DialectTests
                 {
                     SqlParser.ParseScript(sql);
                 }
-                catch (DbException error) when (!sql.Contains("nosuch syntax"))
+                catch (DbException error)
                 {
                     failures.Add($"{Path.GetFileName(file)}: {error.Message} at {error.Position}: {sql[Math.Max(0, Math.Min(sql.Length, error.Position) - 60)..Math.Min(sql.Length, error.Position + 40)]}");
                 }

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Picodata.Core;
 using Picodata.Sql;
@@ -10,22 +11,17 @@ using Xunit;
 
 namespace Picodata.Unit.Sql.Queries;
 
-/// <summary>
-/// What psql, drivers and tools send to catalogs is bound and planned. The statements are recordings beside the checkout (folder
-/// <c>shared</c>); without them there is nothing to judge.
-/// </summary>
+/// <summary>What psql, drivers and tools send to catalogs is bound and planned. <c>tests/Clients/record.py</c> has recorded it.</summary>
 public sealed partial class ClientStatementTests
 {
     [Fact]
     public void Every_recorded_query_of_clients_is_bound_and_planned()
     {
-        string? folder = Recordings();
-        Assert.SkipWhen(folder is null, "no recordings beside the checkout");
         SystemCatalog.RegisterFunctions();
         var catalog = new CatalogSnapshot(1, [.. TestCatalog.Snapshot.Relations.Where(r => r is not VirtualTableDef), .. SystemCatalog.Relations]);
         var failures = new List<string>();
         int count = 0;
-        foreach (string file in Directory.GetFiles(folder!, "*.sql").Where(f => !f.EndsWith("setup.sql", StringComparison.Ordinal)))
+        foreach (string file in Directory.GetFiles(Recordings(), "*.sql").Where(f => !f.EndsWith("setup.sql", StringComparison.Ordinal)))
         {
             foreach (string sql in Statements(File.ReadAllText(file)))
             {
@@ -46,7 +42,7 @@ public sealed partial class ClientStatementTests
         try
         {
             Statement statement = SqlParser.ParseStatement(sql);
-            if (statement is not QueryStatement || sql.Contains("f1", StringComparison.Ordinal)) // a function of the recorded database
+            if (statement is not QueryStatement)
             {
                 return null;
             }
@@ -92,17 +88,5 @@ public sealed partial class ClientStatementTests
     [GeneratedRegex(@"\{oid:[^}]*\}")]
     private static partial Regex OidMark();
 
-    private static string? Recordings()
-    {
-        for (DirectoryInfo? folder = new(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            string path = Path.Combine(folder.FullName, "shared/reference/pgwire-queries");
-            if (Directory.Exists(path))
-            {
-                return path;
-            }
-        }
-
-        return null;
-    }
+    private static string Recordings([CallerFilePath] string path = "") => Path.GetFullPath(Path.Combine(Path.GetDirectoryName(path)!, "../../../Clients"));
 }

@@ -41,7 +41,7 @@ internal sealed class QueryDatabase : IAsyncDisposable
     {
         var key = table.Constraints.OfType<TablePrimaryKey>().SelectMany(k => k.Columns).Select(c => c.Column!).ToList();
         key.AddRange(table.Columns.Where(c => c.Constraints.OfType<PrimaryKeyConstraint>().Any()).Select(c => c.Name));
-        ColumnDef[] columns = table.Columns.Select((c, i) => new ColumnDef(c.Name, Picodata.Sql.TypeNames.ResolveColumn(c.Type!))
+        ColumnDef[] columns = table.Columns.Select((c, i) => new ColumnDef(c.Name, Picodata.Sql.TypeNames.ResolveWide(c.Type!))
         {
             Ordinal = i, IsNullable = !key.Contains(c.Name) && !c.Constraints.OfType<NotNullConstraint>().Any(n => n.IsNotNull),
         }).ToArray();

@@ -48,10 +48,10 @@ public sealed class AuditTests : IAuditLog
         await admin.RunAsync("alter user alice with password 'An0ther!!'; alter user alice rename to bob; revoke read on table t from r; revoke r from bob; drop role r");
         Assert.Equal(
             [
-                "high create_user admin user=alice auth_type=md5", "high create_role admin role=r", "high grant_role admin role=r grantee=alice grantee_type=user",
+                "high create_user admin user=alice auth_type=scram-sha256", "high create_role admin role=r", "high grant_role admin role=r grantee=alice grantee_type=user",
                 "high grant_privilege admin privilege=read object_type=table grantee=r grantee_type=role object=t",
                 "high grant_privilege admin privilege=create object_type=table grantee=alice grantee_type=user",
-                "high change_password admin user=alice auth_type=md5", "high rename_user admin old_name=alice new_name=bob",
+                "high change_password admin user=alice auth_type=scram-sha256", "high rename_user admin old_name=alice new_name=bob",
                 "high revoke_privilege admin privilege=read object_type=table grantee=r grantee_type=role object=t",
                 "high revoke_role admin role=r grantee=bob grantee_type=user", "medium drop_role admin role=r",
             ],
@@ -60,13 +60,13 @@ public sealed class AuditTests : IAuditLog
         await using SqlClient bob = server.Connect("bob");
         await bob.TryAsync("select * from t", SqlStates.InsufficientPrivilege);
         await bob.TryAsync("audit policy dml_default by bob", SqlStates.InsufficientPrivilege);
-        server.Engine.AuthenticationFinished("bob", succeeded: true);
+        Assert.True(await server.Engine.JudgeAsync("bob", () => true));
         for (int attempt = 0; attempt < 4; attempt++)
         {
-            server.Engine.AuthenticationFinished("bob", succeeded: false);
+            Assert.False(await server.Engine.JudgeAsync("bob", () => false));
         }
 
-        server.Engine.GetAuthentication("bob");
+        Assert.False(await server.Engine.JudgeAsync("bob", () => true));
         Assert.Equal(
             [
                 "medium access_denied bob privilege=read object_type=table object=t user=bob",

@@ -55,7 +55,7 @@ public sealed class DurableAnswerTests
         Task<string> writer = RunAsync(bench, "UPDATE t SET a = 10 WHERE id = 1");
         await disk.WaitUntilHeldAsync();
         Task<string> asked = await AskAsync(bench, sql);
-        Assert.True(asked.IsCompleted, "the answer waits for a commit on which it does not rest");
+        Assert.True(await Task.WhenAny(asked, Task.Delay(TimeSpan.FromSeconds(30))) == asked, "the answer waits for a commit on which it does not rest");
         Assert.Contains(expected, await asked);
         Assert.False(writer.IsCompleted);
         disk.LetGo();

@@ -128,8 +128,6 @@ internal sealed class HomeShards(Database database) : IShards
         {
         }
 
-        public void StopWaiting() => home.StopWaiting();
-
         public bool TryGetLatest(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple) => Use(table, false).TryGetLatest(table.SpaceId, indexId, key, out tuple);
 
         public WriteResult Insert(SpreadTable table, ReadOnlySpan<byte> tuple) => Use(table, false).Insert(table.SpaceId, tuple);

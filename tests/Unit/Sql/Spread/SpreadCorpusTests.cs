@@ -41,8 +41,12 @@ public sealed class SpreadCorpusTests
     public Task Queries_give_the_same_rows_on_four_places(string name) => CompareAsync(name, 4);
 
     [Theory]
+    [InlineData("collections.txt")]
+    [InlineData("definitions.txt")]
+    [InlineData("integers.txt")]
     [InlineData("queries.txt")]
     [InlineData("transactions.txt")]
+    [InlineData("values.txt")]
     public Task Scripts_give_the_same_outputs_on_two_places(string file) => CompareScriptAsync(file, 2);
 
     [Theory]

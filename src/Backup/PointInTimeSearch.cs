@@ -1,0 +1,340 @@
+using Picodata.Core;
+using Picodata.Storage.Files;
+
+namespace Picodata.Backup;
+
+/// <summary>
+/// Finds the backup and the transactions that lead to a moment. Changes nothing.
+///
+/// F1 What is found was read from the first to the last byte that the restore will need.
+/// F2 A moment that cannot be reached is refused with the nearest ones on both sides.
+/// F3 The newest moment is the last one of the cluster's line (<see cref="ShelfClusters"/>). Whatever tells that there was more, and is damaged, missing or out of reach, is in <see cref="PointInTime.LeftOut"/>.
+/// F4 A time belongs to the cluster of the line that was there then, an LSN to the newest one that has come so far.
+/// </summary>
+/// <param name="path">A backup, or a directory of backups: then the newest fitting one that is whole is taken.</param>
+/// <param name="archives">Directories of archives; the log's pieces may be spread over them, and over incremental backups.</param>
+public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyList<string> archives, Action<string, long, long> progress, CancellationToken cancel)
+{
+    private readonly string path = Path.TrimEndingDirectorySeparator(path);
+    private readonly List<string> remarks = [];
+    private readonly bool isShelf = !files.FileExists(Path.Combine(path, BackupManifest.FileName));
+    private IReadOnlyList<ShelvedBackup> shelved = [];
+
+    /// <summary>What is asked of the backup that it begins with, and opens it.</summary>
+    public BackupKeys Keys { get; init; } = BackupKeys.None;
+
+    /// <summary>False: the backup is taken for whole as long as its manifests are (against F1). For plans.</summary>
+    public bool Verifies { get; init; } = true;
+
+    /// <summary>Whose moment it is, where several clusters have backups in the directory.</summary>
+    public ClusterWish Whose { get; init; } = ClusterWish.Any;
+
+    /// <summary>Where a moment cannot be reached, the nearest one before it will do (against F2): <see cref="PointInTime.LeftOut"/> tells.</summary>
+    public bool AcceptsLess { get; init; }
+
+    /// <summary>Tells which times have not come yet.</summary>
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    private string Shelf => isShelf ? path : BackupPath.Parent(path);
+
+    /// <summary>Throws <see cref="BackupException"/> when the moment cannot be reached.</summary>
+    /// <param name="wish">Null: that of the backup, or of the newest one.</param>
+    public PointInTime Find(RecoveryTarget? wish)
+    {
+        if (wish?.Time > Time.GetUtcNow())
+        {
+            throw new BackupException($"{wish} has not come yet, it is {RecoveryTarget.Format(Time.GetUtcNow())}");
+        }
+
+        BackupManifest? given = isShelf ? null : ReadManifest();
+        shelved = BackupShelf.List(files, Shelf, passesOver: true);
+        if (given is not null)
+        {
+            return FindBehind(given, wish);
+        }
+
+        if (!shelved.Any(backup => backup.Manifest is not null))
+        {
+            throw new BackupException(shelved.Count == 0 ? BackupSource.WhyNone(files, path)! : $"no backup in {path} is whole:{string.Concat(shelved.Select(backup => $"\n  {backup.Name}: {backup.Problem}"))}");
+        }
+
+        var clusters = ShelfClusters.Read(files, path, shelved, archives);
+        BackedCluster[] line = [.. clusters.LineOf(clusters.Choose(Whose))];
+        Lazy<ArchiveIndex>[] logs = [.. line.Select(cluster => new Lazy<ArchiveIndex>(() => Archive(cluster.Uuid)))];
+        PointInTime found = Find(clusters, line, logs, MemberOf(line, logs, wish), wish);
+        return wish != RecoveryTarget.Newest ? found : found with { Remarks = [.. found.Remarks, .. Later(clusters, line[0].Uuid, found)] };
+    }
+
+    /// <summary>Others that go on from a cluster, and have newer moments.</summary>
+    private static IEnumerable<string> Later(ShelfClusters clusters, Guid cluster, PointInTime found) =>
+        clusters.After(cluster).Where(other => other.Newest > found.Time).Select(other => $"another cluster goes on from this one, and has newer moments (--cluster {other.Uuid:D}): {other}");
+
+    /// <summary>The backup is given, and leads to moments of its own cluster alone.</summary>
+    private PointInTime FindBehind(BackupManifest manifest, RecoveryTarget? wish)
+    {
+        PointInTime found = Find([(path, manifest)], Archive(manifest.ClusterUuid), wish) ?? throw Unreachable(wish!, null, [(path, manifest)]);
+        if (wish != RecoveryTarget.Newest)
+        {
+            return found;
+        }
+
+        string[] later = [.. Later(ShelfClusters.Read(files, Shelf, shelved, archives), manifest.ClusterUuid, found)];
+        return Whose.Said is not null || Whose.Own == manifest.ClusterUuid ? found with { Remarks = [.. found.Remarks, .. later] } : found with { LeftOut = [.. found.LeftOut, .. later] };
+    }
+
+    /// <summary>F4. Index of the cluster in its line.</summary>
+    private static int MemberOf(BackedCluster[] line, Lazy<ArchiveIndex>[] logs, RecoveryTarget? wish)
+    {
+        int found = wish?.Time is { } time ? Array.FindIndex(line, cluster => cluster.Began is not { } began || began <= time)
+            : wish?.Name is { } name ? Math.Max(0, Array.FindIndex(logs, archive => archive.Value.Logs.Any(log => log.Point == name)))
+            : wish?.Position is { } lsn ? Array.FindIndex(line, cluster => cluster.Continues.Count == 0 || cluster.Continues[0].Lsn is not { } last || lsn > last)
+            : 0;
+        return found >= 0 ? found : line.Length - 1;
+    }
+
+    private PointInTime Find(ShelfClusters clusters, BackedCluster[] line, Lazy<ArchiveIndex>[] logs, int member, RecoveryTarget? wish)
+    {
+        (BackedCluster cluster, ArchiveIndex archive) = (line[member], logs[member].Value);
+        (string, BackupManifest)[] backups = [.. clusters.LeadingTo(cluster, archive).Select(backup => (Path.Combine(path, backup.Name), backup.Manifest!))];
+        if (Find(backups, archive, wish) is { } found)
+        {
+            return found;
+        }
+
+        RecoveryTarget target = wish ?? RecoveryTarget.Newest;
+        string problem = $"cluster {cluster.Uuid:D}{(cluster.Began is { } began ? $", which began at {RecoveryTarget.Format(began)}," : "")} has no backup that leads to its moments, up to {RecoveryTarget.Format(cluster.Newest)}";
+        if (member == line.Length - 1 || !(target == RecoveryTarget.Newest || AcceptsLess))
+        {
+            throw backups.Length == 0 ? new BackupException($"{target} cannot be reached, and nothing was touched: {problem}") : Unreachable(target, null, backups);
+        }
+        // what it began with is the last that is left of it
+        RecoveryTarget start = cluster.Continues[0].Lsn is { } last ? RecoveryTarget.AtLsn(last) : RecoveryTarget.Newest;
+        var before = new PointInTimeSearch(files, path, archives, progress, cancel) { Keys = Keys, Verifies = Verifies, Whose = new ClusterWish($"{line[member + 1].Uuid:D}"), AcceptsLess = true, Time = Time };
+        PointInTime left = before.Find(start);
+        return left with { LeftOut = [problem, .. left.LeftOut] };
+    }
+
+    /// <summary>Null when no backup begins early enough. Throws when none of those that do is whole, or the moment lies in a gap.</summary>
+    /// <param name="backups">Newest first.</param>
+    private PointInTime? Find(IReadOnlyList<(string Directory, BackupManifest Manifest)> backups, ArchiveIndex archive, RecoveryTarget? wish)
+    {
+        if (backups.Count == 0)
+        {
+            return null;
+        }
+
+        RecoveryTarget target = wish ?? RecoveryTarget.AtLsn(backups[0].Manifest.Lsn);
+        RecoveryTarget exact = target.Name is { } name ? Named(archive, name) : target;
+        var passed = new List<BackupManifest>();
+        foreach ((string directory, BackupManifest manifest) in backups.Where(backup => exact.MayBeginWith(backup.Manifest)))
+        {
+            if (!archive.Keeps(manifest.Place))
+            {
+                remarks.Add($"{directory}: it holds rows of term {manifest.Term} that no later primary kept");
+                continue;
+            }
+            if (!Verifies && BackupChain.Read(files, directory, Keys) is { Problem: null } chain)
+            {
+                return Follow(new PointInTime(directory, chain.Links[^1].Manifest, archive, manifest.Place, manifest.Moment, remarks), wish, exact, backups, passed);
+            }
+
+            BackupCheck check = BackupCheck.Run(files, directory, (done, total) => progress("verifying", done, total), cancel, replays: false, Keys);
+            if (check.Unread is not null)
+            {
+                throw new BackupException($"{check.Unread}; nothing was touched");
+            }
+
+            if (check.Damage.Count == 0)
+            {
+                return Follow(new PointInTime(directory, check.Manifest!, archive, manifest.Place, manifest.Moment, remarks), wish, exact, backups, passed);
+            }
+
+            remarks.AddRange(check.Damage.Select(finding => $"{directory}: {finding}"));
+            passed.Add(manifest);
+        }
+        return remarks.Count == 0 ? null : throw new BackupException($"no backup that leads to {target} is whole, and nothing was touched:\n  {string.Join("\n  ", remarks)}");
+    }
+
+    /// <summary>F3: what tells that there was more than was reached.</summary>
+    /// <param name="passed">Backups that are not whole.</param>
+    private IEnumerable<string> Missing(PointInTime found, bool wantsArchive, List<BackupManifest> passed)
+    {
+        (ArchiveIndex archive, long reached) = (found.Archive, found.Place.Lsn);
+        foreach (BackupManifest damaged in passed.Where(damaged => damaged.Lsn > reached))
+        {
+            yield return $"what backup {damaged.Name} holds, up to LSN {damaged.Lsn}: it is not whole";
+        }
+
+        foreach (ShelvedBackup unreadable in shelved.Where(backup => isShelf && backup is { Manifest: null, IsUnfinished: false } && IsNewer(backup.Name, found, wantsArchive)))
+        {
+            yield return $"what {unreadable.Name} holds, if it is of this cluster: {unreadable.Problem}";
+        }
+
+        if (!wantsArchive)
+        {
+            yield break;
+        }
+
+        if (archive.End > reached)
+        {
+            yield return $"what was committed behind LSN {reached} and up to LSN {archive.End}, {archive.End - reached} rows of the log: damaged, or missing in the archive; a backup from behind that would lead there";
+        }
+        else if (archive.DamageBehind(found.Place).Any())
+        {
+            yield return $"what was committed behind LSN {reached}: damaged in the archive";
+        }
+
+        if (archive.NotedEnd > Math.Max(reached, archive.End))
+        {
+            yield return $"what was committed behind LSN {reached} and up to LSN {archive.NotedEnd}: the archive had it, and has lost it";
+        }
+
+        foreach (string missing in archives.Where(root => !files.DirectoryExists(root)))
+        {
+            yield return $"whatever is in the archive {missing}: there is no such directory";
+        }
+
+        if (archive.ArchivedEnd is not { } end)
+        {
+            yield return $"whatever was committed behind LSN {reached}: {string.Join(" and ", archives)} {(archives.Count == 1 ? "has" : "have")} no log of cluster {found.Cluster:D}. Is it the right directory, and is it mounted?";
+        }
+        else if (end + 1 < found.Manifest.Lsn)
+        {
+            yield return $"whatever was committed behind LSN {reached}: the archive ends at LSN {end}, before the backup was made";
+        }
+    }
+
+    /// <summary>Names may run some seconds ahead of the clock.</summary>
+    private static bool IsNewer(string name, PointInTime found, bool isArchived) =>
+        isArchived ? BackupName.TimeOf(name) > found.Time + TimeSpan.FromMinutes(1) : string.CompareOrdinal(name, found.Manifest.Name) > 0;
+
+    /// <summary>Incremental backups hold pieces of the log, too.</summary>
+    private ArchiveIndex Archive(Guid cluster) => ArchiveIndex.Read(new UnsealedFiles(files, Keys), archives, cluster, runs: BackupShelf.Runs(shelved, Shelf, cluster).Where(IsVouchedFor));
+
+    /// <summary>Where signatures are asked for, an incremental backup's logs count only as the ones that were signed.</summary>
+    private bool IsVouchedFor(string backup)
+    {
+        if (Keys.Signers.Count == 0)
+        {
+            return true;
+        }
+
+        try
+        {
+            string? changed = BackupManifest.Read(files, backup, Keys).Files.Where(file => !files.FileExists(Path.Combine(backup, file.Name)) || BackupCheck.Sum(files, Path.Combine(backup, file.Name), static _ => { }, cancel).Sha256 != file.Sha256)
+                .Select(file => file.Name).FirstOrDefault();
+            return changed is null ? true : throw new InvalidDataException($"{changed}: its bytes are not those that were signed");
+        }
+        catch (InvalidDataException refused)
+        {
+            remarks.Add($"{backup}: {refused.Message}");
+            return false;
+        }
+    }
+
+    private BackupManifest ReadManifest()
+    {
+        try
+        {
+            return BackupManifest.Read(files, path);
+        }
+        catch (InvalidDataException damaged)
+        {
+            throw new BackupException($"{path} cannot be restored, and nothing was touched: {damaged.Message}");
+        }
+    }
+
+    private static RecoveryTarget Named(ArchiveIndex archive, string name)
+    {
+        ArchivedLog? point = archive.Logs.Where(log => log.Point == name && archive.LastOf(log) > log.StartLsn).MaxBy(log => log.StartLsn);
+        string[] known = [.. archive.Logs.Where(log => log.Point is not null).OrderByDescending(log => log.StartLsn).Select(log => $"\"{log.Point}\" ({RecoveryTarget.Format(log.Time)})").Distinct().Take(10)];
+        return point is not null
+            ? RecoveryTarget.AtLsn(point.StartLsn + 1)
+            : throw new BackupException($"the archive has no restore point \"{name}\"; {(known.Length == 0 ? "it has none at all" : $"the newest are {string.Join(", ", known)}")}");
+    }
+
+    /// <summary>Reads the log from a backup to the moment.</summary>
+    /// <param name="wish">As somebody has said it; null: the newest backup's own moment.</param>
+    /// <param name="target">The same, exactly.</param>
+    private PointInTime Follow(PointInTime found, RecoveryTarget? wish, RecoveryTarget target, IReadOnlyList<(string, BackupManifest)> backups, List<BackupManifest> passed)
+    {
+        (BackupManifest manifest, ArchiveIndex archive) = (found.Manifest, found.Archive);
+        if (manifest.Term is null && wish is null && passed.Count == 0)
+        {
+            return found;
+        }
+
+        if (manifest.Term is null)
+        {
+            throw new BackupException($"{found.Backup} was made by a version that did not archive: only its own moment, {RecoveryTarget.Format(manifest.Moment)}, can be restored, without --archive");
+        }
+
+        long end = archive.End;
+        using var cursor = new ArchiveCursor(new UnsealedFiles(files, Keys), archive, found.Place);
+        bool isReached = false;
+        while (cursor.MoveNext(out LogTransaction transaction))
+        {
+            cancel.ThrowIfCancellationRequested();
+            isReached = target.Excludes(cursor.Place.Lsn, cursor.Time!.Value);
+            if (isReached)
+            {
+                break;
+            }
+
+            if (manifest.OtherReplicasets.Count > 0 || SpreadsBeyond(manifest.Replicaset, transaction))
+            {
+                string spread = $"from LSN {transaction.Rows[0].Header.Lsn} ({RecoveryTarget.Format(cursor.Time.Value)}) on tables are spread over several replicasets, and the archive has the home's log alone: from there on each backup is a moment of its own, which is restored without --archive";
+                return AcceptsLess ? found with { LeftOut = [spread] } : throw new BackupException($"{target} cannot be reached: {spread}. {Nearest(found, target, backups)}");
+            }
+            found = found with { Place = cursor.Place, Time = cursor.Time.Value };
+            progress("reading the archive", (found.Place.Lsn - manifest.Lsn) * 100 / Math.Max(1, end - manifest.Lsn), 100);
+        }
+        remarks.AddRange(archive.Damage);
+        if (wish is null || wish == RecoveryTarget.Newest)
+        {
+            return found with { LeftOut = [.. Missing(found, wish is not null, passed)] };
+        }
+
+        if (!isReached && end > found.Place.Lsn)
+        {
+            remarks.Add($"GAP: the archive goes on up to LSN {end}, but lacks what follows LSN {found.Place.Lsn}: a backup from behind the gap would lead there");
+        }
+
+        if (isReached || target.IsReachedAt(found.Place.Lsn) || (end <= found.Place.Lsn && (target.Time <= found.Time || target.Time <= archive.CompleteUntil)))
+        {
+            return found;
+        }
+
+        return AcceptsLess ? found with { LeftOut = [$"whatever was committed between LSN {found.Place.Lsn} and {target}"] } : throw Unreachable(target, found, backups);
+    }
+
+    private static bool SpreadsBeyond(string home, in LogTransaction transaction)
+    {
+        foreach (ref readonly LogRow row in transaction.Rows)
+        {
+            if (SchemaKeys.SpreadsBeyond(home, row.Body.SpaceId, transaction.Block.Bytes(row.Body.Tuple)))
+            {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private BackupException Unreachable(RecoveryTarget target, PointInTime? before, IReadOnlyList<(string, BackupManifest)> backups)
+    {
+        string advice = archives.Count == 0 ? ". Without --archive only incremental backups lead to moments between backups" : "";
+        IEnumerable<string> findings = [.. archives.Where(root => !files.DirectoryExists(root)).Select(root => $"the archive {root}: there is no such directory"), .. remarks];
+        return new BackupException($"{target} cannot be reached, and nothing was touched. {Nearest(before, target, backups)}{advice}{string.Concat(findings.Select(finding => $"\n  {finding}"))}");
+    }
+
+    /// <summary>F2: where the log ends behind the backup before, and the first backup behind the moment.</summary>
+    private static string Nearest(PointInTime? before, RecoveryTarget target, IReadOnlyList<(string Directory, BackupManifest Manifest)> backups)
+    {
+        (string Directory, BackupManifest Manifest) after = backups.LastOrDefault(backup => !target.MayBeginWith(backup.Manifest));
+        string earlier = before is null ? "No backup is older" : $"The nearest moment before it is {RecoveryTarget.Format(before.Time)}, LSN {before.Place.Lsn}";
+        string later = after.Directory is null
+            ? "what was committed after that is in no archive, and without a moment that one is restored"
+            : $"the nearest after it is {RecoveryTarget.Format(after.Manifest.Moment)}, LSN {after.Manifest.Lsn}: backup {after.Manifest.Name}";
+        return $"{earlier}; {later}";
+    }
+}

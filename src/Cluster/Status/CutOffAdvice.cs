@@ -1,0 +1,35 @@
+using System.Globalization;
+
+namespace Picodata.Cluster;
+
+/// <summary>
+/// What a person has to hear before anything else when only a minority answers: the silent ones may be well, and this side may be the one that is cut off. Whoever gives up rows then gives up
+/// what the others have acknowledged since. Pure.
+/// </summary>
+public static class CutOffAdvice
+{
+    /// <summary>Others that are named; there may be thousands.</summary>
+    private const int Shown = 3;
+
+    /// <param name="here">Who answers.</param>
+    /// <param name="silent">iproto addresses of those that do not.</param>
+    /// <param name="voteless">Names of instances that answer, and have lost their votes.</param>
+    public static string Text(string here, IReadOnlyCollection<string> silent, IReadOnlyCollection<string> voteless)
+    {
+        string lost = voteless.Count == 0 ? "" : $" {string.Join(", ", voteless)} cannot vote: the directory was put back from a copy, or has lost files. With a majority of the others it gets a new vote by itself.\n";
+        if (silent.Count == 0)
+        {
+            return lost;
+        }
+
+        string named = string.Join(", ", silent.Take(Shown)) + (silent.Count > Shown ? string.Create(CultureInfo.InvariantCulture, $" and {silent.Count - Shown} more") : "");
+        return lost + string.Create(CultureInfo.InvariantCulture, $" THE FAULT MAY BE ON THIS SIDE. {here} does not reach {named}: these may be gone, or {here} may be cut off from them, and they go on without it.\n")
+            + string.Create(CultureInfo.InvariantCulture, $" Ask one of them from another machine: picodata status --peer {silent.FirstOrDefault()}\n")
+            + " If it answers there, mend the network here: then everything goes on by itself, and nothing is lost. If it does not, start what has stopped.\n";
+    }
+
+    /// <summary>For the case that too few votes are left for good.</summary>
+    /// <param name="address">iproto address of who answers.</param>
+    /// <param name="isSilent">Some do not answer, and may come back.</param>
+    public static string LastResort(string address, bool isSilent) => $" {(isSilent ? "Only when they are gone for good" : "What is left, and how to go on with it")}: picodata recover --plan --peer {address}\n\n";
+}

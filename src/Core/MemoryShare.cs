@@ -1,0 +1,62 @@
+namespace Picodata.Core;
+
+/// <summary>
+/// Memory that work for clients takes, counted before it is allocated: a session's share within its user's, and that within the instance's. What is refused in one is not counted in the others. Thread-safe.
+/// </summary>
+/// <param name="whose">For the error: "this session".</param>
+/// <param name="limit">Bytes; 0: any number.</param>
+/// <param name="above">The share that this one is a part of; null for the instance's.</param>
+public sealed class MemoryShare(string whose, long limit, MemoryShare? above = null)
+{
+    private long used;
+
+    /// <summary>For who is not limited, and not counted.</summary>
+    public static MemoryShare Free { get; } = new("", 0);
+
+    /// <summary>Bytes now held.</summary>
+    public long Used => Volatile.Read(ref used);
+
+    /// <summary>Bytes; 0: any number.</summary>
+    public long Limit => limit;
+
+    /// <summary>Throws 53200, and counts nothing, when this share or one above has no room for so many bytes.</summary>
+    public void Take(long bytes)
+    {
+        if (Refusal(bytes) is { } full)
+        {
+            throw new DbException(
+                SqlStates.OutOfMemory, $"out of memory: statements, messages and results of {full.Whose} would take more than {full.Limit >> 20} MB",
+                hint: "send less at once, COPY for many rows; or give the instance more: instance.client_memory");
+        }
+    }
+
+    /// <summary>What was taken is free again.</summary>
+    public void GiveBack(long bytes)
+    {
+        for (MemoryShare? share = this; share is not null && share != Free; share = share.Above)
+        {
+            Interlocked.Add(ref share.used, -bytes);
+        }
+    }
+
+    private string Whose => whose;
+
+    private MemoryShare? Above => above;
+
+    /// <summary>Takes the bytes; else the share that is full.</summary>
+    private MemoryShare? Refusal(long bytes)
+    {
+        if (this == Free)
+        {
+            return null;
+        }
+
+        MemoryShare? full = Interlocked.Add(ref used, bytes) > limit && limit > 0 ? this : above?.Refusal(bytes);
+        if (full is not null)
+        {
+            Interlocked.Add(ref used, -bytes);
+        }
+
+        return full;
+    }
+}

@@ -1,0 +1,271 @@
+using System.Security.Cryptography;
+using Microsoft.Extensions.Logging;
+using Picodata.Backup;
+using Picodata.Core;
+using Picodata.Sharding;
+using Picodata.Sql;
+using Picodata.Sql.SystemViews;
+using Picodata.Storage;
+
+namespace Picodata.Server;
+
+/// <summary><c>BACKUP</c> (docs/internals/backup.md): on the home's primary, which has the rows of spread tables sent by their owners. Owns what is known of a backup that is being made.</summary>
+internal sealed class BackupMaker(InstanceContext here, Membership member, InstanceRows rows, BackupConfigurations configurations)
+{
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
+
+    private int isMakingBackup;
+
+    private volatile BackupWork? backupWork;
+    private volatile bool isUnasked;
+
+    /// <summary>A backup is being made that nobody has asked for: who asks for one waits for its end, for he cannot know of it.</summary>
+    public bool IsUnasked
+    {
+        get => isUnasked;
+        set => isUnasked = value;
+    }
+
+    /// <summary>Gives a parameter of the cluster; null while it is not known.</summary>
+    public required Func<string, Datum?> Parameter { get; init; }
+
+    /// <summary>A backup whose rows are being written.</summary>
+    private sealed record BackupWork(string Name, string Directory, DateTimeOffset Begun, long Started, DatabaseImage Image, long Bytes);
+
+    /// <summary>Makes one, and tells log and audit log of it.</summary>
+    public async ValueTask<BackupAnswer> MakeAsync(Coordinator coordinator, BackupWish wish, CancellationToken cancel)
+    {
+        string where = wish.Root ?? here.Config.BackupDir;
+        here.Log.LogInformation("backup begins in {Root}", where);
+        try
+        {
+            // only admin may
+            (string, string)[] about = [("directory", where), ("instance_name", member.Self.Name), ("incremental", wish.IsIncremental ? "asked for" : "no")];
+            return await AuditedWork.RunAsync(here.Audit, "backup", InstanceAudit.Admin, about, async () => await MakeOnlyAsync(coordinator, wish, cancel), made => [("backup", made.Name)]);
+        }
+        catch (Exception failed) when (failed is DbException or OperationCanceledException or PeerException)
+        {
+            string reason = failed is OperationCanceledException ? "it was cancelled, its client has gone, or this instance is not primary any more" : failed.Message;
+            here.Log.LogError("backup FAILED in {Root}: {Reason}", where, reason);
+            throw;
+        }
+    }
+
+    private async ValueTask<BackupAnswer> MakeOnlyAsync(Coordinator coordinator, BackupWish wish, CancellationToken cancel)
+    {
+        string root = PlaceOf(wish.Root);
+        while (Interlocked.Exchange(ref isMakingBackup, 1) != 0)
+        {
+            if (!IsUnasked)
+            {
+                throw new DbException(SqlStates.ObjectInUse, "Backup is already in progress");
+            }
+
+            await Task.Delay(LookInterval, here.Time, cancel);
+        }
+
+        try
+        {
+            var remarks = new List<string>();
+            string? name = null;
+            while (name is null)
+            {
+                remarks.Clear();
+                name = await TryWriteBackupAsync(coordinator, root, wish, remarks, cancel);
+            }
+
+            remarks.ForEach(remark => here.Log.LogWarning("backup {Name}: {Remark}", name, remark));
+            return new BackupAnswer(name, BackupPath.IsInBucket(root) ? root : $"{root} on the machine of instance {member.Self.Name}", remarks);
+        }
+        catch (DiskFullException full)
+        {
+            throw new DbException(SqlStates.DiskFull, $"there is no room for a backup in {root}: {full.Message}", hint: "nothing is left of it, and the data are as they were", cause: full);
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            throw new DbException(SqlStates.IoError, $"no backup could be written to {root}: {failed.Message}", hint: "the data are as they were; what may be left of the backup goes with the next one", cause: failed);
+        }
+        finally
+        {
+            Volatile.Write(ref isMakingBackup, 0);
+        }
+    }
+
+    /// <summary>Where a backup is to stand.</summary>
+    /// <param name="said">Null: nothing was.</param>
+    private string PlaceOf(string? said)
+    {
+        try
+        {
+            return said is null ? here.Config.BackupDir : BackupPath.Full(said);
+        }
+        catch (BackupException unfit)
+        {
+            throw new DbException(SqlStates.InvalidParameterValue, unfit.Message, cause: unfit);
+        }
+    }
+
+    /// <summary>Null when another cluster, which has the same shelf, has taken the name in this moment.</summary>
+    private async Task<string?> TryWriteBackupAsync(Coordinator coordinator, string root, BackupWish wish, List<string> remarks, CancellationToken cancel)
+    {
+        try
+        {
+            return await WriteBackupAsync(coordinator, root, wish, remarks, cancel);
+        }
+        catch (BackupNameTakenException taken)
+        {
+            here.Log.LogInformation("the backup gets another name: {Reason}", taken.Message);
+            return null;
+        }
+    }
+
+    /// <summary>A second that nobody has taken for a name: others may have the same shelf, and the same schedule.</summary>
+    private async Task<long> TakeSecondAsync(Database database, string root, CancellationToken cancel)
+    {
+        while (true)
+        {
+            (long second, long number) = database.TakeBackupSecond(here.Time.GetUtcNow().ToUnixTimeSeconds());
+            await database.WaitDurableAsync(number, cancel);
+            if (!await Task.Run(() => here.Config.Buckets.Files(cancel).DirectoryExists(Path.Combine(root, BackupName.Of(second))), cancel))
+            {
+                return second;
+            }
+        }
+    }
+
+    private async Task<string> WriteBackupAsync(Coordinator coordinator, string root, BackupWish wish, List<string> remarks, CancellationToken cancel)
+    {
+        Database database = rows.Data!.Database;
+        long second = await TakeSecondAsync(database, root, cancel);
+        string program = await Task.Run(() => ProgramFiles.Sha256, cancel);
+        IReadOnlyList<InstanceConfiguration> configured = await configurations.AskAllAsync(cancel);
+        using ClusterCut cut = await coordinator.CutAsync(cancel);
+        DatabaseImage image = cut.Image;
+        IReadOnlyList<Storage.ReignRow> reigns = database.Reigns();
+        Storage.ReignRow reign = reigns.LastOrDefault(reign => reign.StartLsn <= image.Lsn);
+        var about = new BackupManifest
+        {
+            Name = BackupName.Of(second),
+            Version = ProgramVersion.Text,
+            ProgramSha256 = program,
+            Moment = here.Time.GetUtcNow(),
+            ClusterName = member.Identity.ClusterName,
+            ClusterUuid = member.Identity.ClusterUuid,
+            Instance = member.Self.Name,
+            Replicaset = member.Self.ReplicasetName,
+            OtherReplicasets = [.. cut.Owners.Order(StringComparer.Ordinal)],
+            Term = reign.Term,
+            TermStart = reign.StartLsn,
+        };
+        backupWork = new BackupWork(about.Name, root, about.Moment, here.Time.GetTimestamp(), image, BytesOfRows(database));
+        await database.WaitDurableAsync(image.Number, cancel);
+        var order = new BackupOrder(root, about, database.InstanceUuid, configured) { Folders = ProgramFiles.ToBackUp(wish.WithProgram, here.Config.ShareDir) };
+        var origin = new ArchiveOrigin(member.Identity.ClusterUuid, database.InstanceUuid, reign.Term, database.LogComponent, reigns);
+        BackupManifest made = await Task.Run(() => WriteBackup(order, wish.IsIncremental ? origin : null, image, remarks, cancel), cancel);
+        here.Log.LogInformation(
+            "backup {Name} is complete in {Root}: {Rows} rows up to LSN {Lsn}, {Bytes} bytes{Parent}",
+            made.Name, root, made.Rows, made.Lsn, made.Bytes, made.Parent is { } parent ? $", and continues {parent.Name}" : "");
+        KeepLogForNext(database, made.Lsn, wish.IsIncremental);
+        await Task.Run(() => LookAtRetention(root, remarks), cancel);
+        return made.Name;
+    }
+
+    /// <summary>Who sets backup_keep expects that it rules all backups, and it rules behind scheduled ones.</summary>
+    private void LookAtRetention(string root, List<string> remarks)
+    {
+        if (Parameter("backup_keep") is not { AsInt: > 0 and var keep } || Parameter("backup_schedule") is not { AsText.Length: 0 })
+        {
+            return;
+        }
+
+        int found = BackupShelf.List(here.Reachable, root, passesOver: true).Count(backup => backup.Manifest?.ClusterUuid == member.Identity.ClusterUuid);
+        if (found > keep)
+        {
+            remarks.Add($"{found} backups are kept, although backup_keep is {keep}: that is applied behind those of backup_schedule only. This removes older ones: picodata backup prune {root} --keep {keep} --cluster {member.Identity.ClusterUuid:D}");
+        }
+    }
+
+    /// <summary>What somebody who asks for an incremental backup wants is a backup: where there cannot be one, it is a full one, and says why.</summary>
+    /// <param name="origin">The log that an incremental one holds; null when a full one was asked for.</param>
+    private BackupManifest WriteBackup(BackupOrder order, ArchiveOrigin? origin, DatabaseImage image, List<string> remarks, CancellationToken cancel)
+    {
+        using ECDsa? signer = BackupKeyFiles.Read(here.Config.BackupSigningKey, BackupKeys.ReadSigner);
+        IFileSystem reachable = here.Config.Buckets.Files(cancel);
+        var writer = new BackupWriter(reachable, here.Chance.NextUuid) { Signer = signer, Recipients = BackupKeyFiles.Read(here.Config.BackupEncryptionKey, BackupKeys.ReadRecipients) ?? [], Pace = rows.Data!.Database.PaceWork(cancel) };
+        LookAtProtection(reachable, writer, order.Root, remarks);
+        if (origin is null)
+        {
+            return writer.Write(order, image, cancel);
+        }
+
+        string whyFull;
+        try
+        {
+            if (FindParent(reachable, order, origin, new BackupKeys { Signers = signer is null ? [] : [signer] }, out whyFull) is { } parent)
+            {
+                return writer.Write(order, new LogSince(parent, origin, rows.Data!.Database.OpenCatchUp), image, cancel);
+            }
+        }
+        catch (LogGoneException gone)
+        {
+            whyFull = gone.Message;
+        }
+
+        remarks.Add($"this is a full backup, not an incremental one: {whyFull}");
+        return writer.Write(order, image, cancel);
+    }
+
+    /// <summary>Every instance of the first tier may become the home's primary one day, and then makes backups with its own configuration.</summary>
+    private void LookAtProtection(IFileSystem reachable, BackupWriter writer, string root, List<string> remarks)
+    {
+        if (BackupShelf.Newest(reachable, root, member.Identity.ClusterUuid) is not var (directory, before))
+        {
+            return;
+        }
+
+        if (before.Encryption is not null && writer.Recipients.Count == 0)
+        {
+            remarks.Add($"this backup is NOT ENCRYPTED, and {before.Name} was: instance {member.Self.Name} has no backup_encryption_key");
+        }
+
+        if (writer.Signer is null && reachable.FileExists(Path.Combine(directory, BackupManifest.SignatureName)))
+        {
+            remarks.Add($"this backup is not signed, and {before.Name} was: instance {member.Self.Name} has no backup_signing_key");
+        }
+    }
+
+    private BackupLink? FindParent(IFileSystem reachable, BackupOrder order, ArchiveOrigin origin, BackupKeys keys, out string whyFull)
+    {
+        whyFull = "tables have rows in several replicasets, and the home's log has not all of their changes";
+        return order.About.OtherReplicasets.Count > 0 ? null : LogSince.FindParent(reachable, order.Root, origin.Cluster, origin.Reigns, keys, out whyFull);
+    }
+
+    /// <summary>The backup is made, whatever becomes of this: without it the next one may have to be full.</summary>
+    private void KeepLogForNext(Database database, long lsn, bool isIncremental)
+    {
+        try
+        {
+            database.KeepLogForBackups(lsn, isIncremental);
+        }
+        catch (DbException refused)
+        {
+            here.Log.LogInformation("the log behind the backup is not kept for the next one: {Reason}", refused.Message);
+        }
+    }
+
+    /// <summary>How far the present one is; null when none is being made.</summary>
+    public BackupProgress? TellProgress()
+    {
+        if (Volatile.Read(ref isMakingBackup) == 0 || backupWork is not { } work)
+        {
+            return null;
+        }
+
+        long done = work.Image.PassedBytes, total = Math.Max(done, work.Bytes);
+        double? left = done == 0 ? null : here.Time.GetElapsedTime(work.Started).TotalSeconds * (total - done) / done;
+        return new BackupProgress(work.Name, work.Directory, work.Begun, done, total, left is { } seconds ? Math.Round(seconds, 1) : null);
+    }
+
+    /// <summary>Bytes of the rows that a backup would hold.</summary>
+    public static long BytesOfRows(Database database) => database.Schema.Spaces.Where(space => space is { IsLocal: false, IsTemporary: false, IsView: false }).Sum(space => database.Statistics(space.Id).RowBytes);
+}

@@ -1,0 +1,144 @@
+using Microsoft.Extensions.Logging;
+using Picodata.Core;
+
+namespace Picodata.Server;
+
+/// <summary>What <c>ALTER SYSTEM</c> says of scheduled backups.</summary>
+/// <param name="Slots">When to make one, in UTC; null: never.</param>
+/// <param name="Keep">How many stay; 0: all.</param>
+internal sealed record BackupPolicy(BackupSlots? Slots, long Keep, bool TestsRestore)
+{
+    /// <summary>There must be one backup at least, although there is no schedule: the cluster goes on from another one, and nothing leads to what is archived of it.</summary>
+    public bool WantsFirst { get; init; }
+}
+
+/// <summary>What a schedule has done for it. All may throw what their disks and processes throw.</summary>
+internal interface IScheduledBackups
+{
+    /// <summary>When the whole backups of this cluster were begun.</summary>
+    Task<IReadOnlyList<DateTimeOffset>> FindAsync(CancellationToken cancel);
+
+    /// <summary>Makes one; gives its directory, or null when somebody else is making one now.</summary>
+    Task<string?> MakeAsync(CancellationToken cancel);
+
+    /// <summary>Reads it again from the disk, and restores it on trial where that is wanted.</summary>
+    Task ProveAsync(string directory, bool restores, CancellationToken cancel);
+
+    /// <summary>Removes all but the newest ones.</summary>
+    Task PruneAsync(long keep, CancellationToken cancel);
+
+    /// <summary>For the audit log.</summary>
+    void Tell(AuditEvent what);
+}
+
+/// <summary>
+/// Makes backups by the clock (docs/internals/backup.md). Asked every second by the instance that is the home's primary. Used by one thread; what it tells is for any.
+///
+/// V1 A slot is done when a whole backup was begun at it or later. So what a failover, a halt or a failure has missed is made up, and once for however many slots, by whoever is primary then.
+/// V2 A backup that could not be proved does not count, and no older one is removed for it.
+/// V4 A backup that is dated in the future, because a clock was wrong, is told and does not count: else nothing would be made until then.
+/// V3 A failure is an error in the log and counted, and tried again after a pause, until it is done or the next slot has come.
+/// </summary>
+internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, ILogger log)
+{
+    public static readonly TimeSpan Pause = TimeSpan.FromMinutes(5);
+
+    /// <summary>Clocks of machines differ.</summary>
+    private static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(1);
+
+    private DateTimeOffset notBefore;
+    private bool isKnown;
+    private long newest, failures, due;
+
+    /// <summary>Since the start of this instance.</summary>
+    public long Failures => Volatile.Read(ref failures);
+
+    /// <summary>How late the backup is that is due; zero when none is.</summary>
+    public TimeSpan Overdue => Volatile.Read(ref due) is > 0 and var ticks && ticks < time.GetUtcNow().UtcTicks ? new TimeSpan(time.GetUtcNow().UtcTicks - ticks) : TimeSpan.Zero;
+
+    /// <summary>For ALTER SYSTEM: 22023 for a schedule that cannot be read, or that never comes.</summary>
+    public static void Check(string parameter, Datum value)
+    {
+        if (parameter == "backup_schedule" && value.Kind == DatumKind.Text && value.AsText.Length > 0 && BackupSlots.Parse(value.AsText)?.After(DateTimeOffset.UtcNow) is null)
+        {
+            throw new DbException(SqlStates.InvalidParameterValue, $"'{value.AsText}' is no schedule", hint: "write it as cron does, in UTC: '30 2 * * *' is half past two every night, '0 */6 * * *' every six hours, '' never");
+        }
+    }
+
+    /// <summary>Somebody else has to care: what is known of the shelf will be old.</summary>
+    public void Forget()
+    {
+        isKnown = false;
+        notBefore = default;
+        Volatile.Write(ref due, 0);
+    }
+
+    /// <summary>Makes the backup that is due, if one is, and it is time to try.</summary>
+    public async Task LookAsync(BackupPolicy policy, CancellationToken cancel)
+    {
+        DateTimeOffset now = time.GetUtcNow();
+        if (policy is { Slots: null, WantsFirst: false })
+        {
+            Forget();
+            return;
+        }
+
+        if (now < notBefore)
+        {
+            return;
+        }
+
+        try
+        {
+            if (!isKnown || newest > now.UtcTicks)
+            {
+                newest = NewestOf(await work.FindAsync(cancel), now);
+                isKnown = true;
+            }
+
+            DateTimeOffset? next = newest == 0 ? now : policy.Slots?.After(new DateTimeOffset(newest, TimeSpan.Zero));
+            Volatile.Write(ref due, next?.UtcTicks ?? 0);
+            if (next <= now)
+            {
+                await MakeAsync(policy, now, cancel);
+            }
+        }
+        catch (Exception failed) when (!cancel.IsCancellationRequested)
+        {
+            // the root of the schedule: whatever it was, it is told, counted and tried again
+            Interlocked.Increment(ref failures);
+            notBefore = time.GetUtcNow() + Pause;
+            work.Tell(new AuditEvent("scheduled_backup_failed", AuditSeverity.High, "admin", "the scheduled backup FAILED") { Fields = [("error", failed.Message)] });
+            log.LogError("the scheduled backup FAILED, and will be tried again in {Minutes} minutes: {Reason}", Pause.TotalMinutes, failed.Message);
+        }
+    }
+
+    /// <summary>V4.</summary>
+    private long NewestOf(IReadOnlyList<DateTimeOffset> backups, DateTimeOffset now)
+    {
+        if (backups.Any(backup => backup > now + Tolerance))
+        {
+            log.LogWarning("a backup is dated {Future:u}, and it is {Now:u}: the clock of the machine that made it was wrong, or this one's is; the schedule goes by the others", backups.Max(), now);
+        }
+
+        return backups.Where(backup => backup <= now + Tolerance).Select(backup => Math.Min(backup.UtcTicks, now.UtcTicks)).DefaultIfEmpty(0).Max();
+    }
+
+    private async Task MakeAsync(BackupPolicy policy, DateTimeOffset begun, CancellationToken cancel)
+    {
+        if (await work.MakeAsync(cancel) is not { } directory)
+        {
+            return; // looks again when that one is done
+        }
+
+        await work.ProveAsync(directory, policy.TestsRestore, cancel);
+        newest = begun.UtcTicks;
+        Volatile.Write(ref due, 0);
+        if (policy.Keep > 0)
+        {
+            await work.PruneAsync(policy.Keep, cancel);
+        }
+
+        work.Tell(new AuditEvent("scheduled_backup_finished", AuditSeverity.Medium, "admin", "the scheduled backup was made and proved") { Fields = [("backup", directory)] });
+    }
+}

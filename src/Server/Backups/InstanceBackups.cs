@@ -1,0 +1,54 @@
+using Picodata.Sharding;
+using Picodata.Sql;
+
+namespace Picodata.Server;
+
+/// <summary>All that an instance has to do with backups: made when a session asks, made by the clock, told of in tables, and the archive of the log.</summary>
+internal sealed class InstanceBackups
+{
+    private readonly InstanceContext here;
+    private readonly BackupConfigurations configurations;
+    private readonly BackupMaker maker;
+    private readonly BackupShelfView shelf;
+
+    public InstanceBackups(InstanceContext here, Membership member, InstanceRows rows, SqlInRole sql, InstanceSessions sessions)
+    {
+        this.here = here;
+        configurations = new BackupConfigurations(here, member);
+        maker = new BackupMaker(here, member, rows, configurations) { Parameter = name => sql.IsOpen ? sql.Parameter(name) : null };
+        shelf = new BackupShelfView(here);
+        Missing = new MissingBackup(here, member, rows);
+        Schedule = new ScheduledBackups(here, member, sql, sessions, new TrialRestore(here, member, rows)) { Maker = maker, Missing = Missing };
+        Archive = new LogArchive(here, member, rows);
+    }
+
+    public ScheduledBackups Schedule { get; }
+
+    public MissingBackup Missing { get; }
+
+    public LogArchive Archive { get; }
+
+    /// <summary>What peers may ask.</summary>
+    public void Serve()
+    {
+        here.Services.Add(BackupConfigurations.Procedure, (_, _) => new(configurations.Tell()));
+        here.Services.Add(MissingBackup.Procedure, (_, cancel) => Missing.TellAsync(cancel));
+    }
+
+    /// <summary>What sessions can say and see of backups.</summary>
+    /// <param name="coordinator">Null where no backups are made.</param>
+    public SqlEngineOptions Offer(SqlEngineOptions options, Coordinator? coordinator) => options with
+    {
+        MakeBackup = coordinator is null ? null : (wish, limit) => maker.MakeAsync(coordinator, wish, limit),
+        BackupProgress = maker.TellProgress,
+        Backups = shelf.List,
+        CheckParameter = BackupSchedule.Check,
+        RecoveryWindow = here.Config.ArchiveDir is null ? null : Archive.TellWindow,
+    };
+
+    public void Measure(Gauges gauges)
+    {
+        Archive.Measure(gauges);
+        Schedule.Measure(gauges);
+    }
+}

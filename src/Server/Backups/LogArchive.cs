@@ -1,0 +1,169 @@
+using Microsoft.Extensions.Logging;
+using Picodata.Backup;
+using Picodata.Core;
+using Picodata.Replication;
+using Picodata.Sharding;
+using Picodata.Sql.SystemViews;
+using Picodata.Storage;
+
+namespace Picodata.Server;
+
+/// <summary>The archive of the log (docs/internals/backup.md): written by the home's primary, whoever that is.</summary>
+internal sealed class LogArchive(InstanceContext here, Membership member, InstanceRows rows)
+{
+    private static readonly TimeSpan LastShipment = TimeSpan.FromSeconds(2);
+
+    private readonly CancellationTokenSource archiveEnds = new();
+
+    private LogArchiver? archiver;
+
+    private Task archiving = Task.CompletedTask;
+
+    public void Begin()
+    {
+        if (here.Config.ArchiveDir is { } root)
+        {
+            archiver = new LogArchiver(BackupPath.IsInBucket(root) ? here.Reachable : here.Files.Disk, root, here.Time, here.Loggers.CreateLogger("Archive")) { Seal = ReadArchiveSeal };
+            archiving = Task.Run(() => ArchiveAsync(archiver, archiveEnds.Token));
+        }
+    }
+
+    /// <summary>The keys of backups are those of the archive.</summary>
+    private ArchiveSeal? ReadArchiveSeal()
+    {
+        try
+        {
+            return here.Config.BackupSigningKey is null && here.Config.BackupEncryptionKey is null ? null
+                : new ArchiveSeal(BackupKeyFiles.Read(here.Config.BackupSigningKey, BackupKeys.ReadSigner), BackupKeyFiles.Read(here.Config.BackupEncryptionKey, BackupKeys.ReadRecipients) ?? []);
+        }
+        catch (DbException unusable)
+        {
+            throw new IOException(unusable.Message, unusable);
+        }
+    }
+
+    /// <summary>An archive leads nowhere without a backup. On the side: the disk with the backups may hang. A cluster that goes on from another one gets its first by itself (<see cref="BackupPolicy.WantsFirst"/>).</summary>
+    private void AdviseBackup(Database database)
+    {
+        try
+        {
+            if (FormerCluster.Of(database).Count == 0 && !BackupShelf.List(here.Reachable, here.Config.BackupDir).Any(backup => backup.Manifest?.ClusterUuid == member.Identity.ClusterUuid))
+            {
+                here.Log.LogWarning("the log is archived, but {Directory} has no backup of this cluster: if there is none elsewhere, nothing can be restored from the archive before you make one with BACKUP", here.Config.BackupDir);
+            }
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            here.Log.LogWarning("the backups in {Directory} cannot be listed: {Reason}", here.Config.BackupDir, unreadable.Message);
+        }
+    }
+
+    /// <summary>When no session writes any more: waits a moment for the rest to be archived.</summary>
+    public async Task EndAsync()
+    {
+        for (long begun = here.Time.GetTimestamp(); OwesArchive() && here.Time.GetElapsedTime(begun) < LastShipment;)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(10), here.Time);
+        }
+
+        await archiveEnds.CancelAsync();
+        await archiving;
+        archiveEnds.Dispose();
+    }
+
+    /// <summary>Also when the archiver does not know yet how far the archive reaches.</summary>
+    private bool OwesArchive() => archiver is { } target && member.IsHome && rows.Data is { Node: { Role: ReplicationRole.Primary } node } && (target.ArchivedLsn ?? -1) < node.CommitLsn;
+
+    private async Task ArchiveAsync(LogArchiver target, CancellationToken cancel)
+    {
+        while (!cancel.IsCancellationRequested)
+        {
+            Task next = here.Changes.Next;
+            if (member.IsHome && rows.Data is { Node.Role: ReplicationRole.Primary } path)
+            {
+                await ArchiveAsync(target, path, cancel);
+            }
+
+            await Task.WhenAny(next, Task.Delay(InstanceRows.RoleInterval, here.Time, cancel));
+        }
+    }
+
+    /// <summary>Until the term ends.</summary>
+    private async Task ArchiveAsync(LogArchiver target, DataPath path, CancellationToken cancel)
+    {
+        path.Database.PinLogForArchive(() => path.Node.Role == ReplicationRole.Primary ? target.ArchivedLsn ?? 0 : null);
+        _ = Task.Run(() => AdviseBackup(path.Database), cancel);
+        try
+        {
+            await path.Node.ReadCommittedAsync((committed, ended) => target.RunAsync(path.Database, committed, member.Identity.ClusterUuid, ended), cancel);
+        }
+        catch (Exception ended)
+        {
+            // the root of the archiving: whatever it was, the database goes on, and the archive from where it ends
+            bool isExpected = ended is OperationCanceledException or PeerException;
+            here.Log.Log(isExpected ? LogLevel.Debug : LogLevel.Error, ended, "archiving has ended for now");
+            await Task.WhenAny(Task.Delay(isExpected ? TimeSpan.Zero : TimeSpan.FromSeconds(10), here.Time, cancel));
+        }
+
+        await target.EndAsync();
+    }
+
+    public void Measure(Gauges gauges)
+    {
+        if (archiver is { } target && rows.Data is { Node.Role: ReplicationRole.Primary })
+        {
+            gauges.Set("pico_archive_lsn", "Everything up to this LSN is archived; 0 while that is not known", target.ArchivedLsn ?? 0);
+            gauges.Set("pico_archive_lag_seconds", "Age of the oldest commit that is not archived yet, at most", target.Exposure.TotalSeconds);
+            gauges.Set("pico_archive_gaps_total", "Parts of the log that could not be archived since the start: make a BACKUP behind each", target.Gaps);
+            gauges.Set("pico_archive_failures_total", "Failed attempts to write to the archive since the start", target.Failures);
+        }
+    }
+
+    private IReadOnlyList<RecoveryStretch> FindWindow(IFileSystem reachable, string root, Guid cluster)
+    {
+        var clusters = ShelfClusters.Read(reachable, here.Config.BackupDir, [root]);
+        return clusters.Find(cluster) is { } own
+            ? RecoveryWindow.Of(reachable, here.Config.BackupDir, [root], clusters, own)
+            : RecoveryWindow.Of(reachable, here.Config.BackupDir, [root], cluster);
+    }
+
+    /// <summary>Rows of <c>_pico_recovery_window</c>. Not from the archive's disk for longer than some seconds: it may hang.</summary>
+    public IReadOnlyList<RecoverySpan> TellWindow()
+    {
+        string root = here.Config.ArchiveDir!;
+        Guid cluster = member.Identity.ClusterUuid;
+        Task<IReadOnlyList<RecoveryStretch>> looking = Task.Run(() => FindWindow(here.Reachable, root, cluster));
+        try
+        {
+            if (!looking.Wait(BackupShelfView.Limit))
+            {
+                throw new DbException(SqlStates.IoError, $"the archive {root} does not answer");
+            }
+        }
+        catch (AggregateException failed) when (failed.InnerException is IOException or UnauthorizedAccessException)
+        {
+            throw new DbException(SqlStates.IoError, $"the archive {root} cannot be read: {failed.InnerException.Message}", cause: failed.InnerException);
+        }
+
+        List<RecoverySpan> spans = [.. looking.Result.Select(stretch => new RecoverySpan(
+            stretch.Backup is null ? "gap" : "reachable", stretch.FromLsn, stretch.ToLsn, stretch.From, stretch.To, stretch.Backup, stretch.Note.Length > 0 ? stretch.Note : null))];
+        if (rows.Data is { Node: { Role: ReplicationRole.Primary } node } path)
+        {
+            long? archived = archiver?.ArchivedLsn;
+            if (archived is null || archived < node.CommitLsn)
+            {
+                DateTimeOffset now = here.Time.GetUtcNow();
+                TimeSpan exposure = archiver?.Exposure ?? TimeSpan.Zero;
+                spans.Add(new RecoverySpan("pending", archived + 1, node.CommitLsn, now - exposure, now, null, $"not archived yet, for {exposure.TotalSeconds:F1} s"));
+            }
+
+            if (Coordinator.OwnersIn(path.Database, member.Self.ReplicasetName) is { Count: > 0 } others)
+            {
+                spans.Add(new RecoverySpan(
+                    "spread", null, null, null, null, null, $"tables have rows in {string.Join(", ", others.Order(StringComparer.Ordinal))}: moments since the first one has cannot be restored, backups can"));
+            }
+        }
+
+        return spans;
+    }
+}

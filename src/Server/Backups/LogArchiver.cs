@@ -1,0 +1,271 @@
+using Microsoft.Extensions.Logging;
+using Picodata.Backup;
+using Picodata.Core;
+using Picodata.Replication;
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Server;
+
+/// <summary>
+/// Ships the log of the home's primary into the archive while it is primary (docs/internals/backup.md).
+///
+/// Z1 Whatever the archive's disk does, also when it hangs, nothing of the database waits for it: it is touched only by tasks that hold nothing but their own buffers.
+/// Z2 After a failure it goes on from where the archive ends durably, as long as the database's logs reach back there.
+/// Z3 Where they do not, there is a gap: it is told in the log, counted, and seen in <c>_pico_recovery_window</c> until a backup comes behind it.
+/// Z4 An archive that holds rows of its own term, or a later one, that it has not written itself is of another history: it writes nothing there.
+/// One task at a time runs it; what it tells of itself may be read by all.
+/// </summary>
+internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider time, ILogger log)
+{
+    /// <summary>An exposure above this is told in the log.</summary>
+    private static readonly TimeSpan Alarm = TimeSpan.FromSeconds(5);
+
+    /// <summary>So often it notes that nothing was committed: each time costs a storage that counts its calls one.</summary>
+    private readonly TimeSpan idlePace = BackupPath.IsInBucket(root) ? TimeSpan.FromMinutes(1) : TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1), EndLimit = TimeSpan.FromSeconds(1);
+
+    private const int PieceBytes = 4 << 20;
+
+    /// <summary>Asked when a run begins; gives null where logs are archived in clear. Throws what the archive's disk throws when a key cannot be used: nothing is archived then.</summary>
+    public Func<ArchiveSeal?> Seal { get; init; } = static () => null;
+
+    /// <summary>Each time costs the disk a sync, and a storage that counts its calls several of them.</summary>
+    private readonly TimeSpan pace = TimeSpan.FromMilliseconds(BackupPath.IsInBucket(root) ? 500 : 150);
+
+    private IArchiveWriter? run;
+    private int begun;
+    private Task working = Task.CompletedTask;
+    private string problem = "it is being looked through";
+    private long archived = -1;
+    private long term;
+    private long owesSince;
+    private bool isAlarmed;
+    private bool hasWarned;
+
+    /// <summary>Everything up to here is archived; null while that is not known, and when this instance does not archive.</summary>
+    public long? ArchivedLsn => Volatile.Read(ref archived) is >= 0 and var lsn ? lsn : null;
+
+    /// <summary>How old the oldest commit is, at most, that is not archived; zero when all are.</summary>
+    public TimeSpan Exposure => Volatile.Read(ref owesSince) is > 0 and var since ? time.GetElapsedTime(since) : TimeSpan.Zero;
+
+    public long Gaps { get; private set; }
+
+    public long Failures { get; private set; }
+
+    /// <summary>Archives until the term ends. <see cref="EndAsync"/> must follow.</summary>
+    public async Task RunAsync(Database database, CommittedLog committed, Guid cluster, CancellationToken cancel)
+    {
+        Volatile.Write(ref owesSince, time.GetTimestamp());
+        var origin = new ArchiveOrigin(cluster, database.InstanceUuid, committed.Term, database.LogComponent, await committed.WaitReignsAsync(cancel)) { Continues = FormerCluster.Of(database) };
+        while (true)
+        {
+            try
+            {
+                if (ArchivedLsn is null)
+                {
+                    await FindPlaceAsync(database, origin, cancel);
+                }
+
+                await ShipAsync(database, committed, origin, cancel);
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or CorruptionException)
+            {
+                problem = failure.Message;
+                Failures++;
+                Abandon();
+                LookAtExposure();
+                await Task.Delay(RetryAfter, time, cancel);
+            }
+        }
+    }
+
+    /// <summary>This instance archives no more for now: the run is finished, if its disk lets it.</summary>
+    public async Task EndAsync()
+    {
+        IArchiveWriter? last = run;
+        run = null;
+        Volatile.Write(ref archived, -1);
+        Volatile.Write(ref owesSince, 0);
+        Task end = working.ContinueWith(
+            written =>
+            {
+                using (last)
+                {
+                    if (written.IsCompletedSuccessfully)
+                    {
+                        last?.Finish();
+                    }
+                }
+            }, TaskScheduler.Default);
+        try
+        {
+            await end.WaitAsync(EndLimit, time);
+        }
+        catch (Exception left) when (left is TimeoutException or IOException or UnauthorizedAccessException)
+        {
+            log.LogInformation("the archive's last log stays unfinished: {Reason}", left.Message);
+        }
+    }
+
+    private async Task FindPlaceAsync(Database database, ArchiveOrigin origin, CancellationToken cancel)
+    {
+        long oldest = database.OldestLogLsn() ?? database.SyncedLogLsn;
+        bool isNew = term != origin.Term;
+        (long place, long end, bool wasSealed) = await OnTargetAsync(
+            () =>
+            {
+                ArchiveIndex archive = ArchiveIndex.Read(files, [root], origin.Cluster, origin.Reigns, from: oldest);
+                return archive.Logs.FirstOrDefault(log => log.Term > origin.Term || (isNew && log.Term == origin.Term)) is { } later
+                    ? throw new IOException(
+                        $"{later.Path} is of term {later.Term}, and the present one is {origin.Term}: either there is a newer primary already, "
+                        + "or a disk image of this instance was put back; then name a new archive_dir, and make a BACKUP")
+                    : (archive.WhereToGoOn(oldest), archive.End, archive.Logs.Count > 0 && archive.Logs[^1].IsSealed && Seal() is null);
+            }, cancel);
+        term = origin.Term;
+        if (end > 0 && end < place)
+        {
+            TellGap(end, place);
+        }
+
+        if (wasSealed)
+        {
+            log.LogWarning("the archive {Root} is neither signed nor encrypted from LSN {Lsn} on, and was before: this instance has no backup_signing_key and no backup_encryption_key", root, place + 1);
+        }
+
+        Volatile.Write(ref archived, place);
+        log.LogInformation("archiving the log in {Root} from LSN {Lsn} on", root, place);
+    }
+
+    private async Task ShipAsync(Database database, CommittedLog committed, ArchiveOrigin origin, CancellationToken cancel)
+    {
+        string data = database.Options.Directory;
+        long noted = 0;
+        var rows = new MsgPackWriter();
+        while (true)
+        {
+            DateTimeOffset now = time.GetUtcNow();
+            long place = archived, looked = time.GetTimestamp(), commit = committed.CommitLsn;
+            if (commit > place && owesSince == 0)
+            {
+                Volatile.Write(ref owesSince, looked);
+            }
+
+            rows.Clear();
+            long? last = committed.Read(place, rows, PieceBytes);
+            if (last is null)
+            {
+                SkipGap(database, place);
+                continue;
+            }
+
+            if (last > place)
+            {
+                run ??= await OnTargetAsync(() => Begin(data, origin, place), cancel);
+                IArchiveWriter writing = run;
+                ReadOnlyMemory<byte> news = rows.WrittenMemory;
+                await OnTargetAsync(() => { writing.Append(news); return 0; }, cancel);
+                Volatile.Write(ref archived, last.Value);
+                problem = "it cannot keep up";
+                rows = rows.Length > PieceBytes * 4 ? new MsgPackWriter() : rows; // a huge transaction's buffer is not kept
+            }
+
+            if (last == place && run is { } idle && time.GetElapsedTime(noted) >= idlePace)
+            {
+                await OnTargetAsync(() => { idle.NoteIdle(now); return 0; }, cancel);
+                noted = looked;
+            }
+
+            if (last >= commit)
+            {
+                // what came after the look is owed since then
+                Volatile.Write(ref owesSince, committed.CommitLsn > last ? looked : 0);
+                LookAtExposure();
+                do
+                {
+                    await committed.WaitAsync(cancel);
+                }
+                while (time.GetElapsedTime(looked) < pace);
+            }
+        }
+    }
+
+    private IArchiveWriter Begin(string data, ArchiveOrigin origin, long place)
+    {
+        IArchiveWriter writer = BackupPath.IsInBucket(root) ? new BucketArchive(files, root, origin, place, begun++, seal: Seal()) : ArchiveRun.Begin(files, root, origin, place, seal: Seal());
+        if (!hasWarned && files.Identify(root).Device == files.Identify(data).Device)
+        {
+            hasWarned = true;
+            log.LogWarning("the archive {Root} is on the file system of the data: what takes the one takes the other", root);
+        }
+
+        return writer;
+    }
+
+    /// <summary>Z3. Throws when the log reaches back, and cannot be read all the same.</summary>
+    private void SkipGap(Database database, long place)
+    {
+        long oldest = database.OldestLogLsn() ?? database.SyncedLogLsn;
+        if (oldest <= place)
+        {
+            throw new IOException($"the log behind LSN {place} cannot be read at the moment");
+        }
+
+        TellGap(place, oldest);
+        Abandon();
+        Volatile.Write(ref archived, oldest);
+    }
+
+    private void TellGap(long from, long to)
+    {
+        Gaps++;
+        log.LogError(
+            "GAP in the archive {Root}: the log from LSN {From} to {To} was removed before it could be archived; make a BACKUP now: moments from here on can be restored from a later backup only", root, from + 1, to);
+    }
+
+    /// <summary>The next run begins where this one ended durably.</summary>
+    private void Abandon()
+    {
+        IArchiveWriter? failed = run;
+        run = null;
+        if (failed is not null)
+        {
+            Volatile.Write(ref archived, failed.Lsn);
+            _ = Task.Run(failed.Dispose);
+        }
+    }
+
+    /// <summary>Z1: who hangs there is left alone when the term ends.</summary>
+    private async Task<T> OnTargetAsync<T>(Func<T> act, CancellationToken cancel)
+    {
+        Task<T> work = Task.Run(act, CancellationToken.None);
+        working = work;
+        while (true)
+        {
+            try
+            {
+                return await work.WaitAsync(RetryAfter, time, cancel);
+            }
+            catch (TimeoutException) when (!work.IsCompleted)
+            {
+                problem = "its disk does not answer";
+                LookAtExposure();
+            }
+        }
+    }
+
+    private void LookAtExposure()
+    {
+        if (isAlarmed && owesSince == 0)
+        {
+            isAlarmed = false;
+            log.LogInformation("the archive {Root} has everything again", root);
+        }
+        else if (!isAlarmed && Exposure > Alarm)
+        {
+            isAlarmed = true;
+            log.LogError("the archive {Root} is {Seconds:F0} s behind: {Problem}; the database goes on, and so does the archive as soon as it can", root, Exposure.TotalSeconds, problem);
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging;
+using Picodata.Backup;
+using Picodata.Core;
+
+namespace Picodata.Server;
+
+/// <summary>Backups by the clock: made by a session, proved by processes of their own.</summary>
+internal sealed class ScheduledBackups(InstanceContext here, Membership member, SqlInRole sql, InstanceSessions sessions, TrialRestore trial) : IScheduledBackups
+{
+    private static readonly TimeSpan ScheduleInterval = TimeSpan.FromSeconds(1);
+
+    private BackupSchedule? schedule;
+    private bool? isOneOfALine;
+
+    /// <summary>Who makes them, too, when sessions ask.</summary>
+    public required BackupMaker Maker { get; init; }
+
+    /// <summary>Knows whether the cluster goes on from another one.</summary>
+    public required MissingBackup Missing { get; init; }
+
+    public async Task FollowAsync(CancellationToken cancel)
+    {
+        schedule = new BackupSchedule(this, here.Time, here.Loggers.CreateLogger("Backup"));
+        while (true)
+        {
+            try
+            {
+                if (member.IsHome && sql.IsOpen && sql.Parameter("backup_schedule") is { } text)
+                {
+                    BackupSlots? slots = BackupSlots.Parse(text.AsText);
+                    long keep = slots is null ? 0 : sql.Parameter("backup_keep")?.AsInt ?? 0;
+                    isOneOfALine ??= Missing.Former.Count > 0;
+                    await schedule.LookAsync(new BackupPolicy(slots, keep, slots is not null && sql.Parameter("backup_test_restore")?.AsBool != false) { WantsFirst = here.Config.ArchiveDir is not null && isOneOfALine == true }, cancel);
+                }
+                else
+                {
+                    schedule.Forget();
+                    isOneOfALine = null;
+                }
+            }
+            catch (Exception gone) when (gone is not OperationCanceledException)
+            {
+                // the root of the loop: the engine may go while it is asked, when the instance loses its role or stops
+                here.Log.LogWarning("the schedule of backups could not be looked at: {Reason}", gone.Message);
+            }
+
+            await Task.Delay(ScheduleInterval, here.Time, cancel);
+        }
+    }
+
+    Task<IReadOnlyList<DateTimeOffset>> IScheduledBackups.FindAsync(CancellationToken cancel) => Task.Run<IReadOnlyList<DateTimeOffset>>(
+        () => [.. BackupShelf.List(here.Config.Buckets.Files(cancel), here.Config.BackupDir).Where(backup => backup.Manifest?.ClusterUuid == member.Identity.ClusterUuid).Select(backup => backup.Manifest!.Moment)], cancel);
+
+    /// <summary>How many backups the newest one is made of. Where it cannot be continued, the next is a full one by itself.</summary>
+    private int LengthOfChain()
+    {
+        IFileSystem reachable = here.Reachable;
+        return BackupShelf.Newest(reachable, here.Config.BackupDir, member.Identity.ClusterUuid) is { } newest ? BackupChain.Read(reachable, newest.Directory).Links.Count : 0;
+    }
+
+    /// <summary>By a session of its own, as anybody would: it ends with the reign.</summary>
+    async Task<string?> IScheduledBackups.MakeAsync(CancellationToken cancel)
+    {
+        long every = sql.Parameter("backup_full_every")?.AsInt ?? 1;
+        string kind = every > 1 && await Task.Run(LengthOfChain, cancel) < every ? " INCREMENTAL" : "";
+        using PgClient session = await PgClient.BeginAsync(new LocalStream(sessions.Trusted), cancel);
+        try
+        {
+            Maker.IsUnasked = true;
+            return Path.Combine(here.Config.BackupDir, (await session.ScalarAsync("BACKUP" + kind, cancel))!);
+        }
+        catch (PgServerException busy) when (busy.SqlState == SqlStates.ObjectInUse)
+        {
+            return null;
+        }
+        finally
+        {
+            Maker.IsUnasked = false;
+        }
+    }
+
+    /// <summary>By processes of their own: what they need of memory and processor they lose first.</summary>
+    async Task IScheduledBackups.ProveAsync(string directory, bool restores, CancellationToken cancel)
+    {
+        if (restores && trial.WhyNot() is { } reason)
+        {
+            here.Log.LogWarning("backup {Backup} is verified, but not restored on trial: {Reason}", directory, reason);
+            restores = false;
+        }
+
+        await AuditedWork.RunAsync(
+            here.Audit, restores ? "restore_on_trial" : "backup_verify", InstanceAudit.Admin, [("backup", directory)], () => restores ? trial.RunAsync(directory, cancel) : trial.RunToolAsync(["backup", "verify", directory], cancel));
+    }
+
+    Task IScheduledBackups.PruneAsync(long keep, CancellationToken cancel)
+    {
+        string count = keep.ToString(CultureInfo.InvariantCulture);
+        string[] arguments = ["backup", "prune", here.Config.BackupDir, "--keep", count, "--cluster", $"{member.Identity.ClusterUuid:D}", .. here.Config.ArchiveDir is { } archive ? (string[])["--archive", archive] : []];
+        return AuditedWork.RunAsync(here.Audit, "backup_prune", InstanceAudit.Admin, [("directory", here.Config.BackupDir), ("keep", count)], () => trial.RunToolAsync(arguments, cancel));
+    }
+
+    void IScheduledBackups.Tell(AuditEvent what) => here.Audit.Tell(what);
+
+    public void Measure(Gauges gauges)
+    {
+        if (schedule is { } slots)
+        {
+            gauges.Set("pico_backup_overdue_seconds", "How late the scheduled backup is that is due: alarm on more than its usual length", slots.Overdue.TotalSeconds);
+            gauges.Set("pico_backup_schedule_failures_total", "Scheduled backups that failed, or could not be proved, since the start", slots.Failures);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Logging;
+using Picodata.Backup;
+
+namespace Picodata.Server;
+
+/// <summary>Restores a backup on trial, by a process of its own: what that needs of memory and processor it loses first.</summary>
+internal sealed class TrialRestore(InstanceContext here, Membership member, InstanceRows rows)
+{
+    public async Task RunAsync(string directory, CancellationToken cancel)
+    {
+        string trial = Path.Combine(PlaceOfTrials, $"restore-trial-{member.Identity.ClusterUuid:N}.part"); // others may have the same shelf
+        RemoveTrial(trial);
+        try
+        {
+            long begun = here.Time.GetTimestamp();
+            await RunToolAsync(["restore", "--path", directory, "--instance-dir", trial], cancel);
+            var proof = new BackupProof(here.Time.GetUtcNow(), Math.Round(here.Time.GetElapsedTime(begun).TotalSeconds, 1), member.Self.Name);
+            proof.Write(here.Reachable, directory);
+            here.Log.LogInformation("backup {Backup} was restored on trial in {Seconds} s, and all rows were compared", directory, proof.Seconds);
+        }
+        finally
+        {
+            RemoveTrial(trial);
+        }
+    }
+
+    /// <summary>Beside the backups; beside the data where those are in a bucket.</summary>
+    private string PlaceOfTrials => BackupPath.IsInBucket(here.Config.BackupDir) ? here.Config.InstanceDir : here.Config.BackupDir;
+
+    private static void RemoveTrial(string directory)
+    {
+        if (Directory.Exists(directory))
+        {
+            Directory.Delete(directory, recursive: true);
+        }
+    }
+
+    /// <summary>Null when a trial can be made.</summary>
+    public string? WhyNot()
+    {
+        if (here.Config.BackupEncryptionKey is not null)
+        {
+            return "it is encrypted, and the key that opens it is not on this machine";
+        }
+
+        // a trial next to the data must not take the room that the log needs
+        long room = here.Files.Disk.AvailableBytes(here.Config.InstanceDir), wanted = BackupMaker.BytesOfRows(rows.Data!.Database) * 2;
+        if (BackupPath.IsInBucket(here.Config.BackupDir) && room < wanted)
+        {
+            return $"{room >> 20} MiB are free in {here.Config.InstanceDir}, and {wanted >> 20} are wanted";
+        }
+
+        long free = MachineMemory.Own.Available, needed = rows.Data!.Database.UsedMemory * 2;
+        return free < needed ? $"{free >> 20} MiB of memory are free, and it may need {needed >> 20}" : null;
+    }
+
+    /// <summary>Runs this program; what it does is in the audit log already. Throws <see cref="IOException"/> with what it said when it fails.</summary>
+    public async Task RunToolAsync(string[] arguments, CancellationToken cancel)
+    {
+        var start = new ProcessStartInfo(Environment.ProcessPath!, [.. arguments, "--audit", ""]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+        foreach (string name in start.Environment.Keys.Where(name => name.StartsWith("PICODATA_", StringComparison.Ordinal)).ToArray())
+        {
+            start.Environment.Remove(name);
+        }
+
+        foreach ((string name, string text) in here.Config.BucketEnvironment)
+        {
+            start.Environment[name] = text;
+        }
+
+        using Process process = Hangup.Start(start);
+        process.StandardInput.Close();
+        Task<string> output = process.StandardOutput.ReadToEndAsync(CancellationToken.None), errors = process.StandardError.ReadToEndAsync(CancellationToken.None);
+        try
+        {
+            await process.WaitForExitAsync(cancel);
+        }
+        catch (OperationCanceledException)
+        {
+            process.Kill();
+            throw;
+        }
+
+        if (process.ExitCode != 0)
+        {
+            throw new IOException($"`picodata {string.Join(' ', arguments)}` says: {(await output + await errors).Trim()}");
+        }
+    }
+}

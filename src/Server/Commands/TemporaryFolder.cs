@@ -1,0 +1,18 @@
+namespace Picodata.Server;
+
+/// <summary>A folder for what a command needs only while it runs.</summary>
+internal static class TemporaryFolder
+{
+    /// <summary>Makes one that only this user may read, where TMPDIR says; its full path.</summary>
+    public static string Make(string prefix)
+    {
+        try
+        {
+            return Directory.CreateTempSubdirectory(prefix).FullName;
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            throw new ConfigException($"no folder can be made in {Path.GetTempPath()}: {refused.Message}; name another one in TMPDIR");
+        }
+    }
+}

@@ -1,0 +1,149 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging;
+using Picodata.Cluster;
+using Picodata.Core;
+using Picodata.Replication;
+
+namespace Picodata.Server;
+
+/// <summary>The instance's side of <c>picodata recover</c>: what it knows when a majority is gone, and the order to begin anew.</summary>
+internal sealed class RecoveryDesk(InstanceContext here, Membership member, InstanceRows rows, InstanceAudit news) : IDisposable
+{
+    private readonly CancellationTokenSource ordered = new();
+
+    /// <summary>Cancelled when there is an order.</summary>
+    public CancellationToken WhenOrdered => ordered.Token;
+
+    /// <summary>What the operator has ordered this process to begin anew with, in the same directory; null: nothing.</summary>
+    public RecoveryChoice? Ordered { get; private set; }
+
+    public async ValueTask<ReadOnlyMemory<byte>> TellSightAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel) => (await SightAsync(cancel)).Encode();
+
+    /// <summary>What this instance knows of itself and its cluster.</summary>
+    public async ValueTask<RecoverySight> SightAsync(CancellationToken cancel)
+    {
+        DataPath? path = rows.Data;
+        DateTimeOffset? newest = path is null ? rows.OldRows?.Newest : await Task.Run(path.Database.NewestSharedTime, cancel);
+        bool hasMajority = await HasMajorityAsync(cancel);
+        return new RecoverySight(member.Self.Name, member.Self.Uuid, member.Catalog.Image, member.Catalog.Voters, hasMajority, path?.Node.Position ?? rows.OldRows?.Position, newest)
+        {
+            HasVote = member.Catalog.IsVoter,
+            AreRowsOld = member.Directory.AreRowsOld,
+            Heard = member.Catalog.LeaderAddress != here.Config.IprotoAdvertise ? [] : [.. member.Desk.Look().Where(seen => seen.Value.IsHeard && seen.Value.Report.Role != ReplicationRole.NeedsCopy).Select(seen => seen.Key)],
+            Leads = member.Catalog.LeaderAddress == here.Config.IprotoAdvertise && member.Desk.Look().Any(seen => seen.Value.IsHeard),
+            Place = member.Directory.Place,
+            StoppedInBoot = path is null ? rows.OldRows?.StoppedInBoot : null,
+        };
+    }
+
+    private async ValueTask<bool> HasMajorityAsync(CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(PeerLooks.Limit);
+        try
+        {
+            await member.Catalog.ReadBarrierAsync(limit.Token);
+            return true;
+        }
+        catch (Exception nobody) when (nobody is CatalogUnavailableException or PeerException or OperationCanceledException && !cancel.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Refuses, or takes the order; the process begins with it behind the answer.</summary>
+    public async ValueTask<ReadOnlyMemory<byte>> TakeOrderAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel)
+    {
+        RecoveryOrder order = RecoveryOrder.Decode(arguments.Span);
+        ClusterModel model = member.Model;
+        if (order.Cluster != model.ClusterUuid)
+        {
+            throw new PeerException(PeerFailure.Refused, $"instance {member.Self.Name} belongs to cluster {model.ClusterUuid:D}, not to {order.Cluster:D}");
+        }
+
+        if (order.RowsAlone)
+        {
+            await GoOnWithRowsAsync(cancel);
+            return new byte[] { 0xc0 };
+        }
+
+        if (await HasMajorityAsync(cancel))
+        {
+            throw new PeerException(PeerFailure.Refused, $"the cluster lives: instance {member.Self.Name} has just spoken with a majority of its voters");
+        }
+
+        if (order.Follow is null)
+        {
+            // what the start would refuse is refused here, where the instance goes on
+            RescueRules.Decide(model, member.Self, isNamed: true, order.Cluster, [], here.Time.GetUtcNow(), kept: order.Kept);
+        }
+
+        // who is kept finds the new cluster by itself, which knows it
+        bool isKept = order.Kept.Contains(member.Self.Name);
+        here.Log.LogWarning(
+            "the operator gives up cluster {Cluster}: instance {Name} {Order}", order.Cluster, member.Self.Name,
+            order.Follow is not { } address ? "begins a new one with its rows" : isKept ? $"goes over to {address} with its rows" : $"gives up its vote and its rows, and joins {address}");
+        string lsn = (rows.Data?.Database.LogLsn ?? rows.OldRows?.Position.Lsn ?? 0).ToString(CultureInfo.InvariantCulture);
+        news.TellMember(
+            "give_up_cluster", AuditSeverity.High, member.Self, order.Follow is null || isKept ? $"`{member.Self.Name}` leaves its cluster and keeps its rows up to LSN {lsn}" : $"`{member.Self.Name}` leaves its cluster and gives up its rows, which reach to LSN {lsn}",
+            ("cluster_uuid", order.Cluster.ToString("D")), ("last_lsn", lsn), ("follows", order.Follow ?? ""));
+        if (isKept)
+        {
+            member.Directory.TrustRows();
+        }
+
+        BeginAnew(new RecoveryChoice(false, false)
+        {
+            Follow = isKept ? null : order.Follow,
+            Rescue = order.Follow is null ? new RescueOrder(order.Cluster, IsChecked: true) { Kept = order.Kept, Places = order.Places } : null,
+        });
+        return new byte[] { 0xc0 };
+    }
+
+    /// <summary>The catalog says first that this instance goes on alone; then its rows are taken for all that there is, and the process begins with them.</summary>
+    private async Task GoOnWithRowsAsync(CancellationToken cancel)
+    {
+        if (member.Catalog.LeaderAddress is not { } leader || !await HasMajorityAsync(cancel))
+        {
+            throw new PeerException(PeerFailure.Refused, "the cluster has no leader at the moment: ask for a plan again");
+        }
+
+        RecoverySight known = RecoverySight.Decode((await here.Network.CallAsync(leader, RecoverySight.Procedure, new byte[] { 0x90 }, cancel)).Span);
+        ClusterModel model = known.Model;
+        ReignRow reign = model.Reigns[member.Self.ReplicasetName];
+        if (reign.InSync.FirstOrDefault(known.Heard.Contains) is { } whole)
+        {
+            throw new PeerException(PeerFailure.Refused, $"{whole} has all that was acknowledged, and the leader hears it: nothing is to be given up");
+        }
+
+        if ((rows.Data?.Node.Position ?? rows.OldRows?.Position) is not { } position)
+        {
+            throw new PeerException(PeerFailure.Refused, $"the rows of {member.Self.Name} are not open yet: ask for a plan again");
+        }
+
+        if (!(await member.Catalog.ProposeAsync(ReplicasetRecovery.Propose(model, member.Self, position.Lsn).Build(here.Chance.NextUuid()), cancel)).IsApplied)
+        {
+            throw new PeerException(PeerFailure.Refused, "the cluster has changed meanwhile: ask for a plan again");
+        }
+
+        here.Log.LogWarning("the operator gives up what {Replicaset} has acknowledged behind LSN {Lsn}: instance {Name} goes on with the rows that it has", reign.Replicaset, position.Lsn, member.Self.Name);
+        news.TellMember(
+            "give_up_rows", AuditSeverity.High, member.Self, $"`{member.Self.Name}` goes on as primary of `{reign.Replicaset}`; what that has acknowledged behind LSN {position.Lsn} is given up",
+            ("replicaset", reign.Replicaset), ("last_lsn", position.Lsn.ToString(CultureInfo.InvariantCulture)), ("term", position.Term.ToString(CultureInfo.InvariantCulture)));
+        member.Directory.TrustRows();
+        BeginAnew(new RecoveryChoice(false, false));
+    }
+
+    /// <summary>Behind the answer.</summary>
+    public void BeginAnew(RecoveryChoice choice)
+    {
+        Ordered = choice;
+        _ = Task.Run(() =>
+        {
+            ordered.Cancel();
+            here.End("the instance begins anew by the operator's order");
+        }, CancellationToken.None);
+    }
+
+    public void Dispose() => ordered.Dispose();
+}

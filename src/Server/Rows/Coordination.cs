@@ -1,0 +1,50 @@
+using Microsoft.Extensions.Logging;
+using Picodata.Cluster;
+using Picodata.Sharding;
+using Picodata.Sql;
+using Picodata.Storage;
+
+namespace Picodata.Server;
+
+/// <summary>What the home's primary has for spread tables in one reign.</summary>
+internal sealed class Coordination(Database database, Owners owners, Coordinator coordinator, BucketPlan plan, TimeProvider time, ILogger log) : IAsyncDisposable, IMovableRows
+{
+    private readonly CancellationTokenSource ending = new();
+    private SqlEngine? engine;
+    private Task moving = Task.CompletedTask;
+
+    public Coordinator Coordinator => coordinator;
+
+    public IReadOnlyList<SpreadTable> Tables => engine!.SpreadTables;
+
+    public IReadOnlyList<(int Last, string Owner)> RangesOf(SpreadTable table) => coordinator.RangesOf(table);
+
+    public long EstimateRows(SpreadTable table) => database.Statistics(table.SpaceId).Rows + coordinator.EstimateRows(table.SpaceId);
+
+    public Task<MovedBuckets> MoveAsync(SpreadTable table, IReadOnlyCollection<int> buckets, IEnumerable<int> next, string target, CancellationToken cancel) => coordinator.MoveAsync(table, buckets, next, target, cancel);
+
+    public void EndMoves() => coordinator.EndMoves();
+
+    /// <summary>Where rows may be, as is acknowledged.</summary>
+    public async ValueTask<Holdings> LookAsync(CancellationToken cancel)
+    {
+        var holdings = new Holdings(Coordinator.OwnersIn(database, coordinator.Home), [.. Tables.Select(table => table.Tier).Distinct(StringComparer.Ordinal)]);
+        await database.WaitDurableAsync(database.AppliedLsn, cancel);
+        return holdings;
+    }
+
+    public void Begin(SqlEngine opened)
+    {
+        engine = opened;
+        moving = Task.Run(() => new BucketMover(this, plan, time, log).RunAsync(ending.Token));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await ending.CancelAsync();
+        await moving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await coordinator.DisposeAsync();
+        await owners.DisposeAsync();
+        ending.Dispose();
+    }
+}

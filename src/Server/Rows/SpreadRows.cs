@@ -1,0 +1,58 @@
+using Microsoft.Extensions.Logging;
+using Picodata.Core;
+using Picodata.Sharding;
+using Picodata.Storage;
+
+namespace Picodata.Server;
+
+/// <summary>
+/// This instance's part in tables that are spread over replicasets (docs/internals/sharding.md): the home's primary coordinates and moves buckets, the primaries of others serve branches. Both last as long as the SQL
+/// engine of the reign.
+/// </summary>
+internal sealed class SpreadRows(InstanceContext here, Membership member, GlobalRows global, SqlInRole sql)
+{
+    /// <summary>A failover takes less.</summary>
+    private static readonly TimeSpan FailoverPatience = TimeSpan.FromSeconds(3);
+
+    private volatile BranchService? branches;
+
+    /// <summary>As the home's primary: the way to the rows of others. <see cref="Coordination.Begin"/> starts what needs the engine.</summary>
+    public Coordination Coordinate(DataPath path)
+    {
+        Database database = path.Database;
+        string home = member.Self.ReplicasetName;
+        var options = new OwnersOptions
+        {
+            Cluster = member.Identity.ClusterUuid,
+            Name = member.Self.Name,
+            Term = () => path.Node.PrimaryTerm,
+            Process = here.Chance.NextUuid(),
+            AddressOf = replicaset => member.PrimaryAddress(_ => replicaset),
+            Definitions = () => database.DefinitionsLsn,
+            Time = here.Time,
+        };
+        ILogger words = here.Loggers.CreateLogger("Sharding");
+        var owners = new Owners(here.Network, options, words);
+        Coordination? coordination = null;
+        var plan = new BucketPlan(member.Catalog, here.Chance, here.Changes, cancel => coordination!.LookAsync(cancel), cancel => coordination!.Coordinator.HoldTablesAsync(cancel));
+        var environment = new CoordinatorEnvironment { Time = here.Time, Random = Random.Shared, Log = words, OwnerPatience = FailoverPatience + (member.Timings.RoundTrip * 20), Tiers = plan };
+        return coordination = new Coordination(database, owners, new Coordinator(database, home, owners, environment), plan, here.Time, words);
+    }
+
+    /// <summary>As the primary of another replicaset: its rows of spread tables, for the home's primary.</summary>
+    public BranchService ServeBranches(Database database) => branches = new BranchService(database, member.Identity.ClusterUuid, WaitDefinitionsAsync, here.Time, here.Loggers.CreateLogger("Sharding")) { Fragments = () => sql.Fragments };
+
+    public Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
+        branches is { } serving
+            ? serving.ServeAsync(opening, stream, cancel)
+            : throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} does not serve the rows of {member.Self.ReplicasetName} yet; `picodata status` tells what it waits for");
+
+    /// <summary>Completes when the global rows are here as the home had them at an LSN: a definition that a session there goes by already may still be on its way into the home's in-sync set.</summary>
+    private async ValueTask WaitDefinitionsAsync(long lsn, CancellationToken cancel)
+    {
+        while (global.Follower().HomeLsn < lsn)
+        {
+            await global.Follower().WaitCurrentAsync(cancel);
+        }
+    }
+}

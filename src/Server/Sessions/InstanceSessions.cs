@@ -1,0 +1,103 @@
+using Microsoft.Extensions.Logging;
+using Picodata.Core;
+using Picodata.PgWire;
+using Picodata.Replication;
+
+namespace Picodata.Server;
+
+/// <summary>Which sessions run here: those of a primary, those that only read, and those that other instances pass on.</summary>
+internal sealed class InstanceSessions(InstanceContext here, Membership member, InstanceRows rows, GlobalRows global, SqlInRole sql, SwitchedEngine engine)
+{
+    private readonly PgConnectionService passedOn = new(engine, new PgWireOptions(), here.Time, here.Loggers.CreateLogger("PgProto"));
+    private bool hasRehearsed;
+    private long foreignChanges;
+
+    /// <summary>Sessions of admin that need no password: another instance has proved them, or the instance itself asks.</summary>
+    public PgConnectionService Trusted { get; } = new(engine, new PgWireOptions { TrustedUser = "admin" }, here.Time, here.Loggers.CreateLogger("Admin"));
+
+    /// <summary>Adds the doors by which others pass sessions on, so that these end with the engine.</summary>
+    public void OpenDoors()
+    {
+        sql.Doors.Add(passedOn);
+        sql.Doors.Add(Trusted);
+    }
+
+    /// <summary>Sessions run while, and only while, the data path is primary and in touch with the cluster.</summary>
+    public async Task FollowRoleAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            Task next = here.Changes.Next;
+            bool before = sql.IsOpen;
+            await sql.FollowAsync(() => rows.Data?.Node is { IsCutOff: false } node ? node.Role : ReplicationRole.Waiting, cancel);
+            if (before != sql.IsOpen)
+            {
+                here.Log.LogInformation(
+                    sql.IsOpen ? "primary of replicaset {Replicaset}" : IsCutOff ? "no sessions of replicaset {Replicaset} run here while nobody of the cluster answers" : "not primary of replicaset {Replicaset} any more",
+                    member.Self.ReplicasetName);
+                here.Changes.Beat();
+            }
+
+            if (sql.IsStandby && !hasRehearsed)
+            {
+                hasRehearsed = true;
+                _ = Rehearsal.RunAsync(Trusted, cancel);
+            }
+
+            // parameters of ALTER SYSTEM come to a replica with the rows
+            if (sql.IsStandby && rows.Data?.Database.ForeignCatalogChanges is { } changes && changes != foreignChanges)
+            {
+                foreignChanges = changes;
+                sql.Refresh();
+            }
+
+            await here.UntilAsync(next, InstanceRows.RoleInterval, cancel);
+        }
+    }
+
+    /// <summary>This instance takes itself for the primary, and cannot know whether it still is.</summary>
+    private bool IsCutOff => rows.Data is { Node.IsCutOff: true };
+
+    /// <summary>Why nobody that can be reached from here runs sessions, and none will soon; null when that is not known.</summary>
+    public string? WhyNobody() => IsCutOff ? $"{member.Self.Name} has lost touch with its cluster, and another instance may be primary by now: connect to that" : null;
+
+    /// <summary>A session that must run here although others write the rows: these have come, and are current unless the client does without.</summary>
+    public async ValueTask StayAsync(SessionPlace place, CancellationToken cancel)
+    {
+        bool runsSessions = sql.IsOpen || sql.IsStandby;
+        if (rows.Data is not { } path || !runsSessions || !(member.IsHome || path.Database.GlobalPosition() is not null))
+        {
+            throw new DbException(
+                SqlStates.FeatureNotSupported,
+                runsSessions ? "cannot satisfy \"forward = off\": the global rows have not come yet" : "cannot satisfy \"forward = off\": the instance runs no sessions in its present role",
+                hint: "connect without it: the session then runs where the rows are");
+        }
+
+        if (place == SessionPlace.Here)
+        {
+            await (sql.IsOpen ? global.Follower().WaitCurrentAsync(cancel) : member.IsHome ? path.Node.WaitCurrentAsync(cancel) : global.WaitOnReplicaAsync(path.Node, cancel));
+        }
+    }
+
+    /// <summary>Who comes to a new primary before it runs sessions waits here for the moment that is missing, not at its own door for the next try.</summary>
+    public async Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
+    {
+        for (Task next = here.Changes.Next; !(sql.IsOpen && member.IsHome); next = here.Changes.Next)
+        {
+            if (!member.IsHome || member.Model.ReignOf(member.Self.ReplicasetName)?.Primary != member.Self.Name)
+            {
+                throw new PeerException(PeerFailure.Refused, "the instance is not the primary that holds the rows: it runs no sessions of others");
+            }
+
+            await here.UntilAsync(next, InstanceRows.RoleInterval, cancel);
+        }
+
+        (string? trusted, string? address) = SessionRouter.Read(opening);
+        await (trusted switch
+        {
+            null => passedOn.RunAsync(stream, address, cancel),
+            "admin" => Trusted.RunAsync(stream, address, cancel),
+            _ => throw new PeerException(PeerFailure.Refused, $"user \"{trusted}\" cannot be taken for proved"),
+        });
+    }
+}

@@ -1,0 +1,57 @@
+using Picodata.Cluster;
+using Picodata.Replication;
+using Picodata.Sharding;
+using Picodata.Sql;
+
+namespace Picodata.Server;
+
+/// <summary>Opens the SQL engine that fits the instance's role.</summary>
+/// <param name="settle">Adds what other parts of the instance give the engine: backups, the audit log.</param>
+internal sealed class RoleEngine(
+    InstanceContext here, Membership member, InstanceRows rows, GlobalRows global, SpreadRows spread, Func<SqlEngineOptions, DataPath, Coordinator?, SqlEngineOptions> settle)
+{
+    /// <summary>On the home's primary sessions write; on its replicas, and over the global rows of others, they read.</summary>
+    public async Task<EngineInRole> OpenAsync(bool onlyReads, CancellationToken cancel)
+    {
+        bool isHome = member.IsHome;
+        DataPath path = rows.Data!;
+        IAsyncDisposable? beside = onlyReads ? null : isHome ? spread.Coordinate(path) : spread.ServeBranches(path.Database);
+        try
+        {
+            SqlEngine engine = await OpenAsync(path, isHome, onlyReads, (beside as Coordination)?.Coordinator, cancel);
+            (beside as Coordination)?.Begin(engine);
+            return new EngineInRole(engine, beside);
+        }
+        catch when (beside is not null)
+        {
+            await beside.DisposeAsync();
+            throw;
+        }
+    }
+
+    private Task<SqlEngine> OpenAsync(DataPath path, bool isHome, bool onlyReads, Coordinator? coordinator, CancellationToken cancel)
+    {
+        ReplicationNode node = path.Node;
+        return here.Files.OpenEngineAsync(path.Database, member.Identity.ClusterUuid, member.Self.Name, member.Self.ReplicasetName, cancel, options => settle(options with
+        {
+            Tier = member.Self.Tier,
+            Tiers = TellTiers,
+            ClusterRows = new ClusterRows(member.Catalog, here.Chance, limit => rows.Images.BringHomeAsync(() => member.Catalog.Image, limit), () => isHome && node.Role == ReplicationRole.Primary, here.Time, here.Ending),
+            WaitCurrent = (isHome, onlyReads) switch
+            {
+                (true, false) => null,
+                (true, true) => node.WaitCurrentAsync,
+                (false, false) => global.Follower().WaitCurrentAsync,
+                _ => cancel => global.WaitOnReplicaAsync(node, cancel),
+            },
+            HoldsGlobalRowsOnly = !isHome,
+            Shards = coordinator,
+        }, path, coordinator));
+    }
+
+    private TableTier[] TellTiers()
+    {
+        ClusterModel model = member.Model;
+        return [.. model.Tiers.Values.Select(tier => new TableTier(tier.Name, tier.BucketCount, tier.IsDefault, model.Instances.Values.Any(row => row.Tier == tier.Name && !row.IsExpelled)))];
+    }
+}

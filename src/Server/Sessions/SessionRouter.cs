@@ -1,0 +1,178 @@
+using Picodata.Core;
+using Picodata.PgWire;
+using Picodata.Storage.Files;
+
+namespace Picodata.Server;
+
+/// <summary>
+/// Sends sessions to the primary of the replicaset that holds the rows. Thread-safe.
+///
+/// The opening of a <c>session</c> stream is a MessagePack array [trusted user or nil, client's address or nil]; behind it PostgreSQL's protocol begins with a
+/// start-up packet. A stream is served only by an instance that runs sessions itself: it is never passed on twice.
+/// </summary>
+/// <param name="primary">The place where sessions run now, by the newest catalog: null when none is known.</param>
+/// <param name="runsHere">True while this instance runs them.</param>
+/// <param name="stay">Completes when a session that must run here can begin; throws when it cannot.</param>
+/// <param name="changed">Completes at the next change of either.</param>
+internal sealed class SessionRouter(
+    IPeerNetwork network, Func<string?> primary, Func<bool> runsHere, Func<SessionPlace, CancellationToken, ValueTask> stay, Func<CancellationToken, Task> changed, TimeProvider time) : ISessionRouter
+{
+    public const string Service = "session";
+
+    /// <summary>How long a new connection waits for somebody who runs sessions: a failover takes less.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>Why nobody runs sessions, when there is no use in waiting for it; else null.</summary>
+    public Func<string?> WhyNobody { get; init; } = static () => null;
+
+    public async ValueTask<Stream?> OpenAsync(SessionPlace place, string? trustedUser, string? remoteAddress, CancellationToken cancel)
+    {
+        if (place != SessionPlace.Anywhere && !runsHere())
+        {
+            await stay(place, cancel).ConfigureAwait(false);
+            return null;
+        }
+
+        using var limit = new CancellationTokenSource(Patience, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
+        string reason = "no primary is known";
+        while (true)
+        {
+            Task next = changed(either.Token);
+            if (runsHere())
+            {
+                return null;
+            }
+
+            if (WhyNobody() is { } certain)
+            {
+                throw Nobody(certain);
+            }
+
+            if (primary() is { } address)
+            {
+                try
+                {
+                    Stream stream = await network.OpenAsync(address, Service, Opening(trustedUser, remoteAddress), either.Token).ConfigureAwait(false);
+                    return new RoutedStream(stream, () => runsHere() || (primary() is { } now && now != address), time);
+                }
+                catch (PeerException failed)
+                {
+                    reason = failed.Message;
+                }
+                catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+                {
+                    throw Nobody($"{address} does not answer");
+                }
+            }
+
+            await PauseAsync(next, reason, cancel, either.Token).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reads the opening of a stream that another instance passed on.</summary>
+    public static (string? TrustedUser, string? RemoteAddress) Read(ReadOnlyMemory<byte> opening)
+    {
+        var reader = new MsgPackReader(opening.Span);
+        reader.ReadArrayHead();
+        string? user = reader.TryReadNil() ? null : reader.ReadString();
+        string? address = reader.TryReadNil() ? null : reader.ReadString();
+        return (user, address);
+    }
+
+    /// <summary>Until something changed, but at most a moment: the address may be right and only its instance not ready yet.</summary>
+    private async Task PauseAsync(Task next, string reason, CancellationToken cancel, CancellationToken either)
+    {
+        try
+        {
+            await next.WaitAsync(TimeSpan.FromMilliseconds(50), time, either).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            // look again
+        }
+        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
+        {
+            throw Nobody(reason);
+        }
+    }
+
+    /// <summary>
+    /// A stream to a primary that ends soon after its reign. A primary that lives ends its sessions itself, with a word to each; one whose machine is gone, or behind a cut
+    /// wire, cannot, and its clients would wait for it as long as TCP does.
+    /// </summary>
+    internal sealed class RoutedStream : SocketLikeStream
+    {
+        private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(500);
+
+        private readonly CancellationTokenSource closed = new();
+        private readonly Stream inner;
+
+        public RoutedStream(Stream inner, Func<bool> isDeposed, TimeProvider time)
+        {
+            this.inner = inner;
+            _ = WatchAsync(isDeposed, time, closed.Token);
+        }
+
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => inner.ReadAsync(buffer, cancellationToken);
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) => inner.WriteAsync(buffer, cancellationToken);
+
+        public override Task FlushAsync(CancellationToken cancellationToken) => inner.FlushAsync(cancellationToken);
+
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing)
+            {
+                closed.Cancel();
+                inner.Dispose();
+            }
+
+            base.Dispose(disposing);
+        }
+
+        /// <summary>The first look that finds it deposed leaves it the time until the next to say so itself.</summary>
+        private async Task WatchAsync(Func<bool> isDeposed, TimeProvider time, CancellationToken over)
+        {
+            using var timer = new PeriodicTimer(Look, time);
+            try
+            {
+                for (int times = 0; times < 2; times = isDeposed() ? times + 1 : 0)
+                {
+                    await timer.WaitForNextTickAsync(over).ConfigureAwait(false);
+                }
+
+                await DisposeAsync().ConfigureAwait(false);
+            }
+            catch (OperationCanceledException)
+            {
+                // closed by the relay
+            }
+        }
+    }
+
+    private static DbException Nobody(string reason) =>
+        new(SqlStates.CannotConnectNow, $"no instance runs sessions at this moment: {reason}", hint: "`picodata status` tells which replicasets have no primary and why");
+
+    /// <summary>What a <c>session</c> stream begins with.</summary>
+    public static byte[] Opening(string? trustedUser, string? remoteAddress)
+    {
+        var writer = new MsgPackWriter();
+        writer.WriteArrayHead(2);
+        Write(writer, trustedUser);
+        Write(writer, remoteAddress);
+        return writer.ToArray();
+    }
+
+    private static void Write(MsgPackWriter writer, string? text)
+    {
+        if (text is null)
+        {
+            writer.WriteNil();
+        }
+        else
+        {
+            writer.WriteString(text);
+        }
+    }
+}

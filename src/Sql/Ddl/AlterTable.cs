@@ -1,0 +1,712 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>ALTER TABLE, and the RENAME, OWNER, SET SCHEMA of the other kinds. Every action sees the table as the one before left it.</summary>
+internal sealed partial class AlterTable
+{
+    private readonly DdlContext context;
+    private readonly ObjectName name;
+    private TableDef table;
+
+    private AlterTable(DdlContext context, ObjectName name, TableDef table)
+    {
+        this.context = context;
+        this.name = name;
+        this.table = table;
+    }
+
+    /// <summary>Runs all actions; gives the command tag.</summary>
+    public static string Run(DdlContext context, AlterTableStatement statement)
+    {
+        string kind = statement.Kind.ToString().ToUpperInvariant();
+        context.LockCatalog();
+        if (statement.Kind == ObjectKind.Index || (context.Find(statement.Name) is null && context.Catalog.FindIndex(statement.Name.Schema, statement.Name.Name) is not null))
+        {
+            RenameIndex(context, statement);
+            return "ALTER " + kind;
+        }
+
+        Relation? relation = context.Find(statement.Name);
+        if (relation is null && statement.IfExists)
+        {
+            context.Notice(SqlStates.SuccessfulCompletion, $"relation \"{statement.Name}\" does not exist, skipping");
+            return "ALTER " + kind;
+        }
+
+        switch (relation)
+        {
+            case ViewDef view:
+                AlterView(context, view, statement);
+                break;
+            case SequenceDef sequence:
+                SequenceDdl.Alter(context, sequence, statement.Actions);
+                break;
+            default:
+                TableDef table = context.Table(statement.Name, CommandOf(statement.Actions));
+                context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+                new AlterTable(context, statement.Name, table).Run(statement.Actions);
+                break;
+        }
+
+        return "ALTER " + kind;
+    }
+
+    /// <summary>The right that all actions together take; those that take another ask for it themselves.</summary>
+    private static AccessCommand CommandOf(IReadOnlyList<AlterAction> actions) =>
+        actions.All(action => action is OwnerAction) ? AccessCommand.ChangeOwner
+        : actions.All(action => action is RowSecurityAction) ? AccessCommand.ChangePolicies
+        : actions.All(action => action is RenameAction) ? AccessCommand.Rename
+        : AccessCommand.Alter;
+
+    private static void RenameIndex(DdlContext context, AlterTableStatement statement)
+    {
+        if (context.Catalog.FindIndex(statement.Name.Schema, statement.Name.Name) is not { } found)
+        {
+            if (!statement.IfExists)
+            {
+                throw new DbException(SqlStates.UndefinedTable, $"relation \"{statement.Name}\" does not exist", position: statement.Name.Position);
+            }
+
+            context.Notice(SqlStates.SuccessfulCompletion, $"relation \"{statement.Name}\" does not exist, skipping");
+            return;
+        }
+
+        context.Gate.Require(AccessCommand.RenameIndex, found.Table);
+        foreach (AlterAction action in statement.Actions)
+        {
+            if (action is RenameAction rename)
+            {
+                RenameIndex(context, found.Table, found.Index, rename.NewName);
+            }
+            else if (action is SetParametersAction set)
+            {
+                StorageParameters.CheckIndex(set.IsReset ? [] : set.Parameters);
+                context.Notice(SqlStates.SuccessfulCompletion, UnusedClauses.Notices[UnusedClause.Storage]);
+            }
+            else if (action is not (IgnoredAction { Column: null } or OwnerAction))
+            {
+                throw new DbException(SqlStates.WrongObjectType, $"\"{statement.Name}\" is an index: this action is not for it", position: action.Position);
+            }
+        }
+    }
+
+    private static void RenameIndex(DdlContext context, TableDef table, TableIndex index, string newName)
+    {
+        context.CheckFree(newName);
+        context.PutIndex(index, newName, table.Columns);
+        if (index.IsPrimary && table.PrimaryKeyName is not null)
+        {
+            context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { PrimaryKeyName = newName });
+        }
+
+        context.AuditRename("index", index.Name, newName);
+    }
+
+    private static void AlterView(DdlContext context, ViewDef view, AlterTableStatement statement)
+    {
+        foreach (AlterAction action in statement.Actions)
+        {
+            context.Reload();
+            view = (ViewDef)context.Catalog.FindRelation(view.Oid)!;
+            switch (action)
+            {
+                case RenameAction rename:
+                    context.Gate.Require(AccessCommand.Rename, view);
+                    context.CheckFree(rename.NewName);
+                    PolicyDdl.Follow(context, view, null, rename.NewName);
+                    IReadOnlyList<(ViewDef, IReadOnlyList<NamedSource>)> readers = ViewDdl.Naming(context, view);
+                    context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(view.Name)));
+                    ViewDdl.Put(context, view.Oid - CatalogOids.View(0), rename.NewName, view.Owner, view.Text, view.Columns);
+                    ViewDdl.Follow(context, readers, rename.NewName);
+                    break;
+                case RenameColumnAction rename:
+                    ViewDdl.RenameColumn(context, view, rename);
+                    break;
+                case SetParametersAction set:
+                    context.Gate.Require(AccessCommand.Replace, view);
+                    ViewDdl.PutOptions(context, view, view.Options.With(set.Parameters, set.IsReset));
+                    break;
+                case OwnerAction owner:
+                    ViewDdl.Put(context, view.Oid - CatalogOids.View(0), view.Name, context.NewOwner(owner, view), view.Text, view.Columns);
+                    break;
+                case SetSchemaAction schema:
+                    DdlContext.CheckSchema(schema);
+                    break;
+                default:
+                    throw new DbException(SqlStates.FeatureNotSupported, "this ALTER VIEW is not supported", position: action.Position);
+            }
+        }
+    }
+
+    private void Run(IReadOnlyList<AlterAction> actions)
+    {
+        CheckConversions(actions);
+        (string, SqlType, bool)[] format = Format();
+        foreach (AlterAction action in actions)
+        {
+            Run(action);
+            context.Reload();
+            table = (TableDef)context.Catalog.FindRelation(table.Oid)!;
+        }
+
+        if (!format.SequenceEqual(Format()))
+        {
+            context.Audit("change_table_format", AuditSeverity.Medium, $"changed columns of table `{table.Name}`", ("name", table.Name));
+        }
+
+        (string, SqlType, bool)[] Format() => [.. table.Columns.Select(column => (column.Name, column.Type, column.IsNullable))];
+    }
+
+    private void Run(AlterAction action)
+    {
+        switch (action)
+        {
+            case AddColumnAction add:
+                AddColumn(add);
+                break;
+            case DropColumnAction drop:
+                DropColumn(drop);
+                break;
+            case RenameColumnAction rename:
+                RenameColumn(rename);
+                break;
+            case RenameAction rename:
+                context.CheckFree(DdlContext.NewName(new ObjectName([rename.NewName])));
+                context.CheckTableName(rename.NewName);
+                PolicyDdl.Follow(context, table, null, rename.NewName);
+                ViewDdl.Follow(context, ViewDdl.Naming(context, table), rename.NewName);
+                context.PutTable(table, rename.NewName, table.Columns);
+                context.AuditRename("table", table.Name, rename.NewName);
+                break;
+            case RenameConstraintAction rename:
+                RenameConstraint(rename);
+                break;
+            case AddConstraintAction add:
+                AddConstraint(add.Constraint);
+                break;
+            case DropConstraintAction drop:
+                DropConstraint(drop);
+                break;
+            case AlterDefaultAction change:
+                SetDefault(change);
+                break;
+            case AlterNotNullAction change:
+                SetNotNull(Ordinal(change.Column), change.IsNotNull);
+                break;
+            case AlterTypeAction change:
+                ChangeType(change);
+                break;
+            case AlterIdentityAction identity:
+                ChangeIdentity(identity);
+                break;
+            case RowSecurityAction security:
+                PolicyDdl.Switch(context, table, security);
+                break;
+            case OwnerAction owner:
+                context.PutPicoTable(table.SpaceId, table.Name, table.Distribution, table.Columns, context.NewOwner(owner, table), table.IsUnlogged);
+                break;
+            case SetSchemaAction schema:
+                DdlContext.CheckSchema(schema);
+                break;
+            default:
+                RunRare(action);
+                break;
+        }
+    }
+
+    private int Ordinal(string column)
+    {
+        int ordinal = table.FindColumn(column);
+        return ordinal >= 0 ? ordinal : throw new DbException(SqlStates.UndefinedColumn, $"column \"{column}\" of relation \"{table.Name}\" does not exist");
+    }
+
+    private ColumnDef[] Changed(int ordinal, Func<ColumnDef, ColumnDef> change)
+    {
+        ColumnDef[] columns = [.. table.Columns];
+        columns[ordinal] = change(columns[ordinal]);
+        return columns;
+    }
+
+    // ---- columns
+
+    private void AddColumn(AddColumnAction add)
+    {
+        if (table.FindColumn(add.Column.Name) >= 0)
+        {
+            if (!add.IfNotExists)
+            {
+                throw new DbException(SqlStates.DuplicateColumn, $"column \"{add.Column.Name}\" of relation \"{table.Name}\" already exists", position: add.Column.Position);
+            }
+
+            context.Notice(SqlStates.DuplicateColumn, $"column \"{add.Column.Name}\" of relation \"{table.Name}\" already exists, skipping");
+            return;
+        }
+
+        ColumnDef column = CreateTable.Column(context, add.Column, table.Columns.Count);
+        DefaultConstraint? value = add.Column.Constraints.OfType<DefaultConstraint>().FirstOrDefault();
+        IdentityConstraint? identity = add.Column.Constraints.OfType<IdentityConstraint>().FirstOrDefault();
+        bool isSerial = CreateTable.IsSerial(add.Column.Type!) || identity is not null;
+        bool isNotNull = isSerial || add.Column.Constraints.Any(constraint => constraint is NotNullConstraint { IsNotNull: true } or PrimaryKeyConstraint);
+        column = column with { DefaultText = value?.Text, GeneratedText = add.Column.Constraints.OfType<GeneratedConstraint>().FirstOrDefault()?.Text };
+        if (value is not null)
+        {
+            ColumnRules.CheckDefault(context, column, value.Value);
+        }
+
+        if (isSerial)
+        {
+            column = WithSequence(column, identity?.Options ?? SequenceOptions.None) with { Identity = identity is null ? IdentityKind.None : identity.IsAlways ? IdentityKind.Always : IdentityKind.ByDefault };
+        }
+
+        if (add.Column.Constraints.Any(constraint => constraint is ReferencesConstraint))
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "FOREIGN KEY constraints are not supported", position: add.Column.Position);
+        }
+
+        context.PutTable(table, table.Name, [.. table.Columns, column]);
+        if ((column.DefaultText ?? column.GeneratedText) is not null)
+        {
+            Reload();
+            Fill(column.Ordinal);
+        }
+
+        if (isNotNull)
+        {
+            Reload();
+            SetNotNull(column.Ordinal, true);
+        }
+
+        foreach (ColumnConstraint constraint in add.Column.Constraints)
+        {
+            Reload();
+            AddColumnConstraint(constraint, column);
+        }
+    }
+
+    private void Reload()
+    {
+        context.Reload();
+        table = (TableDef)context.Catalog.FindRelation(table.Oid)!;
+    }
+
+    private void AddColumnConstraint(ColumnConstraint constraint, ColumnDef column)
+    {
+        IndexItem[] item = [new IndexItem(column.Name, null, false, NullsOrder.Default)];
+        switch (constraint)
+        {
+            case PrimaryKeyConstraint key:
+                AddConstraint(new TablePrimaryKey(item, key.Clauses) { Name = constraint.Name });
+                break;
+            case UniqueConstraint unique:
+                AddConstraint(new TableUnique(item, unique.Clauses) { Name = constraint.Name });
+                break;
+            case CheckConstraint check:
+                AddConstraint(new TableCheck(check.Condition, check.Text) { Name = constraint.Name });
+                break;
+        }
+    }
+
+    private ColumnDef WithSequence(ColumnDef column, SequenceOptions options)
+    {
+        string sequenceName = context.FreeName(options.Name ?? $"{table.Name}_{column.Name}_seq", []);
+        SequenceDdl.Write(context, SequenceDdl.Make(SequenceDdl.NextId(context), sequenceName, context.User.Id, options), table.SpaceId, column.Ordinal);
+        return column with { DefaultText = SequenceDdl.NextValueText(sequenceName) };
+    }
+
+    /// <summary>Gives every row the column's default: as <c>UPDATE t SET c = DEFAULT</c> would.</summary>
+    private void Fill(int ordinal)
+    {
+        context.ReadRows(table);
+        TableRewrite.Run(context, table, ordinal, new DefaultExpr());
+    }
+
+    private void DropColumn(DropColumnAction drop)
+    {
+        int ordinal = table.FindColumn(drop.Column);
+        if (ordinal < 0)
+        {
+            if (!drop.IfExists)
+            {
+                throw new DbException(SqlStates.UndefinedColumn, $"column \"{drop.Column}\" of relation \"{table.Name}\" does not exist", position: drop.Position);
+            }
+
+            context.Notice(SqlStates.SuccessfulCompletion, $"column \"{drop.Column}\" of relation \"{table.Name}\" does not exist, skipping");
+            return;
+        }
+
+        if (table.PrimaryIndex!.Ordinals.Contains(ordinal))
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, $"column \"{drop.Column}\" is part of the primary key and cannot be dropped", position: drop.Position);
+        }
+
+        DropGeneratedFrom(drop);
+        DropDdl.DropDependents(context, table, drop.IsCascade, "table", ordinal);
+        foreach (TableIndex index in table.Indexes.Where(index => !index.IsPrimary && index.Ordinals.Contains(ordinal)))
+        {
+            DropDdl.Delete(context, table, index);
+            context.Reload();
+        }
+
+        foreach (SequenceDef sequence in DropDdl.OwnedBy(context, table).Where(sequence => sequence.OwnerColumnNumber == ordinal + 1))
+        {
+            SequenceDdl.Delete(context, sequence);
+        }
+
+        TableExtras extras = context.State.ExtrasOf(table.SpaceId);
+        CheckDef[] checks = [.. extras.Checks.Where(check => !Names(check.Text, drop.Column))];
+        if (checks.Length != extras.Checks.Count)
+        {
+            context.PutExtras(table.SpaceId, extras with { Checks = checks });
+        }
+
+        MoveComment(drop.Column, null);
+
+        // the field stays in the rows, out of sight, as in PostgreSQL: nothing is rewritten
+        string dropped = $"{ColumnDef.DroppedPrefix}{ordinal + 1}........";
+        context.PutTable(table, table.Name, Changed(ordinal, column => column with
+        {
+            Name = dropped, IsHidden = true, IsNullable = true, DefaultText = null, GeneratedText = null, Identity = IdentityKind.None, FieldType = FieldType.Any,
+        }));
+    }
+
+    private static bool Names(string expression, string column) => ColumnNames.In(SqlParser.ParseExpression(expression)).Contains(column);
+
+    private void RenameColumn(RenameColumnAction rename)
+    {
+        int ordinal = Ordinal(rename.Column);
+        if (table.FindColumn(rename.NewName) >= 0)
+        {
+            throw new DbException(SqlStates.DuplicateColumn, $"column \"{rename.NewName}\" of relation \"{table.Name}\" already exists");
+        }
+
+        TableExtras extras = context.State.ExtrasOf(table.SpaceId);
+        if (extras.Checks.Any(check => Names(check.Text, rename.Column)))
+        {
+            context.PutExtras(table.SpaceId, extras with { Checks = [.. extras.Checks.Select(check => check with { Text = ColumnNames.Renamed(check.Text, rename.Column, rename.NewName) })] });
+        }
+
+        PolicyDdl.Follow(context, table, ordinal, rename.NewName);
+        ViewDdl.FollowColumn(context, table, ordinal, rename.NewName);
+        MoveComment(rename.Column, rename.NewName);
+        context.PutTable(table, table.Name, Array.ConvertAll(
+            Changed(ordinal, column => column with { Name = rename.NewName }),
+            column => column.GeneratedText is { } text ? column with { GeneratedText = ColumnNames.Renamed(text, rename.Column, rename.NewName) } : column));
+    }
+
+    private void SetDefault(AlterDefaultAction change)
+    {
+        int ordinal = Ordinal(change.Column);
+        if (table.Columns[ordinal] is { Identity: not IdentityKind.None } or { GeneratedText: not null })
+        {
+            throw Refusal(SqlStates.SyntaxError, change.Column, "is an identity or generated column", "use DROP IDENTITY or DROP EXPRESSION first");
+        }
+
+        if (change.Value is not null)
+        {
+            ColumnRules.CheckDefault(context, table.Columns[ordinal], change.Value);
+        }
+
+        context.PutTable(table, table.Name, Changed(ordinal, column => column with { DefaultText = change.Text }));
+    }
+
+    private void SetNotNull(int ordinal, bool isNotNull)
+    {
+        ColumnDef column = table.Columns[ordinal];
+        if (column.IsNullable != isNotNull)
+        {
+            return;
+        }
+
+        if (!isNotNull && column.Identity != IdentityKind.None)
+        {
+            throw Refusal(SqlStates.SyntaxError, column.Name, "is an identity column");
+        }
+
+        if (!isNotNull && table.PrimaryIndex!.Parts.Any(part => part.Ordinal == ordinal))
+        {
+            throw new DbException(SqlStates.InvalidTableDefinition, $"column \"{column.Name}\" is in a primary key");
+        }
+
+        if (isNotNull)
+        {
+            context.ReadRows(table);
+            CheckNoNulls(ordinal);
+        }
+
+        ColumnDef[] columns = Changed(ordinal, old => old with { IsNullable = !isNotNull });
+        context.PutTable(table, table.Name, columns);
+        foreach (TableIndex index in table.Indexes.Where(index => !index.IsPrimary && index.Parts.Any(part => part.Ordinal == ordinal)))
+        {
+            context.PutIndex(index, index.Name, columns);
+        }
+    }
+
+    private void CheckNoNulls(int ordinal)
+    {
+        using IndexCursor cursor = context.Transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, false);
+        while (cursor.MoveNext())
+        {
+            context.Evaluation.ThrowIfCancelled();
+            var reader = new Storage.Files.MsgPackReader(cursor.Current);
+            int fields = reader.ReadArrayHead();
+            for (int i = 0; i < ordinal && i < fields; i++)
+            {
+                reader.Skip();
+            }
+
+            if (ordinal >= fields || reader.NextIsNil)
+            {
+                throw new DbException(SqlStates.NotNullViolation, $"column \"{table.Columns[ordinal].Name}\" of relation \"{table.Name}\" contains null values")
+                {
+                    TableName = table.Name, ColumnName = table.Columns[ordinal].Name, SchemaName = "public",
+                };
+            }
+        }
+    }
+
+    private void ChangeType(AlterTypeAction change)
+    {
+        int ordinal = Ordinal(change.Column);
+        (SqlType type, int modifier) = ColumnTypes.Of(context, change.Type);
+        ColumnDef old = table.Columns[ordinal];
+        if (NarrowIntegers.Wide(type) != NarrowIntegers.Wide(old.Type) || modifier != old.TypeModifier || change.Using is not null)
+        {
+            CheckConversion(old, change, type);
+            ConvertColumn(change, ordinal, NarrowIntegers.Wide(type), modifier);
+            if (old.GeneratedText is not null)
+            {
+                Fill(ordinal);
+                Reload();
+            }
+        }
+
+        if (type != table.Columns[ordinal].Type && !old.IsForeign)
+        {
+            ColumnTypes.ChangeWidth(context, table, ordinal, type);
+        }
+    }
+
+    private void ConvertColumn(AlterTypeAction change, int ordinal, SqlType type, int modifier)
+    {
+        ColumnDef old = table.Columns[ordinal];
+        bool isSameForm = change.Using is null && ColumnTypes.KeepsValues(context, table, ordinal, type, modifier);
+        TableIndex[] indexes = isSameForm ? [] : [.. table.Indexes.Where(index => index.Parts.Any(part => part.Ordinal == ordinal))];
+        if (indexes.Any(index => index.IsPrimary) || table.Distribution.Columns.Contains(ordinal) && !isSameForm)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, $"the type of column \"{old.Name}\" cannot be changed: rows are found and distributed by it", hint: "Make a new table with CREATE TABLE, and fill it with INSERT ... SELECT.");
+        }
+
+        if (!(isSameForm && type == old.Type) && ViewDdl.Using(context, table, ordinal).FirstOrDefault() is { } reader)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "cannot alter type of a column used by a view or rule", $"view {reader.Name} depends on column \"{old.Name}\"");
+        }
+
+        PolicyDdl.CheckType(context, table, ordinal);
+        CheckDefault(old, type);
+        if (!isSameForm)
+        {
+            context.ReadRows(table);
+            // an index orders values of one type: it goes, and comes back for the new ones
+            Array.ForEach(indexes, index => context.DeleteIndex(table.SpaceId, index.Storage.Id));
+            Reload();
+            TableRewrite.ChangeType(context, table, ordinal, modifier, type, change.Using);
+            Reload();
+        }
+
+        ColumnDef[] columns = [.. Changed(ordinal, column => column with { Type = type, FieldType = ColumnCodec.FormatType(type), TypeModifier = modifier })];
+        context.PutTable(table, table.Name, columns);
+        Array.ForEach(indexes, index => Rebuild(index, columns));
+        Reload();
+        foreach (CheckDef check in context.State.ExtrasOf(table.SpaceId).Checks.Where(check => !check.IsNotValid && Names(check.Text, old.Name)))
+        {
+            try
+            {
+                TableRewrite.CheckRows(context, table, check.Name, SqlParser.ParseExpression(check.Text));
+            }
+            catch (DbException misfit) when (misfit.Position > 0)
+            {
+                // the position is one in the constraint's text
+                throw new DbException(misfit.SqlState, misfit.Message, $"Check constraint \"{check.Name}\" is ({check.Text}).", misfit.Hint, cause: misfit);
+            }
+        }
+    }
+
+    private void CheckDefault(ColumnDef column, SqlType type)
+    {
+        try
+        {
+            _ = column.DefaultText is null ? null : context.Binder().BindConstantExpression(SqlParser.ParseExpression(column.DefaultText), type);
+        }
+        catch (DbException misfit) when (misfit.SqlState is SqlStates.CannotCoerce or SqlStates.DatatypeMismatch or SqlStates.InvalidTextRepresentation)
+        {
+            throw new DbException(
+                SqlStates.DatatypeMismatch, $"default for column \"{column.Name}\" cannot be cast automatically to type {Sql.TypeNames.Display(type)}", misfit.Message,
+                "Drop the default, change the type, and set a new one.", cause: misfit);
+        }
+    }
+
+    private void ChangeIdentity(AlterIdentityAction change)
+    {
+        int ordinal = Ordinal(change.Column);
+        ColumnDef column = table.Columns[ordinal];
+        if (!change.IsDrop)
+        {
+            if (column.IsNullable)
+            {
+                throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"column \"{column.Name}\" of relation \"{table.Name}\" must be declared NOT NULL before identity can be added");
+            }
+
+            ColumnRules.CheckIdentityType(column.Type);
+            if ((column.DefaultText ?? column.GeneratedText) is not null)
+            {
+                throw Refusal(SqlStates.ObjectNotInPrerequisiteState, column.Name, column.Identity == IdentityKind.None ? "already has a default value" : "is already an identity column");
+            }
+
+            ColumnDef filled = WithSequence(column, change.Options!) with { Identity = change.IsAlways ? IdentityKind.Always : IdentityKind.ByDefault };
+            context.PutTable(table, table.Name, Changed(ordinal, _ => filled));
+            return;
+        }
+
+        if (column.Identity == IdentityKind.None)
+        {
+            Skip(change.IfExists, column.Name, "is not an identity column");
+            return;
+        }
+
+        foreach (SequenceDef sequence in DropDdl.OwnedBy(context, table).Where(sequence => sequence.OwnerColumnNumber == ordinal + 1))
+        {
+            SequenceDdl.Delete(context, sequence);
+        }
+
+        context.PutTable(table, table.Name, Changed(ordinal, old => old with { Identity = IdentityKind.None, DefaultText = null }));
+    }
+
+    // ---- constraints
+
+    private void AddConstraint(TableConstraint constraint)
+    {
+        if (constraint.Name is { } chosen && (context.State.ExtrasOf(table.SpaceId).Checks.Any(check => check.Name == chosen) || table.Indexes.Any(index => index.IsConstraint && index.Name == chosen)))
+        {
+            throw new DbException(SqlStates.DuplicateObject, $"constraint \"{chosen}\" for relation \"{table.Name}\" already exists", position: constraint.Position);
+        }
+
+        switch (constraint)
+        {
+            case TablePrimaryKey key:
+                AddPrimaryKey(key);
+                break;
+            case TableUnique unique:
+                IReadOnlyList<IndexPart> parts = CreateTable.Parts(unique.Columns, table.Columns);
+                string index = constraint.Name ?? context.FreeName($"{IndexDdl.NameOf(table.Name, table.Columns, parts, unique.Clauses)}_key", []);
+                uint id = IndexDdl.Add(context, table, index, true, parts, unique.Clauses);
+                TableExtras extras = context.State.ExtrasOf(table.SpaceId);
+                context.PutExtras(table.SpaceId, extras with { UniqueConstraints = [.. extras.UniqueConstraints, id] });
+                break;
+            case TableUsingIndex existing:
+                AddUsingIndex(existing);
+                break;
+            case TableCheck check:
+                AddCheck(check);
+                break;
+            default:
+                throw new DbException(SqlStates.FeatureNotSupported, "FOREIGN KEY constraints are not supported", position: constraint.Position);
+        }
+    }
+
+    /// <summary>
+    /// The hidden row id gives way: index 0 gets the new parts. The row-id column stays in the rows, hidden, and is filled on.
+    /// </summary>
+    private void AddPrimaryKey(TablePrimaryKey key)
+    {
+        if (table.PrimaryKeyName is not null)
+        {
+            throw new DbException(SqlStates.InvalidTableDefinition, $"multiple primary keys for table \"{table.Name}\" are not allowed", position: key.Position);
+        }
+
+        context.Evaluation.PendingChecks?.RequireNone(context.Transaction, table);
+        IReadOnlyList<IndexPart> parts = CreateTable.Parts(key.Columns, table.Columns);
+        context.CheckKey(table, parts, distributes: table.Distribution.Columns.All(ordinal => table.Columns[ordinal].IsHidden));
+        foreach (IndexPart part in parts)
+        {
+            SetNotNull(part.Ordinal, true);
+            Reload();
+        }
+
+        context.NeedRows(table);
+        string index = key.Name ?? context.FreeName($"{table.Name}_pkey", []);
+        context.PutIndex(table.SpaceId, 0, index, true, parts, table.Columns);
+        IndexDdl.PutOptions(context, table, 0, IndexDdl.OptionsOf(context, table.Columns, key.Clauses, canDefer: false));
+        context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { PrimaryKeyName = index });
+        if (table.Distribution is { Kind: DistributionKind.ShardedByColumns } old && old.Columns.All(ordinal => table.Columns[ordinal].IsHidden))
+        {
+            // nobody chose how its rows are distributed: by the primary key, as if it had been there from the beginning
+            context.PutPicoTable(table.SpaceId, table.Name, old with { Columns = [.. parts.Select(part => part.Ordinal)] }, table.Columns, table.Owner, table.IsUnlogged);
+            Reload();
+        }
+    }
+
+    private void AddCheck(TableCheck check)
+    {
+        TableExtras extras = context.State.ExtrasOf(table.SpaceId);
+        string constraint = check.Name ?? $"{table.Name}_check";
+        for (int i = 1; extras.Checks.Any(other => other.Name == constraint); i++)
+        {
+            constraint = $"{table.Name}_check{i}";
+        }
+
+        if (!check.IsNotValid)
+        {
+            context.ReadRows(table);
+        }
+
+        TableRewrite.CheckRows(context, table, constraint, check.Condition, readsRows: !check.IsNotValid);
+        context.PutExtras(table.SpaceId, extras with { Checks = [.. extras.Checks, new CheckDef(constraint, check.Text, check.IsNotValid)] });
+        context.PutTable(table, table.Name, table.Columns); // a new version: nobody writes by a plan that does not know the check
+    }
+
+    private void DropConstraint(DropConstraintAction drop)
+    {
+        TableExtras extras = context.State.ExtrasOf(table.SpaceId);
+        if (extras.Checks.Any(check => check.Name == drop.Constraint))
+        {
+            context.PutExtras(table.SpaceId, extras with { Checks = [.. extras.Checks.Where(check => check.Name != drop.Constraint)] });
+            return;
+        }
+
+        if (table.PrimaryKeyName == drop.Constraint)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "a primary key cannot be dropped", position: drop.Position);
+        }
+
+        if (table.Indexes.FirstOrDefault(index => index.IsConstraint && index.Name == drop.Constraint) is { } unique)
+        {
+            DropDdl.Delete(context, table, unique);
+            return;
+        }
+
+        if (!drop.IfExists)
+        {
+            throw new DbException(SqlStates.UndefinedObject, $"constraint \"{drop.Constraint}\" of relation \"{name.Name}\" does not exist", position: drop.Position);
+        }
+
+        context.Notice(SqlStates.SuccessfulCompletion, $"constraint \"{drop.Constraint}\" of relation \"{name.Name}\" does not exist, skipping");
+    }
+
+    private void RenameConstraint(RenameConstraintAction rename)
+    {
+        TableExtras extras = context.State.ExtrasOf(table.SpaceId);
+        if (extras.Checks.Any(check => check.Name == rename.Constraint))
+        {
+            context.PutExtras(table.SpaceId, extras with { Checks = [.. extras.Checks.Select(check => check.Name == rename.Constraint ? check with { Name = rename.NewName } : check)] });
+            return;
+        }
+
+        TableIndex index = table.Indexes.FirstOrDefault(candidate => candidate.Name == rename.Constraint && (candidate.IsConstraint || candidate.IsPrimary))
+            ?? throw new DbException(SqlStates.UndefinedObject, $"constraint \"{rename.Constraint}\" for table \"{table.Name}\" does not exist", position: rename.Position);
+        RenameIndex(context, table, index, rename.NewName);
+    }
+}

@@ -1,0 +1,231 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>DROP and TRUNCATE, with what depends on the dropped.</summary>
+internal static class DropDdl
+{
+    /// <summary>Drops all named objects; gives the command tag.</summary>
+    public static string Run(DdlContext context, DropStatement statement)
+    {
+        string kind = KindName(statement.Kind);
+        context.LockCatalog();
+        // views that read others of the list go first
+        foreach (ObjectName name in statement.Names.OrderBy(name => context.Find(name) is ViewDef view ? ViewDdl.Using(context, view, null).Count() : 0))
+        {
+            One(context, statement, name);
+            context.Reload();
+        }
+
+        return "DROP " + kind.ToUpperInvariant();
+    }
+
+    private static string KindName(ObjectKind kind) => kind switch
+    {
+        ObjectKind.Table => "table",
+        ObjectKind.View => "view",
+        ObjectKind.Index => "index",
+        ObjectKind.Sequence => "sequence",
+        ObjectKind.Procedure => "procedure",
+        _ => throw new DbException(SqlStates.FeatureNotSupported, $"DROP {kind.ToString().ToUpperInvariant()} is not supported"),
+    };
+
+    private static void One(DdlContext context, DropStatement statement, ObjectName name)
+    {
+        switch (statement.Kind)
+        {
+            case ObjectKind.Index:
+                DropIndex(context, statement, name);
+                return;
+            case ObjectKind.Procedure:
+                RoutineDdl.Drop(context, name, statement.ArgumentTypes.GetValueOrDefault(name), statement.IfExists);
+                return;
+        }
+
+        Relation? relation = context.Find(name);
+        if (relation is null)
+        {
+            Missing(context, statement, name);
+            return;
+        }
+
+        switch (statement.Kind, relation)
+        {
+            case (ObjectKind.Table, TableDef):
+                DropTable(context, context.Table(name, AccessCommand.Drop), statement.IsCascade);
+                return;
+            case (ObjectKind.View, ViewDef view):
+                context.Gate.Require(AccessCommand.Drop, view);
+                DropView(context, view, statement.IsCascade);
+                return;
+            case (ObjectKind.Sequence, SequenceDef sequence):
+                context.Gate.Require(AccessCommand.Drop, sequence);
+                DropSequence(context, sequence, statement.IsCascade);
+                return;
+            case (_, VirtualTableDef):
+                throw AccessGate.DeniedForAll("drop", name.Name);
+            default:
+                throw new DbException(SqlStates.WrongObjectType, $"\"{name.Name}\" is not a {KindName(statement.Kind)}", position: name.Position);
+        }
+    }
+
+    private static void Missing(DdlContext context, DropStatement statement, ObjectName name)
+    {
+        string kind = KindName(statement.Kind);
+        if (!statement.IfExists)
+        {
+            string state = statement.Kind == ObjectKind.Index ? SqlStates.UndefinedObject : SqlStates.UndefinedTable;
+            throw new DbException(state, $"{kind} \"{name.Name}\" does not exist", position: name.Position);
+        }
+
+        context.Notice(SqlStates.SuccessfulCompletion, $"{kind} \"{name.Name}\" does not exist, skipping");
+    }
+
+    private static void DropTable(DdlContext context, TableDef table, bool isCascade)
+    {
+        context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+        DropDependents(context, table, isCascade, "table");
+        context.NeedRows(table, dropsRows: true);
+        context.Writer.Delete(SystemSpaces.Truncate, RowBuilder.Key(table.SpaceId));
+        foreach (SequenceDef sequence in OwnedBy(context, table))
+        {
+            SequenceDdl.Delete(context, sequence);
+        }
+
+        context.Writer.Delete(SystemSpaces.SpaceSequence, RowBuilder.Key(table.SpaceId));
+        foreach (TableIndex index in table.Indexes.Reverse())
+        {
+            context.DeleteIndex(table.SpaceId, index.Storage.Id);
+        }
+
+        context.Writer.Delete(SystemSpaces.Space, RowBuilder.Key(table.SpaceId));
+        context.Writer.Delete(context.State.SystemSpace(PicoSystemTables.Table), RowBuilder.Key(table.SpaceId));
+        context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(TableExtras.Key(table.SpaceId)));
+        context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(SpreadTable.MapKey(table.SpaceId))); // that of a table which never had rows
+        WidenedColumns.Delete(context, table);
+        context.DeletePrivileges("table", table.SpaceId);
+        context.Audit("drop_table", "dropped", table.Name);
+    }
+
+    /// <summary>Sequences that belong to columns of the table.</summary>
+    public static IEnumerable<SequenceDef> OwnedBy(DdlContext context, TableDef table) =>
+        context.Catalog.Relations.OfType<SequenceDef>().Where(sequence => sequence.OwnerTableOid == table.Oid).ToArray();
+
+    private static void DropView(DdlContext context, ViewDef view, bool isCascade)
+    {
+        DropDependents(context, view, isCascade, "view");
+        context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(view.Name)));
+        context.DeletePrivileges("table", view.Oid);
+    }
+
+    private static void DropSequence(DdlContext context, SequenceDef sequence, bool isCascade)
+    {
+        foreach (TableDef table in context.Catalog.Relations.OfType<TableDef>())
+        {
+            if (table.Columns.FirstOrDefault(column => SequenceDdl.Fills(sequence, column)) is not { } filled)
+            {
+                continue;
+            }
+
+            if (!isCascade || filled.Identity != IdentityKind.None || filled.IsHidden)
+            {
+                throw Depends($"sequence {sequence.Name}", $"default value for column {filled.Name} of table {table.Name} depends on sequence {sequence.Name}");
+            }
+
+            context.PutTable(table, table.Name, [.. table.Columns.Select(column => SequenceDdl.Fills(sequence, column) ? column with { DefaultText = null } : column)]);
+        }
+
+        SequenceDdl.Delete(context, sequence);
+    }
+
+    /// <summary>Views that read the relation, or one column of it: dropped with CASCADE, else 2BP01.</summary>
+    public static void DropDependents(DdlContext context, Relation relation, bool isCascade, string kind, int? ordinal = null)
+    {
+        string what = ordinal is { } column ? $"column {relation.Columns[column].Name} of {kind} {relation.Name}" : $"{kind} {relation.Name}";
+        foreach (ViewDef view in ViewDdl.Using(context, relation, ordinal))
+        {
+            if (!isCascade)
+            {
+                throw Depends(what, $"view {view.Name} depends on {what}");
+            }
+
+            context.Notice(SqlStates.SuccessfulCompletion, $"drop cascades to view {view.Name}");
+            DropView(context, view, true);
+        }
+
+        PolicyDdl.DropDependents(context, relation, isCascade, what, ordinal);
+    }
+
+    private static DbException Depends(string what, string detail) =>
+        new(SqlStates.DependentObjectsStillExist, $"cannot drop {what} because other objects depend on it", detail, "Use DROP ... CASCADE to drop the dependent objects too.");
+
+    private static void DropIndex(DdlContext context, DropStatement statement, ObjectName name)
+    {
+        if (context.Catalog.FindIndex(name.Schema, name.Name) is not { } found)
+        {
+            Missing(context, statement, name);
+            return;
+        }
+
+        (TableDef table, TableIndex index) = found;
+        if (table.IsSystem)
+        {
+            throw AccessGate.DeniedForAll("drop", table.Name);
+        }
+
+        context.Gate.Require(AccessCommand.DropIndex, table);
+        if (index.IsPrimary)
+        {
+            throw new DbException(SqlStates.DependentObjectsStillExist, "DROP INDEX on primary index is forbidden", hint: $"table {table.Name} keeps its rows by it");
+        }
+
+        if (index.IsConstraint && !statement.IsCascade)
+        {
+            throw new DbException(SqlStates.DependentObjectsStillExist, $"cannot drop index {index.Name} because constraint {index.Name} on table {table.Name} requires it", hint: $"You can drop constraint {index.Name} on table {table.Name} instead.");
+        }
+
+        Delete(context, table, index);
+        context.Audit("drop_index", "dropped", index.Name);
+    }
+
+    /// <summary>Removes a secondary index.</summary>
+    public static void Delete(DdlContext context, TableDef table, TableIndex index)
+    {
+        context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+        context.DeleteIndex(table.SpaceId, index.Storage.Id);
+        TableExtras extras = context.State.ExtrasOf(table.SpaceId);
+        if (extras.UniqueConstraints.Contains(index.Storage.Id) || extras.Indexes.ContainsKey(index.Storage.Id))
+        {
+            context.PutExtras(table.SpaceId, extras with { UniqueConstraints = [.. extras.UniqueConstraints.Where(id => id != index.Storage.Id)], Indexes = extras.Indexes.Remove(index.Storage.Id) });
+        }
+    }
+
+    public static void Truncate(DdlContext context, TruncateStatement statement)
+    {
+        foreach (ObjectName name in statement.Tables)
+        {
+            TableDef table = context.Table(name, AccessCommand.Truncate);
+            if (new RowPolicies(context.Gate.Users, context.User.Id).Count(table, context.User.Id))
+            {
+                // writing is one right here, and must not reach what policies hide
+                throw new DbException(SqlStates.InsufficientPrivilege, $"row-level security of table \"{table.Name}\" hides rows from TRUNCATE: its owner may do it");
+            }
+
+            context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+            context.NeedRows(table, dropsRows: true);
+            context.Writer.Truncate(table.SpaceId);
+            context.Audit("truncate_table", "truncated", table.Name);
+            if (statement.RestartIdentity)
+            {
+                foreach (SequenceDef sequence in OwnedBy(context, table))
+                {
+                    // written again, the sequence is the transaction's own: a rollback takes the restart back
+                    SequenceDdl.Write(context, sequence);
+                    context.Transaction.SetSequenceValue(sequence.SequenceId, sequence.Start, false);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,125 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>CREATE INDEX.</summary>
+internal static class IndexDdl
+{
+    public static void Create(DdlContext context, CreateIndexStatement statement)
+    {
+        context.LockCatalog();
+        TableDef table = context.Table(statement.Table, AccessCommand.CreateIndex);
+        if (statement.Where is not null)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "partial indexes are not supported", position: statement.Where.Position);
+        }
+
+        if (statement.Method is { } method and not ("tree" or "btree" or "hash"))
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, $"index type \"{method}\" is not supported", hint: "Use TREE.");
+        }
+
+        StorageParameters.CheckIndex(statement.Storage);
+        IReadOnlyList<IndexPart> parts = CreateTable.Parts(statement.Items, table.Columns);
+        string name = statement.Name ?? context.FreeName($"{NameOf(table.Name, table.Columns, parts, statement.Clauses)}_idx", []);
+        if (context.IsTaken(name) && statement.IfNotExists)
+        {
+            context.Notice(SqlStates.DuplicateTable, $"relation \"{name}\" already exists, skipping");
+            return;
+        }
+
+        Add(context, table, name, statement.IsUnique, parts, statement.Clauses);
+        context.Audit("create_index", "created", name);
+    }
+
+    /// <summary>The name of an index that was given none, without its ending.</summary>
+    public static string NameOf(string table, IReadOnlyList<ColumnDef> columns, IReadOnlyList<IndexPart> parts, KeyClauses? clauses) =>
+        string.Join('_', parts.Select(part => columns[part.Ordinal].Name).Concat(clauses?.Include.Select(column => column.Name) ?? []).Prepend(table));
+
+    /// <summary>What is kept of the clauses; 42703 for an unknown column.</summary>
+    /// <param name="canDefer">False for a key that rows are found by, or that other replicasets check.</param>
+    public static IndexOptions OptionsOf(DdlContext context, IReadOnlyList<ColumnDef> columns, KeyClauses? clauses, bool canDefer)
+    {
+        if (clauses is null)
+        {
+            return IndexOptions.None;
+        }
+
+        if (clauses.NullsAreEqual)
+        {
+            MemberVersions.Require(context.Transaction, "NULLS NOT DISTINCT");
+        }
+
+        Deferral deferral = canDefer && context.AllMembersAreCurrent ? clauses.Deferral : Deferral.None;
+        if (deferral != clauses.Deferral)
+        {
+            context.Notice(SqlStates.SuccessfulCompletion, UnusedClauses.Notices[UnusedClause.Deferrable]);
+        }
+
+        return new IndexOptions([.. clauses.Include.Select(Ordinal)], deferral);
+
+        int Ordinal(Identifier name) => columns.FirstOrDefault(column => column.Name == name.Name && !column.IsHidden)?.Ordinal
+            ?? throw new DbException(SqlStates.UndefinedColumn, $"column \"{name}\" does not exist", position: name.Position);
+    }
+
+    /// <summary>The clauses that would make an index like this one.</summary>
+    public static KeyClauses ClausesOf(TableDef table, TableIndex index) =>
+        new([.. index.Options.Include.Select(ordinal => new Identifier(table.Columns[ordinal].Name, 0))], index.Storage.NullsAreEqual, index.Options.Deferral);
+
+    /// <summary>The parts of an index as a statement names them.</summary>
+    public static IndexItem[] ItemsOf(TableDef table, TableIndex index) =>
+        [.. index.Parts.Select(part => new IndexItem(table.Columns[part.Ordinal].Name, null, part.Descending, NullsOrder.Default))];
+
+    /// <summary>Writes the options of an index, and loads the catalog anew.</summary>
+    public static void PutOptions(DdlContext context, TableDef table, uint id, IndexOptions options)
+    {
+        TableExtras extras = context.State.ExtrasOf(table.SpaceId);
+        context.PutExtras(table.SpaceId, extras with { Indexes = extras.Indexes.SetItem(id, options) });
+        context.Reload();
+    }
+
+    /// <summary>REINDEX only looks whether the object is there; 42P01, 3F000.</summary>
+    public static string Reindex(CatalogSnapshot catalog, ReindexStatement statement)
+    {
+        ObjectName name = statement.Name;
+        if (statement.Kind == ObjectKind.Schema && !CatalogSnapshot.SchemaExists(name.Name))
+        {
+            throw new DbException(SqlStates.InvalidSchemaName, $"schema \"{name}\" does not exist", position: name.Position);
+        }
+
+        bool isMissing = statement.Kind == ObjectKind.Index ? catalog.FindIndex(name.Schema, name.Name) is null
+            : statement.Kind == ObjectKind.Table && catalog.FindRelation(name.Schema, name.Name) is not { Kind: RelationKind.Table };
+        return isMissing ? throw new DbException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist", position: name.Position) : "REINDEX";
+    }
+
+    /// <summary>Makes the index; gives its id.</summary>
+    public static uint Add(DdlContext context, TableDef table, string name, bool isUnique, IReadOnlyList<IndexPart> parts, KeyClauses? clauses)
+    {
+        context.CheckFree(name);
+        context.Writer.LockTable(table.SpaceId, TableLockMode.ShareWrite);
+        if (isUnique)
+        {
+            context.CheckKey(table, parts);
+            context.NeedRows(table);
+        }
+
+        uint id = table.Indexes.Max(index => index.Storage.Id) + 1;
+        IndexOptions options = OptionsOf(context, table.Columns, clauses, canDefer: table.Spread is null || table.Tier == context.HomeTier);
+        context.PutIndex(table.SpaceId, id, name, isUnique, parts, table.Columns, clauses is { NullsAreEqual: true });
+        if (options.Deferral != Deferral.None)
+        {
+            // the unique index has checked the rows that are there
+            context.DeleteIndex(table.SpaceId, id);
+            context.PutIndex(table.SpaceId, id, name, false, parts, table.Columns, clauses!.NullsAreEqual);
+        }
+
+        if (clauses is not null)
+        {
+            PutOptions(context, table, id, options);
+        }
+
+        return id;
+    }
+}

@@ -1,0 +1,85 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+
+namespace Picodata.Sql;
+
+/// <summary>CREATE, ALTER, DROP PROCEDURE: rows of <c>_pico_routine</c>.</summary>
+internal static class RoutineDdl
+{
+    public static void Create(DdlContext context, CreateProcedureStatement statement)
+    {
+        string name = DdlContext.NewName(statement.Name);
+        context.Gate.RequireCreate(AccessClass.Routine, name);
+        context.LockCatalog();
+        SqlType[] types = [.. statement.Parameters.Select(parameter => Sql.TypeNames.ResolveWide(parameter.Type))];
+        RoutineDef? existing = context.Catalog.FindRoutine(name);
+        if (existing is not null && !statement.OrReplace)
+        {
+            bool isSame = existing.Body == statement.BodyText && existing.Parameters.SequenceEqual(types);
+            if (!statement.IfNotExists && !isSame)
+            {
+                throw new DbException(SqlStates.DuplicateFunction, $"procedure {name} already exists");
+            }
+
+            context.Notice(SqlStates.DuplicateFunction, $"procedure {name} already exists, skipping");
+            return;
+        }
+
+        if (existing is not null)
+        {
+            context.Gate.Require(AccessCommand.Replace, AccessObject.Of(existing));
+        }
+
+        if (statement.Body is not (InsertStatement or UpdateStatement or DeleteStatement))
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "the body of a procedure must be one INSERT, UPDATE or DELETE", position: statement.Position);
+        }
+
+        new Binder(context.Catalog, Functions.FunctionTable.BuiltIn, context.Evaluation, types).Bind(statement.Body);
+        uint id = existing?.Id ?? context.Catalog.Routines.Select(routine => routine.Id).DefaultIfEmpty(0u).Max() + 1;
+        Put(context, new RoutineDef(CatalogOids.Routine(id), id, name, types, statement.BodyText, existing?.Owner ?? context.User.Id));
+        context.Audit("create_procedure", "created", name);
+    }
+
+    public static void Rename(DdlContext context, RenameProcedureStatement statement)
+    {
+        context.LockCatalog();
+        RoutineDef routine = Get(context, statement.Name, statement.ArgumentTypes);
+        context.Gate.Require(AccessCommand.Rename, AccessObject.Of(routine));
+        if (context.Catalog.FindRoutine(statement.NewName) is not null)
+        {
+            throw new DbException(SqlStates.DuplicateFunction, $"procedure {statement.NewName} already exists");
+        }
+
+        Put(context, routine with { Name = statement.NewName });
+        context.AuditRename("procedure", routine.Name, statement.NewName);
+    }
+
+    public static void Drop(DdlContext context, ObjectName name, IReadOnlyList<TypeName>? types, bool ifExists)
+    {
+        if (Find(context, name, types) is null && ifExists)
+        {
+            context.Notice(SqlStates.SuccessfulCompletion, $"procedure {name.Name}() does not exist, skipping");
+            return;
+        }
+
+        RoutineDef routine = Get(context, name, types);
+        context.Gate.Require(AccessCommand.Drop, AccessObject.Of(routine));
+        context.Writer.Delete(context.State.SystemSpace(PicoSystemTables.Routine), RowBuilder.Key(routine.Id));
+        context.DeletePrivileges("routine", routine.Id);
+        context.Audit("drop_procedure", "dropped", routine.Name);
+    }
+
+    /// <summary>The procedure of this name, and of these parameters where they are written; else 42883.</summary>
+    public static RoutineDef Get(DdlContext context, ObjectName name, IReadOnlyList<TypeName>? types = null) => Find(context, name, types)
+        ?? throw new DbException(
+            SqlStates.UndefinedFunction, $"procedure {name}{(types is null ? "" : $"({string.Join(", ", types.Select(type => type.Name))})")} does not exist", position: name.Position);
+
+    /// <summary>Types of one kind are alike: int and bigint, or text and varchar, are one type in Picodata.</summary>
+    private static RoutineDef? Find(DdlContext context, ObjectName name, IReadOnlyList<TypeName>? types) =>
+        context.Catalog.FindRoutine(name.Schema, name.Name) is { } routine
+        && (types is null || types.Select(type => Sql.TypeNames.Resolve(type).Type.Kind).SequenceEqual(routine.Parameters.Select(type => type.Kind))) ? routine : null;
+
+    private static void Put(DdlContext context, RoutineDef routine) =>
+        context.Writer.Put(context.State.SystemSpace(PicoSystemTables.Routine), RowBuilder.Key(routine.Id), RoutineRow.Write(routine));
+}

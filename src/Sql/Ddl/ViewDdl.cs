@@ -1,0 +1,249 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.SystemViews;
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>CREATE VIEW.</summary>
+internal static class ViewDdl
+{
+    public static void Create(DdlContext context, CreateViewStatement statement)
+    {
+        if (statement.IsMaterialized)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "materialized views are not supported", position: statement.Position);
+        }
+
+        string name = DdlContext.NewName(statement.Name);
+        context.Gate.RequireCreate(AccessClass.View, name);
+        context.LockCatalog();
+        Relation? existing = context.Catalog.FindRelation("public", name);
+        if (existing is not null && statement.IfNotExists)
+        {
+            context.Notice(SqlStates.DuplicateTable, $"relation \"{name}\" already exists, skipping");
+            return;
+        }
+
+        if (existing is not null && !(existing is ViewDef && statement.OrReplace))
+        {
+            context.CheckFree(name);
+        }
+
+        List<ColumnDef> columns = Columns(context, statement);
+        string text = WithoutStars(context, statement.QueryText);
+        if (existing is ViewDef old)
+        {
+            context.Gate.Require(AccessCommand.Replace, old);
+            CheckReplaces(old, columns);
+            Put(context, old.Oid - CatalogOids.View(0), name, old.Owner, text, columns);
+        }
+        else
+        {
+            Put(context, NextId(context), name, context.User.Id, text, columns);
+        }
+
+        context.Reload();
+        var made = (ViewDef)context.Catalog.FindRelation("public", name)!;
+        PutOptions(context, made, (made.Options with { Parameters = [] }).With(statement.Parameters, isReset: false));
+    }
+
+    /// <summary>The text with columns in the place of stars: what is added to a table later is not in the view.</summary>
+    private static string WithoutStars(DdlContext context, string text)
+    {
+        Binder binder = context.Binder();
+        binder.Stars = [];
+        binder.Bind(new QueryStatement(SqlParser.ParseQuery(text)));
+        return WrittenNames.Exchange(
+            text, binder.Stars, found => (found.Star.Position, found.Star.Qualifier.Count + 1),
+            (found, _, last) => last == "*" ? found.Columns : $"SELECT {found.Columns} FROM"); // TABLE t
+    }
+
+    /// <summary>Views that use a column of a table, or the table when <paramref name="ordinal"/> is null.</summary>
+    public static IEnumerable<ViewDef> Using(DdlContext context, Relation relation, int? ordinal) => context.Catalog.Relations.OfType<ViewDef>().Where(view =>
+        view.Oid != relation.Oid && TryBind(context.Binder(), view) is BoundQuery query && query.Accesses.Any(access => access.Relation.Oid == relation.Oid)
+        && (ordinal is not { } column || UsedColumns(query, relation).Contains(column))).ToArray();
+
+    private static HashSet<int> UsedColumns(BoundQuery query, Relation relation)
+    {
+        var used = new HashSet<int>();
+        QueryWalker.Visit(query, node =>
+        {
+            if (node is BoundColumn column && column.Range.Columns[column.Column] is var origin && origin.TableOid == relation.Oid)
+            {
+                used.Add(origin.ColumnNumber - 1);
+            }
+        });
+        return used;
+    }
+
+    /// <summary>A column gets another name: views that use it read it under the old one.</summary>
+    public static void FollowColumn(DdlContext context, Relation table, int ordinal, string newName)
+    {
+        foreach ((ViewDef view, IReadOnlyList<NamedSource> sources) in Naming(context, table))
+        {
+            HashSet<int> used = UsedColumns((BoundQuery)TryBind(context.Binder(), view)!, table);
+            if (used.Contains(ordinal))
+            {
+                string text = WithSources(view.Text, sources, (source, written) =>
+                    $"(SELECT {Columns(source)} FROM {written}){(source.Alias is null ? $" AS {Deparser.Identifier(source.Name.Name)}" : "")}");
+                Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, text, view.Columns);
+            }
+
+            // names given by position need all columns
+            string Columns(NamedSource source) => string.Join(", ", table.Columns.Where((column, i) => used.Contains(i) || (source.ColumnAliases.Count > 0 && !column.IsHidden)).Select(column =>
+                ReferenceEquals(column, table.Columns[ordinal]) ? $"{Deparser.Identifier(newName)} AS {Deparser.Identifier(column.Name)}" : Deparser.Identifier(column.Name)));
+        }
+    }
+
+    /// <summary>Writes a view, with the options that it has.</summary>
+    public static void Put(DdlContext context, uint id, string name, uint owner, string text, IReadOnlyList<ColumnDef> columns)
+    {
+        ViewOptions options = (context.Catalog.FindRelation(CatalogOids.View(id)) as ViewDef)?.Options ?? ViewOptions.None;
+        context.Writer.Put(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(name)), ViewRow.Write(id, name, owner, text, columns, options));
+    }
+
+    public static void PutOptions(DdlContext context, ViewDef view, ViewOptions options)
+    {
+        if (options.IsBarrier || options.IsInvoker || options.CheckOption is not null)
+        {
+            MemberVersions.Require(context.Transaction, "a view with parameters");
+        }
+
+        if (options.CheckOption is not null && Binder.WritableColumns(context.Catalog, view)?.Contains(true) != true)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "WITH CHECK OPTION is supported only on automatically updatable views");
+        }
+
+        context.Writer.Put(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(view.Name)), ViewRow.Write(view.Oid - CatalogOids.View(0), view.Name, view.Owner, view.Text, view.Columns, options));
+    }
+
+    public static void RenameColumn(DdlContext context, ViewDef view, RenameColumnAction rename)
+    {
+        context.Gate.Require(AccessCommand.Rename, view);
+        int ordinal = view.FindColumn(rename.Column);
+        if (ordinal < 0)
+        {
+            throw new DbException(SqlStates.UndefinedColumn, $"column \"{rename.Column}\" does not exist");
+        }
+
+        if (view.FindColumn(rename.NewName) >= 0)
+        {
+            throw new DbException(SqlStates.DuplicateColumn, $"column \"{rename.NewName}\" of relation \"{view.Name}\" already exists");
+        }
+
+        PolicyDdl.Follow(context, view, ordinal, rename.NewName);
+        FollowColumn(context, view, ordinal, rename.NewName);
+        ColumnDef[] columns = [.. view.Columns.Select(column => column.Ordinal == ordinal ? column with { Name = rename.NewName } : column)];
+        Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, view.Text, columns);
+    }
+
+    /// <summary>A table or view gets another name: the texts of views that read it follow.</summary>
+    /// <param name="readers">As <see cref="Naming"/> has found them.</param>
+    public static void Follow(DdlContext context, IEnumerable<(ViewDef View, IReadOnlyList<NamedSource> Sources)> readers, string newName)
+    {
+        foreach ((ViewDef view, IReadOnlyList<NamedSource> sources) in readers)
+        {
+            Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, WithName(view.Text, sources, newName), view.Columns);
+        }
+    }
+
+    /// <summary>Views whose text names a relation, and where.</summary>
+    public static IReadOnlyList<(ViewDef View, IReadOnlyList<NamedSource> Sources)> Naming(DdlContext context, Relation relation)
+    {
+        var found = new List<(ViewDef, IReadOnlyList<NamedSource>)>();
+        foreach (ViewDef view in context.Catalog.Relations.OfType<ViewDef>())
+        {
+            Binder binder = context.Binder();
+            binder.Sources = [];
+            NamedSource[] sources = TryBind(binder, view) is null ? [] : [.. binder.Sources.Where(named => named.Relation.Oid == relation.Oid).Select(named => named.Source)];
+            if (sources.Length > 0)
+            {
+                found.Add((view, sources));
+            }
+        }
+
+        return found;
+    }
+
+    /// <summary>What a view reads; null when that is not there any more: then it hinders nobody.</summary>
+    public static BoundStatement? TryBind(Binder binder, ViewDef view)
+    {
+        try
+        {
+            return binder.Bind(new QueryStatement(SqlParser.ParseQuery(view.Text)));
+        }
+        catch (DbException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The text with another name at these places; columns are still qualified by the old one, which becomes the alias where there is none.</summary>
+    private static string WithName(string text, IEnumerable<NamedSource> sources, string newName) => WithSources(text, sources, (source, _) =>
+    {
+        string name = source.Name.Schema is { } schema ? Deparser.Qualified(schema, newName) : Deparser.Identifier(newName);
+        return $"{name}{(source.Alias is null ? $" AS {Deparser.Identifier(source.Name.Name)}" : "")}";
+    });
+
+    /// <param name="write">Gives what stands for a source, from the source and its name as it was written.</param>
+    private static string WithSources(string text, IEnumerable<NamedSource> sources, Func<NamedSource, string, string> write) =>
+        WrittenNames.Exchange(text, sources, source => (source.Name.Position, source.Name.Parts.Count), (source, before, last) => write(source, before + last));
+
+    private static uint NextId(DdlContext context) =>
+        context.Catalog.Relations.OfType<ViewDef>().Select(view => view.Oid - CatalogOids.View(0)).DefaultIfEmpty(0u).Max() + 1;
+
+    private static List<ColumnDef> Columns(DdlContext context, CreateViewStatement statement)
+    {
+        if (statement.ParameterCount > 0)
+        {
+            throw new DbException(SqlStates.UndefinedParameter, "there is no parameter $1");
+        }
+
+        if (statement.Query.With?.Tables.Any(table => table.Statement is not QueryStatement) == true)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "views must not contain data-modifying statements in WITH");
+        }
+
+        IReadOnlyList<ResultColumn> results = context.Binder().Bind(new QueryStatement(statement.Query)).ResultColumns!;
+        if (statement.Columns.Count > results.Count)
+        {
+            throw new DbException(SqlStates.SyntaxError, "CREATE VIEW specifies more column names than columns");
+        }
+
+        var columns = new List<ColumnDef>(results.Count);
+        for (int i = 0; i < results.Count; i++)
+        {
+            string name = i < statement.Columns.Count ? statement.Columns[i].Name : results[i].Name;
+            if (columns.Exists(column => column.Name == name))
+            {
+                throw new DbException(SqlStates.DuplicateColumn, $"column \"{name}\" specified more than once");
+            }
+
+            columns.Add(new ColumnDef(name, results[i].Type) { TypeModifier = results[i].TypeModifier, Ordinal = i });
+        }
+
+        return columns;
+    }
+
+    private static void CheckReplaces(ViewDef old, List<ColumnDef> columns)
+    {
+        for (int i = 0; i < old.Columns.Count; i++)
+        {
+            if (i >= columns.Count)
+            {
+                throw new DbException(SqlStates.InvalidTableDefinition, "cannot drop columns from view");
+            }
+
+            if (columns[i].Name != old.Columns[i].Name)
+            {
+                throw new DbException(SqlStates.InvalidTableDefinition, $"cannot change name of view column \"{old.Columns[i].Name}\" to \"{columns[i].Name}\"");
+            }
+
+            if (!Types.NarrowIntegers.DifferInWidthOnly(columns[i].Type, old.Columns[i].Type))
+            {
+                throw new DbException(SqlStates.InvalidTableDefinition, $"cannot change data type of view column \"{columns[i].Name}\" from {Sql.TypeNames.Display(old.Columns[i].Type)} to {Sql.TypeNames.Display(columns[i].Type)}");
+            }
+        }
+    }
+}

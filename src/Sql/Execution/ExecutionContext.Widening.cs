@@ -1,0 +1,28 @@
+namespace Picodata.Sql.Execution;
+
+// Columns that the statement has given a value beyond their type: see WidenedColumns.
+public sealed partial class ExecutionContext
+{
+    private HashSet<(TableDef Table, int Ordinal)>? outgrown;
+
+    internal void NoteOutgrown(TableDef table, int ordinal) => (outgrown ??= []).Add((table, ordinal));
+
+    /// <summary>To be called when all rows of the statement are written.</summary>
+    internal void WidenOutgrown()
+    {
+        if (outgrown is null)
+        {
+            return;
+        }
+
+        foreach ((TableDef table, int ordinal) in outgrown)
+        {
+            if (WidenedColumns.Add(Transaction, table.SpaceId, ordinal))
+            {
+                Evaluation.ColumnWidened?.Invoke(table, ordinal);
+            }
+        }
+
+        outgrown = null;
+    }
+}

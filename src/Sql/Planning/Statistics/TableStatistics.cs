@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Picodata.Core;
+using Picodata.Sql.Execution;
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>Statistics of a table's committed rows at this instance. A column is sampled when a plan first asks for it. Thread-safe.</summary>
+internal sealed class TableStatistics(Database database, TableDef table)
+{
+    private const int SampleRows = 2000, LeastRows = 20, LeastChanges = 20, LongestText = 64;
+
+    /// <summary>Bytes of rows that are decoded for one column at most.</summary>
+    private const int SampleBytes = 8 << 20;
+
+    private readonly SpaceStatistics start = database.Statistics(table.SpaceId);
+    private readonly ConcurrentDictionary<int, ColumnStatistics?> columns = new();
+    private volatile bool isDiscarded;
+
+    /// <summary>True after ANALYZE, and when a fifth of the rows has been written since these were begun.</summary>
+    public bool IsOutdated
+    {
+        get
+        {
+            SpaceStatistics now = database.Statistics(table.SpaceId);
+            return isDiscarded || Math.Max(Math.Abs(now.Writes - start.Writes), Math.Abs(now.Rows - start.Rows)) >= LeastChanges + (start.Rows / 5);
+        }
+    }
+
+    public void Discard() => isDiscarded = true;
+
+    /// <summary>Null for a table of a few rows, and for types with large or unordered values.</summary>
+    public ColumnStatistics? Column(int ordinal) => start.Rows < LeastRows ? null : columns.GetOrAdd(ordinal, Sample);
+
+    private ColumnStatistics? Sample(int ordinal)
+    {
+        SqlType type = table.Columns[ordinal].Type;
+        if (type.Kind is DatumKind.Array or DatumKind.Record or DatumKind.Bytes or DatumKind.Custom || type == SqlType.Json)
+        {
+            return null;
+        }
+
+        RowDecoder decoder = RowDecoder.ForColumns(table, [ordinal]);
+        var row = new Datum[1];
+        var values = new List<Datum>();
+        int count = (int)Math.Clamp(SampleBytes * start.Rows / Math.Max(1, start.RowBytes), LeastRows, SampleRows);
+        try
+        {
+            database.Sample(table.SpaceId, count, tuple =>
+            {
+                decoder.Decode(tuple, row);
+                values.Add(row[0].Kind == DatumKind.Text && row[0].AsText.Length > LongestText ? Datum.Text(row[0].AsText[..LongestText]) : row[0]);
+            });
+        }
+        catch (Exception error) when (error is DbException or InvalidDataException)
+        {
+            // ALTER TABLE has rewritten the rows meanwhile, or one has a value that only its reader should hear of
+            return null;
+        }
+
+        return values.Count == 0 ? null : new ColumnStatistics(values, start.Rows);
+    }
+}
+
+/// <summary>The statistics of an instance's tables. They are in memory only and go with a table's definition. Thread-safe.</summary>
+internal sealed class StatisticsCache
+{
+    private readonly ConditionalWeakTable<TableDef, TableStatistics> tables = [];
+
+    public TableStatistics Of(Database database, TableDef table)
+    {
+        if (!tables.TryGetValue(table, out TableStatistics? statistics) || statistics.IsOutdated)
+        {
+            statistics = new TableStatistics(database, table);
+            tables.AddOrUpdate(table, statistics);
+        }
+
+        return statistics;
+    }
+
+    /// <summary>The next plan samples anew.</summary>
+    /// <param name="relation">Null for all tables.</param>
+    public void Discard(Relation? relation)
+    {
+        foreach ((TableDef table, TableStatistics statistics) in tables)
+        {
+            if (relation is null || relation.Oid == table.Oid)
+            {
+                statistics.Discard();
+            }
+        }
+    }
+}

@@ -1,0 +1,50 @@
+using System.Diagnostics.CodeAnalysis;
+using Picodata.Core;
+
+namespace Picodata.Sql;
+
+/// <summary>Prepared statements of a session by name; the memory that they take is the session's until they are closed.</summary>
+internal sealed class KeptStatements(MemoryShare memory)
+{
+    /// <summary>A text, its tree and its plan, for each character; and what the shortest takes.</summary>
+    private const int BytesOfCharacter = 16, LeastBytes = 1024;
+
+    private readonly Dictionary<string, PreparedStatement> byName = new(StringComparer.Ordinal);
+
+    public int Count => byName.Count;
+
+    public IEnumerable<PreparedStatement> Values => byName.Values;
+
+    public bool Contains(string name) => byName.ContainsKey(name);
+
+    public PreparedStatement? Find(string name) => byName.GetValueOrDefault(name);
+
+    public bool TryGet(string name, [NotNullWhen(true)] out PreparedStatement? statement) => byName.TryGetValue(name, out statement);
+
+    /// <summary>Takes the place of one with the same name. 53200 when there is no memory left for it.</summary>
+    public void Put(PreparedStatement statement)
+    {
+        Remove(statement.Name);
+        memory.Take(SizeOf(statement));
+        byName.Add(statement.Name, statement);
+    }
+
+    public bool Remove(string name)
+    {
+        if (!byName.Remove(name, out PreparedStatement? statement))
+        {
+            return false;
+        }
+
+        memory.GiveBack(SizeOf(statement));
+        return true;
+    }
+
+    public void Clear()
+    {
+        memory.GiveBack(byName.Values.Sum(SizeOf));
+        byName.Clear();
+    }
+
+    private static long SizeOf(PreparedStatement statement) => LeastBytes + ((long)BytesOfCharacter * statement.Text.Length);
+}

@@ -1,0 +1,93 @@
+using Picodata.Core;
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// Members of a cluster are exchanged one by one: an older program would not keep what it does not know, and it may be the next primary. So what hangs on new kinds of rows can be asked for when all
+/// members know them.
+/// </summary>
+internal static class MemberVersions
+{
+    /// <summary>The first version that keeps attributes of users, and policies of tables.</summary>
+    private static readonly Version Needed = new(0, 1, 1);
+
+    /// <summary>0A000 while a member does not know the type of one of the columns.</summary>
+    public static void RequireTypes(Transaction transaction, IEnumerable<ColumnDef> columns)
+    {
+        if (columns.Select(column => column.Type.Element ?? column.Type).FirstOrDefault(IsAdded) is { } added)
+        {
+            Require(transaction, $"a column of type {added.DisplayName}");
+        }
+    }
+
+    private static bool IsAdded(SqlType type) =>
+        (type.Kind == DatumKind.Custom || type.IsObjectReference) && type.Name is not ("jsonb" or "regclass" or "regtype" or "regproc" or "regnamespace");
+
+    /// <summary>0A000 while a member could not read the value as the codec stores it.</summary>
+    public static void RequireForm(Transaction transaction, Types.ColumnCodec codec, in Datum value)
+    {
+        if (codec is Types.ArrayColumn array && array.StoresBounds(value))
+        {
+            Require(transaction, "storing an array whose first subscript is not 1");
+        }
+    }
+
+    /// <summary>0A000 while a member runs an older version.</summary>
+    /// <param name="what">As the statement calls it: <c>VALID UNTIL</c>.</param>
+    public static void Require(Transaction transaction, string what)
+    {
+        if (FindOlder(transaction) is var (name, version))
+        {
+            throw new DbException(
+                SqlStates.FeatureNotSupported, $"{what} needs all instances to run version {Needed} or later: \"{name}\" runs {version}",
+                hint: "exchange the program of the others first");
+        }
+    }
+
+    /// <summary>False while a member runs an older version.</summary>
+    public static bool AreCurrent(Transaction transaction) => FindOlder(transaction) is null;
+
+    private static (string Name, string Version)? FindOlder(Transaction transaction)
+    {
+        (string, string)? older = null;
+        int nameAt = PicoSystemTables.Instance.Ordinal("name"), versionAt = PicoSystemTables.Instance.Ordinal("picodata_version"), stateAt = PicoSystemTables.Instance.Ordinal("target_state");
+        SystemRows.ForEach(transaction, PicoSystemTables.Instance, tuple =>
+        {
+            (string name, string version, bool isExpelled) = ("", "", false);
+            var row = new MsgPackReader(tuple);
+            int fields = row.ReadArrayHead();
+            for (int field = 0; field < fields; field++)
+            {
+                if (field == nameAt)
+                {
+                    name = row.ReadString();
+                }
+                else if (field == versionAt)
+                {
+                    version = row.ReadString();
+                }
+                else if (field == stateAt)
+                {
+                    int parts = row.ReadArrayHead();
+                    isExpelled = row.ReadString() == "Expelled";
+                    for (int part = 1; part < parts; part++)
+                    {
+                        row.Skip();
+                    }
+                }
+                else
+                {
+                    row.Skip();
+                }
+            }
+
+            if (!isExpelled && Version.TryParse(version.Split('-')[0], out Version? runs) && runs < Needed)
+            {
+                older ??= (name, version);
+            }
+        });
+        return older;
+    }
+}

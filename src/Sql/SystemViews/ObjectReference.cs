@@ -1,0 +1,180 @@
+using System.Text.RegularExpressions;
+using Picodata.Core;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.TextSearch;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql.SystemViews;
+
+/// <summary>Between the oids of the reg* types and the names of their objects, quoted and qualified as users write them.</summary>
+internal static partial class ObjectReference
+{
+    /// <summary>Operators are numbered from here, in the order of their table.</summary>
+    private const int FirstOperator = 7000;
+
+    /// <summary>Only signatures of the functions of types name them.</summary>
+    private static readonly (uint, string)[] InternalTypes = [(2275, "cstring"), (2281, "internal")];
+
+    private static readonly Lazy<Signature[]> Operators = new(() => [.. OperatorTable.All.Select((sign, i) => new Signature(
+        (uint)(FirstOperator + i), sign.Name, [.. sign.Parameters.Select(type => type.Oid).Prepend(0u).TakeLast(2)]))]);
+
+    /// <summary>Null when there is no such object, or several. 42602 and 22P02 for what is no name.</summary>
+    public static uint? Find(SqlType type, string text, IObjectNames? names) => type.Name switch
+    {
+        "regclass" => names?.FindRelation(text),
+        "regtype" => FindType(text, names),
+        "regnamespace" => names?.FindNamespace(Deparser.Identifier(Unqualified(text))),
+        "regconfig" => SearchConfiguration.Find(text)?.Oid,
+        "regrole" => FindListed(type, Unqualified(text), names),
+        "regcollation" or "regdictionary" => FindListed(type, BuiltInName(text), names),
+        _ => Candidates(type, text.Trim(), names) is [var only] ? only.Oid : null,
+    };
+
+    /// <summary>Null when there is no such object.</summary>
+    public static string? NameOf(SqlType type, uint oid, IObjectNames? names) => type.Name switch
+    {
+        "regclass" => names?.RelationName(oid),
+        "regtype" => TypeName(oid, names),
+        "regnamespace" => names?.NamespaceName(oid),
+        "regconfig" or "regrole" or "regcollation" or "regdictionary" =>
+            Listed(type, names).Where(entry => entry.Oid == oid).Select(entry => Deparser.Identifier(entry.Name)).FirstOrDefault(),
+        _ => SignatureName(type, oid, names),
+    };
+
+    /// <summary>The error for a name that <see cref="Find"/> has not found.</summary>
+    public static DbException Missing(SqlType type, string text, IObjectNames? names)
+    {
+        if (type.Name is "regproc" or "regoper" && Candidates(type, text, names).Length > 1)
+        {
+            return new DbException(SqlStates.AmbiguousFunction, $"more than one {(IsOperator(type) ? "operator" : "function")} named \"{text}\"");
+        }
+
+        if (Qualifier().Match(text) is { Success: true, Value: var schema } && CatalogOids.Namespace(schema.ToLowerInvariant()) == 0)
+        {
+            (type, text) = (SqlType.RegNamespace, schema);
+        }
+
+        (string state, string what) = type.Name switch
+        {
+            "regclass" => (SqlStates.UndefinedTable, "relation"),
+            "regnamespace" => (SqlStates.InvalidSchemaName, "schema"),
+            "regproc" or "regprocedure" => (SqlStates.UndefinedFunction, "function"),
+            "regoper" or "regoperator" => (SqlStates.UndefinedFunction, "operator"),
+            "regconfig" => (SqlStates.UndefinedObject, "text search configuration"),
+            "regdictionary" => (SqlStates.UndefinedObject, "text search dictionary"),
+            _ => (SqlStates.UndefinedObject, type.Name["reg".Length..]),
+        };
+        return new DbException(state, $"{what} \"{text}\" does not exist");
+    }
+
+    /// <summary>The bare name of an object of pg_catalog; null when another schema is named.</summary>
+    public static string? BuiltInName(string text) => CatalogNames.Split(text) is ([_] or ["pg_catalog", _]) and var parts ? parts[^1] : null;
+
+    public static bool IsOperator(SqlType type) => type == SqlType.RegOper || type == SqlType.RegOperator;
+
+    private static bool HasArguments(SqlType type) => type == SqlType.RegProcedure || type == SqlType.RegOperator;
+
+    private static string Unqualified(string text) =>
+        CatalogNames.Split(text) is [var name] ? name : throw new DbException(SqlStates.InvalidName, "invalid name syntax");
+
+    private static IEnumerable<(uint Oid, string Name)> Listed(SqlType type, IObjectNames? names) => type.Name switch
+    {
+        "regrole" => ((names as ISystemAccess)?.Roles ?? []).Select(role => (CatalogOids.Role(role.Id), role.Name)),
+        "regconfig" => SearchConfiguration.All.Select(configuration => (configuration.Oid, configuration.Name)),
+        "regdictionary" => SearchDictionary.All.Select(dictionary => (dictionary.Oid, dictionary.Name)),
+        "regcollation" => TypeRows.CollationNames,
+        _ => TypeRows.Names((names as ISystemAccess)?.Catalog).Concat(InternalTypes),
+    };
+
+    private static uint? FindListed(SqlType type, string? name, IObjectNames? names) =>
+        Listed(type, names).Where(entry => entry.Name == name).Select(entry => (uint?)entry.Oid).FirstOrDefault();
+
+    private static uint? FindType(string text, IObjectNames? names)
+    {
+        if (!text.Contains('(') && Types.TypeNames.Find(text) is { } plain)
+        {
+            return plain.Oid;
+        }
+
+        TypeName parsed = SqlParser.ParseTypeName(text);
+        try
+        {
+            return Sql.TypeNames.Resolve(parsed).Type.Oid;
+        }
+        catch (DbException unknown) when (unknown.SqlState is SqlStates.UndefinedObject or SqlStates.FeatureNotSupported or SqlStates.InvalidSchemaName)
+        {
+            // there are also types that no expression can have
+            return parsed is { ArrayDimensions: 0, Name.Schema: null or "pg_catalog" or "public" } ? FindListed(SqlType.RegType, parsed.Name.Name, names) : null;
+        }
+    }
+
+    private static string? TypeName(uint oid, IObjectNames? names) => SqlType.ByOid(oid)?.DisplayName
+        ?? Listed(SqlType.RegType, names).Where(entry => entry.Oid == oid).Select(entry => Deparser.Identifier(entry.Name)).FirstOrDefault();
+
+    private static IEnumerable<Signature> Signatures(SqlType type, Func<uint, string, bool> isMeant, IObjectNames? names)
+    {
+        if (IsOperator(type))
+        {
+            return Operators.Value.Where(sign => isMeant(sign.Oid, sign.Name));
+        }
+
+        IEnumerable<Signature> procedures = ((names as ISystemAccess)?.Catalog.Routines ?? []).Where(routine => isMeant(routine.Oid, routine.Name))
+            .Select(routine => new Signature(routine.Oid, routine.Name, [.. routine.Parameters.Select(parameter => parameter.Oid)], "public"));
+        return FunctionTable.BuiltIn.All.Where(function => isMeant(function.Oid, function.Name)).Select(SignatureOf).Concat(procedures);
+    }
+
+    private static Signature SignatureOf(FunctionDef function) => new(
+        function.Oid,
+        function.Name,
+        TypeRows.TypeFunctions.FirstOrDefault(listed => listed.Oid == function.Oid).Arguments
+            ?? [.. function.Parameters.Append(function.Variadic).OfType<SqlType>().Select(type => type.Oid)]);
+
+    private static Signature[] Candidates(SqlType type, string text, IObjectNames? names)
+    {
+        (string name, uint[]? arguments) = HasArguments(type) ? SplitCall(type, text, names) : (text, null);
+        List<string> parts = CatalogNames.Split(name);
+        IEnumerable<Signature> named = Signatures(type, (_, other) => other == parts[^1], names).Where(found => parts.Count == 1 || parts[^2] == found.Schema);
+        return [.. named.Where(found => arguments?.SequenceEqual(found.Arguments) != false)];
+    }
+
+    private static (string Name, uint[]? Arguments) SplitCall(SqlType type, string text, IObjectNames? names)
+    {
+        if (Call().Match(text) is not { Success: true } call)
+        {
+            throw new DbException(SqlStates.InvalidTextRepresentation, $"expected a name and its argument types in parentheses: \"{text}\"");
+        }
+
+        uint[] arguments = [.. call.Groups["type"].Captures.Select(written => Argument(written.Value.Trim()))];
+        return !IsOperator(type) || arguments.Length == 2 ? (call.Groups["name"].Value, arguments) : throw new DbException(
+            arguments.Length == 1 ? SqlStates.UndefinedParameter : SqlStates.TooManyArguments,
+            "an operator has two argument types",
+            hint: "Write NONE for the left one of a prefix operator.");
+
+        uint Argument(string written) => IsOperator(type) && written.Equals("none", StringComparison.OrdinalIgnoreCase)
+            ? 0
+            : FindType(written, names) ?? throw Missing(SqlType.RegType, written, names);
+    }
+
+    private static string? SignatureName(SqlType type, uint oid, IObjectNames? names)
+    {
+        if (Signatures(type, (other, _) => other == oid, names).FirstOrDefault() is not { } found)
+        {
+            return null;
+        }
+
+        string name = IsOperator(type) ? found.Name : Deparser.Identifier(found.Name);
+        return HasArguments(type) ? $"{name}({string.Join(',', found.Arguments.Select(argument => TypeName(argument, names) ?? "NONE"))})"
+            : Signatures(type, (_, other) => other == found.Name, names).Skip(1).Any() ? $"{found.Schema}.{name}"
+            : name;
+    }
+
+    [GeneratedRegex("""^(?<name>(?>(?:"[^"]*"|[^"(])+))\((?>\s*)(?:(?<type>(?>(?:"[^"]*"|\([^()]*\)|[^"(),])+))(?:,(?!\s*\))|(?=\))))*\)$""")]
+    private static partial Regex Call();
+
+    [GeneratedRegex(@"^\w+(?=\.[^.]*$)")]
+    private static partial Regex Qualifier();
+
+    /// <param name="Arguments">Oids of types; 0 for the left one of a prefix operator.</param>
+    private sealed record Signature(uint Oid, string Name, uint[] Arguments, string Schema = "pg_catalog");
+}

@@ -1,0 +1,110 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+
+namespace Picodata.Sql;
+
+/// <summary>What CREATE and ALTER USER say of a user besides its name and password: checked, and put into what is kept of it.</summary>
+internal static class RoleOptions
+{
+    /// <summary>Writes the attributes that the options change.</summary>
+    /// <param name="user">As it is, or as it is just being made.</param>
+    public static void Apply(UserStatementContext context, UserEntry user, UserOptions options)
+    {
+        CheckSuperuser(user, options);
+        foreach (string word in options.Ignored.Where(word => !word.StartsWith("no", StringComparison.Ordinal)))
+        {
+            context.Notify(new Notice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, WithoutEffect(word)));
+        }
+
+        RoleAttributes old = user.Attributes;
+        RoleAttributes changed = old with
+        {
+            ValidUntil = options.ValidUntil is null ? old.ValidUntil : Moment(context, options.ValidUntil),
+            ConnectionLimit = (int)(options.ConnectionLimit ?? old.ConnectionLimit),
+            BypassesPolicies = options.BypassesPolicies ?? old.BypassesPolicies,
+            Inherits = options.Inherits ?? old.Inherits,
+        };
+        if (options.ConnectionLimit is < -1 or > int.MaxValue)
+        {
+            throw new DbException(SqlStates.InvalidParameterValue, $"invalid connection limit: {options.ConnectionLimit}");
+        }
+
+        if (changed.BypassesPolicies != old.BypassesPolicies && context.ActorId != UserCatalog.Admin)
+        {
+            throw new DbException(SqlStates.InsufficientPrivilege, "must be superuser to change bypassrls attribute");
+        }
+
+        Put(context, user, changed);
+        if (options.CanCreateRoles is { } may)
+        {
+            AllowRoles(context, user, may);
+        }
+    }
+
+    /// <summary>ALTER USER ... SET and RESET: what the user's sessions begin with.</summary>
+    public static void ApplySetting(UserStatementContext context, UserEntry user, string name, string? value)
+    {
+        var settings = new Dictionary<string, string>(user.Attributes.Settings, StringComparer.OrdinalIgnoreCase);
+        if (name == "all" && value is null)
+        {
+            settings.Clear();
+        }
+        else if (value is null)
+        {
+            settings.Remove(name);
+        }
+        else
+        {
+            if (SessionIdentity.Keeps(name) || SettingDef.TryFind(name) is { IsOfStart: true })
+            {
+                throw new DbException(SqlStates.CantChangeRuntimeParameter, $"parameter \"{name}\" cannot be kept for a user");
+            }
+
+            settings[name] = name.Contains('.') ? value : SettingDef.Find(name).Normalize(value);
+        }
+
+        Put(context, user, user.Attributes with { Settings = settings });
+    }
+
+    private static void Put(UserStatementContext context, UserEntry user, RoleAttributes changed)
+    {
+        if (changed == user.Attributes)
+        {
+            return;
+        }
+
+        if (!changed.IsNone)
+        {
+            MemberVersions.Require(context.Transaction, "an attribute of a user");
+        }
+
+        UserRows.PutAttributes(context.Transaction, user.Id, changed);
+        context.Audit("change_user", AuditSeverity.High, $"attributes of {(user.IsRole ? "role" : "user")} `{user.Name}` were changed", [("user", user.Name)]);
+    }
+
+    private static void CheckSuperuser(UserEntry user, UserOptions options)
+    {
+        if (options.IsSuperuser is { } wanted && wanted != (user.Id == UserCatalog.Admin))
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, wanted ? "SUPERUSER is not supported: there is one superuser, admin" : "admin stays superuser", hint: "GRANT gives rights one by one");
+        }
+    }
+
+    /// <summary>CREATEROLE is the right to create users and roles; nobody gives it who has it not.</summary>
+    private static void AllowRoles(UserStatementContext context, UserEntry user, bool may)
+    {
+        foreach (AccessClass type in (AccessClass[])[AccessClass.User, AccessClass.Role])
+        {
+            context.Gate.RequireCreate(type, user.Name);
+            UserStatements.Change(context, !may, new PrivilegeEntry(context.ActorId, user.Id, "create", type == AccessClass.User ? "user" : "role", UserCatalog.AllObjects), user, null);
+        }
+    }
+
+    private static long? Moment(UserStatementContext context, string text) => context.ParseMoment(text) is var moment && moment == long.MaxValue ? null : moment;
+
+    private static string WithoutEffect(string word) => word switch
+    {
+        "createdb" => "CREATEDB has no effect here: all database names stand for the one database",
+        _ => "REPLICATION has no effect here: instances replicate as the service user",
+    };
+}

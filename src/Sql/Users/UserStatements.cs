@@ -1,0 +1,488 @@
+using System.Globalization;
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>What a statement about users runs in.</summary>
+/// <param name="Transaction">Where rows are written.</param>
+/// <param name="Users">Users and privileges as the transaction sees them.</param>
+/// <param name="ActorId">Who runs the statement.</param>
+/// <param name="SchemaVersion">Version that the rows get.</param>
+internal sealed record UserStatementContext(Transaction Transaction, UserCatalog Users, uint ActorId, long SchemaVersion)
+{
+    public PasswordPolicy Policy { get; init; } = PasswordPolicy.Default;
+
+    /// <summary>Method of passwords whose statement names none.</summary>
+    public PasswordMethod DefaultMethod { get; init; } = PasswordMethod.ScramSha256;
+
+    /// <summary>16 random bytes for a salt.</summary>
+    public required Func<byte[]> Salt { get; init; }
+
+    /// <summary>Asked before anything is done.</summary>
+    public required AccessGate Gate { get; init; }
+
+    /// <summary>Reads a moment as the session writes them: microseconds since 2000-01-01 UTC, the largest number for infinity.</summary>
+    public required Func<string, long> ParseMoment { get; init; }
+
+    /// <summary>Who has logged in.</summary>
+    public required uint LoginId { get; init; }
+
+    /// <summary>Finds a table or routine by name; throws 42P01 or 42883.</summary>
+    public required Func<ObjectKind, ObjectName, AccessObject> FindObject { get; init; }
+
+    /// <summary>All tables (with views), sequences or procedures of users.</summary>
+    public required Func<ObjectKind, IReadOnlyList<AccessObject>> AllObjects { get; init; }
+
+    /// <summary>All that a user owns, as lines of DROP USER's error (<c>owner of tables a, b</c>).</summary>
+    public required Func<uint, IReadOnlyList<string>> OwnedObjects { get; init; }
+
+    /// <summary>Notices for the client.</summary>
+    public Action<Notice> Notify { get; init; } = _ => { };
+
+    /// <summary>Lets a locked-out user try again.</summary>
+    public Action<string> Unlock { get; init; } = _ => { };
+
+    /// <summary>Gets title, severity, message and fields of what the audit log is to tell.</summary>
+    public Action<string, AuditSeverity, string, (string Name, string Value)[]> Audit { get; init; } = (_, _, _, _) => { };
+
+    /// <summary>Name of who runs the statement.</summary>
+    public string Actor => Users.Find(ActorId)?.Name ?? "";
+}
+
+/// <summary>CREATE, ALTER and DROP of users and roles, GRANT and REVOKE, in Picodata's dialect.</summary>
+internal static class UserStatements
+{
+    /// <summary>Runs the statement inside of the transaction; gives its command tag. The caller reloads the catalog of users afterwards.</summary>
+    public static string Execute(UserStatementContext context, Statement statement)
+    {
+        if (statement is GrantStatement { NotDone: { } what })
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, $"{what} is not supported", hint: "owners grant rights on whole objects", position: statement.Position);
+        }
+
+        return statement switch
+        {
+            CreateUserStatement create => Create(context, create),
+            AlterUserStatement alter => Alter(context, alter),
+            DropStatement { Kind: ObjectKind.User or ObjectKind.Role } drop => Drop(context, drop),
+            GrantStatement { Roles.Count: > 0 } grant => GrantRoles(context, grant),
+            GrantStatement grant => GrantPrivileges(context, grant),
+            _ => throw new ArgumentException($"{statement.GetType().Name} is not about users", nameof(statement)),
+        };
+    }
+
+    /// <summary>What is stored for a password, checked against the policy.</summary>
+    public static (string Method, string Secret) Secret(UserStatementContext context, string user, string password, PasswordMethod? method)
+    {
+        Passwords.Check(password, context.Policy);
+        return (method ?? context.DefaultMethod) switch
+        {
+            PasswordMethod.Md5 => ("md5", Passwords.Md5(user, password)),
+            PasswordMethod.ScramSha256 => ("scram-sha256", Passwords.Scram(password, context.Salt())),
+            PasswordMethod.ChapSha1 => ("chap-sha1", ChapSha1(password)),
+            _ => throw LdapIsMissing(),
+        };
+    }
+
+    private static DbException LdapIsMissing() => new(SqlStates.FeatureNotSupported, "LDAP authentication is not supported yet");
+
+    private static string Create(UserStatementContext context, CreateUserStatement create)
+    {
+        context.Gate.RequireCreate(create.IsRole ? AccessClass.Role : AccessClass.User, create.Name);
+        if (context.Users.Find(create.Name) is not null)
+        {
+            if (!create.IfNotExists)
+            {
+                throw new DbException(SqlStates.DuplicateObject, $"role \"{create.Name}\" already exists");
+            }
+
+            context.Notify(new Notice(NoticeSeverity.Notice, SqlStates.DuplicateObject, $"role \"{create.Name}\" already exists, skipping"));
+            return "CREATE ROLE";
+        }
+
+        if (context.Users.Users.Count >= UserCatalog.CountMax)
+        {
+            throw new DbException(
+                SqlStates.ConfigurationLimitExceeded,
+                $"a limit on the total number of users has been reached: {UserCatalog.CountMax.ToString(CultureInfo.InvariantCulture)}");
+        }
+
+        uint id = UserRows.TakeId(context.Transaction, context.Users);
+        if (create.Options.Method == PasswordMethod.Ldap)
+        {
+            throw LdapIsMissing();
+        }
+
+        (string? method, string secret) = create.Options.Password is null
+            ? ((string?)null, "")
+            : Secret(context, create.Name, create.Options.Password, create.Options.Method);
+        bool isRole = create.IsRole && create.Options.CanLogin != true;
+        var user = new UserEntry(id, create.Name, isRole, context.ActorId, isRole ? null : method ?? "md5", secret);
+        UserRows.Put(context.Transaction, user, context.SchemaVersion);
+        if (!isRole)
+        {
+            Put(context, id, "execute", "role", UserCatalog.Public);
+            if (create.Options.CanLogin != false)
+            {
+                Put(context, id, "login", "universe", 0);
+            }
+        }
+
+        string kind = isRole ? "role" : "user";
+        context.Audit("create_" + kind, AuditSeverity.High, $"created {kind} `{create.Name}`", isRole ? [("role", create.Name)] : [("user", create.Name), ("auth_type", method ?? "md5")]);
+        RoleOptions.Apply(context, user, create.Options);
+        foreach (UserEntry role in create.Options.InRoles.Select(name => RoleToGrant(context, name)))
+        {
+            Put(context, id, "execute", "role", role.Id);
+            TellRole(context, isRevoke: false, role, create.Name, kind);
+        }
+
+        return "CREATE ROLE";
+    }
+
+    private static string Alter(UserStatementContext context, AlterUserStatement alter)
+    {
+        UserEntry user = context.Users.Get(alter.Name, alter.Position);
+        CheckMayAlter(context, alter, user);
+        if (alter.SetParameter is { } parameter)
+        {
+            RoleOptions.ApplySetting(context, user, parameter, alter.ParameterValue);
+            return "ALTER ROLE";
+        }
+
+        RoleOptions.Apply(context, user, alter.Options);
+        if (alter.NewName is { } name)
+        {
+            Rename(context, user, name);
+        }
+
+        if (alter.Options.Password is { } password)
+        {
+            if (user.Id is UserCatalog.Guest or UserCatalog.PicoService || user.IsRole)
+            {
+                throw new DbException(SqlStates.InsufficientPrivilege, $"altering the password of '{user.Name}' is not allowed");
+            }
+
+            (string method, string secret) = Secret(context, user.Name, password, alter.Options.Method);
+            UserRows.Put(context.Transaction, user with { Method = method, Secret = secret }, context.SchemaVersion);
+            TellPassword(context, user, method);
+        }
+        else if (alter.Options.PasswordIsNull)
+        {
+            UserRows.Put(context.Transaction, user with { Secret = "" }, context.SchemaVersion);
+            TellPassword(context, user, "none");
+        }
+
+        if (alter.Options.CanLogin is { } canLogin)
+        {
+            AllowLogin(context, user, canLogin);
+        }
+
+        return "ALTER ROLE";
+    }
+
+    /// <summary>Of himself, somebody without the right to alter users changes his password and what his sessions begin with: nothing that others have decided of him.</summary>
+    private static void CheckMayAlter(UserStatementContext context, AlterUserStatement alter, UserEntry user)
+    {
+        bool isOwn = alter.NewName is null && alter.Options == UserOptions.None with { Password = alter.Options.Password, PasswordIsNull = alter.Options.PasswordIsNull, Method = alter.Options.Method };
+        context.Gate.Require(isOwn ? AccessCommand.AlterOwn : AccessCommand.Alter, AccessObject.Of(user));
+    }
+
+    private static void Rename(UserStatementContext context, UserEntry user, string name)
+    {
+        if (user.Id < UserCatalog.FirstId)
+        {
+            throw new DbException(SqlStates.InsufficientPrivilege, $"renaming '{user.Name}' is not allowed: it is built in");
+        }
+
+        if (context.Users.Find(name) is not null)
+        {
+            throw new DbException(SqlStates.DuplicateObject, $"role \"{name}\" already exists");
+        }
+
+        if (user is { Method: "md5", Secret: not "" })
+        {
+            context.Notify(new Notice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, "MD5 password cleared because of role rename"));
+            user = user with { Secret = "" };
+        }
+
+        UserRows.Put(context.Transaction, user with { Name = name }, context.SchemaVersion);
+        context.Audit("rename_user", AuditSeverity.High, $"name of {(user.IsRole ? "role" : "user")} `{user.Name}` was changed to `{name}`", [("old_name", user.Name), ("new_name", name)]);
+    }
+
+    private static void TellPassword(UserStatementContext context, UserEntry user, string method) =>
+        context.Audit("change_password", AuditSeverity.High, $"password of user `{user.Name}` was changed", [("user", user.Name), ("auth_type", method)]);
+
+    private static void AllowLogin(UserStatementContext context, UserEntry user, bool canLogin)
+    {
+        if (user.IsRole)
+        {
+            throw new DbException(SqlStates.WrongObjectType, $"\"{user.Name}\" is a role: only users log in");
+        }
+
+        var login = new PrivilegeEntry(context.ActorId, user.Id, "login", "universe", 0);
+        if (canLogin)
+        {
+            Change(context, isRevoke: false, login, user, null);
+            context.Unlock(user.Name);
+        }
+        else if (user.Id is UserCatalog.Admin or UserCatalog.PicoService)
+        {
+            throw new DbException(SqlStates.InsufficientPrivilege, $"revoking LOGIN from '{user.Name}' is not allowed");
+        }
+        else
+        {
+            Change(context, isRevoke: true, login, user, null);
+        }
+    }
+
+    private static string Drop(UserStatementContext context, DropStatement drop)
+    {
+        foreach (ObjectName target in drop.Names)
+        {
+            if (context.Users.Find(target.Name) is not { } user)
+            {
+                if (!drop.IfExists)
+                {
+                    throw new DbException(SqlStates.UndefinedObject, $"role \"{target.Name}\" does not exist");
+                }
+
+                context.Notify(new Notice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"role \"{target.Name}\" does not exist, skipping"));
+                continue;
+            }
+
+            context.Gate.Require(AccessCommand.Drop, AccessObject.Of(user));
+            if (user.Id < UserCatalog.FirstId)
+            {
+                throw new DbException(SqlStates.InsufficientPrivilege, $"dropping '{user.Name}' is not allowed: it is built in");
+            }
+
+            if (user.Id == context.ActorId || user.Id == context.LoginId)
+            {
+                throw new DbException(SqlStates.ObjectInUse, "current user cannot be dropped");
+            }
+
+            IReadOnlyList<string> owned = context.OwnedObjects(user.Id);
+            if (owned.Count > 0)
+            {
+                throw new DbException(
+                    SqlStates.DependentObjectsStillExist, "user cannot be dropped because some objects depend on it", detail: string.Join('\n', owned));
+            }
+
+            foreach (PrivilegeEntry privilege in context.Users.Privileges.Where(entry =>
+                entry.GranteeId == user.Id || (entry.ObjectType is "role" or "user" && entry.ObjectId == user.Id)))
+            {
+                UserRows.Delete(context.Transaction, privilege);
+            }
+
+            UserRows.Delete(context.Transaction, user);
+            string kind = user.IsRole ? "role" : "user";
+            context.Audit("drop_" + kind, AuditSeverity.Medium, $"dropped {kind} `{user.Name}`", [(kind, user.Name)]);
+        }
+
+        return "DROP ROLE";
+    }
+
+    private static string GrantRoles(UserStatementContext context, GrantStatement grant)
+    {
+        foreach (string roleName in grant.Roles)
+        {
+            UserEntry role = RoleToGrant(context, roleName);
+            foreach (UserEntry grantee in grant.Grantees.Select(name => context.Users.Get(name)))
+            {
+                if (grant.IsRevoke && role.Id == UserCatalog.Public)
+                {
+                    throw new DbException(SqlStates.InsufficientPrivilege, "Revoking role 'public' is denied");
+                }
+
+                if (!grant.IsRevoke && context.Users.WouldLoop(role.Id, grantee.Id))
+                {
+                    throw new DbException(SqlStates.InvalidObjectDefinition, $"Granting role {role.Name} to role {grantee.Name} would create a loop");
+                }
+
+                if (Change(context, grant.IsRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, "execute", "role", role.Id)))
+                {
+                    TellRole(context, grant.IsRevoke, role, grantee.Name, grantee.IsRole ? "role" : "user");
+                }
+            }
+        }
+
+        return grant.IsRevoke ? "REVOKE ROLE" : "GRANT ROLE";
+    }
+
+    private static string GrantPrivileges(UserStatementContext context, GrantStatement grant)
+    {
+        if (grant.Kind is ObjectKind.Schema or ObjectKind.Database && grant.Objects.Count > 0)
+        {
+            GrantOnWhole(context, grant);
+            return grant.IsRevoke ? "REVOKE" : "GRANT";
+        }
+
+        foreach (UserEntry grantee in grant.Grantees.Select(name => context.Users.Get(name)))
+        {
+            foreach (string privilege in grant.Privileges.SelectMany(word => Stored(word, grant.Kind)).Distinct())
+            {
+                GrantOne(context, grant, grantee, privilege);
+            }
+        }
+
+        return grant.IsRevoke ? "REVOKE" : "GRANT";
+    }
+
+    /// <summary>
+    /// PostgreSQL's rights on the schema and the database. To create in public is the right to create tables and procedures; everybody has the others who can log in, and that cannot be taken away.
+    /// </summary>
+    private static void GrantOnWhole(UserStatementContext context, GrantStatement grant)
+    {
+        bool creates = grant.Kind == ObjectKind.Schema && grant.Privileges.Any(word => word is "create" or "all");
+        string[] others = [.. grant.Privileges.Where(word => word is not "create" || !creates)];
+        if (creates)
+        {
+            context.Gate.RequireAdmin(AccessCommand.GrantOnAll, "Grant");
+            foreach (UserEntry grantee in grant.Grantees.Select(name => context.Users.Get(name)))
+            {
+                Change(context, grant.IsRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, "create", "table", UserCatalog.AllObjects), grantee, null);
+                Change(context, grant.IsRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, "create", "routine", UserCatalog.AllObjects), grantee, null);
+            }
+        }
+
+        if (others is ["all"] or [])
+        {
+            return;
+        }
+
+        string told = $"{string.Join(", ", others).ToUpperInvariant()} on the {(grant.Kind == ObjectKind.Schema ? "schema" : "database")} belongs to everybody who may log in";
+        if (grant.IsRevoke)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, told, hint: "REVOKE rights on its tables, or ALTER USER ... NOLOGIN", position: grant.Position);
+        }
+
+        context.Notify(new Notice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, told));
+    }
+
+    private static void GrantOne(UserStatementContext context, GrantStatement grant, UserEntry grantee, string privilege)
+    {
+        if (privilege == "login")
+        {
+            context.Gate.Require(AccessCommand.Alter, AccessObject.Of(grantee));
+            AllowLogin(context, grantee, !grant.IsRevoke);
+            return;
+        }
+
+        if (grantee.Id == UserCatalog.Admin && grant.IsRevoke)
+        {
+            throw new DbException(SqlStates.InsufficientPrivilege, "Revoking privileges from 'admin' is denied");
+        }
+
+        string type = TypeOf(grant.Kind ?? ObjectKind.Table);
+        if (grant.IsAllInSchema)
+        {
+            if (grant.Objects.FirstOrDefault(schema => !CatalogSnapshot.SchemaExists(schema.Name)) is { } unknown)
+            {
+                throw new DbException(SqlStates.InvalidSchemaName, $"schema \"{unknown}\" does not exist", position: unknown.Position);
+            }
+
+            foreach (AccessObject target in grant.Objects.Any(schema => schema.Name == "public") ? context.AllObjects(grant.Kind ?? ObjectKind.Table) : [])
+            {
+                context.Gate.Require(AccessCommand.Grant, target);
+                Change(context, grant.IsRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, privilege, type, target.Id), grantee, target.Name);
+            }
+
+            return;
+        }
+
+        if (grant.Objects.Count == 0)
+        {
+            context.Gate.RequireAdmin(AccessCommand.GrantOnAll, "Grant");
+            Change(context, grant.IsRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, privilege, type, UserCatalog.AllObjects), grantee, null);
+            return;
+        }
+
+        foreach (ObjectName name in grant.Objects)
+        {
+            AccessObject target = Find(context, grant.Kind ?? ObjectKind.Table, name);
+            context.Gate.Require(AccessCommand.Grant, target);
+            Change(context, grant.IsRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, privilege, type, target.Id), grantee, name.Name);
+        }
+    }
+
+    private static AccessObject Find(UserStatementContext context, ObjectKind kind, ObjectName name) =>
+        kind is ObjectKind.User or ObjectKind.Role ? AccessObject.Of(context.Users.Get(name.Name)) : context.FindObject(kind, name);
+
+    private static void Put(UserStatementContext context, uint granteeId, string privilege, string type, long id) =>
+        UserRows.Put(context.Transaction, new PrivilegeEntry(context.ActorId, granteeId, privilege, type, id), context.SchemaVersion);
+
+    /// <summary>False when nothing was changed: it was so before.</summary>
+    private static bool Change(UserStatementContext context, bool isRevoke, PrivilegeEntry privilege)
+    {
+        if (isRevoke)
+        {
+            return UserRows.Delete(context.Transaction, privilege);
+        }
+
+        bool isNew = !context.Users.Privileges.Any(entry => entry with { GrantorId = privilege.GrantorId } == privilege);
+        UserRows.Put(context.Transaction, privilege, context.SchemaVersion);
+        return isNew;
+    }
+
+    /// <param name="name">Of the object; null for all of its type.</param>
+    internal static void Change(UserStatementContext context, bool isRevoke, PrivilegeEntry privilege, UserEntry grantee, string? name)
+    {
+        if (!Change(context, isRevoke, privilege))
+        {
+            return;
+        }
+
+        string type = privilege.ObjectType, on = name is null ? type : $"{type} `{name}`", kind = grantee.IsRole ? "role" : "user";
+        (string, string)[] fields = [("privilege", privilege.Privilege), ("object_type", type), ("grantee", grantee.Name), ("grantee_type", kind)];
+        context.Audit(
+            isRevoke ? "revoke_privilege" : "grant_privilege", AuditSeverity.High,
+            $"{(isRevoke ? "revoked" : "granted")} privilege {privilege.Privilege} on {on} {(isRevoke ? "from" : "to")} {kind} `{grantee.Name}`",
+            name is null ? fields : [.. fields, ("object", name)]);
+    }
+
+    private static void TellRole(UserStatementContext context, bool isRevoke, UserEntry role, string grantee, string granteeType) => context.Audit(
+        isRevoke ? "revoke_role" : "grant_role", AuditSeverity.High,
+        $"{(isRevoke ? "revoked" : "granted")} role `{role.Name}` {(isRevoke ? "from" : "to")} {granteeType} `{grantee}`",
+        [("role", role.Name), ("grantee", grantee), ("grantee_type", granteeType)]);
+
+    /// <summary>A role that the actor may give and take: GRANT and CREATE USER ... IN ROLE ask for the same.</summary>
+    private static UserEntry RoleToGrant(UserStatementContext context, string name)
+    {
+        if (context.Users.Find(name) is not { IsRole: true } role)
+        {
+            throw new DbException(SqlStates.UndefinedObject, $"role \"{name}\" does not exist");
+        }
+
+        context.Gate.Require(AccessCommand.Grant, AccessObject.Of(role));
+        return role;
+    }
+
+    private static string TypeOf(ObjectKind kind) => kind switch
+    {
+        ObjectKind.Procedure or ObjectKind.Function => "routine",
+        ObjectKind.User => "user",
+        ObjectKind.Role => "role",
+        _ => "table",
+    };
+
+    /// <summary>The stored names of a privilege as written; PostgreSQL's words are mapped, those without a meaning here give none.</summary>
+    private static IEnumerable<string> Stored(string word, ObjectKind? kind) => word switch
+    {
+        "select" => ["read"],
+        "insert" or "update" or "delete" or "truncate" => ["write"],
+        "session" or "usage" when kind is null => ["login"],
+        "usage" when kind is ObjectKind.Sequence => ["usage"],
+        "usage" or "references" or "trigger" or "connect" or "temporary" or "temp" => [],
+        "all" => kind is ObjectKind.Procedure or ObjectKind.Function ? ["execute", "drop"]
+            : kind is ObjectKind.Sequence ? ["usage", "read", "write", "alter", "drop"]
+            : kind is ObjectKind.Table or null ? ["read", "write", "create", "alter", "drop"]
+            : [],
+        _ => [word],
+    };
+
+    private static string ChapSha1(string password) => Convert.ToBase64String(
+        System.Security.Cryptography.SHA1.HashData(System.Security.Cryptography.SHA1.HashData(System.Text.Encoding.UTF8.GetBytes(password))));
+}

@@ -1,0 +1,48 @@
+using System.Runtime.InteropServices;
+
+namespace Picodata.Storage;
+
+/// <summary>
+/// A row that is deleted and inserted anew is another row, though its key and its lock are the same. Statements that wait for the old one are
+/// told, so that they leave the new one alone when they run again.
+/// </summary>
+public sealed unsafe partial class Transaction
+{
+    private List<LockKey>? deletions;
+    private HashSet<LockKey>? deletedMeanwhile;
+
+    /// <summary>How many deletions were made by statements that have ended.</summary>
+    private int statementDeletions;
+
+    internal ReadOnlySpan<LockKey> CommittedDeletions => isCommitted ? CollectionsMarshal.AsSpan(deletions) : default;
+
+    /// <summary>The running statement has deleted a row, here or in another database, whose lock is held here.</summary>
+    public void NoteDeleted(uint spaceId, ReadOnlySpan<byte> primaryKey) => (deletions ??= []).Add(LockKeyOf(spaceId, primaryKey));
+
+    /// <summary>READ COMMITTED: an earlier run of this statement waited for the row, and who held it has deleted it and committed.</summary>
+    public bool WasDeletedMeanwhile(uint spaceId, ReadOnlySpan<byte> primaryKey) => deletedMeanwhile?.Contains(LockKeyOf(spaceId, primaryKey)) == true;
+
+    /// <summary>Under the gate, by another thread, while this transaction waits.</summary>
+    internal void NoteDeletedMeanwhile(LockKey key)
+    {
+        if (!KeepsView)
+        {
+            deletedMeanwhile = [.. deletedMeanwhile ?? [], key];
+        }
+    }
+
+    private void ForgetDeletions(int kept)
+    {
+        deletions?.RemoveRange(kept, deletions.Count - kept);
+        statementDeletions = kept;
+    }
+
+    private LockKey LockKeyOf(uint spaceId, ReadOnlySpan<byte> primaryKey)
+    {
+        Space space = CurrentSpace(spaceId)!;
+        fixed (byte* bytes = primaryKey)
+        {
+            return new LockKey(spaceId, 0, space.Primary!.Key.HashKey(FullKey(space, primaryKey, bytes, out _)));
+        }
+    }
+}

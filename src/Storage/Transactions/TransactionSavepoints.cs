@@ -1,0 +1,85 @@
+namespace Picodata.Storage;
+
+/// <summary>The writes and locks of a transaction at one moment between two statements.</summary>
+public sealed class TransactionMark
+{
+    internal int Writes { get; init; }
+
+    internal int Deletions { get; init; }
+
+    internal int RowLocks { get; init; }
+
+    internal int[] TableModes { get; init; } = [];
+}
+
+/// <summary>Savepoints of SQL: the locks that were taken behind one go with it.</summary>
+public sealed partial class Transaction
+{
+    /// <summary>For <see cref="RollbackTo(TransactionMark, bool)"/>; valid until an earlier mark is rolled back to.</summary>
+    public TransactionMark Mark()
+    {
+        lock (engine.Gate)
+        {
+            return new TransactionMark
+            {
+                Writes = journal.Count,
+                Deletions = deletions?.Count ?? 0,
+                RowLocks = HeldRows.Count,
+                TableModes = [.. HeldTables.Select(held => held.Modes)],
+            };
+        }
+    }
+
+    /// <summary>Takes back the writes behind a mark, and frees the locks that were taken there. No statement runs.</summary>
+    /// <param name="keepsLocks">The locks stay.</param>
+    public void RollbackTo(TransactionMark mark, bool keepsLocks)
+    {
+        RollbackTo(mark.Writes);
+        ForgetDeletions(mark.Deletions);
+        DropEmptyOverlays();
+        lock (engine.Gate)
+        {
+            engine.Locks.StopWaiting(this);
+            deletedMeanwhile = null;
+            if (!keepsLocks)
+            {
+                engine.Locks.ReleaseRows(this, mark.RowLocks);
+
+                // what a serializable transaction has read still counts, so the table must stay what it is, and where it is
+                Storage.LockTable.ReleaseTables(this, mark.TableModes, keepsShared: isolation == IsolationLevel.Serializable);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Behind <see cref="RollbackTo(int)"/>: frees the row locks that were taken behind the last write that is left. For a part of a transaction
+    /// whose locks are held in another database too.
+    /// </summary>
+    public void ReleaseLocksBehindWrites()
+    {
+        DropEmptyOverlays();
+        lock (engine.Gate)
+        {
+            engine.Locks.StopWaiting(this);
+            engine.Locks.ReleaseRows(this, HeldRows.FindLastIndex(held => held.Writes < journal.Count) + 1);
+        }
+    }
+
+    /// <summary>An overlay stands for the Write lock of its table, and for the version that this lock keeps.</summary>
+    private void DropEmptyOverlays()
+    {
+        if (overlays is null)
+        {
+            return;
+        }
+
+        foreach ((uint id, SpaceOverlay overlay) in overlays)
+        {
+            if (overlay.IsEmpty && pending?.ContainsKey(id) != true)
+            {
+                overlays.Remove(id);
+                overlay.Free(engine.Arena);
+            }
+        }
+    }
+}

@@ -1,0 +1,62 @@
+using Picodata.Core;
+
+namespace Picodata.ClusterUnit.Raft;
+
+/// <summary>The network as an instance has it whose machine is too busy to read: what voters answer is read late. All else is as quick as before.</summary>
+internal sealed class BusyNetwork(IPeerNetwork network, Func<TimeSpan> delay) : IPeerNetwork
+{
+    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string to, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
+        network.CallAsync(to, procedure, arguments, cancel);
+
+    public async ValueTask<Stream> OpenAsync(string to, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel)
+    {
+        Stream stream = await network.OpenAsync(to, service, opening, cancel);
+        return service == "raft" ? new LateStream(stream, delay) : stream;
+    }
+
+    private sealed class LateStream(Stream stream, Func<TimeSpan> delay) : Stream
+    {
+        public override bool CanRead => true;
+
+        public override bool CanWrite => true;
+
+        public override bool CanSeek => false;
+
+        public override long Length => throw new NotSupportedException();
+
+        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            int read = await stream.ReadAsync(buffer, cancellationToken);
+            if (delay() is { Ticks: > 0 } late)
+            {
+                await Task.Delay(late, cancellationToken);
+            }
+            return read;
+        }
+
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) => stream.WriteAsync(buffer, cancellationToken);
+
+        public override Task FlushAsync(CancellationToken cancellationToken) => stream.FlushAsync(cancellationToken);
+
+        public override void Flush() => stream.Flush();
+
+        public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+        public override void SetLength(long value) => throw new NotSupportedException();
+
+        protected override void Dispose(bool disposing)
+        {
+            if (disposing)
+            {
+                stream.Dispose();
+            }
+            base.Dispose(disposing);
+        }
+    }
+}

@@ -1,0 +1,40 @@
+-- Integers of three widths.
+create table ct_i (id serial primary key, s smallint, i integer, b bigint, l integer[]);
+insert into ct_i (s, i, b, l) values (1, 10, 100, '{1,2}'), (-3, 7, 5000000000, array[3]), (null, null, null, null);
+select * from ct_i;
+select {{s|i|b|2}} {{+|-|*|/|%}} {{s|i|3}} from ct_i;
+select {{sum|min|max|count|avg}}({{s|i|b}}) / 2 from ct_i;
+select {{coalesce|greatest|nullif}}({{s|i|b}}, {{s|1|5000000000}}) from ct_i;
+select {{s|i}} from ct_i union select {{i|b|1}} from ct_i;
+select {{2147483647|2147483648|-2147483648|-2147483649|1 + '2'}};
+select id from ct_i where {{s|i}} {{= 5000000000|in (1, 7, 5000000000)|= any(l)|< 1.5}};
+drop table ct_i;
+
+-- Lengths and precisions.
+create table ct (id int primary key, v varchar(3), c char(3), one char, n numeric(5,2), r real, vs varchar(2)[]);
+create index on ct (c);
+insert into ct values (1, 'a', 'a', 'a', 1.005, 0.1, '{a}'), (2, 'ab ', 'ab ', ' ', 2, 16777217, '{}'), (3, 'äöü', 'äöü', 'ä', -999.994, 1e10, null);
+insert into ct (id) values (4);
+select * from ct;
+select column_name::text, data_type::text, character_maximum_length::int, numeric_precision::int, numeric_scale::int from information_schema.columns where table_name = 'ct';
+update ct set {{v|c|one}} = {{'abcd'|'x      '|''|12|1234|'y'::text|'😀😀'}} where id = 4 returning v, c, one;
+update ct set n = {{999.995|1000|0.004|'1.239'|1e2::float8}} where id = 4 returning n;
+update ct set r = {{1e39|1e-50|'NaN'|1.23456789}} where id = 4 returning r;
+update ct set vs = {{'{abc}'|array['ab ']}} where id = 4 returning vs;
+insert into ct (id, v) select 9, 'long';
+insert into ct (id) values (1) on conflict (id) do update set v = 'long';
+select id from ct where c {{=|<>|<|>=}} {{'a'|'a     '|'ab'|'abcd'|one|v|'ab'::text|'ab '::text|'ab'::char(5)}};
+select id from ct where c {{in ('a', 'ab  ')|not in ('a', 'x')|= any('{a,ab}')|in (select one from ct)|between 'a' and 'ab'|like 'a'|like 'a__'|~ ' $'|is distinct from 'a'}};
+select length(c), octet_length(c), c || '.', lower(c), c::varchar, c::char(2), c::char, concat(c, '.'), case c when 'a' then 1 end, nullif(c, 'a') from ct;
+select min(c), max(c), sum(n), max(r), count(distinct c) from ct;
+select a.id, b.id from ct a {{join|left join}} ct b on a.c = b.{{c|one|v}};
+create table ct_copy as select v, c, n from ct;
+insert into ct_copy (v) values ('long');
+alter table ct_copy alter {{v type varchar(1)|v type varchar(9)|c type char(5)|n type numeric(3,1)|n type numeric(7,1)}};
+select * from ct_copy;
+alter table ct_copy alter c type text, alter v type varchar(1) using v::varchar(1);
+select * from ct_copy;
+create table ct_key (k varchar(3) primary key);
+insert into ct_key values ('ab');
+alter table ct_key alter k type {{varchar(9)|varchar(1)|varchar(2)|text}};
+drop table ct, ct_copy, ct_key;

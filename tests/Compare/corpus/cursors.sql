@@ -1,0 +1,58 @@
+-- Cursors: where they go, and how long they live.
+DECLARE c {{SCROLL|NO SCROLL}} CURSOR FOR SELECT * FROM generate_series(1::bigint, 4) i; MOVE {{0|2|ALL}} IN c; FETCH {{NEXT|PRIOR|FIRST|LAST|ABSOLUTE 0|ABSOLUTE 2|ABSOLUTE 3|ABSOLUTE -2|RELATIVE 0|RELATIVE -1|RELATIVE 2|0|3|ALL|BACKWARD 2|BACKWARD -1|BACKWARD ALL}} FROM c;
+DECLARE c CURSOR FOR SELECT * FROM generate_series(1::bigint, 4) i;
+
+BEGIN;
+DECLARE a CURSOR FOR SELECT * FROM generate_series(1::bigint, 4) i;
+SAVEPOINT p;
+DECLARE b CURSOR WITH HOLD FOR SELECT * FROM generate_series(1::bigint, 4) i;
+FETCH a;
+ROLLBACK TO p;
+SELECT name FROM pg_cursors;
+FETCH a;
+FETCH b;
+ROLLBACK TO p;
+FETCH a;
+DECLARE h CURSOR WITH HOLD FOR SELECT * FROM generate_series(1::bigint, 4) i;
+RELEASE p;
+SAVEPOINT q;
+ROLLBACK TO q;
+COMMIT;
+SELECT name FROM pg_cursors;
+BEGIN;
+DECLARE lost CURSOR WITH HOLD FOR SELECT * FROM generate_series(1::bigint, 4) i;
+FETCH h;
+ROLLBACK;
+SELECT name FROM pg_cursors;
+SELECT 1 / 0;
+FETCH h;
+CLOSE ALL;
+SELECT name FROM pg_cursors;
+
+CREATE TABLE cu_a (k bigint, j text, v bigint, PRIMARY KEY (j, k));
+CREATE TABLE cu_b (v bigint);
+INSERT INTO cu_a VALUES (1, 'x', 30), (2, 'x', 20), (1, 'y', 10);
+INSERT INTO cu_b VALUES (10), (10), (20);
+
+BEGIN;
+DECLARE c CURSOR FOR SELECT k FROM cu_a ORDER BY v FOR UPDATE;
+FETCH c;
+UPDATE cu_a SET v = v * {{2|3}} WHERE CURRENT OF c RETURNING *;
+FETCH c;
+DELETE FROM cu_a WHERE CURRENT OF {{c|c}};
+TABLE cu_a;
+ROLLBACK;
+
+BEGIN;
+DECLARE c CURSOR FOR SELECT * FROM cu_a JOIN cu_b USING (v) WHERE v = 10 FOR UPDATE;
+FETCH c;
+DELETE FROM {{cu_a|cu_b}} WHERE CURRENT OF c RETURNING *;
+TABLE cu_b;
+ROLLBACK;
+
+DECLARE c CURSOR FOR SELECT {{1 FROM cu_b|1 FROM cu_a|count(*) FROM cu_b|1 FROM cu_b x, cu_b y FOR UPDATE}}; MOVE {{0|1|ALL}} IN c; UPDATE cu_b SET v = v WHERE CURRENT OF c;
+DECLARE h CURSOR WITH HOLD FOR TABLE cu_b;
+MOVE h;
+DELETE FROM cu_b WHERE CURRENT OF {{h|nothing_such}};
+CLOSE h;
+DROP TABLE cu_a, cu_b;

@@ -1,0 +1,23 @@
+-- Intervals: fields, spellings, limits, styles.
+SELECT interval '{{30|1.5|1-2|3 4|1:30|4 5:36:07.891|-1 year 2 days}}' {{year|month|day|hour|minute|second(1)|year to month|day to hour|day to minute|minute to second}};
+SELECT date '2024-03-01' + interval '90' day, CAST('3' AS interval month), interval(0) '1.7 sec';
+SELECT interval '{{1.5 weeks|1.55 months|-1.3 years|@ 2 hours 3 mins ago|1d2h3m|- 5 min|.5 day|1 day 1 day|1:00 2 hours|1.5 s 3 ms|1 2|1-12|1:60|100:00:00|1 quarter|day|ago|2147483648 days|178956971 years|9223372036854775807 us|9223372036855 s|-2147483648 days ago}}';
+SELECT interval 'P{{1Y2M3DT4H5M6.7S|2W|0.5Y|-1.5D|T36H|0003-04-05T06:07:08|00030405T060708|3|3-4|T6:07|1H|1Y2|T1e2S|9999999999D}}';
+CREATE TABLE iv_spans (id int PRIMARY KEY, v interval);
+INSERT INTO iv_spans VALUES (1, '0'), (2, '14 months'), (3, '-14 months'), (4, '1 day 1:01:01'), (5, '-1 day -0.5 s'), (6, '-1 day +1 s'), (7, '1 year -3 days 100:00'), (8, '-0:01:30');
+SELECT to_char(v, '{{YYYY MM DD|HH24:MI:SS.MS|HH12 SSSS|DDD RM Q|Month|TZ}}') FROM iv_spans;
+SET IntervalStyle = postgres_verbose;
+SELECT v, v::text::interval = v, 'for ' || v, interval '1 day'::text FROM iv_spans;
+SELECT interval '{{-1 2:03:04|-1 +2:03:04|-1-2 3 4:05|-1 day 2 hours}}';
+SET IntervalStyle = sql_standard;
+SELECT v, v::text::interval = v, 'for ' || v, interval '1 day'::text FROM iv_spans;
+SELECT interval '{{-1 2:03:04|-1 +2:03:04|-1-2 3 4:05|-1 day 2 hours}}';
+SET IntervalStyle = iso_8601;
+SELECT v, v::text::interval = v, 'for ' || v, interval '1 day'::text FROM iv_spans;
+SELECT interval '{{-1 2:03:04|-1 +2:03:04|-1-2 3 4:05|-1 day 2 hours}}';
+SET IntervalStyle = postgres;
+SELECT v, v::text::interval = v, 'for ' || v, interval '1 day'::text FROM iv_spans;
+SELECT interval '{{-1 2:03:04|-1 +2:03:04|-1-2 3 4:05|-1 day 2 hours}}';
+DROP TABLE iv_spans;
+SELECT ARRAY['3']::interval day[], t::interval hour FROM (VALUES ('1:10'), ('1:20')) v(t) GROUP BY t::interval hour;
+SELECT make_interval(days => 5), make_interval(1, secs => 1.5);

@@ -1,0 +1,12 @@
+-- What PostgreSQL has and this server lacks is refused with 0A000.
+create table ms (a int primary key);
+create role ms_role;
+-- differs: not-supported
+create table ms_child ({{a int references ms (a) on delete cascade on update set null|a int, foreign key (a) references ms|a point|a money|a macaddr|a xml}}); drop table ms_child;
+-- differs: not-supported
+{{create index on ms ((a + 1))|create index on ms (a) where a > 0|create materialized view ms_kept as table ms|grant select on ms to ms_role with grant option}};
+-- differs: not-supported
+{{notify ms, 'x'|listen ms|create domain ms_domain as int; drop domain ms_domain|select sha224('a')|select * from ms tablesample system (50)}};
+select {{no_such_function(1)|1::no_such_type}};
+drop table ms cascade;
+drop role ms_role;

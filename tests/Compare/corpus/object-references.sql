@@ -1,0 +1,24 @@
+-- regclass and its kin: names to oids and back.
+create table "order" (id bigint primary key);
+create table "Mixed Case" (id bigint primary key);
+create role reg_reader;
+create procedure reg_fill(bigint) language sql as $$ insert into "order" values ($1) $$;
+select '{{order|public.order|"order"|ORDER| "Mixed Case" |order_pkey|nothing|nowhere.order|a..b|-}}'::regclass;
+select {{pg_relation_size|pg_total_relation_size|pg_table_size|pg_indexes_size}}({{'public.order'|'order'::text|'order'::regclass::oid|'nothing'}}) >= 0;
+select {{regtype|to_regtype}}('{{"pg_catalog"."int8"|pg_catalog."varchar"[]|float(10)|numeric(5, 2)|timestamp(3) with time zone|"char"|char|int array|cstring|"Mixed Case"|nothing|nowhere.int4}}');
+select 'array_in(cstring,oid,integer)'::regprocedure::oid, 750::regprocedure, 750::regproc;
+select {{regprocedure|to_regprocedure}}('{{now()|now( )|pg_catalog.lower(text)|"abs"( numeric(5,2) )|REPLACE(text, text, text)|reg_fill(int8)|public.reg_fill(bigint)|public.now()|now|now(|abs(int,)|abs(text)|abs(nothing)}}');
+select {{regproc|to_regproc}}('{{now|NOW|"pg_catalog".now|reg_fill|abs|nothing|nowhere.now}}');
+select 'abs(numeric)'::regprocedure::regproc, 'now'::regproc::regprocedure, '!!'::regoper::regoperator;
+select {{regoperator|to_regoperator}}('{{*(int8,bigint)|-(none,numeric)|pg_catalog.=(text,text)|*(text,text)|-(int8)|+(int,int,int)|+}}');
+select {{regoper|to_regoper}}('{{!!|pg_catalog.!!|+|-|+++}}');
+select {{regrole|to_regrole}}('{{reg_reader|REG_READER|"reg_reader"|"REG_READER"|a.b}}');
+select rolname from pg_roles where oid = 'reg_reader'::regrole;
+select {{regnamespace|to_regnamespace}}('{{public|PUBLIC|"PUBLIC"|a.b}}');
+select {{regcollation|to_regcollation}}('{{"C"|C|pg_catalog."default"}}');
+select {{0|99999999}}::{{regprocedure|regoper|regoperator|regrole|regcollation|regconfig|regdictionary}};
+select '{english,pg_catalog.SIMPLE}'::regconfig[], 'russian_stem'::regdictionary;
+select 'nothing'::{{regconfig|regdictionary}};
+drop procedure reg_fill;
+drop role reg_reader;
+drop table "order", "Mixed Case";

@@ -1,0 +1,22 @@
+-- Regular expressions: the longest match, its division among groups, flags, errors.
+SELECT regexp_replace('foobar', 'foo|foobar', 'X'), regexp_match('due 2024-05', '(\d+|\d+-\d+)'), substring('abcd' FROM 'a|ab|abc');
+SELECT regexp_split_to_array('a1b22c', '\d|\d\d'), regexp_replace('<b>one</b><b>two</b>', '<b>.*?</b>.*', 'X');
+CREATE TABLE re_texts (t text PRIMARY KEY);
+INSERT INTO re_texts VALUES (''), ('a'), ('ab'), ('aab'), ('abab'), ('abcd'), ('baaabbc'), ('ab ab_ Ab'), (E'ab\ncd\n'), ('a.b*c]'), ('a😀b😁'), ('12-345 x');
+SELECT t, regexp_match(t, '(a|ab){{?|*|+|*?|+?|{2}|{1,2}?|{0}|{0,2}?}}(b|bcd|c){{?|*|+?}}(.*{{)|?)|)$}}') FROM re_texts;
+SELECT t, regexp_match(t, '({{a*|a*?|a+b?|(a)?(b)?|.}}){{*|+|??|{2,3}?}}({{b|.*}})') FROM re_texts;
+SELECT t, regexp_match(t, '(?:a|ab)(?:c|bcd)(d*)'), regexp_match(t, '((a)|(b))+'), regexp_match(t, '((a)|b)*') FROM re_texts;
+SELECT t, regexp_match(t, '({{a|.+|.+?|\w*}}){{\1|.*\1|\1+|\1*b|?\1| ?\1$}}', '{{c|i}}') FROM re_texts;
+SELECT t, regexp_replace(t, '{{^|$|.|[^a]|\A.|.\Z|^.*$|\W|\D}}', '<\&>', 'g{{s|n|p|w}}') FROM re_texts;
+SELECT t, regexp_replace(t, '{{\m|\M|\y|\Y|[[:<:]]a|b[[:>:]]|a(?=b)|a(?!b)|(?<=a+)b|(?<!a)b|(?=.*c)(?!.*d).|b*|\b}}', '[\&\1\\\x]', 'g') FROM re_texts;
+SELECT t, regexp_split_to_array(t, '{{[]a]|[^]a]|[a-]|[\d-]|[[:alpha:]]|[[:punct:][:space:]]|[[.a.]-c]|\x61|\141|\u0062|[😀-😁]|\U0001F600|\s*|a{|(?i)A|(?x) a b # c|***=.|a(?#b)b}}') FROM re_texts;
+SELECT t, regexp_match(t, '{{(?b)\(a\)\1|(?b)a\{2\}b|(?b)*c|(?b)a+|(?b)\<ab\>|(?e)\d|(?e)(a+)b|(?q)b*}}') FROM re_texts;
+SELECT 'a' ~ '{{(|)|[a|[b-a]|[a-b-c]|[[:no:]]|*|a**|^*|a{2,1}b|a{1|\|\q|\1|(a\1)|(a)(?=\1)|(?z)a|\u12|[\w-a]}}';
+SELECT t, regexp_{{count|instr|substr}}(t, '{{a|^a|(?<=a).|.?}}', {{0|1|2|5|6}}) FROM re_texts;
+SELECT t, regexp_instr(t, '(.)(b)?', 1, {{1|2}}, {{0|1|2}}, 'i', {{0|2|3}}) FROM re_texts;
+SELECT t, regexp_replace(t, 'a', '-', {{1|2}}, {{-1|0|2}}, 'i') FROM re_texts;
+SELECT regexp_{{like|match|matches|split_to_array|split_to_table}}('aXbxc', 'x', '{{i|g|gi|z}}');
+SELECT t, t SIMILAR TO '{{a%|_b|(ab)+|[[:alpha:]_]+|\d+-%|a.b%|%[]%]}}' FROM re_texts;
+SELECT t, substring(t SIMILAR '{{%#"b+#"%|a*#"%#"b*|a#"%|%}}' ESCAPE '#') FROM re_texts;
+SELECT repeat('a', 20000) ~ '^(a+)+b', length(regexp_replace(repeat('ab', 5000), '(a|b)*', '\1'));
+DROP TABLE re_texts;

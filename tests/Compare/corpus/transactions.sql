@@ -1,0 +1,125 @@
+-- Modes of transactions, savepoints, and the locks that go with them.
+CREATE TABLE tx_t (k bigint PRIMARY KEY, v bigint);
+CREATE SEQUENCE tx_s;
+CREATE VIEW tx_v AS SELECT * FROM tx_t;
+
+BEGIN ISOLATION LEVEL SERIALIZABLE;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+COMMIT AND CHAIN;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+ROLLBACK AND CHAIN;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+COMMIT;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+SET TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+SET TRANSACTION ISOLATION LEVEL SERIALIZABLE; SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+RESET ALL;
+BEGIN;
+SELECT * FROM tx_t;
+SET TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+ROLLBACK;
+
+BEGIN ISOLATION LEVEL READ UNCOMMITTED, READ ONLY;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+COMMIT AND CHAIN;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+ROLLBACK AND CHAIN;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+COMMIT;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED, READ ONLY;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED, READ ONLY; SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL READ UNCOMMITTED, READ ONLY;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+RESET ALL;
+BEGIN;
+SELECT * FROM tx_t;
+SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED, READ ONLY;
+ROLLBACK;
+
+BEGIN ISOLATION LEVEL SERIALIZABLE READ ONLY DEFERRABLE;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+COMMIT AND CHAIN;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+ROLLBACK AND CHAIN;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+COMMIT;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+SET TRANSACTION ISOLATION LEVEL SERIALIZABLE READ ONLY DEFERRABLE;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+SET TRANSACTION ISOLATION LEVEL SERIALIZABLE READ ONLY DEFERRABLE; SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+SET SESSION CHARACTERISTICS AS TRANSACTION ISOLATION LEVEL SERIALIZABLE READ ONLY DEFERRABLE;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+RESET ALL;
+BEGIN;
+SELECT * FROM tx_t;
+SET TRANSACTION ISOLATION LEVEL SERIALIZABLE READ ONLY DEFERRABLE;
+ROLLBACK;
+
+{{COMMIT|ROLLBACK}} AND CHAIN;
+{{SAVEPOINT|RELEASE|ROLLBACK TO}} p;
+LOCK tx_t;
+LOCK tx_t; SELECT 1;
+
+BEGIN;
+SET transaction_isolation = 'SERIALIZABLE';
+SELECT set_config('transaction_read_only', 'yes', true);
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+INSERT INTO tx_t VALUES (1, 1);
+ROLLBACK;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+
+SET TRANSACTION READ ONLY; {{DELETE FROM tx_t|SELECT * FROM tx_t FOR SHARE|SELECT nextval('tx_s')|TRUNCATE tx_t|DROP VIEW tx_v|WITH d AS (DELETE FROM tx_t) SELECT 1}};
+SELECT 1; SET TRANSACTION READ ONLY; {{DELETE FROM tx_t|SELECT nextval('tx_s')|SELECT setval('tx_s', 5)|SET TRANSACTION READ WRITE}};
+
+BEGIN;
+SAVEPOINT p;
+SET TRANSACTION READ ONLY;
+ROLLBACK TO p;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+SET TRANSACTION READ ONLY;
+RELEASE p;
+SELECT current_setting('transaction_isolation'), current_setting('transaction_read_only'), current_setting('transaction_deferrable');
+INSERT INTO tx_t VALUES (1, 1);
+SAVEPOINT p;
+INSERT INTO tx_t VALUES (2, 2);
+SAVEPOINT p;
+INSERT INTO tx_t VALUES (3, 3);
+INSERT INTO tx_t VALUES (1, 1);
+RELEASE p;
+ROLLBACK TO q;
+ROLLBACK TO p;
+TABLE tx_t;
+RELEASE p;
+TRUNCATE tx_t;
+ALTER TABLE tx_t ADD w text;
+ROLLBACK TO p;
+INSERT INTO tx_t VALUES (4, 4);
+COMMIT;
+TABLE tx_t;
+
+LOCK {{tx_t|tx_v}} IN {{ACCESS SHARE|ROW SHARE|ROW EXCLUSIVE|SHARE UPDATE EXCLUSIVE|SHARE|SHARE ROW EXCLUSIVE|EXCLUSIVE|ACCESS EXCLUSIVE}} MODE; SELECT relname, mode, granted FROM pg_locks JOIN pg_class c ON c.oid = relation WHERE relname IN ('tx_t', 'tx_v');
+
+BEGIN;
+TABLE tx_t;
+SELECT pg_try_advisory_xact_lock(-7);
+SAVEPOINT p;
+DELETE FROM tx_t;
+LOCK tx_v;
+SELECT pg_try_advisory_xact_lock_shared(7, 8), pg_try_advisory_lock(9);
+SELECT relname, mode, granted FROM pg_locks JOIN pg_class c ON c.oid = relation WHERE relname IN ('tx_t', 'tx_v');
+SELECT classid, objid, objsubid, mode FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid();
+ROLLBACK TO p;
+SELECT relname, mode, granted FROM pg_locks JOIN pg_class c ON c.oid = relation WHERE relname IN ('tx_t', 'tx_v');
+SELECT classid, objid, objsubid, mode FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid();
+COMMIT;
+SELECT classid, objid, objsubid, mode FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid();
+SELECT pg_advisory_unlock(9);
+
+DROP VIEW tx_v;
+DROP TABLE tx_t;
+DROP SEQUENCE tx_s;

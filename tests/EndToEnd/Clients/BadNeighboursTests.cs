@@ -1,0 +1,203 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net.Sockets;
+using Npgsql;
+using Xunit;
+
+namespace Picodata.EndToEnd;
+
+/// <summary>
+/// Clumsy, greedy and broken clients at random, beside one that behaves, on an instance with 2 GB of memory: the one hardly notices, and when the others are gone so is what they took.
+/// The seed is in the message of a failure.
+/// </summary>
+public sealed class BadNeighboursTests : IDisposable
+{
+    private const string User = "bob", Password = "Passw0rdX";
+
+    /// <summary>What a container of 2 GB lets the runtime take; and what it may have in all.</summary>
+    private const long HeapLimit = 1536L << 20, MemoryLimit = 2L << 30;
+
+    private const int Neighbours = 12;
+
+    private static readonly string[] Greedy =
+    [
+        "select count(*) from generate_series(1, 1000000000)",
+        "select count(*) from generate_series(1, 100000) a, generate_series(1, 100000) b",
+        "select repeat('x', 1000) from generate_series(1, 10000000)",
+        "select length(string_agg(repeat('x', 100), '')) from generate_series(1, 10000000)",
+        "select count(*) from (select g from generate_series(1, 10000000) g order by md5(g::text)) x",
+        "select '1e-5000000'::numeric is null, repeat('a', 3000000) ~ '(a{200}){200}b'",
+        "select array_agg(g) from generate_series(1, 100000000) g",
+        "select jsonb_agg(g) from generate_series(1, 100000000) g",
+        "select pg_sleep(100)",
+    ];
+
+    private readonly TempDirectory directory = new();
+
+    public void Dispose() => directory.Dispose();
+
+    [Fact]
+    [Trait("speed", "slow")]
+    public Task One_client_costs_the_others_little() => RunAsync(TimeSpan.FromMinutes(1), 1, mostMilliseconds: 1000, mostGrowth: 1);
+
+    [Fact]
+    [Trait("speed", "long")]
+    public Task One_client_costs_the_others_little_for_an_hour() => RunAsync(TimeSpan.FromHours(1), Environment.TickCount, mostMilliseconds: 100, mostGrowth: 0.1);
+
+    [Fact]
+    public async Task A_statement_ends_when_its_client_has_gone()
+    {
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));
+        await instance.ScalarAsync($"CREATE USER {User} WITH PASSWORD '{Password}' USING md5");
+        foreach (string statement in new[] { "select count(*) from generate_series(1, 1000000000000)", "select repeat('x', 1000) from generate_series(1, 1000000000000)" })
+        {
+            using (RawClient client = await RawClient.ConnectAsync(instance, CancellationToken.None))
+            {
+                await client.LogInAsync(User, Password, CancellationToken.None);
+                await client.QueryAsync(statement, CancellationToken.None);
+                await UntilAsync(instance, 1L);
+            }
+
+            await UntilAsync(instance, 0L);
+        }
+    }
+
+    private static async Task UntilAsync(InstanceProcess instance, long running)
+    {
+        for (var watch = Stopwatch.StartNew(); await instance.ScalarAsync($"SELECT count(*) FROM pg_stat_activity WHERE usename = '{User}' AND state = 'active'") is not long count || count != running;)
+        {
+            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), $"not {running} statements run");
+        }
+    }
+
+    /// <param name="mostMilliseconds">For all but one percent of the good client's statements. The everyday run shares its machine with other tests.</param>
+    /// <param name="mostGrowth">Part of the instance's memory that may be left over. In a few seconds the runtime does not give back all.</param>
+    private async Task RunAsync(TimeSpan length, int seed, double mostMilliseconds, double mostGrowth)
+    {
+        using InstanceProcess instance = InstanceProcess.Planned(directory.Sub("i1"), []);
+        instance.Environment["DOTNET_GCHeapHardLimit"] = HeapLimit.ToString("x", CultureInfo.InvariantCulture);
+        await instance.StartAgainAsync();
+        await instance.ScalarAsync($"CREATE TABLE watch (id INT PRIMARY KEY, v INT); CREATE USER {User} WITH PASSWORD '{Password}' USING md5");
+        await PlayAsync(instance, TimeSpan.FromSeconds(4), seed + 1, Neighbours); // code that runs for the first time stays in memory
+        long before = await SettledMemoryAsync(instance, 0);
+        string terms = Elections(instance);
+
+        (double alone, _, _) = await PlayAsync(instance, TimeSpan.FromSeconds(2), seed, neighbours: 0);
+        (double slow, long peak, int asked) = await PlayAsync(instance, length, seed, Neighbours);
+        string told = $"seed {seed}: {asked} statements, 99 % within {slow:F0} ms ({alone:F0} ms when alone); memory {before >> 20} MB, at most {peak >> 20} MB";
+        Assert.False(instance.HasExited, $"{told}; its log: {instance.LogTail()}");
+        long wanted = (long)(before * (1 + mostGrowth)), after = await SettledMemoryAsync(instance, wanted);
+        told += $", {after >> 20} MB after it";
+        TestContext.Current.TestOutputHelper?.WriteLine(told);
+        Assert.Equal(terms, Elections(instance));
+        Assert.True(peak < MemoryLimit, told);
+        Assert.True(after <= wanted, told);
+        Assert.True(slow < Math.Max(mostMilliseconds, 4 * alone), told);
+    }
+
+    /// <summary>How long all but one percent of the good client's statements take at most, in milliseconds; and what the instance held at most.</summary>
+    private static async Task<(double Slow, long Peak, int Asked)> PlayAsync(InstanceProcess instance, TimeSpan length, int seed, int neighbours)
+    {
+        using var end = new CancellationTokenSource(length);
+        Task[] others = [.. Enumerable.Range(0, neighbours).Select(i => Task.Run(() => AnnoyAsync(instance, new Random((seed * 1000) + i), end.Token)))];
+        List<double> answers = [];
+        long peak = 0;
+        await using NpgsqlConnection connection = await instance.OpenAsync();
+        await using var command = new NpgsqlCommand("INSERT INTO watch VALUES (1, 1) ON CONFLICT DO REPLACE; SELECT v FROM watch WHERE id = 1", connection);
+        while (!end.IsCancellationRequested)
+        {
+            long begun = Stopwatch.GetTimestamp();
+            await command.ExecuteScalarAsync(CancellationToken.None);
+            answers.Add(Stopwatch.GetElapsedTime(begun).TotalMilliseconds);
+            await Task.Delay(5, CancellationToken.None);
+            peak = Math.Max(peak, Memory(instance));
+        }
+
+        await Task.WhenAll(others);
+        return (answers.Order().ElementAt(answers.Count * 99 / 100), peak, answers.Count);
+    }
+
+    /// <summary>One bad client after the other. What becomes of them is their affair.</summary>
+    private static async Task AnnoyAsync(InstanceProcess instance, Random random, CancellationToken end)
+    {
+        while (!end.IsCancellationRequested)
+        {
+            try
+            {
+                using var patience = CancellationTokenSource.CreateLinkedTokenSource(end);
+                patience.CancelAfter(random.Next(100, 1500));
+                await ActAsync(instance, random, patience.Token);
+            }
+            catch (Exception refused) when (refused is IOException or SocketException or OperationCanceledException or ObjectDisposedException or NpgsqlException)
+            {
+                // the next one
+            }
+        }
+    }
+
+    private static async Task ActAsync(InstanceProcess instance, Random random, CancellationToken cancel)
+    {
+        int kind = random.Next(8);
+        using RawClient client = await RawClient.ConnectAsync(instance, cancel);
+        switch (kind)
+        {
+            case 0:
+                await Task.Delay(-1, cancel); // says nothing
+                return;
+            case 1:
+                byte[] noise = new byte[random.Next(1, 5000)];
+                random.NextBytes(noise);
+                await client.SendAsync(noise, cancel);
+                await client.ReadAsync(cancel);
+                return;
+        }
+
+        await client.LogInAsync(User, Password, cancel);
+        switch (kind)
+        {
+            case 2:
+                await client.SendPartAsync(120_000_000, random.Next(100_000_000), cancel);
+                break;
+            case 3:
+                await client.QueryAsync($"select {string.Join(" + ", Enumerable.Repeat("1", random.Next(1, 20_000)))}", cancel);
+                break;
+            case 4:
+                await client.QueryAsync("begin; " + string.Concat(Enumerable.Range(0, 500).Select(i => $"prepare p{i} as select {i}, repeat('{new string('x', 1000)}', 10);")), cancel);
+                break;
+            default:
+                await client.QueryAsync(Greedy[random.Next(Greedy.Length)], cancel);
+                break;
+        }
+
+        // some read what comes, slowly; others nothing
+        while (kind % 2 == 1)
+        {
+            await client.ReadAsync(cancel);
+            await Task.Delay(random.Next(3), cancel);
+        }
+
+        await Task.Delay(-1, cancel);
+    }
+
+    private static string Elections(InstanceProcess instance) => string.Join('\n', instance.LogLines().Where(line => line.Contains("election", StringComparison.OrdinalIgnoreCase) || line.Contains("new leader", StringComparison.Ordinal)));
+
+    private static long Memory(InstanceProcess instance)
+    {
+        string line = File.ReadLines($"/proc/{instance.ProcessId}/status").First(line => line.StartsWith("VmRSS:", StringComparison.Ordinal));
+        return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) << 10;
+    }
+
+    /// <summary>What the process holds once it is at most <paramref name="wanted"/>, or after a while.</summary>
+    private static async Task<long> SettledMemoryAsync(InstanceProcess instance, long wanted)
+    {
+        var watch = Stopwatch.StartNew();
+        long least = Memory(instance);
+        while (least > wanted && watch.Elapsed < TimeSpan.FromSeconds(wanted == 0 ? 12 : 60))
+        {
+            await Task.Delay(100);
+            least = Math.Min(least, Memory(instance));
+        }
+
+        return least;
+    }
+}

@@ -1,0 +1,52 @@
+using Npgsql;
+using Xunit;
+
+namespace Picodata.EndToEnd.Cluster;
+
+/// <summary>More instances are no more guesses: wrong passwords are counted for the whole cluster.</summary>
+public sealed class LoginCountTests : IDisposable
+{
+    private readonly ScenarioCluster cluster = new();
+
+    public void Dispose() => cluster.Dispose();
+
+    [Fact]
+    public async Task Wrong_passwords_at_any_instance_lock_a_user_out_of_all()
+    {
+        InstanceProcess first = await cluster.StartAsync("i1", "--init-replication-factor", "2"), second = await cluster.StartAsync("i2");
+        await first.ScalarAsync("CREATE USER alice WITH PASSWORD 'T0psecret!'");
+        await ScenarioCluster.WaitAsync(second, "SELECT count(*) FROM _pico_user WHERE name = 'alice'", "1");
+        foreach (InstanceProcess instance in new[] { second, first, second, first, second, first })
+        {
+            Assert.Equal("28P01", await LogInAsync(instance, "wrong"));
+        }
+
+        Assert.Equal("28P01", await LogInAsync(second, "T0psecret!"));
+        Assert.Equal("28P01", await LogInAsync(first, "T0psecret!"));
+        await first.ScalarAsync("ALTER USER alice LOGIN");
+        foreach (InstanceProcess instance in new[] { second, first })
+        {
+            // a session may still hear of the past, or of a change of roles: the next one goes on
+            for (var watch = System.Diagnostics.Stopwatch.StartNew(); await LogInAsync(instance, "T0psecret!") is { Length: > 0 } state;)
+            {
+                Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), state);
+            }
+        }
+    }
+
+    /// <summary>At this very instance; the SQLSTATE of a refusal.</summary>
+    private static async Task<string> LogInAsync(InstanceProcess instance, string password)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(instance.ConnectionString) { Username = "alice", Password = password, Options = "-c forward=off" };
+        await using var connection = new NpgsqlConnection(settings.ToString());
+        try
+        {
+            await connection.OpenAsync();
+            return "";
+        }
+        catch (PostgresException refused)
+        {
+            return refused.SqlState;
+        }
+    }
+}

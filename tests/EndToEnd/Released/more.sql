@@ -1,0 +1,11 @@
+UPDATE people SET height = height + 0.01, town = 'town 0' WHERE id % 7 = 0;
+DELETE FROM people WHERE id = 13;
+DELETE FROM pairs WHERE b = 3;
+INSERT INTO kinds (id, words) VALUES (1000, repeat('after the backup ', 3));
+ALTER TABLE towns ADD COLUMN mayor TEXT;
+UPDATE towns SET mayor = 'person ' || size / 1000 + 1;
+CREATE INDEX pairs_v ON pairs (v);
+DROP VIEW tallest;
+CREATE TABLE late (id INT PRIMARY KEY, v TEXT UNIQUE);
+INSERT INTO late VALUES (1, 'x'), (2, NULL);
+SELECT nextval('tickets');

@@ -1,0 +1,31 @@
+namespace Picodata.Sharding;
+
+/// <summary>
+/// Bugs for tests that must find them; all off. They are compiled into the assemblies of this folder only.
+/// </summary>
+internal static class PlantedBugs
+{
+    /// <summary>C2: commits in several places are applied while views are being opened.</summary>
+    public static bool SkipsGate { get; set; }
+
+    /// <summary>C3: owners apply their parts before the decision is acknowledged.</summary>
+    public static bool AppliesUndecided { get; set; }
+
+    /// <summary>C3: a decided transaction frees its locks before it is applied everywhere.</summary>
+    public static bool FreesLocksEarly { get; set; }
+
+    /// <summary>S3: what is found prepared is taken for not committed.</summary>
+    public static bool ForgetsPrepared { get; set; }
+
+    /// <summary>T2: a statement goes by the map of before its moment.</summary>
+    public static bool ReadsMapEarly { get; set; }
+
+    /// <summary>A statement that reads one key does not wait for commits that others have seen in part.</summary>
+    public static bool ReadsKeysAtOnce { get; set; }
+
+    /// <summary>BACKUP opens its views while commits in several places go on.</summary>
+    public static bool CutsUnheld { get; set; }
+
+    /// <summary>What is written while rows that move are looked for is not noted.</summary>
+    public static bool ForgetsMovingWrites { get; set; }
+}

@@ -1,0 +1,37 @@
+using Picodata.Harness.Administrators;
+using Xunit;
+
+namespace Picodata.Unit.Administrators;
+
+/// <summary>Random sequences of what administrators do, on modelled disks: each ends with all rows, or with a refusal whose remedy works.</summary>
+public sealed class AdministratorTests
+{
+    [Fact]
+    public Task Every_end_is_whole_or_refused_with_a_remedy_that_works() => RunAsync(100);
+
+    [Fact]
+    [Trait("speed", "long")]
+    public Task Every_end_is_whole_or_refused_with_a_remedy_that_works_long() => RunAsync(5000);
+
+    [Theory]
+    [Trait("speed", "slow")]
+    [InlineData(Mistake.PassesOverMissingLogs)]
+    [InlineData(Mistake.CopyKeepsItsCluster)]
+    [InlineData(Mistake.TrustsOldRows)]
+    [InlineData(Mistake.RestoresLessInSilence)]
+    internal async Task A_mistake_is_found(Mistake mistake)
+    {
+        var trials = new Trials(sequence => new DiskMachines(sequence) { Mistake = mistake }, standard: 500) { EndsAtFailure = true, Shrinks = true };
+        await trials.RunAsync();
+        TestContext.Current.TestOutputHelper?.WriteLine(trials.Summary);
+        Assert.NotEmpty(trials.Failures);
+    }
+
+    private static async Task RunAsync(int sequences)
+    {
+        var trials = new Trials(sequence => new DiskMachines(sequence), sequences) { Shrinks = true };
+        await trials.RunAsync();
+        TestContext.Current.TestOutputHelper?.WriteLine(trials.Summary);
+        Assert.True(trials.Failures.Count == 0, trials.Summary);
+    }
+}

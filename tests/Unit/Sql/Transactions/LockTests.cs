@@ -1,0 +1,144 @@
+using Picodata.Core;
+using Xunit;
+using static Picodata.Unit.Sql.Transactions.Sessions;
+
+namespace Picodata.Unit.Sql.Transactions;
+
+/// <summary>Modes of row locks, and how long locks are held.</summary>
+public sealed class LockTests
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Modes_conflict_as_in_PostgreSQL(int replicasets)
+    {
+        await using Sessions s = await OpenAsync(replicasets);
+        string[] modes = ["key share", "share", "no key update", "update"];
+        (string Sql, int FreeModes)[] holders =
+        [
+            .. modes.Select((mode, i) => ($"select * from t for {mode}", 3 - i)),
+            ("update t set v = 0", 1), ("update t set k = -k", 0), ("delete from t", 0),
+            ("select * from generate_series(1, 9) i where i in (select k from t for update)", 0),
+            ("select * from generate_series(1, 9) i where exists (select from t where k = i for share)", 2),
+            ("with w as (select * from t for update) select count(*) from w", 0),
+        ];
+        foreach ((string sql, int free) in holders)
+        {
+            await s.A.RunAsync("begin; " + sql);
+            for (int i = 0; i < modes.Length; i++)
+            {
+                await s.B.RunAsync($"select * from t for {modes[i]} skip locked");
+                Assert.Equal((sql, modes[i], i < free ? "SELECT 9" : "SELECT 0"), (sql, modes[i], s.B.Tag));
+            }
+
+            await s.A.RunAsync("rollback");
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Two_that_share_a_row_and_write_it_are_a_deadlock(int replicasets)
+    {
+        await using Sessions s = await OpenAsync(replicasets);
+        await s.A.RunAsync("begin; select * from t for share");
+        await s.B.RunAsync("begin; select * from t for share");
+        Task first = await s.BlockAsync(s.A, "update t set v = 1 where k = 1");
+        await FailsAsync(s.B, "update t set v = 2 where k = 1", SqlStates.DeadlockDetected);
+        await first;
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Locks_go_with_their_savepoint(int replicasets)
+    {
+        await using Sessions s = await OpenAsync(replicasets);
+        foreach (string locks in (string[])["update t set v = 0", "select * from t for update", "delete from t", "lock table t"])
+        {
+            await s.A.RunAsync($"begin; update t set v = v + 1 where k = 1; select * from t where k = 2 for share; savepoint p; {locks}");
+            Task other = await s.BlockAsync(s.B, "update t set v = v + 1 where k > 2");
+            await s.A.RunAsync("rollback to p");
+            await other;
+            Assert.Equal("(2)", await s.B.RunAsync("select k from t where k <= 2 for share skip locked"));
+            Assert.Equal("", await s.B.RunAsync("select k from t where k <= 2 for update skip locked"));
+            await s.A.RunAsync("update t set v = v + 1 where k > 1; commit");
+        }
+
+        Assert.Equal("(514)", await s.C.RunAsync("select sum(v) from t"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task An_error_frees_the_locks_behind_the_last_savepoint(int replicasets)
+    {
+        await using Sessions s = await OpenAsync(replicasets);
+        const string Insert = "insert into t select i, 0 from generate_series(10, 19) i";
+        await s.A.RunAsync($"begin; select pg_advisory_xact_lock(1); savepoint p; select pg_advisory_xact_lock(1), pg_advisory_xact_lock(2); {Insert}");
+        Task other = await s.BlockAsync(s.B, Insert);
+        await FailsAsync(s.A, "select 1 / 0", SqlStates.DivisionByZero);
+        await other;
+        Assert.Equal("(f,t)", await s.B.RunAsync("select pg_try_advisory_xact_lock(1), pg_try_advisory_xact_lock(2)"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task A_table_whose_lock_was_rolled_back_can_be_altered_and_written_again(int replicasets)
+    {
+        await using Sessions s = await OpenAsync(replicasets);
+        await s.A.RunAsync("begin; savepoint p; update t set v = 0; rollback to p");
+        await s.B.RunAsync("alter table t add column w int; create index tw on t (w)");
+        await s.A.RunAsync("update t set w = k; commit");
+        Assert.Equal("(450,45)", await s.C.RunAsync("select sum(v), sum(w) from t indexed by tw where w > 0"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Who_waited_for_a_deleted_row_leaves_its_successor_alone(int replicasets)
+    {
+        await using Sessions s = await OpenAsync(replicasets);
+        for (int k = 1; k <= 9; k++)
+        {
+            foreach ((string end, string tag) in ((string, string)[])[("commit", "UPDATE 0"), ("rollback", "UPDATE 1"), ("rollback to p; commit", "UPDATE 1")])
+            {
+                await s.A.RunAsync($"begin; update t set v = 0 where k = {k}; savepoint p; delete from t where k = {k}; insert into t values ({k}, 0)");
+                Task other = await s.BlockAsync(s.B, $"begin; update t set v = 1 where {(k % 2 == 0 ? "k" : "k + 0")} = {k}");
+                await s.A.RunAsync(end);
+                await other;
+                Assert.Equal(tag, s.B.Tag);
+                Assert.Equal("(2)", await s.B.RunAsync($"update t set v = 2 where k = {k} returning v; commit"));
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Lock_table_comes_before_the_view(int replicasets)
+    {
+        await using Sessions s = await OpenAsync(replicasets);
+        await s.A.RunAsync("begin; update t set v = 1");
+        Task locked = await s.BlockAsync(s.B, "begin isolation level repeatable read; savepoint p; lock table t");
+        await s.A.RunAsync("commit");
+        await locked;
+        Assert.Equal("(9)", await s.B.RunAsync("select sum(v) from t"));
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Workers_take_different_jobs_off_a_queue(int replicasets)
+    {
+        await using Sessions s = await OpenAsync(replicasets);
+        const string Next = "select k from t where v > 0 order by k limit 2 for update skip locked";
+        Assert.Equal("(1) (2)", await s.A.RunAsync($"begin; with w as (update t set v = 0 where k in ({Next}) returning k) select k from w order by k"));
+        await s.B.RunAsync($"begin; with n as ({Next}) delete from t using n where t.k = n.k");
+        Task<string> patient = await s.BlockAsync(s.C, "select (select k from t where v > 0 order by k limit 1 for update)");
+        await s.B.RunAsync("commit");
+        await s.A.RunAsync("commit");
+        Assert.Equal("(5)", await patient);
+    }
+}

@@ -1,0 +1,125 @@
+using System.Runtime.CompilerServices;
+using Picodata.Core;
+using Picodata.Unit.Sql.Execution;
+using Picodata.Unit.Sql.Spread;
+using Xunit;
+
+namespace Picodata.Unit.Sql.Users;
+
+/// <summary>Row-level security: what PostgreSQL 15 has answered (row-security.txt), and what is there besides.</summary>
+public sealed class RowSecurityTests
+{
+    private const string Tenants =
+        "create user alice; create user bob; create table docs (id int primary key, tenant text, secret int); insert into docs values (1, 'alice', 1), (2, 'bob', 0), (3, 'bob', 3); " +
+        "grant read on table docs to alice; grant write on table docs to alice; alter table docs enable row level security; create policy mine on docs using (tenant = current_user)";
+
+    [Fact]
+    public async Task Answers_are_those_of_PostgreSQL()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await CompareAsync(user => user == "admin" ? server.Connect() : server.LogIn(user), () => Task.CompletedTask);
+    }
+
+    [Fact]
+    public async Task Answers_are_the_same_when_rows_are_at_other_replicasets()
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
+        await CompareAsync(user => new SqlClient(places.Bench.Session(user)), places.SpreadAsync);
+        Assert.NotEmpty(places.Calls);
+    }
+
+    private static async Task CompareAsync(Func<string, SqlClient> connect, Func<Task> beforeEach)
+    {
+        string[] script = await File.ReadAllLinesAsync(Path.Combine(Here(), "row-security.txt"), TestContext.Current.CancellationToken);
+        var different = new List<string>();
+        for (int i = 0; i < script.Length; i++)
+        {
+            if (script[i].StartsWith('#') || script[i].Length == 0)
+            {
+                continue;
+            }
+
+            string wanted = i + 1 < script.Length && script[i + 1].StartsWith("  ", StringComparison.Ordinal) ? script[i + 1].Trim() : "";
+            string[] parts = script[i].Split(": ", 2);
+            await beforeEach();
+            await using SqlClient client = connect(parts[0]);
+            string got = await AnswerAsync(client, parts[1]);
+            if (Sorted(got, parts[1]) != Sorted(wanted, parts[1]))
+            {
+                different.Add($"{script[i]}\n    wanted {wanted}\n    got    {got}");
+            }
+
+            i += wanted.Length > 0 ? 1 : 0;
+        }
+
+        Assert.True(different.Count == 0, string.Join("\n", different));
+    }
+
+    [Fact]
+    public async Task Writing_does_not_reach_hidden_rows_by_truncate_or_replace()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync(Tenants);
+        await using SqlClient alice = server.LogIn("alice");
+        Assert.Null(await alice.TryAsync("truncate docs", SqlStates.InsufficientPrivilege));
+        Assert.Null(await alice.TryAsync("insert into docs values (2, 'alice', 1) on conflict do replace", SqlStates.FeatureNotSupported));
+        Assert.Equal("(3)", await server.RunAsync("select count(*) from docs"));
+    }
+
+    [Fact]
+    public async Task Nobody_waits_for_who_asks_for_rows_that_are_hidden_from_him()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync(Tenants);
+        await using SqlClient alice = server.LogIn("alice");
+        await alice.RunAsync("begin; update docs set secret = 5 where id = 2; select * from docs where id = 3 for update");
+        await using SqlClient admin = server.Connect();
+        await admin.RunAsync("set lock_timeout = '2s'; update docs set secret = 6 where id = 2; update docs set secret = 6 where id = 3");
+        await alice.RunAsync("rollback");
+    }
+
+    [Fact]
+    public async Task Errors_do_not_show_hidden_rows()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync(Tenants + "; create unique index s on docs (secret)");
+        await using SqlClient alice = server.LogIn("alice");
+        DbException taken = await Assert.ThrowsAsync<DbException>(() => alice.RunAsync("update docs set secret = 3 where id = 1"));
+        Assert.Equal((SqlStates.UniqueViolation, null), (taken.SqlState, taken.Detail));
+    }
+
+    [Fact]
+    public async Task Catalogs_tell_of_policies()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync(Tenants + "; create policy low on docs as restrictive for update to alice, bob using (secret < 9) with check (secret < 5)");
+        Assert.Equal(
+            "(low,RESTRICTIVE,{alice,bob},UPDATE,(secret < 9),(secret < 5)) (mine,PERMISSIVE,{public},ALL,(tenant = current_user),-)",
+            await server.RunAsync("select policyname, permissive, roles, cmd, qual, with_check from pg_policies order by 1"));
+        Assert.Equal("(low,w,f,2) (mine,*,t,1)", await server.RunAsync("select polname, polcmd, polpermissive, array_length(polroles, 1) from pg_policy order by 1"));
+        Assert.Equal("(t,f,t)", await server.RunAsync("select relrowsecurity, relforcerowsecurity, (select rowsecurity from pg_tables where tablename = 'docs') from pg_class where relname = 'docs'"));
+        await using SqlClient alice = server.LogIn("alice");
+        Assert.Equal("(t)", await alice.RunAsync("select row_security_active('docs')"));
+        Assert.Equal("(f)", await server.RunAsync("select row_security_active('docs')"));
+        Assert.Contains("selection (docs.tenant::string = current_user()", await alice.RunAsync("explain select * from docs where id = 1"));
+        Assert.DoesNotContain("current_user", await server.RunAsync("explain select * from docs where id = 1"));
+    }
+
+    private static string Here([CallerFilePath] string path = "") => Path.GetDirectoryName(path)!;
+
+    /// <summary>Rows as <c>(a,b)</c> of all statements together, or <c>! SQLSTATE</c>.</summary>
+    private static async Task<string> AnswerAsync(SqlClient client, string sql)
+    {
+        try
+        {
+            return (await client.RunAsync(sql)).Replace(",-", ",").Replace("(-", "(");
+        }
+        catch (DbException error)
+        {
+            return "! " + error.SqlState;
+        }
+    }
+
+    /// <summary>Without ORDER BY any order is right.</summary>
+    private static string Sorted(string rows, string sql) => sql.Contains("order by", StringComparison.Ordinal) ? rows : string.Join(' ', rows.Split(' ').Order(StringComparer.Ordinal));
+}
