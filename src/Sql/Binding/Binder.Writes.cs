@@ -21,7 +21,7 @@ public sealed partial class Binder
             Target = target,
             Ctes = ctes,
             Conflict = statement.OnConflict is null ? null : BindConflict(statement.OnConflict, statement.Table, written, scope),
-            Checks = [.. BehindViews(written, () => InsertGuards(statement, target)), .. BindChecks(written)],
+            Checks = [.. BehindViews(written, () => InsertGuards(statement, target)), .. ConflictViewChecks(statement, written), .. BindChecks(written)],
             Returning = BindReturning(statement.Returning, [written.Range], [], scope),
         };
         return statement.Source is null || statement.Source is { Body: ValuesBody, OrderBy.Count: 0, Limit: null, Offset: null, With: null }

@@ -168,6 +168,11 @@ public sealed partial class Binder
         .Select(filter => new BoundCheck(filter.View.Name, filter.Condition) { Kind = CheckKind.View })
         .Concat(written.Views.Take(1).Select(view => new BoundCheck(view.Name, BoundConstant.True) { Kind = CheckKind.View }));
 
+    /// <summary>ON CONFLICT DO UPDATE finds its row by a key of the table. It must not read or change a row that a view hides.</summary>
+    private static IEnumerable<BoundCheck> ConflictViewChecks(InsertStatement statement, WrittenRelation written) => written.Filters
+        .Where(_ => statement.OnConflict?.Action == Parsing.ConflictAction.Update)
+        .Select(filter => new BoundCheck(filter.View.Name, filter.Condition) { Kind = CheckKind.TakenThroughView });
+
     /// <summary>The table's name for a column that the statement writes.</summary>
     private static Identifier TableColumn(WrittenRelation written, Identifier name)
     {

@@ -332,6 +332,9 @@ public enum CheckKind : byte
     /// <summary>WITH CHECK OPTION of the view of that name: it refuses what is not true.</summary>
     View,
 
+    /// <summary>The condition of the view of that name, for the row that ON CONFLICT DO UPDATE is about to change.</summary>
+    TakenThroughView,
+
     /// <summary>No condition, but the value of the generated column of that name. It is computed before all checks.</summary>
     Generated,
 }

@@ -221,6 +221,7 @@ internal sealed class InsertRun : WriteRun
         RowDecoder.InPlace(shape.Target.Table, Enumerable.Range(0, width)).Decode(old, both);
         row.CopyTo(both, width);
         shape.Target.Guard(CheckKind.TakenRow, both, Context);
+        shape.Target.Guard(CheckKind.TakenThroughView, both, Context);
         if (shape.Where is not null && !shape.Where.Holds(both, Context))
         {
             return null;

@@ -39,7 +39,7 @@ internal sealed class WriteTarget
     {
         Table = table;
         this.checks = [.. checks.Where(check => check.Kind is CheckKind.Constraint or CheckKind.View)];
-        guards = [.. checks.Where(check => check.Kind is CheckKind.NewRow or CheckKind.TakenRow or CheckKind.ChangedRow)];
+        guards = [.. checks.Where(check => check.Kind is CheckKind.NewRow or CheckKind.TakenRow or CheckKind.ChangedRow or CheckKind.TakenThroughView)];
         generated = [.. checks.Where(check => check.Kind == CheckKind.Generated).Select(check => (table.FindColumn(check.Name), check.Condition))];
         isWatched = table.IsEmptiedAtCommit || table.Indexes.Any(index => index.IsDeferrable);
         hidesValues = guards.Length > 0 || checks.Any(check => check.Kind == CheckKind.View);
@@ -192,13 +192,18 @@ internal sealed class WriteTarget
         Watch(writer.Written, context);
     }
 
-    /// <summary>42501 when a policy for rows of this kind does not let the row pass.</summary>
+    /// <summary>42501 when a policy for rows of this kind does not let the row pass; 55000 when a view hides it.</summary>
     public void Guard(CheckKind kind, Datum[] row, ExecutionContext context)
     {
         foreach (CheckShape guard in guards)
         {
             if (guard.Kind == kind && !guard.Condition.Holds(row, context))
             {
+                if (kind == CheckKind.TakenThroughView)
+                {
+                    throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"conflicting row is not visible through view \"{guard.Name}\"");
+                }
+
                 string name = guard.Name.Length == 0 ? "" : $" \"{guard.Name}\"", what = kind == CheckKind.TakenRow ? " (USING expression)" : "";
                 throw new DbException(SqlStates.InsufficientPrivilege, $"new row violates row-level security policy{name}{what} for table \"{Table.Name}\"") { SchemaName = Table.Schema, TableName = Table.Name };
             }
