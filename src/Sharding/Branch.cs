@@ -23,7 +23,8 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
     private readonly Database database = prepared.Database;
     private readonly Transaction transaction = prepared.Database.BeginTransaction(isolation, readOnly: false);
     private readonly MsgPackWriter given = new();
-    private readonly Dictionary<int, Scan> scans = [];
+    private readonly Stack<(Dictionary<int, Scan> Scans, CancellationToken Statement)> suspended = [];
+    private Dictionary<int, Scan> scans = [];
     private CancellationToken statement;
     private int lastScan;
     private Guid preparedAs;
@@ -49,6 +50,22 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
             transaction.RollbackStatement();
         else
             transaction.EndStatement();
+        return default;
+    }
+
+    public ValueTask SuspendAsync()
+    {
+        suspended.Push((scans, statement));
+        scans = [];
+        transaction.Suspend(spaces: null);
+        return default;
+    }
+
+    public ValueTask ResumeAsync()
+    {
+        EndScans();
+        (scans, statement) = suspended.Pop();
+        transaction.Resume();
         return default;
     }
 
@@ -223,6 +240,11 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
 
     private ValueTask LeaveAsync()
     {
+        while (suspended.Count > 0)
+        {
+            _ = ResumeAsync();
+        }
+
         EndScans();
         if (preparedAs == default)
             transaction.Rollback();

@@ -167,6 +167,9 @@ internal sealed class BranchStream(
             case BranchCall.EndStatement:
                 await Running.EndStatementAsync(new MsgPackReader(body.Span).ReadBoolean()).ConfigureAwait(false);
                 return default;
+            case BranchCall.Suspend or BranchCall.Resume:
+                await (call == BranchCall.Suspend ? Running.SuspendAsync() : Running.ResumeAsync()).ConfigureAwait(false);
+                return default;
             case BranchCall.EndScan:
                 await Running.EndScanAsync((int)new MsgPackReader(body.Span).ReadInt64()).ConfigureAwait(false);
                 return default;

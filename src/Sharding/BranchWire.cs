@@ -59,6 +59,11 @@ internal enum BranchCall : byte
     /// <summary>Sent while RUN or CONTINUE of a fragment is on its way: nobody wants the rows, so that call is to fail soon. Nothing when it has ended.</summary>
     Stop = 7,
 
+    /// <summary>Other statements run inside of the running one, until RESUME. Since 0.1.1, as the functions that need it.</summary>
+    Suspend = 8,
+
+    Resume = 9,
+
     /// <summary>As <see cref="Statement"/>, with a view. From here on calls are answered.</summary>
     View = 16,
 

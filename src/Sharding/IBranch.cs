@@ -41,6 +41,12 @@ public interface IBranch : IAsyncDisposable
     /// <param name="takesBack">Its writes are undone.</param>
     ValueTask EndStatementAsync(bool takesBack);
 
+    /// <summary>Sets the running statement aside, with its view and its scans (<see cref="Transaction.Suspend"/>).</summary>
+    ValueTask SuspendAsync();
+
+    /// <summary>The statement that was suspended last runs again.</summary>
+    ValueTask ResumeAsync();
+
     /// <summary>A row by a full unique key; empty when there is none.</summary>
     /// <param name="isLatest">The newest version instead of that of the view.</param>
     ValueTask<ReadOnlyMemory<byte>> GetAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> key, bool isLatest);

@@ -9,6 +9,7 @@ namespace Picodata.Sharding;
 internal sealed class Place(Owner owner, IBranch branch, long epoch)
 {
     private readonly long epoch = epoch;
+    private readonly Stack<(int Statement, bool HasView, int WritesBefore)> suspended = [];
     private Task last = Task.CompletedTask;
     private DbException? failure;
     private int writesBefore;
@@ -82,6 +83,19 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
             TakeBackTo(writesBefore);
         Statement = 0;
         Send(branch => branch.EndStatementAsync(takesBack));
+    }
+
+    public void Suspend()
+    {
+        suspended.Push((Statement, HasView, writesBefore));
+        Statement = 0;
+        Send(branch => branch.SuspendAsync());
+    }
+
+    public void Resume()
+    {
+        (Statement, HasView, writesBefore) = suspended.Pop();
+        Send(branch => branch.ResumeAsync());
     }
 
     public void CountWrites(int count) => Writes += count;

@@ -13,6 +13,7 @@ internal sealed class RemoteBranch : IBranch
     private readonly OwnersOptions options;
     private readonly Action<BranchLink> free;
     private readonly bool keepsView;
+    private readonly Stack<(CancellationToken Statement, int Before, bool HasView)> suspended = [];
     private CancellationToken statement;
     private int savepoint, before;
     private bool mayBePrepared, hasView, isOver;
@@ -39,6 +40,20 @@ internal sealed class RemoteBranch : IBranch
         savepoint = takesBack ? before : savepoint;
         link.Open(BranchCall.EndStatement).WriteBoolean(takesBack);
         return hasView && !keepsView ? link.SendAsync() : default;
+    }
+
+    public ValueTask SuspendAsync()
+    {
+        suspended.Push((statement, before, hasView));
+        link.Open(BranchCall.Suspend);
+        return default;
+    }
+
+    public ValueTask ResumeAsync()
+    {
+        (statement, before, hasView) = suspended.Pop();
+        link.Open(BranchCall.Resume);
+        return default;
     }
 
     public async ValueTask<ReadOnlyMemory<byte>> GetAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> key, bool isLatest)

@@ -43,7 +43,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         locked = (0, [], 0);
         keyPlaces.Clear();
         meters = null;
-        statement++;
+        statement = ++lastStatement;
         isRunning = true;
         this.cancel = cancel;
         if (IsForLife)
@@ -78,7 +78,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         foreach (Place place in places.Values)
         {
             (Task<int> mark, int writes) = marks.TryGetValue(place, out (Task<int>, int) known) ? known : (Task.FromResult(0), 0);
-            place.RollbackTo(mark, writes);
+            Entered(place).RollbackTo(mark, writes);
         }
         found = null;
     }
@@ -132,7 +132,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
             await place.Owner.AppliedAsync().WaitAsync(cancel).ConfigureAwait(false);
             try
             {
-                await place.OpenViewAsync(statement, cancel).ConfigureAwait(false);
+                await Entered(place).OpenViewAsync(statement, cancel).ConfigureAwait(false);
             }
             catch (DbException) when (attempt < Attempts && place.IsLost)
             {
@@ -210,7 +210,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
     /// <summary>In the gate. False when an owner takes long to answer: then everything begins anew behind it.</summary>
     private async ValueTask<bool> OpenViewsAsync(Place[] all)
     {
-        Task[] views = Array.ConvertAll(all, place => place.OpenViewAsync(statement, cancel));
+        Task[] views = Array.ConvertAll(all, place => Entered(place).OpenViewAsync(statement, cancel));
         Task together = Task.WhenAll(views);
         if (await coordinator.EndsSoonAsync(together).ConfigureAwait(false))
         {
@@ -312,7 +312,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         Place place = known is { IsLost: false } ? known : PlaceAsync(owner).AsTask().GetAwaiter().GetResult();
         place.IsUsed = true;
         if (place.Statement != statement)
-            place.BeginStatement(statement, IsForLife, cancel);
+            Entered(place).BeginStatement(statement, IsForLife, cancel);
         return !needsView || place.HasView ? place : throw new DbException(SqlStates.InternalError, $"a statement reads at {owner} and did not say so");
     }
 

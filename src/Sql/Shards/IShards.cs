@@ -76,6 +76,12 @@ public interface IShardedTransaction : IDisposable
     /// <summary>Takes back what the running statement wrote elsewhere; nothing when none runs. Locks stay.</summary>
     void RollbackStatement();
 
+    /// <summary>Sets the statement aside that runs at home, whether or not it has begun here (<see cref="Transaction.Suspend"/>). Never waits.</summary>
+    void Suspend();
+
+    /// <summary>The statement that was suspended last runs again. Never waits.</summary>
+    void Resume();
+
     /// <inheritdoc cref="Transaction.TryGet(uint, uint, ReadOnlySpan{byte}, out ReadOnlySpan{byte})"/>
     bool TryGet(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple);
 

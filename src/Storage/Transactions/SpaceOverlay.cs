@@ -58,6 +58,22 @@ internal sealed unsafe class SpaceOverlay
         }
     }
 
+    /// <summary>A copy of the roots that the statement sees, for <see cref="ShowAgain"/>.</summary>
+    public nint[] RootsFor(int currentStatement)
+    {
+        BeginWrite(currentStatement);
+        return [.. statementRoots];
+    }
+
+    /// <summary>A statement that was suspended sees what it saw.</summary>
+    /// <param name="roots">Null when the overlay is younger than that.</param>
+    public void ShowAgain(int resumedStatement, nint[]? roots)
+    {
+        statement = resumedStatement;
+        Array.Clear(statementRoots);
+        roots?.CopyTo(statementRoots, 0);
+    }
+
     /// <summary>The newest own version of a row: 0 when untouched, a row, or a tombstone.</summary>
     public nint Latest(byte* rowWithKey) => Touched.FindRow(rowWithKey);
 
@@ -129,7 +145,7 @@ internal sealed unsafe class SpaceOverlay
 /// <summary>Versions of overlay trees: one epoch a statement. What a statement replaced is freed when it ends.</summary>
 internal sealed unsafe class StatementVersions(Transaction transaction, RowArena arena) : NodeVersions
 {
-    private readonly List<nint> retired = [];
+    private List<nint> retired = [];
 
     public override long WriteEpoch => transaction.Statement;
 
@@ -156,5 +172,30 @@ internal sealed unsafe class StatementVersions(Transaction transaction, RowArena
         }
 
         retired.Clear();
+    }
+
+    /// <summary>A statement inside of another ended. The nodes that the other may see go to its list.</summary>
+    public void FreeRetired(int outerStatement, List<nint> ofOuter)
+    {
+        foreach (nint node in retired)
+        {
+            if (RowTree.Birth(node) >= outerStatement)
+            {
+                arena.Free((byte*)node, RowTree.NodeSize);
+            }
+            else
+            {
+                ofOuter.Add(node);
+            }
+        }
+
+        retired.Clear();
+    }
+
+    /// <summary>Goes on with the list of another statement; gives the present one.</summary>
+    public List<nint> Exchange(List<nint> other)
+    {
+        (other, retired) = (retired, other);
+        return other;
     }
 }

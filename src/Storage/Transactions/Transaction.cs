@@ -51,7 +51,7 @@ public enum TableLockMode
 /// Statement protocol: <see cref="BeginStatement"/>; reads and writes; then <see cref="EndStatement"/> or
 /// <see cref="RollbackStatement"/> (undoes the statement's writes, keeps its locks). Cursors are valid until the
 /// statement ends. Keys and tuples are MessagePack arrays; a key may be a prefix of the index's parts.
-/// A statement's reads see the transaction's writes of earlier statements, not its own.
+/// A statement's reads see the transaction's writes of earlier statements, not its own. Others may run inside of it: <see cref="Suspend"/>.
 /// </summary>
 public sealed unsafe partial class Transaction : IDisposable
 {
@@ -116,7 +116,7 @@ public sealed unsafe partial class Transaction : IDisposable
     {
         CheckNotOver();
         FinishStatement();
-        Statement++;
+        NextStatement();
         statementStart = journal.Count;
         if (Waiting is not null)
         {
@@ -137,7 +137,11 @@ public sealed unsafe partial class Transaction : IDisposable
     /// <summary>As <see cref="OpenView"/>, also when there is a view: for who has to fix several databases at one moment, before anything that was read counts.</summary>
     public void RenewView()
     {
-        CloseView();
+        if (!SharesView)
+        {
+            CloseView();
+        }
+
         EnsureView();
     }
 
@@ -238,7 +242,7 @@ public sealed unsafe partial class Transaction : IDisposable
 
         journal.RemoveRange(savepoint, journal.Count - savepoint);
         statementStart = Math.Min(statementStart, savepoint);
-        Statement++;
+        NextStatement();
     }
 
     /// <summary>
@@ -360,12 +364,12 @@ public sealed unsafe partial class Transaction : IDisposable
     private void FinishStatement()
     {
         EndScans();
-        if (isolation == IsolationLevel.ReadCommitted)
+        if (isolation == IsolationLevel.ReadCommitted && !SharesView)
         {
             CloseView();
         }
 
-        versions?.FreeRetired();
+        FreeRetiredNodes();
     }
 
     private Space SpaceToRead(uint spaceId, out SpaceOverlay? overlay)
@@ -489,6 +493,11 @@ public sealed unsafe partial class Transaction : IDisposable
 
     private void Finish(bool rowsWereApplied)
     {
+        while (IsSuspended)
+        {
+            Resume();
+        }
+
         if (!isOver)
         {
             ForgetReadWriteSet();

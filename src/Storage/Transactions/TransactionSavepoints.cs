@@ -30,12 +30,18 @@ public sealed partial class Transaction
         }
     }
 
-    /// <summary>Takes back the writes behind a mark, and frees the locks that were taken there. No statement runs.</summary>
+    /// <summary>Takes back the writes behind a mark, and frees the locks that were taken there. No statement runs; while one is suspended the locks stay.</summary>
     /// <param name="keepsLocks">The locks stay.</param>
     public void RollbackTo(TransactionMark mark, bool keepsLocks)
     {
         RollbackTo(mark.Writes);
         ForgetDeletions(mark.Deletions);
+        if (IsSuspended)
+        {
+            // the suspended statement may stand in an overlay, and goes on under its locks
+            return;
+        }
+
         DropEmptyOverlays();
         lock (engine.Gate)
         {
@@ -57,6 +63,11 @@ public sealed partial class Transaction
     /// </summary>
     public void ReleaseLocksBehindWrites()
     {
+        if (IsSuspended)
+        {
+            return;
+        }
+
         DropEmptyOverlays();
         lock (engine.Gate)
         {

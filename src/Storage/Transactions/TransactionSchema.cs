@@ -130,6 +130,7 @@ public sealed unsafe partial class Transaction
     private WriteResult WriteSchemaRow(uint systemSpace, ReadOnlySpan<byte> keyOrTuple, ReadOnlySpan<byte> tuple, SchemaWrite write)
     {
         uint target = SchemaRow.Target(keyOrTuple);
+        CheckNotInUse(target);
         int before = journal.Count;
         byte[] changed;
         lock (engine.Gate)

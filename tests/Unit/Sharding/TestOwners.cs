@@ -151,6 +151,10 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask EndStatementAsync(bool takesBack) => CallAsync("end", () => branch.EndStatementAsync(takesBack));
 
+    public ValueTask SuspendAsync() => CallAsync("suspend", branch.SuspendAsync);
+
+    public ValueTask ResumeAsync() => CallAsync("resume", branch.ResumeAsync);
+
     public ValueTask<ReadOnlyMemory<byte>> GetAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> key, bool isLatest) => CallAsync("get", () => branch.GetAsync(spaceId, indexId, key, isLatest));
 
     public ValueTask<BranchRows> ScanAsync(uint spaceId, uint indexId, KeyRange range, bool descending) => CallAsync("scan", () => branch.ScanAsync(spaceId, indexId, range, descending));

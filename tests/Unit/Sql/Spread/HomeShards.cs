@@ -68,6 +68,7 @@ internal sealed class HomeShards(Database database) : IShards
 
     private sealed class Part(HomeShards owner, Transaction home) : IShardedTransaction
     {
+        private readonly Stack<IReadOnlyList<ShardAccess>?> suspended = [];
         private IReadOnlyList<ShardAccess>? running;
 
         public ValueTask BeginStatementAsync(IReadOnlyList<ShardAccess> accesses, bool readsHome, CancellationToken cancel)
@@ -80,6 +81,10 @@ internal sealed class HomeShards(Database database) : IShards
         public void EndStatement() => running = null;
 
         public void RollbackStatement() => running = null;
+
+        public void Suspend() => suspended.Push(running);
+
+        public void Resume() => running = suspended.Pop();
 
         public bool TryGet(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple) => Use(table, true).TryGet(table.SpaceId, indexId, key, out tuple);
 
