@@ -17,11 +17,11 @@ public sealed partial class Binder
     /// <summary>Deepest nesting of expressions and queries; deeper ones get 54001 instead of overflowing the stack.</summary>
     private const int MaxDepth = SqlParser.MaxDepth + 700;
 
-    private readonly CatalogSnapshot catalog;
     private readonly FunctionTable functions;
     private readonly EvaluationContext context;
     private readonly List<RelationAccess> accesses = [];
     private readonly List<ViewDef> openViews = [];
+    private CatalogSnapshot catalog;
     private SqlType?[] parameters;
     private int depth;
     private int entered;

@@ -6,24 +6,27 @@ namespace Picodata.Sql;
 /// All that names stand for at one moment. Immutable; a plan holds the one it was made with, and is made again when the
 /// newest one has another <see cref="Version"/>. Made by the catalog loader from the system spaces.
 /// </summary>
-public sealed class CatalogSnapshot
+public sealed partial class CatalogSnapshot
 {
-    private readonly Dictionary<(string Schema, string Name), Relation> byName = [];
+    private readonly Dictionary<(uint Schema, string Name), Relation> byName = [];
     private readonly Dictionary<uint, Relation> byOid = [];
     private readonly Dictionary<uint, TableDef> bySpace = [];
-    private readonly Dictionary<string, (TableDef Table, TableIndex Index)> indexes = new(StringComparer.Ordinal);
+    private readonly Dictionary<(uint Schema, string Name), (TableDef Table, TableIndex Index)> indexes = [];
     private readonly Dictionary<uint, (TableDef Table, TableIndex Index)> indexesByOid = [];
     private readonly Dictionary<string, RoutineDef> routines;
 
     /// <param name="version">Grows with every change of anything in it.</param>
     /// <param name="relations">All tables, views, sequences and virtual relations.</param>
     /// <param name="routines">All procedures.</param>
-    public CatalogSnapshot(long version, IEnumerable<Relation> relations, IEnumerable<RoutineDef>? routines = null)
+    /// <param name="namespaces">Null for those that a cluster begins with.</param>
+    public CatalogSnapshot(long version, IEnumerable<Relation> relations, IEnumerable<RoutineDef>? routines = null, Namespaces? namespaces = null)
     {
         Version = version;
+        Namespaces = namespaces ?? new Namespaces();
+        Path = SearchPath.Plain(Namespaces, DatabaseDef.FirstOid);
         foreach (Relation relation in relations)
         {
-            byName[(relation.Schema, relation.Name)] = relation;
+            byName[(relation.SchemaOid, relation.Name)] = relation;
             byOid[relation.Oid] = relation;
             if (relation is TableDef table)
             {
@@ -36,7 +39,8 @@ public sealed class CatalogSnapshot
 
     public long Version { get; }
 
-    public IReadOnlyCollection<Relation> Relations => byName.Values;
+    /// <summary>Those of all databases.</summary>
+    public IReadOnlyCollection<Relation> AllRelations => byName.Values;
 
     public IReadOnlyCollection<RoutineDef> Routines => routines.Values;
 
@@ -47,32 +51,36 @@ public sealed class CatalogSnapshot
         {
             if (!table.IsSystem)
             {
-                indexes.TryAdd(index.Name, (table, index)); // Tarantool's spaces all have a "primary", most a "name"
+                indexes.TryAdd((table.SchemaOid, index.Name), (table, index)); // Tarantool's spaces all have a "primary", most a "name"
             }
 
             indexesByOid[index.Oid] = (table, index);
         }
     }
 
-    /// <summary>
-    /// The relation of a name, null when there is none. Without a schema: pg_catalog, then public (PostgreSQL searches its
-    /// catalog first too).
-    /// </summary>
+    /// <summary>The relation of a name, null when there is none. Without a schema it is looked for along the <see cref="Path"/>.</summary>
     public Relation? FindRelation(string? schema, string name)
     {
         if (schema == "pg_temp")
         {
             // temporary tables are the unlogged ones of public; no lasting table is reached by this name
-            return byName.GetValueOrDefault(("public", name)) is { } found and not TableDef { IsUnlogged: false } ? found : null;
+            return byName.GetValueOrDefault((CatalogOids.Public, name)) is { } found and not TableDef { IsUnlogged: false } ? found : null;
         }
 
-        if (schema is not null)
+        IReadOnlyList<SchemaDef> schemas = SchemasFor(schema);
+        for (int i = 0; i < schemas.Count; i++)
         {
-            return byName.GetValueOrDefault((schema, name));
+            if (byName.TryGetValue((schemas[i].Oid, name), out Relation? relation))
+            {
+                return relation;
+            }
         }
 
-        return byName.GetValueOrDefault(("pg_catalog", name)) ?? byName.GetValueOrDefault(("public", name));
+        return schema == "public" && RelationIn(CatalogOids.PgCatalog, name) is TableDef system ? system : null;
     }
+
+    /// <summary>The relation of a name in one schema, whoever may use that; null when there is none.</summary>
+    public Relation? RelationIn(uint schemaOid, string name) => byName.GetValueOrDefault((schemaOid, name));
 
     public Relation? FindRelation(uint oid) => byOid.GetValueOrDefault(oid);
 
@@ -80,13 +88,12 @@ public sealed class CatalogSnapshot
 
     public TableDef? FindTableBySpace(uint spaceId) => bySpace.GetValueOrDefault(spaceId);
 
-    /// <summary>An index by its name; index names are unique in the database.</summary>
-    public (TableDef Table, TableIndex Index)? FindIndex(string name) =>
-        indexes.TryGetValue(name, out var found) ? found : null;
+    /// <summary>An index by its name, along the <see cref="Path"/>.</summary>
+    public (TableDef Table, TableIndex Index)? FindIndex(string name) => FindIndex(null, name);
 
     /// <summary>An index is in its table's schema.</summary>
     public (TableDef Table, TableIndex Index)? FindIndex(string? schema, string name) =>
-        FindIndex(name) is { } found && (schema is null || FindRelation(schema, found.Table.Name) is TableDef) ? found : null;
+        SchemasFor(schema == "pg_temp" ? "public" : schema).FirstOrDefault(one => indexes.ContainsKey((one.Oid, name))) is { } found ? indexes[(found.Oid, name)] : null;
 
     public (TableDef Table, TableIndex Index)? FindIndex(uint oid) =>
         indexesByOid.TryGetValue(oid, out var found) ? found : null;

@@ -68,8 +68,22 @@ public abstract class Relation
     /// <summary>pg_class.oid.</summary>
     public required uint Oid { get; init; }
 
-    /// <summary><c>public</c>, <c>pg_catalog</c> or <c>information_schema</c>.</summary>
+    /// <summary>Name of its schema.</summary>
     public required string Schema { get; init; }
+
+    /// <summary>Oid of its schema; that of pg_catalog for a table of the system, which answers to public too.</summary>
+    public uint SchemaOid
+    {
+        get => this is TableDef { IsSystem: true } ? CatalogOids.PgCatalog : field != 0 ? field : CatalogOids.Namespace(Schema);
+        init;
+    }
+
+    /// <summary>Its name in the files (<see cref="Namespaces.StoredName"/>).</summary>
+    public string StoredName
+    {
+        get => field ?? Name;
+        init;
+    }
 
     public required string Name { get; init; }
 

@@ -6,7 +6,7 @@ using Picodata.Storage;
 namespace Picodata.Sql;
 
 /// <summary>What a statement that changes the catalog works with. Lives for one run of the statement.</summary>
-internal sealed class DdlContext
+internal sealed partial class DdlContext
 {
     private readonly Func<CatalogState> reload;
     private bool? allMembersAreCurrent;
