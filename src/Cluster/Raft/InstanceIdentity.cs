@@ -130,8 +130,14 @@ public sealed class InstanceIdentity
     /// <param name="instance">UUID in the rows.</param>
     /// <param name="end">Where they end.</param>
     /// <param name="isAlone">There is no other member to get the rows from: what the instance writes next is another history.</param>
-    public void LookAtRows(Guid instance, ReplicaPosition end, bool isAlone)
+    /// <param name="hasGivenUp">Recovery was told to go on without some rows. That counts even where a power loss has taken the note of the position.</param>
+    public void LookAtRows(Guid instance, ReplicaPosition end, bool isAlone, bool hasGivenUp = false)
     {
+        if (Verdict == IdentityVerdict.Own && isAlone && hasGivenUp)
+        {
+            (Verdict, Reason) = (IdentityVerdict.Copied, "it goes on without rows that it had");
+        }
+
         if (Verdict != IdentityVerdict.Own || LastPosition.Read(files, directory) is not { } last || last.Instance != instance || last.WhyRowsAreOld(end) is not { } reason)
             return;
         if (last.IsInPlace && !isAlone)

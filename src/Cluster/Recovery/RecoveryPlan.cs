@@ -159,7 +159,7 @@ public sealed class RecoveryPlan
     private string Rowless()
     {
         IEnumerable<string> holders = model!.MembersOf(model.DataReplicaset ?? "").Select(row => $"{row.Name} ({model.AddressOf(row)})");
-        return $"nobody that answers holds the rows; they are with {string.Join(", ", holders)}.\n Start one of these, or a copy of its directory (`picodata run --rescue`).";
+        return $"nobody that answers holds the rows; they are with {string.Join(", ", holders)}.\n Start one of these, or a copy of its directory (`picodata run --rescue`).\n Without a copy, begin a new cluster from a backup (`picodata restore`).";
     }
 
     private string Incomplete(RecoverySight home, string lost)

@@ -70,7 +70,8 @@ public sealed class ReplicasetRecovery
                 ? string.Create(
                     CultureInfo.InvariantCulture,
                     $"\n MAY BE MISSING: what {reign.Replicaset} has acknowledged behind LSN {position.Lsn} ({RecoveryPlan.When(sight.NewestCommit, now)}), also of transactions that others have whole\n STEP: {sight.Name} goes on as its primary, with the rows that it has; who comes back with more gives that up\n")
-                : "\n NOTHING CAN BE DONE: none of them answers with rows. Start one of them, or put a copy of its directory back in its place and start that.\n");
+                : "\n NOTHING CAN BE DONE HERE: none of them answers with rows. Start one of them, or put a copy of its directory back in its place and start that.\n"
+                    + " Without a copy, stop this cluster and begin a new one from a backup (`picodata restore`).\n");
         }
 
         return text.Append("\n If a machine or directory with the newest rows can be had back, have it back instead: then nothing is missing.\n").ToString();

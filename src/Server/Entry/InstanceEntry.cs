@@ -61,7 +61,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
     {
         var applied = rows.AppliedIn(database);
         CatalogImage image = database.Schema.Space("_raft_state") is null ? CatalogImage.Empty : applied.Load();
-        directory.LookAtRows(database.InstanceUuid, InstanceRows.End(database), EntryRules.StandsAlone(directory, database.InstanceUuid, image, here.Config.IprotoAdvertise));
+        directory.LookAtRows(database.InstanceUuid, InstanceRows.End(database), EntryRules.StandsAlone(directory, database.InstanceUuid, image, here.Config.IprotoAdvertise), database.Recovery.HasGivenUp);
         EntryDecision decision = EntryRules.Decide(directory, here.Files.Directory, database.InstanceUuid, image, database.Reigns().Count > 0, here.Config.IprotoAdvertise);
         switch (decision.Way)
         {

@@ -230,11 +230,15 @@ public sealed class Administrator(IMachines machines, Random chance)
         await LookAroundAsync();
     }
 
-    /// <summary>Nobody that answers has the rows: a copy of them is to be started, unless they are served already.</summary>
+    /// <summary>Nobody that answers has the rows: a copy of them, or a restored backup, is to be started, unless they are served already.</summary>
     private async Task StartRowsAsync(string waiting, string said)
     {
         string? copy = Existing.FirstOrDefault(directory => !Runs(directory) && !Expected.Held(directory).Sure.IsEmpty);
-        if (!said.Contains("or a copy of its directory (`picodata run --rescue`)", StringComparison.Ordinal) || (copy is null && !Existing.Any(Serves)))
+        bool isServed = Existing.Any(Serves);
+        bool helps = said.Contains("or a copy of its directory (`picodata run --rescue`)", StringComparison.Ordinal)
+            ? copy is not null || isServed
+            : said.Contains("from a backup (`picodata restore`)", StringComparison.Ordinal) && copy is null && isServed && Expected.Backup is not null;
+        if (!helps)
         {
             throw new Complaint($"{waiting} waits, and recover does not help");
         }

@@ -17,6 +17,8 @@ public sealed class Trials(Func<Sequence, IMachines> makeMachines, int standard)
     /// <summary>A sequence that fails is done again without steps that it does not need.</summary>
     public bool Shrinks { get; init; }
 
+    public int FirstSeed { get; init; } = 1;
+
     /// <summary>The first failure is enough.</summary>
     public bool EndsAtFailure { get; init; }
 
@@ -42,7 +44,7 @@ public sealed class Trials(Func<Sequence, IMachines> makeMachines, int standard)
     public async Task RunAsync()
     {
         int? only = Number("PICODATA_SEED");
-        int first = only ?? Number("PICODATA_FIRST_SEED") ?? 1, count = only is null ? Number("PICODATA_SEEDS") ?? standard : 1;
+        int first = only ?? Number("PICODATA_FIRST_SEED") ?? FirstSeed, count = only is null ? Number("PICODATA_SEEDS") ?? standard : 1;
         for (int seed = first; seed < first + count && !(EndsAtFailure && Failures.Count > 0); seed++)
         {
             var sequence = Sequence.Of(seed);

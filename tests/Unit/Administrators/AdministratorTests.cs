@@ -14,6 +14,16 @@ public sealed class AdministratorTests
     public Task Every_end_is_whole_or_refused_with_a_remedy_that_works_long() => RunAsync(5000);
 
     [Theory]
+    [InlineData(3599)] // a copy that has lost its first log must not go on as the original
+    [InlineData(3931)] // nothing is left of the rows but a backup
+    public async Task Rare_sequences_end_so_too(int seed)
+    {
+        var trials = new Trials(sequence => new DiskMachines(sequence), standard: 1) { FirstSeed = seed };
+        await trials.RunAsync();
+        Assert.True(trials.Failures.Count == 0, trials.Summary);
+    }
+
+    [Theory]
     [Trait("speed", "slow")]
     [InlineData(Mistake.PassesOverMissingLogs)]
     [InlineData(Mistake.CopyKeepsItsCluster)]

@@ -280,7 +280,7 @@ internal sealed class DiskInstance(DiskMachines machines, string name, string pe
         Uuid = database.InstanceUuid;
         applied = new AppliedCatalog(database, NullLogger.Instance);
         Image = database.Schema.Space("_raft_state") is null ? CatalogImage.Empty : applied.Load();
-        Identity.LookAtRows(Uuid, InstanceRows.End(database), EntryRules.StandsAlone(Identity, Uuid, Image, Address));
+        Identity.LookAtRows(Uuid, InstanceRows.End(database), EntryRules.StandsAlone(Identity, Uuid, Image, Address), database.Recovery.HasGivenUp);
         EntryDecision decision = EntryRules.Decide(Identity, Directory, Uuid, Image, database.Reigns().Count > 0, Address);
         switch (decision.Way)
         {
