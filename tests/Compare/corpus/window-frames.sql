@@ -25,3 +25,5 @@ select {{generate_series(distinct 1, 2)|generate_series(1, 2) filter (where fals
 select id from wf order by id using {{<|>|=}};
 select g from wf {{|order by g}} fetch first 1 row with ties;
 drop table wf;
+select t, {{count(*)|max(t)|count(*) filter (where t > '2024-01-01')|first_value(t)}} over (order by t {{asc|desc}} range between interval '1 month' preceding and interval '1 month' following {{|exclude current row}})
+  from (values (timestamp '2023-01-30 23:00'), ('2023-01-31 12:00'), ('2023-02-28 18:00'), ('2023-03-30 23:00'), ('2023-03-31 12:00')) x (t);

@@ -30,6 +30,7 @@ internal sealed class WindowPartition : IWindowRows
     private readonly Datum[][] arguments;
     private readonly Datum startOffset;
     private readonly Datum endOffset;
+    private readonly List<int> rangeStarts = [], rangeEnds = [];
 
     /// <summary>Peer groups of a partition: for each row the number of its group; for each group its first row, with an end mark.</summary>
     internal sealed record Peers(int[] GroupOf, int[] Starts);
@@ -137,9 +138,23 @@ internal sealed class WindowPartition : IWindowRows
         {
             FrameMode.Rows => RowsAway(row, kind, offset.AsInt) + (isStart ? 0 : 1),
             FrameMode.Groups => GroupsAway(row, kind, offset.AsInt, isStart),
-            _ => ValueAway(row, kind, offset, isStart),
+            _ => RangeBound(row, kind, offset, isStart),
         },
     };
+
+    /// <summary>
+    /// As in PostgreSQL, a bound never goes back from row to row. By value it could: a month before noon of March 31 is earlier than a month before the evening of March 30.
+    /// </summary>
+    private int RangeBound(int row, FrameBoundKind kind, in Datum offset, bool isStart)
+    {
+        List<int> bounds = isStart ? rangeStarts : rangeEnds;
+        while (bounds.Count <= row)
+        {
+            bounds.Add(Math.Max(bounds.Count == 0 ? 0 : bounds[^1], ValueAway(bounds.Count, kind, offset, isStart)));
+        }
+
+        return bounds[row];
+    }
 
     private int RowsAway(int row, FrameBoundKind kind, long distance)
     {
