@@ -45,13 +45,13 @@ public sealed partial class SqlType
     public bool IsInteger => this == Int8 || this == Int4 || this == Int2;
 
     /// <summary>regclass and its kin: oids that are written as the names of their objects.</summary>
-    public bool IsObjectReference => Name.StartsWith("reg", StringComparison.Ordinal);
+    public bool IsObjectReference => Definition is null && Name.StartsWith("reg", StringComparison.Ordinal);
 
     /// <summary>text, varchar, bpchar, name: values are strings and compare as strings.</summary>
     public bool IsString => Category == 'S';
 
     /// <summary>The type's name as PostgreSQL prints it in messages and format_type: <c>bigint</c>, <c>timestamp without time zone</c>, <c>text[]</c>.</summary>
-    public string DisplayName => IsArray && Name[0] == '_' ? Element!.DisplayName + "[]" : Name switch
+    public string DisplayName => IsArray && Name[0] == '_' ? Element!.DisplayName + "[]" : Definition?.DisplayName ?? Name switch
     {
         "bool" => "boolean",
         "int8" => "bigint",
@@ -180,5 +180,5 @@ public sealed partial class SqlType
 
     /// <summary>The array type over <paramref name="element"/>; throws when there is none.</summary>
     public static SqlType ArrayOf(SqlType element) =>
-        ByOid(element.ArrayOid) ?? throw new DbException(SqlStates.UndefinedObject, $"could not find array type for data type {element.Name}");
+        element.array ?? ByOid(element.ArrayOid) ?? throw new DbException(SqlStates.UndefinedObject, $"could not find array type for data type {element.Name}");
 }

@@ -50,6 +50,11 @@ public sealed partial class Binder
             return CoerceTo(arguments[0], type, -1, CastContext.Explicit, x.Position);
         }
 
+        if ((TypeOfDomain(name, arguments) ?? (function is null && arguments is [var only] ? CastByUserTypeName(x, only, frame) : null)) is { } typed)
+        {
+            return typed;
+        }
+
         function ??= AtPosition(() => functions.Resolve(name, types), x.Position);
         CheckOrderedSet(x, function);
         CheckCallClauses(x, function, arguments);

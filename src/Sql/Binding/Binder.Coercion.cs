@@ -43,6 +43,11 @@ public sealed partial class Binder
             return row;
         }
 
+        if (e is BoundRow written && target.Definition is CompositeType composite)
+        {
+            return ConvertRow(written, composite, how, position);
+        }
+
         Cast? cast = CastTable.Find(e.Type, target, how);
         if (cast is null)
         {
@@ -105,6 +110,7 @@ public sealed partial class Binder
                 value = CastTable.ApplyModifier(target, modifier, value, how == CastContext.Explicit);
             }
 
+            OwnTypeUses?.Read(literal, target, value);
             return new BoundConstant(value, target);
         }
         catch (DbException error) when (error.Position == 0 && position > 0)
@@ -171,8 +177,8 @@ public sealed partial class Binder
     /// <summary>A value for a table's column: assignment casts, and a message that names the column.</summary>
     private BoundExpression CoerceAssignment(BoundExpression e, ColumnDef column, int position)
     {
-        string failure = $"column \"{column.Name}\" is of type {TypeNames.Display(column.Type)} but expression is of type {TypeNames.Display(e.Type)}";
-        return CoerceStored(e, column.Type, column.TypeModifier, position, failure);
+        string failure = $"column \"{column.Name}\" is of type {TypeNames.Display(column.DeclaredType)} but expression is of type {TypeNames.Display(e.Type)}";
+        return ConstrainStored(CoerceStored(e, column.Type, column.TypeModifier, position, failure), column, position);
     }
 
     private SqlType CommonType(IReadOnlyList<BoundExpression> items, string construct, int position)

@@ -47,7 +47,7 @@ public sealed partial class Binder
     /// <summary>An ARRAY[...] whose items have no types takes that of the column that it is written to.</summary>
     private BoundExpression BindForColumn(Expr value, ColumnDef column, ExpressionFrame frame) => column.Type.IsArray && value is ArrayExpr array && IsUntyped(array)
         ? BindArray(array, frame, NarrowIntegers.Wide(column.Type))
-        : BindExpression(value, frame);
+        : BindFor(column.Type, value, frame);
 
     private bool IsUntyped(Expr value) => value switch
     {
@@ -86,12 +86,8 @@ public sealed partial class Binder
     }
 
     /// <summary><c>current_state[1]::text</c> is the string itself, without JSON's quotes.</summary>
-    private BoundExpression BindMemberCast(CastExpr cast, SubscriptExpr member, ExpressionFrame frame)
-    {
-        (SqlType type, int modifier) = TypeNames.Resolve(cast.Type);
-        string arrow = type == SqlType.Json || type == SqlType.Jsonb ? "->" : "->>";
-        return CoerceTo(BindMember(member, arrow, frame), type, modifier, CastContext.Explicit, cast.Position);
-    }
+    private BoundExpression BindMemberCast(CastExpr cast, SubscriptExpr member, ExpressionFrame frame) =>
+        CastTo(cast.Type, frame.Place, cast.Position, (type, _) => BindMember(member, type == SqlType.Json || type == SqlType.Jsonb ? "->" : "->>", frame));
 
     private static BoundTarget MarkUnnamed(SelectItem item, BoundTarget target) =>
         item is { Alias: null, Expr: not ColumnExpr } ? target with { Column = target.Column with { IsUnnamed = true } } : target;

@@ -17,12 +17,12 @@ public sealed partial class Binder
 
     private BoundExpression BindNode(Expr e, ExpressionFrame frame) => e switch
     {
-        LiteralExpr x => BindLiteral(x),
+        LiteralExpr x => BindNotedLiteral(x),
         ColumnExpr { Variable: > 0 } x => BindVariable(x, frame),
         SubscriptExpr x when IsOfJsonColumn(x, frame) => BindMember(x, "->", frame),
         CastExpr { Operand: SubscriptExpr member } x when IsOfJsonColumn(member, frame) => BindMemberCast(x, member, frame),
         ColumnExpr x => BindColumn(x, frame),
-        ParameterExpr x => BindParameter(x),
+        ParameterExpr x => BindDeclaredParameter(x),
         BinaryExpr x => BindBinary(x, frame),
         AndExpr x => new BoundAnd(BindTerms(x.Terms, frame, "AND")),
         OrExpr x => new BoundOr(BindTerms(x.Terms, frame, "OR")),
@@ -319,19 +319,8 @@ public sealed partial class Binder
         };
     }
 
-    private BoundExpression BindCast(CastExpr x, ExpressionFrame frame)
-    {
-        if (RowTypeColumns(x.Type, frame) is { } columns)
-        {
-            return CastToRowType(x, columns, frame);
-        }
-
-        (SqlType type, int modifier) = TypeNames.Resolve(x.Type);
-        BoundExpression operand = x.Operand is ArrayExpr array && type.IsArray
-            ? BindArray(array, frame, type, modifier)
-            : BindExpression(x.Operand, frame);
-        return CoerceTo(ForRangeCheck(operand, type), type, modifier, CastContext.Explicit, x.Position);
-    }
+    private BoundExpression BindCast(CastExpr x, ExpressionFrame frame) => CastTo(x.Type, frame.Place, x.Position, (type, modifier) =>
+        x.Operand is ArrayExpr array && type.IsArray ? BindArray(array, frame, type, modifier) : BindFor(type, x.Operand, frame));
 
     private BoundExpression BindIs(IsExpr x, ExpressionFrame frame)
     {
@@ -516,7 +505,7 @@ public sealed partial class Binder
                 : new BoundArray([], false, wanted);
         }
 
-        BoundExpression[] items = x.Items.Select(i => i is ArrayExpr nested ? BindArray(nested, frame, wanted, modifier) : BindExpression(i, frame)).ToArray();
+        BoundExpression[] items = x.Items.Select(i => i is ArrayExpr nested ? BindArray(nested, frame, wanted, modifier) : BindFor(wanted?.Element, i, frame)).ToArray();
         bool isNested = items.Any(i => i.Type.IsArray);
         SqlType element = wanted is null ? CommonType(items, "ARRAY", x.Position) : isNested ? wanted : wanted.Element!;
         BoundExpression[] values = items
@@ -538,11 +527,12 @@ public sealed partial class Binder
             }
         }
 
-        throw Error(SqlStates.UndefinedColumn, $"column \"{x.Name}\" not found in data type record", x.Position);
+        throw Error(SqlStates.UndefinedColumn, $"column \"{x.Name}\" not found in data type {record.Type.DisplayName}", x.Position);
     }
 
     private static IReadOnlyList<(string Name, SqlType Type)>? FieldsOf(BoundExpression record) => record switch
     {
+        { Type.Definition: Types.CompositeType composite } => composite.Fields.Select(field => (field.Name, field.Type)).ToArray(),
         BoundRow { Names: { } names } row => row.Fields.Select((f, i) => (names[i], f.Type)).ToArray(),
         BoundRow row => row.Fields.Select((f, i) => ($"f{i + 1}", f.Type)).ToArray(),
         BoundSetReturning { Type: var type, Function.Definition.Columns: not null } set when type == SqlType.Record => set.Function.Columns,

@@ -32,7 +32,7 @@ public sealed partial class Binder
     private static BoundFunctionSource AddFunctionRange(FunctionSource source, BoundExpression call, RangeColumn[] columns, Scope target)
     {
         BoundRange range = MakeRange(source, NameOf(source.Call), source.WithOrdinality ? [.. columns, new RangeColumn("ordinality", SqlType.Int8)] : columns);
-        range.IsScalar = range.Columns.Count == 1 && call.Type != SqlType.Record;
+        range.IsScalar = range.Columns.Count == 1 && call.Type.Kind != DatumKind.Record;
         target.Add(range, source.Position);
         return call is BoundSetReturning rows
             ? new BoundFunctionSource(range) { Function = rows.Function, Arguments = rows.Arguments, WithOrdinality = source.WithOrdinality }
@@ -72,13 +72,18 @@ public sealed partial class Binder
             : (call, [new RangeColumn(source.Alias ?? NameOf(source.Call), call.Type)]);
     }
 
-    private static RangeColumn[]? DefinedColumns(FunctionSource source)
+    private RangeColumn[]? DefinedColumns(FunctionSource source)
     {
         var columns = new List<RangeColumn>();
         var names = new HashSet<string>();
         foreach ((Identifier name, TypeName written) in source.Definitions)
         {
-            (SqlType type, int modifier) = TypeNames.Resolve(written);
+            (SqlType type, int modifier) = DeclaredType(written, FunctionsInFrom);
+            if (Types.DomainType.IsIn(type))
+            {
+                throw Error(SqlStates.FeatureNotSupported, "a domain in a column definition list is not supported", name.Position, "Name the type under it, and cast the column.");
+            }
+
             if (type.Category is 'P' or 'X' && type != SqlType.Record)
             {
                 throw Error(SqlStates.InvalidTableDefinition, $"column \"{name}\" has pseudo-type {type.Name}", name.Position);

@@ -19,7 +19,7 @@ public sealed partial class Binder
             .Select(column => new BoundCheck(column.Name, BindGenerated(table, range, column)) { Kind = CheckKind.Generated }),
     ];
 
-    private BoundExpression BindGenerated(TableDef table, BoundRange range, ColumnDef column)
+    internal BoundExpression BindGenerated(TableDef table, BoundRange range, ColumnDef column)
     {
         var scope = new Scope(null);
         scope.Add(OwnNames(table, range), 0);

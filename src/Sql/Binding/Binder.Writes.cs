@@ -115,7 +115,7 @@ public sealed partial class Binder
                 if (i < statement.Columns.Count && statement.Columns[i].Part is { } part)
                 {
                     BoundExpression? before = Array.IndexOf(columns, columns[i]) < i ? row[columns[i]] : null;
-                    row[columns[i]] = AssignPart(table.Columns[columns[i]], before, part, BindPartValue(items[i], frame), frame);
+                    row[columns[i]] = AssignPath(table.Columns[columns[i]], before, part, BindPartValue(items[i], frame), frame);
                     continue;
                 }
 
@@ -185,10 +185,7 @@ public sealed partial class Binder
         var defaults = new BoundExpression[table.Columns.Count];
         for (int i = 0; i < defaults.Length; i++)
         {
-            ColumnDef column = table.Columns[i];
-            defaults[i] = column.DefaultText is null
-                ? BoundConstant.NullOf(column.Type)
-                : BindConstantExpression(SqlParser.ParseExpression(column.DefaultText), column.Type, column.TypeModifier, column.Name);
+            defaults[i] = BindDefault(table.Columns[i]);
         }
 
         return defaults;
@@ -200,7 +197,7 @@ public sealed partial class Binder
         IReadOnlyList<ResultColumn> outputs = query.ResultColumns;
         CheckCounts(statement, outputs.Count, columns.Length, statement.Source!.Position);
         SqlType[] types = outputs.Select((c, i) => c.Type == SqlType.Unknown ? table.Columns[columns[i]].Type : c.Type).ToArray();
-        types = [.. types.Select((type, i) => outputs[i].Type == SqlType.Unknown ? TypeOfPart(type, statement.Columns.ElementAtOrDefault(i).Part) : type)];
+        types = [.. types.Select((type, i) => outputs[i].Type == SqlType.Unknown ? TypeOfPath(table.Columns[columns[i]], statement.Columns.ElementAtOrDefault(i).Part) : type)];
         query = CoerceOutputs(query, types, statement.Source.Position, CastContext.Assignment);
         var range = new BoundRange("*SELECT*", query.ResultColumns.Select(c => new RangeColumn(c.Name, c.Type)).ToArray());
         BoundExpression[] values = Defaults(table);
@@ -210,7 +207,7 @@ public sealed partial class Binder
             if (statement.Columns.ElementAtOrDefault(i).Part is { } part)
             {
                 BoundExpression? before = Array.IndexOf(columns, columns[i]) < i ? values[columns[i]] : null;
-                values[columns[i]] = AssignPart(column, before, part, new BoundColumn(range, i, types[i]), new ExpressionFrame(scope, "INSERT"));
+                values[columns[i]] = AssignPath(column, before, part, new BoundColumn(range, i, types[i]), new ExpressionFrame(scope, "INSERT"));
             }
             else if (!UsesDefault(statement, column, statement.Source.Position))
             {
@@ -312,9 +309,7 @@ public sealed partial class Binder
     }
 
     private BoundExpression BindAssigned(ColumnDef column, Expr value, Scope scope) => value is DefaultExpr
-        ? column.DefaultText is null
-            ? BoundConstant.NullOf(column.Type)
-            : BindConstantExpression(SqlParser.ParseExpression(column.DefaultText), column.Type, column.TypeModifier, column.Name)
+        ? BindDefault(column)
         : CoerceAssignment(BindForColumn(value, column, new ExpressionFrame(scope, "UPDATE")), column, value.Position);
 
     private static void AddAssignment(List<BoundAssignment> result, TableDef table, Identifier name, Func<ColumnDef, BoundExpression> value)

@@ -35,7 +35,7 @@ public sealed partial class Binder
         this.catalog = catalog;
         this.functions = functions;
         this.context = context;
-        parameters = parameterTypes is null or { Count: 0 } ? [] : [.. parameterTypes.Select(t => t == SqlType.Unknown ? null : t)];
+        parameters = parameterTypes is null or { Count: 0 } ? [] : ValueTypesOf(parameterTypes);
     }
 
     /// <summary>Gets, when it is there, where the statement's own text names a relation to read from: not what is within views.</summary>

@@ -5,7 +5,7 @@ using Picodata.Sql.Types;
 namespace Picodata.Sql;
 
 /// <summary>Type names as users write them.</summary>
-public static class TypeNames
+public static partial class TypeNames
 {
     private static readonly Dictionary<string, SqlType> Aliases = new(StringComparer.Ordinal)
     {
@@ -34,7 +34,7 @@ public static class TypeNames
     /// <summary>False for a name that can only be that of a table's row type.</summary>
     internal static bool IsBuiltIn(TypeName name) => ByName.ContainsKey(name.Name.Name);
 
-    /// <summary>The type of a cast or a declared parameter with its modifier (-1 when none); 42704 for unknown names.</summary>
+    /// <summary>A built-in type with its modifier (-1 when none); 42704 for unknown names.</summary>
     public static (SqlType Type, int Modifier) Resolve(TypeName name)
     {
         if (name.Name.Schema is { } schema && schema is not ("pg_catalog" or "public"))
@@ -129,7 +129,7 @@ public static class TypeNames
         new(SqlStates.InvalidParameterValue, message, position: name.Position);
 
     /// <summary>A type's name in messages, as format_type prints it: int8 is <c>bigint</c>.</summary>
-    public static string Display(SqlType type) => type.IsArray && type.Name.StartsWith('_') ? Display(type.Element!) + "[]" : type.Name switch
+    public static string Display(SqlType type) => type.IsUserDefined ? type.DisplayName : type.IsArray && type.Name.StartsWith('_') ? Display(type.Element!) + "[]" : type.Name switch
     {
         "int8" => "bigint",
         "int4" => "integer",

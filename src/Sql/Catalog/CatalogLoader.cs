@@ -12,8 +12,6 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class CatalogLoader
 {
-    private static readonly Dictionary<string, SqlType> TypesByName = SqlType.All.ToDictionary(type => type.Name, StringComparer.Ordinal);
-
     private readonly Transaction transaction;
     private readonly string tier;
     private readonly IReadOnlyList<TableTier> tiers;
@@ -31,7 +29,8 @@ internal sealed class CatalogLoader
     private readonly Dictionary<uint, byte[]> extraRows = [];
     private readonly List<string> widenedKeys = [];
     private readonly HashSet<(uint Space, int Ordinal)> widened = [];
-    private bool hasSameWidths;
+    private UserTypes? types;
+    private bool hasSameTypes;
 
     /// <summary>Tables that are as they were are taken from it: a statement that changes one costs little more with thousands of others.</summary>
     private readonly CatalogState? former;
@@ -52,11 +51,16 @@ internal sealed class CatalogLoader
     public static CatalogState Load(Transaction transaction, string tier, IReadOnlyList<TableTier> tiers, long version, CatalogState? former) =>
         new CatalogLoader(transaction, tier, tiers, former).Load(version);
 
+    /// <summary>First asked for behind the rows of schemas, whose keys come before those of views.</summary>
+    private UserTypes Types => types ??= UserTypes.Load(transaction, new Namespaces(), former?.Catalog.Types ?? UserTypes.None);
+
+    private IReadOnlyDictionary<string, SqlType> TypesByName => Types.ByStoredName;
+
     private CatalogState Load(long version)
     {
         relations.AddRange(SystemCatalog.Relations);
         ReadSchemaRows();
-        hasSameWidths = widenedKeys.SequenceEqual(former?.WidenedKeys ?? []);
+        hasSameTypes = widenedKeys.SequenceEqual(former?.WidenedKeys ?? []) && Types == former?.Catalog.Types;
         ReadPicoTables();
         ReadSequences();
         foreach (SpaceDef space in schema.Spaces.OrderBy(space => space.Id))
@@ -67,10 +71,10 @@ internal sealed class CatalogLoader
             }
         }
 
-        var catalog = new CatalogSnapshot(version, relations, ReadRoutines());
+        var catalog = new CatalogSnapshot(version, relations, ReadRoutines()) { Types = Types };
         if (widened.Count > 0)
         {
-            catalog = new CatalogSnapshot(version, relations.ConvertAll(relation => relation is ViewDef view ? WidenedColumns.Follow(view, catalog) : relation), catalog.Routines);
+            catalog = new CatalogSnapshot(version, relations.ConvertAll(relation => relation is ViewDef view ? WidenedColumns.Follow(view, catalog) : relation), catalog.Routines) { Types = Types };
         }
 
         return new CatalogState(catalog, UserCatalog.Load(transaction), SystemConfiguration.Load(transaction, tier), extras, schema.Version) { ExtraRows = extraRows, WidenedKeys = widenedKeys };
@@ -82,7 +86,7 @@ internal sealed class CatalogLoader
     {
         TableExtras extra = extras.GetValueOrDefault(space.Id) ?? TableExtras.None;
         bool isSystem = space.IsSystem;
-        if (hasSameWidths && FormerTable(space, extra) is { } same)
+        if (hasSameTypes && FormerTable(space, extra) is { } same)
         {
             return same;
         }
@@ -142,7 +146,7 @@ internal sealed class CatalogLoader
         TableTier own = tiers.FirstOrDefault(one => one.Name == distribution.Tier) ?? defaultTier;
         bool isSame = distribution.Kind == known.Distribution.Kind && distribution.Tier == known.Distribution.Tier && distribution.Columns.SequenceEqual(known.Distribution.Columns)
             && own.Name == known.Tier && (own.BucketCount > 0 ? own.BucketCount : 3000) == known.BucketCount && (distribution.Tier is null || distribution.Tier == defaultTier.Name) == known.IsInDefaultTier
-            && known.Columns.All(column => column.DefaultText is null) && known.Indexes.All(index => index.Name == index.Storage.Name && !indexNames.Contains(index.Name));
+            && known.Columns.All(column => column.DefaultText is null && !DomainType.IsIn(column.DeclaredType)) && known.Indexes.All(index => index.Name == index.Storage.Name && !indexNames.Contains(index.Name));
         if (!isSame)
         {
             return null;

@@ -29,7 +29,7 @@ internal static class ViewRow
         {
             row.WriteArrayHead(3);
             row.WriteString(column.Name);
-            row.WriteString(column.Type.Name);
+            row.WriteString(column.Type.StoredName);
             row.WriteInt64(column.TypeModifier);
         }
 
@@ -239,7 +239,7 @@ internal static class RoutineRow
             row.WriteString("mode");
             row.WriteString("in");
             row.WriteString("type");
-            row.WriteString(type.Name);
+            row.WriteString(type.StoredName);
             row.WriteString("default");
             row.WriteNil();
         }

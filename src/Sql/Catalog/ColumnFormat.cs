@@ -7,7 +7,7 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// Columns as entries of <c>_space.format</c>. Besides <c>name</c>, <c>type</c> and <c>is_nullable</c> an entry of ours carries keys that
-/// stock Tarantool ignores: <c>pg_type</c> (pg_type.typname), <c>pg_typmod</c>, <c>hidden</c>, <c>default_expr</c> (SQL text),
+/// stock Tarantool ignores: <c>pg_type</c> (<see cref="SqlType.StoredName"/>), <c>pg_typmod</c>, <c>hidden</c>, <c>default_expr</c> (SQL text),
 /// <c>identity</c> (<c>a</c> always, <c>d</c> by default), <c>generated_expr</c> (SQL text).
 /// </summary>
 internal static class ColumnFormat
@@ -29,7 +29,7 @@ internal static class ColumnFormat
         if (!column.IsForeign)
         {
             row.WriteString("pg_type");
-            row.WriteString(column.Type.Name);
+            row.WriteString(column.DeclaredType.StoredName);
         }
 
         if (column.TypeModifier >= 0)
@@ -63,6 +63,10 @@ internal static class ColumnFormat
         }
     }
 
+    /// <summary>A dropped column does not keep a type of a user alive, and so does not use it any more.</summary>
+    private static SqlType? TypeOf(FieldDef field, string stored, IReadOnlyDictionary<string, SqlType> typesByName) =>
+        stored.StartsWith('#') && field.Name.StartsWith(ColumnDef.DroppedPrefix, StringComparison.Ordinal) ? DroppedType.Instance.Type : typesByName.GetValueOrDefault(stored);
+
     /// <summary>The column of a format entry.</summary>
     public static ColumnDef Read(FieldDef field, int ordinal, IReadOnlyDictionary<string, SqlType> typesByName)
     {
@@ -86,9 +90,9 @@ internal static class ColumnFormat
             switch (key)
             {
                 case "pg_type":
-                    if (typesByName.TryGetValue(reader.ReadString(), out SqlType? type))
+                    if (TypeOf(field, reader.ReadString(), typesByName) is { } type)
                     {
-                        column = column with { Type = type, IsForeign = false };
+                        column = column.WithDeclaredType(type) with { IsForeign = false };
                     }
 
                     break;

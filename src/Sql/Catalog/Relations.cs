@@ -26,6 +26,16 @@ public sealed record ColumnDef(string Name, SqlType Type)
 
     public bool IsNullable { get; init; } = true;
 
+    /// <summary>The domain, or array of one, that it was declared with; <see cref="Type"/> is then the type under that. Null for other columns.</summary>
+    public SqlType? Domain { get; init; }
+
+    /// <summary>The type that its definition names.</summary>
+    public SqlType DeclaredType => Domain ?? Type;
+
+    /// <summary>The column with another type, which may be a domain.</summary>
+    public ColumnDef WithDeclaredType(SqlType declared) =>
+        this with { Type = Types.DomainType.BaseOf(declared), Domain = Types.UserType.Of(declared) is Types.DomainType ? declared : null };
+
     /// <summary>True for columns that <c>*</c> leaves out (<c>_rowid</c>, <c>bucket_id</c>).</summary>
     public bool IsHidden { get; init; }
 

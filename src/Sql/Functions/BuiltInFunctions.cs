@@ -27,6 +27,7 @@ internal static class BuiltInFunctions
         JsonOperators.AddByName(builder);
         PathFunctions.Add(builder);
         RangeFunctions.Add(builder);
+        EnumFunctions.Add(builder);
         SessionFunctions.Add(builder);
         TextSearch.VectorFunctions.Add(builder);
         TextSearch.QueryFunctions.Add(builder);

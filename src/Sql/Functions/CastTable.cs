@@ -40,7 +40,9 @@ public static class CastTable
 
         if (!Casts.TryGetValue((source.Oid, target.Oid), out Cast? cast))
         {
-            cast = Derived.GetOrAdd((source.Oid, target.Oid), static (_, pair) => Derive(pair.source, pair.target), (source, target));
+            cast = (UserType.Of(source) ?? UserType.Of(target)) is { } defined
+                ? defined.Casts.GetOrAdd((source, target), static pair => DeriveComposite(pair.Source, pair.Target) ?? Derive(pair.Source, pair.Target))
+                : Derived.GetOrAdd((source.Oid, target.Oid), static (_, pair) => Derive(pair.source, pair.target), (source, target));
         }
 
         return cast is not null && cast.Context <= context ? cast : null;
@@ -90,6 +92,13 @@ public static class CastTable
         return source.IsArray && target.IsArray && target != SqlType.Int2Vector && target != SqlType.OidVector ? DeriveArray(source, target) : null;
     }
 
+    /// <summary>A composite value is a record as it is; a record becomes one when its fields fit.</summary>
+    private static Cast? DeriveComposite(SqlType source, SqlType target) =>
+        source.Definition is CompositeType && target == SqlType.Record ? new Cast(source, target, CastContext.Implicit, null)
+        : source == SqlType.Record && target.Definition is CompositeType composite
+            ? new Cast(source, target, CastContext.Implicit, (value, evaluation) => composite.Convert(value, evaluation)) { Volatility = Volatility.Stable }
+            : null;
+
     private static bool IsPseudo(SqlType type) => type.Category == 'P';
 
     private static Datum CutName(Datum value, EvaluationContext context) => Datum.Text(NameCodec.Cut(value.AsText));
@@ -118,7 +127,7 @@ public static class CastTable
     }
 
     private static bool DependsOnSession(SqlType type) =>
-        type.Category is 'D' or 'T' || type.Name.StartsWith("reg", StringComparison.Ordinal) || ((type.Element ?? RangeFamily.Of(type)?.Subtype) is { } element && DependsOnSession(element));
+        type.Category is 'D' or 'T' or 'E' or 'C' || type.Name.StartsWith("reg", StringComparison.Ordinal) || ((type.Element ?? RangeFamily.Of(type)?.Subtype) is { } element && DependsOnSession(element));
 
     private static Cast? DeriveArray(SqlType source, SqlType target)
     {
@@ -158,7 +167,7 @@ public static class CastTable
             {
                 common = type;
             }
-            else if (type.Category != common.Category)
+            else if (type.Category != common.Category && (type.Kind, common.Kind) != (DatumKind.Record, DatumKind.Record))
             {
                 throw NoMatch(construct, common, type);
             }

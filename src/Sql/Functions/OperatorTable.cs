@@ -46,6 +46,10 @@ public static class OperatorTable
     private static Overloads.Verdict Choose(string name, SqlType left, SqlType right, out ResolvedFunction? chosen)
     {
         FunctionDef[] candidates = BinaryOperators.GetValueOrDefault(name == "!=" ? "<>" : name, []);
+        if ((left.Definition ?? right.Definition) is Types.EnumType labels && labels.Comparisons.TryGetValue(name == "!=" ? "<>" : name, out FunctionDef? comparison))
+        {
+            candidates = [comparison];
+        }
 
         // an unknown literal beside a known type is first taken to be of that type
         if ((left == SqlType.Unknown) != (right == SqlType.Unknown))
@@ -73,6 +77,7 @@ public static class OperatorTable
     /// <summary>True when values of the type can be sorted, grouped and joined by =.</summary>
     public static bool IsOrdered(SqlType type) => type.IsArray
         ? IsOrdered(type.Element!)
+        : type.Definition is Types.CompositeType composite ? composite.Fields.All(field => IsOrdered(field.Type))
         : Types.TypeCodec.For(type) is Types.CustomCodec custom ? custom.IsOrdered
         : type.Kind != DatumKind.Null && type != SqlType.Json && type != SqlType.PgNodeTree && type != SqlType.AclItem;
 

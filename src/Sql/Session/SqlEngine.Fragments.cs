@@ -23,8 +23,9 @@ public sealed partial class SqlEngine : IFragments
     /// <inheritdoc/>
     public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel)
     {
-        Fragment asked = Fragment.Read(fragment.Span);
-        ExecutablePlan plan = PlanOf(asked);
+        CatalogState catalog = State;
+        Fragment asked = Fragment.Read(fragment.Span, catalog.Catalog);
+        ExecutablePlan plan = PlanOf(asked, catalog);
         var evaluation = new EvaluationContext(new TypeContext()) { Time = Time, Cancel = cancel };
         var context = new ExecutionContext(transaction, evaluation, new StatementMemory(StatementMemoryLimit))
         {
@@ -34,10 +35,9 @@ public sealed partial class SqlEngine : IFragments
         return new FragmentCursor(plan.Execute(context).Rows!, [.. plan.Columns.Select(column => column.Type)], context);
     }
 
-    private ExecutablePlan PlanOf(Fragment asked)
+    private ExecutablePlan PlanOf(Fragment asked, CatalogState catalog)
     {
         string key = $"{asked.Sql}\u0002{string.Join(',', asked.Types.Select(type => type.Oid))}{string.Concat(asked.Brought.Select(rows => $"\u0002{string.Join(',', rows.Types.Select(type => type.Oid))}"))}";
-        CatalogState catalog = State;
         if (fragments.TryGetValue(key, out FragmentPlan? kept) && ReferenceEquals(kept.Catalog, catalog))
         {
             return kept.Plan;

@@ -15,7 +15,7 @@ namespace Picodata.Sql;
 internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
 {
     /// <summary>True for types whose values can travel.</summary>
-    public static bool CanCarry(SqlType type) => type.Kind is not (DatumKind.Null or DatumKind.Record);
+    public static bool CanCarry(SqlType type) => (type.Element ?? type).Kind is not (DatumKind.Null or DatumKind.Record);
 
     /// <summary>In the order of their numbers.</summary>
     public IReadOnlyList<BroughtRows> Brought { get; init; } = [];
@@ -41,18 +41,18 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
         return output.ToArray();
     }
 
-    public static Fragment Read(ReadOnlySpan<byte> bytes)
+    public static Fragment Read(ReadOnlySpan<byte> bytes, CatalogSnapshot catalog)
     {
         var reader = new MsgPackReader(bytes);
         var brought = new BroughtRows[reader.ReadArrayHead() - 3];
         string sql = reader.ReadString();
-        SqlType[] types = ReadTypes(ref reader);
+        SqlType[] types = ReadTypes(ref reader, catalog);
         var values = new Datum[types.Length];
         ReadRow(reader.ReadRaw(), types, values);
         for (int i = 0; i < brought.Length; i++)
         {
             reader.ReadArrayHead();
-            SqlType[] columns = ReadTypes(ref reader);
+            SqlType[] columns = ReadTypes(ref reader, catalog);
             var rows = new Datum[reader.ReadArrayHead()][];
             for (int row = 0; row < rows.Length; row++)
             {
@@ -76,13 +76,13 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
         }
     }
 
-    private static SqlType[] ReadTypes(ref MsgPackReader reader)
+    private static SqlType[] ReadTypes(ref MsgPackReader reader, CatalogSnapshot catalog)
     {
         var types = new SqlType[reader.ReadArrayHead()];
         for (int i = 0; i < types.Length; i++)
         {
             uint oid = reader.ReadUInt32();
-            types[i] = SqlType.ByOid(oid) ?? throw new DbException(SqlStates.InternalError, $"a fragment has a value of the unknown type {oid}");
+            types[i] = catalog.FindType(oid) ?? throw new DbException(SqlStates.InternalError, $"a fragment has a value of the unknown type {oid}");
         }
 
         return types;
@@ -133,5 +133,6 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
             : TypeCodec.For(type).ParseBinary(reader.ReadBinary(), TypeContext.Default);
     }
 
-    private static bool IsBinary(SqlType type) => type.Kind is DatumKind.Numeric or DatumKind.Array;
+    /// <summary>The binary form of an enum is its label, which may be another one at the other side.</summary>
+    private static bool IsBinary(SqlType type) => type.Kind is DatumKind.Numeric or DatumKind.Array && !type.IsUserDefined;
 }

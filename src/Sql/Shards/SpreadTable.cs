@@ -40,7 +40,8 @@ public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<in
 
     /// <summary>Equal values of the column are written in one way only.</summary>
     internal static bool CanDistribute(ColumnDef column) =>
-        column.Type.Kind is DatumKind.Bool or DatumKind.Int or DatumKind.Double or DatumKind.Text or DatumKind.Bytes or DatumKind.Uuid or DatumKind.Date or DatumKind.Time or DatumKind.Timestamp;
+        column.Type.Kind is DatumKind.Bool or DatumKind.Int or DatumKind.Double or DatumKind.Text or DatumKind.Bytes or DatumKind.Uuid or DatumKind.Date or DatumKind.Time or DatumKind.Timestamp
+        || column.Type.Definition is Types.EnumType;
 
     /// <summary>Key of the row of <c>_schema</c> whose lock is held by whoever makes, changes or drops tables.</summary>
     public const string TablesLock = "max_id";

@@ -20,6 +20,8 @@ namespace Picodata.Sql.Types;
 /// | time | integer, microseconds since midnight |
 /// | interval | ext 6 (months, days, seconds, nanoseconds) |
 /// | types of a <see cref="CustomCodec"/> | bin |
+/// | enums | bin (<see cref="EnumKeys"/>) |
+/// | composite types | map from ordinals of attributes to fields |
 /// | arrays | array of elements, nested by dimension; other lower bounds than 1 follow as a last item <c>{"lower": [..]}</c> |
 ///
 /// Fields of type any, map, array, scalar without a <c>pg_type</c> of ours (foreign spaces) are shown as json: any
@@ -38,7 +40,7 @@ public abstract class ColumnCodec
     /// <summary>The codec for a column of ours: <paramref name="type"/> stored as the table above says.</summary>
     public static ColumnCodec For(SqlType type) => Own.TryGetValue(type.Oid, out ColumnCodec? codec)
         ? codec
-        : throw new DbException(SqlStates.FeatureNotSupported, $"a column cannot have type {type.DisplayName}");
+        : UserType.Of(type)?.ColumnOf(type) ?? throw new DbException(SqlStates.FeatureNotSupported, $"a column cannot have type {type.DisplayName}");
 
     /// <summary>The codec for a field without <c>pg_type</c>: see <see cref="ForeignType"/>.</summary>
     public static ColumnCodec ForForeign(FieldType field)
@@ -82,7 +84,7 @@ public abstract class ColumnCodec
     /// <summary>Type for an index part over a column of ours; null when the type cannot be indexed (arrays, json).</summary>
     public static FieldType? KeyPartType(SqlType type) => type.Kind switch
     {
-        DatumKind.Array => null,
+        DatumKind.Array or DatumKind.Record => null,
         DatumKind.Custom when TypeCodec.For(type) is CustomCodec { IsIndexable: false } => null,
         _ when type == SqlType.Json || type == SqlType.Jsonb => null,
         DatumKind.Date or DatumKind.Timestamp => FieldType.Datetime,

@@ -18,7 +18,7 @@ public abstract class TypeCodec
     public SqlType Type { get; }
 
     /// <summary>The codec of a type. Every type in <see cref="SqlType.All"/> has one.</summary>
-    public static TypeCodec For(SqlType type) => ByOid[type.Oid];
+    public static TypeCodec For(SqlType type) => UserType.Of(type)?.CodecOf(type) ?? ByOid[type.Oid];
 
     /// <summary>Reads the text form; 22P02, 22003, 22007, 22008 with PostgreSQL's texts.</summary>
     public abstract Datum ParseText(string text, TypeContext context);

@@ -51,7 +51,7 @@ internal static class ComparisonOperators
         }
     }
 
-    private static void AddAll(FunctionBuilder builder, SqlType left, SqlType right)
+    internal static void AddAll(FunctionBuilder builder, SqlType left, SqlType right)
     {
         for (int i = 0; i < Kinds.Length; i++)
         {
