@@ -62,3 +62,4 @@ select 65::"char", 'é'::"char"::int;
 -- Text search
 select {{json|jsonb}}_to_tsvector('english', '{"pets":["running dogs",12,true,null],"a":"cat"}', {{'"all"'|'["key","numeric"]'|'"boolean"'|'"string"'|'[]'|'{}'|'["x"]'}});
 select ts_headline('english', '{"pets":["running dogs",12],"a":"cat"}'::{{json|jsonb}}, {{'dog'::tsquery|'cat'::tsquery, 'StartSel=<, StopSel=>'}});
+select '{"a": [{}, 2], "b": {"c": 1}, "a": [], "b": {"c": 3}, "b": 4}'::json {{#>|#>>}} {{'{a,0}'|'{a}'|'{b,c}'|'{b,d}'|'{}'}};

@@ -86,25 +86,29 @@ internal static class JsonOperators
         : node.Kind == JsonKind.String ? Datum.Text(node.Text)
         : Datum.Text(isBinary ? node.ToNormalText() : source.AsText[node.Source]);
 
-    /// <summary>Goes down keys and positions; null when a step finds nothing.</summary>
+    /// <summary>Goes down keys and positions; null when a step finds nothing. Where a json text repeats a key, the last one counts under which the path goes on.</summary>
     internal static JsonNode? Follow(JsonNode? node, ReadOnlySpan<Datum> path)
     {
-        foreach (ref readonly Datum step in path)
+        if (node is null || path is not [var step, .. var rest])
         {
-            if (step.IsNull)
-            {
-                return null;
-            }
-
-            node = node?.Kind switch
-            {
-                JsonKind.Object => node.Member(step.AsText),
-                JsonKind.Array when long.TryParse(step.AsText, System.Globalization.CultureInfo.InvariantCulture, out long index) => node.Item(index),
-                _ => null,
-            };
+            return node;
         }
 
-        return node;
+        System.Runtime.CompilerServices.RuntimeHelpers.EnsureSufficientExecutionStack();
+        if (step.IsNull)
+        {
+            return null;
+        }
+
+        for (int i = node.Members.Count - 1; i >= 0; i--)
+        {
+            if (node.Members[i].Key == step.AsText && Follow(node.Members[i].Value, rest) is { } found)
+            {
+                return found;
+            }
+        }
+
+        return node.Kind == JsonKind.Array && long.TryParse(step.AsText, System.Globalization.CultureInfo.InvariantCulture, out long index) ? Follow(node.Item(index), rest) : null;
     }
 
     private static bool HasKey(JsonNode node, string key) => node.Kind switch
