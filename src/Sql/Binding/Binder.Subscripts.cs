@@ -19,6 +19,11 @@ public sealed partial class Binder
             return MakeCall("jsonb_extract_path", [operand, .. path], x.Position);
         }
 
+        if (operand.Type == SqlType.NameType && chain is [{ IsSlice: false }])
+        {
+            return MakeCall("name_byte", [operand, ArraySubscripts(SqlType.ArrayOf(SqlType.InternalChar), chain, frame)[0].Upper!], x.Position);
+        }
+
         BoundIndex[] indexes = ArraySubscripts(operand.Type, chain, frame);
         return new BoundSubscript(operand, indexes, indexes.Any(index => index.IsSlice) ? operand.Type : operand.Type.Element!);
     }

@@ -250,16 +250,10 @@ public sealed class BoundTableSource(BoundRange range, TableDef table) : BoundLe
     public BoundExpression? Policy { get; internal set; }
 }
 
-/// <summary>A relation of pg_catalog or information_schema.</summary>
+/// <summary>A relation of pg_catalog or information_schema, or a sequence.</summary>
 public sealed class BoundVirtualSource(BoundRange range, VirtualTableDef table) : BoundLeaf(range)
 {
     public VirtualTableDef Table { get; } = table;
-}
-
-/// <summary>A sequence read as a relation: one row.</summary>
-public sealed class BoundSequenceSource(BoundRange range, SequenceDef sequence) : BoundLeaf(range)
-{
-    public SequenceDef Sequence { get; } = sequence;
 }
 
 /// <summary>(query) AS alias; also a view. Lateral when it names ranges to its left.</summary>

@@ -13,7 +13,7 @@ internal static class PostgresNames
         """;
 
     private const string Functions = """
-        abbrev aclcontains acldefault aclinsert aclremove acosd amvalidate area array_to_tsvector asind atan2d atand bound_box brin_desummarize_range
+        abbrev aclcontains aclinsert aclremove acosd amvalidate area array_to_tsvector asind atan2d atand bound_box brin_desummarize_range
         brin_summarize_new_values brin_summarize_range broadcast cash_words center convert cotd current_query currtid2 cursor_to_xml
         cursor_to_xmlschema database_to_xml database_to_xml_and_xmlschema database_to_xmlschema daterange_subdiff dexp
         diagonal diameter dlog1 dlog10 dround dtrunc enum_first enum_last enum_range family get_bit get_current_ts_config gin_clean_pending_list

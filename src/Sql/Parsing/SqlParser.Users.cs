@@ -250,8 +250,9 @@ public sealed partial class SqlParser
             ExpectWord("option");
         }
 
+        string? grantor = AcceptWords("granted", "by") ? ParseGrantee() : null;
         AcceptBehavior();
-        return grant with { NotDone = notDone };
+        return grant with { NotDone = notDone, Grantor = grantor };
     }
 
     private string ParsePrivilegeWord()

@@ -65,6 +65,9 @@ public sealed record GrantStatement(bool IsRevoke, IReadOnlyList<string> Privile
 
     public IReadOnlyDictionary<ObjectName, List<TypeName>> ArgumentTypes { get; init; } = new Dictionary<ObjectName, List<TypeName>>();
 
+    /// <summary>GRANTED BY, else null. Rights here do not depend on who gave them.</summary>
+    public string? Grantor { get; init; }
+
     /// <summary>What was said besides and is not done here: <c>WITH GRANT OPTION</c>, columns; or null.</summary>
     public string? NotDone { get; init; }
 }

@@ -343,8 +343,6 @@ public sealed partial class Planner
                 return WithLayout(new CteScanNode(cte.Id, source.Cte.Name, cte.Columns) { Estimate = new PlanEstimate(cte.Rows, cte.Rows) }, leaf.Range);
             case BoundFunctionSource source:
                 return PlanFunction(source);
-            case BoundSequenceSource source:
-                throw new DbException(SqlStates.FeatureNotSupported, $"sequence \"{source.Sequence.Name}\" cannot be read as a table");
             default:
                 throw new DbException(SqlStates.InternalError, "unknown FROM item");
         }

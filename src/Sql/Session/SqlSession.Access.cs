@@ -51,6 +51,7 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
                 entry.Id, entry.Name, !entry.IsRole, entry.Id == UserCatalog.Admin, users.Holds(entry.Id, "create", "user", UserCatalog.AllObjects), [.. users.RolesOf(entry.Id)])
             {
                 CanCreateTable = users.Holds(entry.Id, "create", "table", UserCatalog.AllObjects),
+                Verifier = identity.ActorId == UserCatalog.Admin && Passwords.MethodOf(entry.Secret) is not null ? entry.Secret : null,
                 BypassesPolicies = entry.Attributes.BypassesPolicies,
                 Inherits = entry.Attributes.Inherits,
                 ConnectionLimit = entry.Attributes.ConnectionLimit,
@@ -120,6 +121,9 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
             : column <= table.Columns.Count ? extras.ColumnComments.GetValueOrDefault(table.Columns[column - 1].Name)
             : null;
     }
+
+    IEnumerable<(uint Role, string Privilege)> ISystemAccess.GrantsOn(Relation relation) =>
+        transaction.Users.GrantsOn(AccessObject.Of(relation)).Select(grant => (grant.GranteeId, grant.Privilege));
 
     bool ISystemAccess.HasPolicies(TableDef table) => Reader.Count(table, Reader.Actor);
 

@@ -91,6 +91,7 @@ internal static class ConvenienceRows
                 .Set("increment_by", sequence.Increment)
                 .Set("cycle", sequence.IsCycle)
                 .Set("cache_size", sequence.Cache)
+                .Set("last_value", SequenceRows.LastValue(scan, sequence))
                 .Done();
         }
     }

@@ -15,6 +15,9 @@ public sealed record RoleEntry(uint Id, string Name, bool CanLogin, bool IsSuper
     /// <summary>Holds CREATE TABLE.</summary>
     public bool CanCreateTable { get; init; }
 
+    /// <summary>Its password as PostgreSQL keeps one (SCRAM or md5). Null when it has none such, and for all who ask but admin.</summary>
+    public string? Verifier { get; init; }
+
     /// <summary>BYPASSRLS.</summary>
     public bool BypassesPolicies { get; init; }
 
@@ -155,6 +158,9 @@ public interface ISystemAccess
 
     /// <summary>True when the role may do this to the relation: SELECT, INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER.</summary>
     bool HasPrivilege(string role, uint relationOid, string privilege) => true;
+
+    /// <summary>Who was granted what on a relation, or on all of its kind, in the words of <c>_pico_privilege</c>.</summary>
+    IEnumerable<(uint Role, string Privilege)> GrantsOn(Relation relation) => [];
 
     /// <summary>True when policies of the table count for the user.</summary>
     bool HasPolicies(TableDef table) => false;

@@ -115,6 +115,8 @@ internal static class PgCatalogShapes
             oid!, oprright oid!, oprresult oid!, oprcom oid!, oprnegate oid!, oprcode regproc!, oprrest regproc!, oprjoin regproc!
         2753 r pg_opfamily
             oid oid!, opfmethod oid!, opfname name!, opfnamespace oid!, opfowner oid!
+        6243 r pg_parameter_acl
+            oid oid!, parname text!, paracl aclitem[]
         3350 r pg_partitioned_table
             partrelid oid!, partstrat char!, partnatts int2!, partdefid oid!, partattrs int2vector!, partclass oidvector!,
             partcollation oidvector!, partexprs pg_node_tree
@@ -179,6 +181,8 @@ internal static class PgCatalogShapes
             dbid oid!, classid oid!, objid oid!, objsubid int4!, refclassid oid!, refobjid oid!, deptype char!
         2396 r pg_shdescription
             objoid oid!, classoid oid!, description text!
+        3592 r pg_shseclabel
+            objoid oid!, classoid oid!, provider text!, label text!
         12151 v pg_stat_activity
             datid oid, datname name, pid int4, leader_pid int4, usesysid oid, usename name, application_name text, client_addr
             text, client_hostname text, client_port int4, backend_start timestamptz, xact_start timestamptz, query_start

@@ -57,6 +57,7 @@ internal static class RelationRows
         .Set("relpersistence", "p")
         .Set("relkind", ((char)relation.Kind).ToString())
         .Set("relnatts", SystemScan.ColumnsOf(relation).Count())
+        .Set("relacl", relation is VirtualTableDef or TableDef { IsSystem: true } ? Datum.Null : AccessLists.Of(scan, relation))
         .Set("relispopulated", true)
         .Set("relreplident", relation.Kind == RelationKind.Table ? "d" : "n");
 

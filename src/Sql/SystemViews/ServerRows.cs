@@ -13,8 +13,9 @@ internal static class ServerRows
     {
         rows["pg_database"] = Databases;
         rows["pg_tablespace"] = Tablespaces;
-        rows["pg_roles"] = scan => Roles(scan, (row, role) => role.Settings.Count == 0 ? row : row.SetArray("rolconfig", role.Settings));
-        rows["pg_authid"] = scan => Roles(scan, (row, _) => row);
+        rows["pg_roles"] = scan => Roles(scan, scan.Session.Roles, (row, role) => role.Settings.Count == 0 ? row : row.SetArray("rolconfig", role.Settings));
+        rows["pg_authid"] = scan => Roles(scan, scan.Session.Roles.Where(role => IsDumped(role.Id)), (row, role) => row.Set("rolpassword", role.Verifier));
+        rows["pg_db_role_setting"] = RoleSettings;
         rows["pg_user"] = Users;
         rows["pg_shadow"] = Users;
         rows["pg_group"] = Groups;
@@ -72,9 +73,15 @@ internal static class ServerRows
         yield return scan.Row().Set("oid", 1664).Set("spcname", "pg_global").Set("spcowner", CatalogOids.Role(1)).Done();
     }
 
-    private static IEnumerable<Datum[]> Roles(SystemScan scan, Func<RowBuilder, RoleEntry, RowBuilder> more)
+    /// <summary>pg_dumpall makes all roles of pg_authid, and their memberships. Those that every cluster has are left out there, but for admin.</summary>
+    private static bool IsDumped(uint role) => role is UserCatalog.Admin or >= UserCatalog.FirstId;
+
+    private static IEnumerable<Datum[]> RoleSettings(SystemScan scan) => scan.Session.Roles.Where(role => role.Settings.Count > 0)
+        .Select(role => scan.Row().Set("setrole", CatalogOids.Role(role.Id)).SetArray("setconfig", role.Settings).Done());
+
+    private static IEnumerable<Datum[]> Roles(SystemScan scan, IEnumerable<RoleEntry> roles, Func<RowBuilder, RoleEntry, RowBuilder> more)
     {
-        foreach (RoleEntry role in scan.Session.Roles)
+        foreach (RoleEntry role in roles)
         {
             RowBuilder row = scan.Row()
                 .Set("oid", CatalogOids.Role(role.Id))
@@ -126,7 +133,7 @@ internal static class ServerRows
     {
         foreach (RoleEntry role in scan.Session.Roles)
         {
-            foreach (uint group in role.MemberOf)
+            foreach (uint group in role.MemberOf.Where(group => IsDumped(group) && IsDumped(role.Id)))
             {
                 yield return scan.Row()
                     .Set("roleid", CatalogOids.Role(group))

@@ -18,6 +18,8 @@ public static class SystemCatalog
         InstanceFunctions.Register();
         TableScript.Register();
         PolicyRows.Register();
+        AccessLists.Register();
+        DumpFunctions.Register();
         FunctionRegistration.Finish();
         return true;
     });

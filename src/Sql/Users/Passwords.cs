@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.RegularExpressions;
 using Picodata.Core;
 
 namespace Picodata.Sql;
@@ -15,7 +16,7 @@ internal sealed record PasswordPolicy(int LengthMin, bool NeedsUppercase, bool N
 /// <c>SCRAM-SHA-256$iterations:salt$StoredKey:ServerKey</c> (RFC 5802, 7677; PostgreSQL's text form). The password itself
 /// is never kept.
 /// </summary>
-internal static class Passwords
+internal static partial class Passwords
 {
     public const int ScramIterations = 4096;
 
@@ -49,6 +50,12 @@ internal static class Passwords
     /// <inheritdoc cref="ScramOfNobody"/>
     public static string Md5OfNobody(string user, ReadOnlySpan<byte> secret) =>
         "md5" + Convert.ToHexStringLower(HMACSHA256.HashData(secret, Encoding.UTF8.GetBytes("md5" + user))[..16]);
+
+    /// <summary>The method, when the text is what is stored of a password, as dumps and psql's \password send it; else null.</summary>
+    public static string? MethodOf(string text) => !StoredForm().IsMatch(text) ? null : text[0] == 'm' ? "md5" : "scram-sha256";
+
+    [GeneratedRegex(@"\A(md5[0-9a-f]{32}|SCRAM-SHA-256\$[1-9][0-9]{0,6}:([A-Za-z0-9+/]{4})*[A-Za-z0-9+/]{2}(==|[A-Za-z0-9+/][A-Za-z0-9+/=])\$[A-Za-z0-9+/]{43}=:[A-Za-z0-9+/]{43}=)\z")]
+    private static partial Regex StoredForm();
 
     /// <summary>Refuses a password that breaks the policy, naming all that is wrong with it at once.</summary>
     public static void Check(string password, PasswordPolicy policy)

@@ -42,6 +42,7 @@ internal sealed class UserCatalog
     private readonly Dictionary<uint, UserEntry> byId = [];
     private readonly Dictionary<string, UserEntry> byName = new(StringComparer.Ordinal);
     private readonly ILookup<uint, PrivilegeEntry> byGrantee;
+    private ILookup<(string, long), PrivilegeEntry>? byObject;
 
     public UserCatalog(IEnumerable<UserEntry> users, IEnumerable<PrivilegeEntry> privileges)
     {
@@ -103,6 +104,13 @@ internal sealed class UserCatalog
     public bool Holds(uint userId, string privilege, string objectType, long objectId) =>
         userId == Admin || Reaches(userId, entry =>
             entry.Privilege == privilege && entry.ObjectType == objectType && (entry.ObjectId == objectId || entry.ObjectId == AllObjects));
+
+    /// <summary>What was granted on an object, or on all of its type.</summary>
+    public IEnumerable<PrivilegeEntry> GrantsOn(AccessObject target)
+    {
+        ILookup<(string, long), PrivilegeEntry> grants = byObject ??= Privileges.ToLookup(entry => (entry.ObjectType, entry.ObjectId));
+        return grants[(target.Type, target.Id)].Concat(grants[(target.Type, AllObjects)]);
+    }
 
     /// <summary>Asked for every statement that writes.</summary>
     public bool AreWritesAudited(uint userId) => Audited.Count > 0 && Audited.Contains(userId);

@@ -62,6 +62,11 @@ internal static class UserStatements
             throw new DbException(SqlStates.FeatureNotSupported, $"{what} is not supported", hint: "owners grant rights on whole objects", position: statement.Position);
         }
 
+        if (statement is GrantStatement { Grantor: { } grantor } && grantor is not ("current_user" or "current_role") && context.Users.Get(grantor).Id != context.ActorId && context.ActorId != UserCatalog.Admin)
+        {
+            throw new DbException(SqlStates.InsufficientPrivilege, "only admin may grant in the name of another", position: statement.Position);
+        }
+
         return statement switch
         {
             CreateUserStatement create => Create(context, create),
@@ -76,6 +81,13 @@ internal static class UserStatements
     /// <summary>What is stored for a password, checked against the policy.</summary>
     public static (string Method, string Secret) Secret(UserStatementContext context, string user, string password, PasswordMethod? method)
     {
+        if (Passwords.MethodOf(password) is { } stored)
+        {
+            // nobody can tell whether it keeps the policy
+            return context.ActorId == UserCatalog.Admin ? (stored, password) : throw new DbException(
+                SqlStates.InsufficientPrivilege, "only admin may give a password that is encrypted already", hint: "give the password itself: ALTER USER name PASSWORD '...'");
+        }
+
         Passwords.Check(password, context.Policy);
         return (method ?? context.DefaultMethod) switch
         {
@@ -152,6 +164,11 @@ internal static class UserStatements
             return "ALTER ROLE";
         }
 
+        if (user.IsRole && alter.Options.CanLogin == true)
+        {
+            user = MakeUser(context, user);
+        }
+
         RoleOptions.Apply(context, user, alter.Options);
         if (alter.NewName is { } name)
         {
@@ -175,12 +192,29 @@ internal static class UserStatements
             TellPassword(context, user, "none");
         }
 
-        if (alter.Options.CanLogin is { } canLogin)
+        if (alter.Options.CanLogin is { } canLogin && !user.IsRole)
         {
             AllowLogin(context, user, canLogin);
         }
 
         return "ALTER ROLE";
+    }
+
+    /// <summary>ALTER ROLE ... LOGIN, by which PostgreSQL's dumps make users. A user has no members.</summary>
+    private static UserEntry MakeUser(UserStatementContext context, UserEntry role)
+    {
+        context.Gate.RequireCreate(AccessClass.User, role.Name);
+        if (role.Id < UserCatalog.FirstId || context.Users.Privileges.Any(entry => entry.ObjectType == "role" && entry.ObjectId == role.Id))
+        {
+            throw new DbException(
+                SqlStates.FeatureNotSupported, $"role \"{role.Name}\" cannot log in: it is built in, or others have it or rights on it", hint: "make a user, and GRANT the role to that");
+        }
+
+        UserEntry user = role with { IsRole = false, Method = "md5" };
+        UserRows.Put(context.Transaction, user, context.SchemaVersion);
+        Put(context, user.Id, "execute", "role", UserCatalog.Public);
+        context.Audit("create_user", AuditSeverity.High, $"created user `{user.Name}` of the role of that name", [("user", user.Name), ("auth_type", "md5")]);
+        return user;
     }
 
     /// <summary>Of himself, somebody without the right to alter users changes his password and what his sessions begin with: nothing that others have decided of him.</summary>

@@ -31,6 +31,7 @@ internal sealed unsafe class SequenceTable(Engine engine)
         state.Left--;
         state.Value = value;
         state.HasValue = true;
+        state.IsUncalled = false;
         return value;
     }
 
@@ -41,7 +42,15 @@ internal sealed unsafe class SequenceTable(Engine engine)
         Log(id, last);
         state.Value = last;
         state.HasValue = true;
+        state.IsUncalled = !isCalled;
         state.Left = 0;
+    }
+
+    /// <summary>Where the sequence stands. Keeps no state: on a replica that would fall behind.</summary>
+    public SequenceValue Peek(uint id)
+    {
+        State state = states.GetValueOrDefault(id) ?? Read(id);
+        return state.Definition.Position(state.HasValue, state.Value, state.IsUncalled);
     }
 
     /// <summary>Commits were taken back, maybe those that logged values ahead.</summary>
@@ -95,11 +104,16 @@ internal sealed unsafe class SequenceTable(Engine engine)
 
     private State Find(uint id)
     {
-        if (states.TryGetValue(id, out State? state))
+        if (!states.TryGetValue(id, out State? state))
         {
-            return state;
+            states.Add(id, state = Read(id));
         }
 
+        return state;
+    }
+
+    private State Read(uint id)
+    {
         nint definition = FindRow(SystemSpaces.Sequence, id);
         if (definition == 0)
         {
@@ -107,13 +121,11 @@ internal sealed unsafe class SequenceTable(Engine engine)
         }
 
         nint data = FindRow(SystemSpaces.SequenceData, id);
-        state = new State(SequenceDefinition.Read(RowArena.Span(definition)))
+        return new State(SequenceDefinition.Read(RowArena.Span(definition)))
         {
             HasValue = data != 0,
             Value = data == 0 ? 0 : SequenceDefinition.ReadValue(RowArena.Span(data)),
         };
-        states.Add(id, state);
-        return state;
     }
 
     private nint FindRow(uint spaceId, uint id)
@@ -150,6 +162,9 @@ internal sealed unsafe class SequenceTable(Engine engine)
 
         /// <summary>Last value given out.</summary>
         public long Value { get; set; }
+
+        /// <summary>The value is the one before that which setval has named. The files do not tell this.</summary>
+        public bool IsUncalled { get; set; }
 
         /// <summary>Values that may be given out before a row must be logged.</summary>
         public int Left { get; set; }
@@ -219,6 +234,12 @@ internal sealed record SequenceDefinition(string Name, long Step, long Min, long
         count = room < steps ? (int)room : steps;
         return (long)(value + ((Int128)Step * count));
     }
+
+    /// <summary>The stored value as setval would be given it. One that is out of bounds stands a step before the next.</summary>
+    public SequenceValue Position(bool hasValue, long last, bool isUncalled) =>
+        !hasValue ? new SequenceValue(Start, false)
+        : isUncalled || (Step > 0 ? last < Min : last > Max) ? new SequenceValue((long)Int128.Clamp((Int128)last + Step, Min, Max), false)
+        : new SequenceValue(last, true);
 
     /// <summary>The last value given out after setval; 22003 when it is out of bounds.</summary>
     public long Last(long value, bool isCalled)

@@ -104,6 +104,22 @@ public sealed unsafe partial class Transaction
         return value;
     }
 
+    /// <summary>Where a sequence stands now, whatever moment the transaction reads; 42P01 when it is gone. On a replica it may be up to 31 values ahead.</summary>
+    public SequenceValue PeekSequence(uint sequenceId)
+    {
+        CheckNotOver();
+        if (OwnSequence(sequenceId) is { } sequence)
+        {
+            return sequence.Position(TryGetSequenceData(sequenceId, out long last), last, isUncalled: false);
+        }
+
+        lock (engine.Gate)
+        {
+            NoteRead(engine.Catalog.Find(SystemSpaces.SequenceData)!.State);
+            return engine.Sequences.Peek(sequenceId);
+        }
+    }
+
     /// <summary>setval, as <see cref="Database.SetSequenceValue"/>, also for a sequence of this transaction's own.</summary>
     public void SetSequenceValue(uint sequenceId, long value, bool isCalled)
     {

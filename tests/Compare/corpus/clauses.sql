@@ -92,7 +92,7 @@ create role cl_group;
 create user cl_user with login nosuperuser createrole inherit nobypassrls nocreatedb connection limit 3 password 'T0psecret!' valid until '2999-01-01' in role cl_group;
 alter {{user|role}} cl_user {{password null|set lock_timeout = 5|nocreaterole}};
 alter role cl_group rename to cl_team;
-{{revoke cl_team from|grant cl_team to}} cl_user;
+{{revoke cl_team from|grant cl_team to}} cl_user {{|granted by admin}};
 grant select, insert on table cl to cl_team;
 select rolcanlogin, rolcreaterole, rolconnlimit, rolvaliduntil, rolconfig from pg_roles where rolname = 'cl_user';
 alter table cl enable row level security, force row level security;

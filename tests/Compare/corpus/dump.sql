@@ -1,0 +1,24 @@
+-- What pg_dump asks besides the catalogs of single kinds of objects.
+create sequence dp start with 5 increment by 2 minvalue 3;
+select last_value, is_called from dp;
+select last_value from pg_sequences where sequencename = 'dp';
+select nextval('dp'), nextval('dp');
+select last_value, is_called from dp;
+select last_value from pg_sequences where sequencename = 'dp';
+select setval('dp', 21, false);
+select s.last_value, is_called, nextval('dp') from dp s;
+select setval('dp', 3, false);
+select last_value, is_called from dp;
+select ('_ab'::name)[{{0|2|3|63|64|-1|null}}];
+select * from pg_options_to_table({{array['a=1', 'b', 'c=x=y']|null|'{}'}});
+select acldefault('{{r|s|d|f|l|L|n|p|t|F|S|T|c}}', (select oid from pg_roles where rolname = 'admin'))::text;
+create role "dp reader";
+create table dpt (a int primary key);
+select relacl::text from pg_class where relname = 'dpt';
+grant select on dpt to "dp reader";
+grant usage on sequence dp to public;
+select relname, relacl::text from pg_class where relname in ('dpt', 'dp');
+select pg_get_userbyid(grantor), grantee = 0, privilege_type, is_grantable from pg_class, aclexplode(relacl) where relname in ('dpt', 'dp');
+drop table dpt;
+drop sequence dp;
+drop role "dp reader";
