@@ -63,7 +63,7 @@ public sealed partial class Binder
         return Fold(new BoundCast(e, e.Type, cast));
     }
 
-    private static Datum Pad(Datum value, int length)
+    internal static Datum Pad(Datum value, int length)
     {
         if (value.Kind == DatumKind.Array)
         {

@@ -82,6 +82,8 @@ internal sealed class CatalogLoader
 
     // ---- tables
 
+    private ILookup<uint, ForeignKey> KeysByParent => field ??= extras.Values.SelectMany(extra => extra.ForeignKeys).OrderBy(key => key.Oid).ToLookup(key => key.ParentSpace);
+
     private TableDef Table(SpaceDef space)
     {
         TableExtras extra = extras.GetValueOrDefault(space.Id) ?? TableExtras.None;
@@ -120,6 +122,8 @@ internal sealed class CatalogLoader
             Space = space,
             Indexes = [.. space.Indexes.Select(index => Index(space, index, extra, columns.Count))],
             Checks = extra.Checks,
+            ForeignKeys = extra.ForeignKeys,
+            ReferringKeys = [.. KeysByParent[space.Id]],
             RowSecurity = extra.Security,
             IsSystem = isSystem,
             Owner = owner,
@@ -137,7 +141,7 @@ internal sealed class CatalogLoader
     private TableDef? FormerTable(SpaceDef space, TableExtras extra)
     {
         if (former?.Catalog.FindTableBySpace(space.Id) is not { } known || !ReferenceEquals(known.Space, space) || !ReferenceEquals(extra, former.ExtrasOf(space.Id))
-            || generated.ContainsKey(space.Id) || known.Owner != owners.GetValueOrDefault(space.Id, UserCatalog.Admin))
+            || generated.ContainsKey(space.Id) || known.Owner != owners.GetValueOrDefault(space.Id, UserCatalog.Admin) || !known.ReferringKeys.SequenceEqual(KeysByParent[space.Id]))
         {
             return null;
         }

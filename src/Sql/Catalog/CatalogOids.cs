@@ -8,7 +8,7 @@ namespace Picodata.Sql;
 /// 2. Table of space s: 16384 + s * 256; its index i: that + 1 + i. Space ids stay below 2^23 (checked: larger ones are folded).
 /// 3. From 2^31: row types of tables (table oid + 2^31).
 /// 4. Sequence q: 16384 + 2^30 + q; view v: 16384 + 2^30 + 2^24 + v; routine r: 16384 + 2^30 + 2^25 + r;
-///    constraint c of a table: those of indexes are the index's oid + 3 * 2^28; checks: table oid + 3 * 2^28 + 200 + place.
+///    constraint c of a table: those of indexes are the index's oid + 3 * 2^28; checks: table oid + 3 * 2^28 + 200 + place; foreign keys: table oid + 2^29 + id.
 /// </summary>
 public static class CatalogOids
 {

@@ -190,6 +190,15 @@ public sealed class TableDef : Relation
 
     public IReadOnlyList<CheckDef> Checks { get; init; } = [];
 
+    /// <summary>Those by which it refers to parents.</summary>
+    internal IReadOnlyList<ForeignKey> ForeignKeys { get; init; } = [];
+
+    /// <summary>Those by which children refer to it; it may be one of them.</summary>
+    internal IReadOnlyList<ForeignKey> ReferringKeys { get; init; } = [];
+
+    /// <summary>A foreign key has it as child or as parent.</summary>
+    internal bool HasKeys => ForeignKeys.Count + ReferringKeys.Count > 0;
+
     public RowSecurity RowSecurity { get; init; } = RowSecurity.None;
 
     public Distribution Distribution { get; init; } = Distribution.Global;

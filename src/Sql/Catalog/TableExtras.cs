@@ -3,13 +3,10 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
-/// <summary>A FOREIGN KEY of a table. Columns are ordinals.</summary>
-internal sealed record ForeignKey(string Name, IReadOnlyList<int> Columns, uint TargetSpace, IReadOnlyList<int> TargetColumns, string OnDelete, string OnUpdate);
-
 /// <summary>
 /// What SQL knows of a table and Tarantool's rows have no place for. Kept in <c>_schema</c> as <c>["sql:table:&lt;id&gt;", map]</c>, which
 /// stock Tarantool ignores: <c>pk</c> name of the PRIMARY KEY constraint, <c>checks</c> [[name, text]], <c>unique</c> [ids of
-/// the indexes that are UNIQUE constraints], <c>fk</c>, <c>rls</c> (<see cref="RowSecurity"/>), <c>comment</c> and <c>comments</c> {column: text}.
+/// the indexes that are UNIQUE constraints], <c>fk</c> (<see cref="ForeignKey"/>), <c>rls</c> (<see cref="RowSecurity"/>), <c>comment</c> and <c>comments</c> {column: text}.
 /// <c>indexes</c> {id: <see cref="IndexOptions"/>}; <c>check_options</c> [[not valid, comment]], behind <c>checks</c> and in their order; <c>emptied</c>.
 /// </summary>
 internal sealed record TableExtras
@@ -66,7 +63,7 @@ internal sealed record TableExtras
         row.WriteArrayHead(ForeignKeys.Count);
         foreach (ForeignKey key in ForeignKeys)
         {
-            Write(row, key);
+            key.Write(row);
         }
 
         row.WriteString("comment");
@@ -177,17 +174,6 @@ internal sealed record TableExtras
         return result;
     }
 
-    private static void Write(MsgPackWriter row, ForeignKey key)
-    {
-        row.WriteArrayHead(6);
-        row.WriteString(key.Name);
-        WriteOrdinals(row, key.Columns);
-        row.WriteUInt64(key.TargetSpace);
-        WriteOrdinals(row, key.TargetColumns);
-        row.WriteString(key.OnDelete);
-        row.WriteString(key.OnUpdate);
-    }
-
     internal static void WriteOrdinals(MsgPackWriter row, IReadOnlyList<int> ordinals)
     {
         row.WriteArrayHead(ordinals.Count);
@@ -244,11 +230,7 @@ internal sealed record TableExtras
         int count = reader.ReadArrayHead();
         for (int i = 0; i < count; i++)
         {
-            reader.ReadArrayHead();
-            string name = reader.ReadString();
-            List<int> columns = ReadOrdinals(ref reader);
-            uint target = reader.ReadUInt32();
-            keys.Add(new ForeignKey(name, columns, target, ReadOrdinals(ref reader), reader.ReadString(), reader.ReadString()));
+            keys.Add(ForeignKey.Read(ref reader));
         }
 
         return keys;

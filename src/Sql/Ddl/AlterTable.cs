@@ -146,13 +146,25 @@ internal sealed partial class AlterTable
     {
         CheckConversions(actions);
         (string, SqlType, bool)[] format = Format();
-        foreach (AlterAction action in actions)
+        TableDef before = table;
+        if (!actions.All(action => action is RenameAction or RenameColumnAction or RenameConstraintAction))
         {
-            Run(action);
+            KeyDependents.RequireNoneWaiting(context, table, "ALTER TABLE");
+        }
+
+        // a foreign key may rest on a unique one that the statement makes behind it
+        foreach (AlterAction action in actions.OrderBy(action => action is AddConstraintAction { Constraint: TableForeignKey }))
+        {
+            if (!TryRunOnForeignKey(action))
+            {
+                Run(action);
+            }
+
             context.Reload();
             table = (TableDef)context.Catalog.FindRelation(table.Oid)!;
         }
 
+        ProveConvertedKeys(before, actions);
         if (!format.SequenceEqual(Format()))
         {
             context.Audit("change_table_format", AuditSeverity.Medium, $"changed columns of table `{table.Name}`", ("name", table.Name));
@@ -262,11 +274,6 @@ internal sealed partial class AlterTable
             column = WithSequence(column, identity?.Options ?? SequenceOptions.None) with { Identity = identity is null ? IdentityKind.None : identity.IsAlways ? IdentityKind.Always : IdentityKind.ByDefault };
         }
 
-        if (add.Column.Constraints.Any(constraint => constraint is ReferencesConstraint))
-        {
-            throw new DbException(SqlStates.FeatureNotSupported, "FOREIGN KEY constraints are not supported", position: add.Column.Position);
-        }
-
         context.PutTable(table, table.Name, [.. table.Columns, column]);
         if ((column.DefaultText ?? column.GeneratedText) is not null)
         {
@@ -280,7 +287,7 @@ internal sealed partial class AlterTable
             SetNotNull(column.Ordinal, true);
         }
 
-        foreach (ColumnConstraint constraint in add.Column.Constraints)
+        foreach (ColumnConstraint constraint in add.Column.Constraints.OrderBy(constraint => constraint is ReferencesConstraint))
         {
             Reload();
             AddColumnConstraint(constraint, column);
@@ -306,6 +313,9 @@ internal sealed partial class AlterTable
                 break;
             case CheckConstraint check:
                 AddConstraint(new TableCheck(check.Condition, check.Text) { Name = constraint.Name });
+                break;
+            case ReferencesConstraint references:
+                AddConstraint(ForeignKeyDdl.OfColumn(column.Name, references));
                 break;
         }
     }
@@ -344,6 +354,7 @@ internal sealed partial class AlterTable
         }
 
         DropGeneratedFrom(drop);
+        KeyDependents.DropOfColumn(context, table, ordinal, drop.IsCascade);
         DropDdl.DropDependents(context, table, drop.IsCascade, "table", ordinal);
         foreach (TableIndex index in table.Indexes.Where(index => !index.IsPrimary && index.Ordinals.Contains(ordinal)))
         {
@@ -589,7 +600,7 @@ internal sealed partial class AlterTable
 
     private void AddConstraint(TableConstraint constraint)
     {
-        if (constraint.Name is { } chosen && (context.State.ExtrasOf(table.SpaceId).Checks.Any(check => check.Name == chosen) || table.Indexes.Any(index => index.IsConstraint && index.Name == chosen)))
+        if (constraint.Name is { } chosen && chosen != table.PrimaryKeyName && ForeignKeyDdl.HasConstraint(table, chosen))
         {
             throw new DbException(SqlStates.DuplicateObject, $"constraint \"{chosen}\" for relation \"{table.Name}\" already exists", position: constraint.Position);
         }
@@ -613,7 +624,8 @@ internal sealed partial class AlterTable
                 AddCheck(check);
                 break;
             default:
-                throw new DbException(SqlStates.FeatureNotSupported, "FOREIGN KEY constraints are not supported", position: constraint.Position);
+                ForeignKeyDdl.Add(context, table.SpaceId, (TableForeignKey)constraint, isNew: false);
+                break;
         }
     }
 
@@ -684,6 +696,7 @@ internal sealed partial class AlterTable
 
         if (table.Indexes.FirstOrDefault(index => index.IsConstraint && index.Name == drop.Constraint) is { } unique)
         {
+            KeyDependents.DropOfIndex(context, table, unique, drop.IsCascade);
             DropDdl.Delete(context, table, unique);
             return;
         }

@@ -74,6 +74,13 @@ internal static class CommentDdl
             return;
         }
 
+        if (table.ForeignKeys.FirstOrDefault(one => one.Name == name) is { } foreign)
+        {
+            ForeignKey[] keys = [.. table.ForeignKeys.Select(one => one == foreign ? one with { Comment = statement.Text } : one)];
+            context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { ForeignKeys = keys });
+            return;
+        }
+
         CheckDef named = table.Checks.FirstOrDefault(check => check.Name == name) ?? throw Missing(statement, SqlStates.UndefinedObject);
         CheckDef[] checks = [.. table.Checks.Select(check => check == named ? check with { Comment = statement.Text } : check)];
         context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { Checks = checks });

@@ -22,6 +22,7 @@ internal sealed class CreateTable
     private readonly List<(string? Name, IReadOnlyList<IndexPart> Parts, KeyClauses? Clauses)> uniques = [];
     private readonly List<(SequenceDef Sequence, int Ordinal)> sequences = [];
     private readonly List<(int Ordinal, DefaultConstraint Default)> defaults = [];
+    private readonly List<TableForeignKey> foreignKeys = [];
     private IReadOnlyList<IndexPart>? key;
     private string? keyName;
     private KeyClauses? keyClauses;
@@ -90,6 +91,10 @@ internal sealed class CreateTable
         }
 
         Write(id);
+        foreach (TableForeignKey foreign in foreignKeys.OrderBy(foreign => foreign.Position))
+        {
+            ForeignKeyDdl.Add(context, id, foreign, isNew: true);
+        }
     }
 
     private void Check()
@@ -222,12 +227,11 @@ internal sealed class CreateTable
                     AddCheck(constraint.Name, check.Text, definition.Name);
                     break;
                 default:
-                    throw Unsupported("FOREIGN KEY constraints", constraint.Position);
+                    foreignKeys.Add(ForeignKeyDdl.OfColumn(definition.Name, (ReferencesConstraint)constraint));
+                    break;
             }
         }
     }
-
-    private static DbException Unsupported(string what, int position) => new(SqlStates.FeatureNotSupported, $"{what} are not supported", position: position);
 
     private void AddConstraint(TableConstraint constraint)
     {
@@ -243,7 +247,8 @@ internal sealed class CreateTable
                 AddCheck(constraint.Name, check.Text, null);
                 break;
             default:
-                throw Unsupported("FOREIGN KEY constraints", constraint.Position);
+                foreignKeys.Add((TableForeignKey)constraint);
+                break;
         }
     }
 

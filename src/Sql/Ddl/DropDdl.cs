@@ -12,6 +12,11 @@ internal static class DropDdl
     {
         string kind = KindName(statement.Kind);
         context.LockCatalog();
+        if (statement.Kind == ObjectKind.Table)
+        {
+            KeyDependents.DropAmong(context, statement.Names);
+        }
+
         // views that read others of the list go first
         foreach (ObjectName name in statement.Names.OrderBy(name => context.Find(name) is ViewDef view ? ViewDdl.Using(context, view, null).Count() : 0))
         {
@@ -86,6 +91,7 @@ internal static class DropDdl
     private static void DropTable(DdlContext context, TableDef table, bool isCascade)
     {
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+        KeyDependents.DropOfTable(context, table, isCascade);
         DropDependents(context, table, isCascade, "table");
         context.NeedRows(table, dropsRows: true);
         context.Writer.Delete(SystemSpaces.Truncate, RowBuilder.Key(table.SpaceId));
@@ -158,7 +164,8 @@ internal static class DropDdl
         PolicyDdl.DropDependents(context, relation, isCascade, what, ordinal);
     }
 
-    private static DbException Depends(string what, string detail) =>
+    /// <summary>2BP01.</summary>
+    public static DbException Depends(string what, string detail) =>
         new(SqlStates.DependentObjectsStillExist, $"cannot drop {what} because other objects depend on it", detail, "Use DROP ... CASCADE to drop the dependent objects too.");
 
     private static void DropIndex(DdlContext context, DropStatement statement, ObjectName name)
@@ -186,6 +193,7 @@ internal static class DropDdl
             throw new DbException(SqlStates.DependentObjectsStillExist, $"cannot drop index {index.Name} because constraint {index.Name} on table {table.Name} requires it", hint: $"You can drop constraint {index.Name} on table {table.Name} instead.");
         }
 
+        KeyDependents.DropOfIndex(context, table, index, statement.IsCascade);
         Delete(context, table, index);
         context.Audit("drop_index", "dropped", index.Name);
     }
@@ -204,16 +212,14 @@ internal static class DropDdl
 
     public static void Truncate(DdlContext context, TruncateStatement statement)
     {
-        foreach (ObjectName name in statement.Tables)
+        foreach (TableDef table in KeyDependents.ToTruncate(context, statement))
         {
-            TableDef table = context.Table(name, AccessCommand.Truncate);
             if (new RowPolicies(context.Gate.Users, context.User.Id).Count(table, context.User.Id))
             {
                 // writing is one right here, and must not reach what policies hide
                 throw new DbException(SqlStates.InsufficientPrivilege, $"row-level security of table \"{table.Name}\" hides rows from TRUNCATE: its owner may do it");
             }
 
-            context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
             context.NeedRows(table, dropsRows: true);
             context.Writer.Truncate(table.SpaceId);
             context.Audit("truncate_table", "truncated", table.Name);

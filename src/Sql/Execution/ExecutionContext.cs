@@ -62,6 +62,7 @@ public sealed partial class ExecutionContext
         End();
         Memory.Reset();
         outgrown = null;
+        KeyChanges = null;
         steps = 0;
         Cells = cells == 0 ? [] : new Datum[cells];
         Locals = locals == 0 ? [] : new Datum[locals];

@@ -62,9 +62,6 @@ public sealed record CheckConstraint(Expr Condition, string Text) : ColumnConstr
 
 public sealed record ReferencesConstraint(ForeignKeyTarget Target) : ColumnConstraint;
 
-/// <summary>What a foreign key points to. Columns empty: the primary key. Actions in lower case (<c>cascade</c>, <c>set null</c>, <c>no action</c>, ...).</summary>
-public sealed record ForeignKeyTarget(ObjectName Table, IReadOnlyList<Identifier> Columns, string OnDelete, string OnUpdate) : SyntaxNode;
-
 public abstract record TableConstraint : SyntaxNode
 {
     /// <summary>CONSTRAINT name, or null.</summary>
@@ -78,7 +75,7 @@ public sealed record TableUnique(IReadOnlyList<IndexItem> Columns, KeyClauses? C
 /// <summary>Text is the expression's source without the brackets.</summary>
 public sealed record TableCheck(Expr Condition, string Text, bool IsNotValid = false) : TableConstraint;
 
-public sealed record TableForeignKey(IReadOnlyList<Identifier> Columns, ForeignKeyTarget Target) : TableConstraint;
+public sealed record TableForeignKey(IReadOnlyList<Identifier> Columns, ForeignKeyTarget Target, bool IsNotValid = false) : TableConstraint;
 
 /// <summary>PRIMARY KEY or UNIQUE USING INDEX name.</summary>
 public sealed record TableUsingIndex(string Index, bool IsPrimary, Deferral Deferral = Deferral.None) : TableConstraint;

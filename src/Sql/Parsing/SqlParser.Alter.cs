@@ -92,6 +92,11 @@ public sealed partial class SqlParser
             return ParseDropAction();
         }
 
+        if (AcceptWords("alter", "constraint"))
+        {
+            return new AlterConstraintAction(Name(), ParseDeferral());
+        }
+
         if (Accept(Keyword.Alter))
         {
             Accept(Keyword.Column);

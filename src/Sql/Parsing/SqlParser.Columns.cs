@@ -187,64 +187,6 @@ public sealed partial class SqlParser
         return isAlways ? new GeneratedConstraint(value, text) : throw ErrorAt(value.Position, "for a generated column, GENERATED ALWAYS must be specified", Core.SqlStates.SyntaxError);
     }
 
-    private ForeignKeyTarget ParseForeignTarget()
-    {
-        int position = Position;
-        Expect(Keyword.References);
-        ObjectName table = ParseObjectName();
-        List<Identifier> columns = Kind == TokenKind.LeftParen ? ParenthesizedNames() : [];
-        string onDelete = "no action";
-        string onUpdate = "no action";
-        while (true)
-        {
-            if (AcceptWord("match"))
-            {
-                Label();
-            }
-            else if (Word == Keyword.On && Peek(1).Keyword == Keyword.Delete)
-            {
-                _at += 2;
-                onDelete = ParseReferenceAction();
-            }
-            else if (Word == Keyword.On && Peek(1).Keyword == Keyword.Update)
-            {
-                _at += 2;
-                onUpdate = ParseReferenceAction();
-            }
-            else
-            {
-                return new ForeignKeyTarget(table, columns, onDelete, onUpdate) { Position = position };
-            }
-        }
-    }
-
-    private string ParseReferenceAction()
-    {
-        if (AcceptWord("cascade"))
-        {
-            return "cascade";
-        }
-
-        if (AcceptWord("restrict"))
-        {
-            return "restrict";
-        }
-
-        if (AcceptWords("no", "action"))
-        {
-            return "no action";
-        }
-
-        Expect(Keyword.Set);
-        if (Accept(Keyword.Null))
-        {
-            return "set null";
-        }
-
-        Expect(Keyword.Default);
-        return "set default";
-    }
-
     private KeyClauses? ParseKeyClauses(bool nullsAreEqual)
     {
         List<Identifier> include = AcceptWord("include") ? ParenthesizedNames() : [];
@@ -287,15 +229,7 @@ public sealed partial class SqlParser
                 constraint = new TableCheck(condition, text, AcceptWords("not", "valid"));
                 break;
             case Keyword.Foreign:
-                _at++;
-                ExpectWord("key");
-                List<Identifier> columns = ParenthesizedNames();
-                constraint = new TableForeignKey(columns, ParseForeignTarget());
-                if (Word == Keyword.Not && IsWord(in Peek(1), "valid"))
-                {
-                    _at += 2;
-                }
-
+                constraint = ParseForeignKey();
                 break;
             default:
                 throw IsWord("exclude") ? ErrorAt(position, "exclusion constraints are not supported", Core.SqlStates.FeatureNotSupported) : SyntaxError();

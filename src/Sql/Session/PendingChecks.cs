@@ -118,7 +118,8 @@ internal sealed class PendingChecks
         }
     }
 
-    private static byte[] KeyOf(ReadOnlySpan<byte> tuple, TableIndex index)
+    /// <summary>The key that a tuple has in an index.</summary>
+    public static byte[] KeyOf(ReadOnlySpan<byte> tuple, TableIndex index)
     {
         var reader = new TupleReader(tuple);
         var key = new TupleWriter();

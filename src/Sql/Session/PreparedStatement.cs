@@ -17,6 +17,9 @@ internal sealed class PlannedStatement(Statement statement, SqlType?[] declared,
     public string? CacheKey { get; } = cacheKey;
 
     public CachedPlan? Plan { get; set; }
+
+    /// <summary>A foreign key runs it (<see cref="KeyStatements"/>): no rights are asked for, and no policy hides a row.</summary>
+    public bool IsOfKey { get; init; }
 }
 
 /// <summary>A prepared statement, by Parse or by PREPARE.</summary>

@@ -8,6 +8,22 @@ public sealed partial class SqlSession
 {
     private readonly PendingChecks pendingChecks = new();
 
+    /// <summary>Behind the writes of the open statement. Those of a foreign key's action are checked by who runs it.</summary>
+    private ValueTask CheckWritesAsync(PlannedStatement planned, Execution.ExecutionContext context)
+    {
+        bool hasKeys = context.KeyChanges is not null && !planned.IsOfKey;
+        return pendingChecks.HasNewRows(context.Transaction) ? CheckAllAsync(context, hasKeys) : hasKeys ? KeepKeysAsync(context) : default;
+    }
+
+    private async ValueTask CheckAllAsync(Execution.ExecutionContext context, bool hasKeys)
+    {
+        await CheckPendingAsync(isCommit: false).ConfigureAwait(false);
+        if (hasKeys)
+        {
+            await KeepKeysAsync(context).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Within the open statement.</summary>
     private async ValueTask CheckPendingAsync(bool isCommit)
     {
@@ -51,15 +67,21 @@ public sealed partial class SqlSession
     {
         await FixMomentAsync().ConfigureAwait(false);
         pendingChecks.SetMode(transaction.Ensure(), set.Names.Count == 0 ? null : [.. set.Names.SelectMany(Keys)], set.IsDeferred);
+        if (set.Names.Count == 0)
+        {
+            DeferredKeys.SetMode(null, set.IsDeferred, transaction.Stamp);
+        }
+
         await CheckNewRowsAsync().ConfigureAwait(false);
+        await CheckDeferredKeysAsync(isCommit: false).ConfigureAwait(false);
         return "SET CONSTRAINTS";
 
         TableIndex[] Keys(ObjectName name)
         {
             TableIndex? index = Catalog.Catalog.FindIndex(name.Name)?.Index;
-            if (index is { IsDeferrable: true })
+            if (SetKeysMode(name, set.IsDeferred) || index is { IsDeferrable: true })
             {
-                return [index];
+                return index is { IsDeferrable: true } ? [index] : [];
             }
 
             if (index is null && !Catalog.Extras.Values.Any(extras => extras.Checks.Any(check => check.Name == name.Name)))

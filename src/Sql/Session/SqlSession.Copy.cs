@@ -132,6 +132,12 @@ public sealed partial class SqlSession
         SqlType[] types = [.. ordinals.Select(ordinal => NarrowIntegers.Wide(table.Columns[ordinal].Type))];
         CachedPlan plan = MakePlan(insert, types, Catalog);
         CheckAccess(plan);
+        if (await LockForCopyAsync(plan).ConfigureAwait(false) is { } change)
+        {
+            await work.WaitLockAsync(change).ConfigureAwait(false);
+            return await CopyInAsync(copy, form, output).ConfigureAwait(false);
+        }
+
         AuditWrite(plan.Catalog);
         var run = new CopyRun(this, copy, form, table, ordinals, plan)
         {
@@ -142,7 +148,18 @@ public sealed partial class SqlSession
         output.CopyIn(form.Options.Form == CopyForm.Binary, ordinals.Length);
         string tag = await run.RunAsync(output).ConfigureAwait(false);
         await CheckNewRowsAsync().ConfigureAwait(false);
+        await KeepKeysAsync(run.KeyChanges?.Batches ?? []).ConfigureAwait(false);
         return tag;
+    }
+
+    /// <summary>The table must keep its constraints while the client sends rows. Not null: the plan is to be made anew behind that.</summary>
+    private async ValueTask<Task?> LockForCopyAsync(CachedPlan plan)
+    {
+        Storage.Transaction current = BeginStatement();
+        await FixMomentAsync().ConfigureAwait(false);
+        Task? change = LockTables(current, plan);
+        transaction.EndStatement();
+        return change;
     }
 
     private TableDef CopyTarget(CopyStatement copy)
@@ -189,10 +206,14 @@ public sealed partial class SqlSession
         private readonly TypeCodec[] codecs = [.. ordinals.Select(ordinal => TypeCodec.For(NarrowIntegers.Wide(table.Columns[ordinal].Type)))];
         private readonly List<long> lines = [];
         private BulkInsert? bulk;
+        private ExecutionContext? ofBatch;
         private bool headerIsChecked;
         private long count;
 
         public CopyFilter? Filter { get; init; }
+
+        /// <summary>Of all batches: a parent may come behind its child.</summary>
+        public KeyChanges? KeyChanges => ofBatch?.KeyChanges;
 
         private CopyDecoder Decoder => field ??= new CopyDecoder(form.Encoding ?? session.settings.Types.Encoding, reader);
 
@@ -335,6 +356,8 @@ public sealed partial class SqlSession
             }
 
             bulk = new BulkInsert(plan.Plan, context);
+            (context.KeyChanges, ofBatch) = (KeyChanges, context);
+            context.Memory.Charge(KeyChanges?.Bytes ?? 0);
         }
 
         private Task? Add(BulkInsert batch)

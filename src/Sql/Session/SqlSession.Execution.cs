@@ -46,7 +46,9 @@ public sealed partial class SqlSession
             return planned.Plan = found;
         }
 
-        CachedPlan plan = MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog);
+        CachedPlan plan = planned.IsOfKey
+            ? MakePlan(planned.Statement, planned.Declared, catalog, isOfKey: true)
+            : MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog);
         planned.Plan = plan;
         if (isShared)
         {
@@ -58,11 +60,11 @@ public sealed partial class SqlSession
 
     private long RowsOf(uint space) => engine.Database.Statistics(space).Rows + (engine.Options.Shards?.EstimateRows(space) ?? 0);
 
-    private CachedPlan MakePlan(Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog)
+    private CachedPlan MakePlan(Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog, bool isOfKey = false)
     {
         ReadPreference.Of(statement, []);
         AccessGate.CommandsOf(statement);
-        var binder = new Binder(catalog.Catalog, FunctionTable.BuiltIn, evaluation, declared) { Policies = Reader };
+        var binder = new Binder(isOfKey ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn, evaluation, declared) { Policies = isOfKey ? null : Reader };
         BoundStatement bound = binder.Bind(statement);
         var planner = new Planner(RowsOf, engine.Options.Shards is null ? null : IsSpread) { Statistics = engine.StatisticsOf };
         PlanNode root = engine.Options.Shards is null
@@ -116,7 +118,11 @@ public sealed partial class SqlSession
                 await Reach;
             }
 
-            CheckAccess(plan);
+            if (!planned.IsOfKey)
+            {
+                CheckAccess(plan);
+            }
+
             if (LockTables(current, plan) is { } change)
             {
                 transaction.RollbackStatement();
@@ -138,14 +144,10 @@ public sealed partial class SqlSession
             StatementOutcome outcome = plan.Plan.Execute(context);
             if (outcome.Wait is null)
             {
-                if (pendingChecks.HasNewRows(current))
-                {
-                    await CheckPendingAsync(isCommit: false).ConfigureAwait(false);
-                }
-
+                await CheckWritesAsync(planned, context).ConfigureAwait(false);
                 if (plan.ClusterTable is not { } table || engine.Options.ClusterRows is not { } cluster || await PassOnAsync(table, cluster, outcome).ConfigureAwait(false))
                 {
-                    if (plan.Plan.IsWrite || plan.Bound.HasWritingCtes)
+                    if ((plan.Plan.IsWrite || plan.Bound.HasWritingCtes) && !planned.IsOfKey)
                     {
                         AuditWrite(plan.Catalog);
                     }
@@ -177,6 +179,11 @@ public sealed partial class SqlSession
         {
             // opened to read the catalog, before the locks
             current.RenewView();
+        }
+
+        if (current.KeepsView && plan.Catalog.SchemaVersion != engine.Database.Schema.Version)
+        {
+            RequireKnownKeys(current, plan);
         }
 
         return ReferenceEquals(plan.Catalog, Catalog) ? null : Task.CompletedTask;

@@ -89,6 +89,7 @@ public sealed partial class SqlSession
     private void ReleaseLocksSince(long stamp)
     {
         engine.AdvisoryLocks.ReleaseTransaction(ProcessId, stamp);
+        DeferredKeys.RollBack(stamp);
         while (!namedLocks.IsEmpty && namedLocks[^1].Stamp >= stamp)
         {
             namedLocks = namedLocks.RemoveAt(namedLocks.Count - 1);

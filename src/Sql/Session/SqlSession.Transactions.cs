@@ -39,6 +39,11 @@ public sealed partial class SqlSession
         }
 
         SettleRunning();
+        if (DeferredKeys.HasWaiting)
+        {
+            await CheckDeferredKeysAsync(isCommit: true).ConfigureAwait(false);
+        }
+
         if (pendingChecks.HasRows(transaction.Storage))
         {
             await FinishPendingAsync().ConfigureAwait(false);

@@ -69,6 +69,9 @@ internal sealed class SpreadAccesses
         return new SpreadAccesses([.. uses], [.. bound.Accesses.Where(access => access.Reads).Select(access => access.Relation).Distinct()], shards);
     }
 
+    /// <summary>Of a statement without a plan, which asks for the newest versions of single rows.</summary>
+    public static SpreadAccesses ByKey(TableDef table, IShards shards) => new([new Use(table, false, null)], [], shards);
+
     /// <summary>The tables that are spread now; null when there are none.</summary>
     public SpreadTable[]? Spread()
     {

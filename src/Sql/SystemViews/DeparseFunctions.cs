@@ -100,6 +100,11 @@ internal static class DeparseFunctions
                     return Deparser.Check(table.Checks[i]);
                 }
             }
+
+            if (table.ForeignKeys.FirstOrDefault(key => key.Oid == oid) is { } foreign)
+            {
+                return ForeignKeyRows.Definition(catalog, foreign);
+            }
         }
 
         return null;

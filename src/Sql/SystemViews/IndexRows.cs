@@ -36,6 +36,11 @@ internal static class IndexRows
             {
                 yield return (constraints, CatalogOids.CheckConstraint(table.Oid, i), table.Checks[i].Comment);
             }
+
+            foreach (ForeignKey key in table.ForeignKeys)
+            {
+                yield return (constraints, key.Oid, key.Comment);
+            }
         }
     }
 
@@ -89,6 +94,11 @@ internal static class IndexRows
                     .Set("conbin", table.Checks[i].Text)
                     .SetArray("conkey", ColumnsIn(table, table.Checks[i].Text))
                     .Done();
+            }
+
+            foreach (Datum[] row in ForeignKeyRows.Constraints(scan, table, key => Constraint(scan, table, key.Oid, key.Name, "f")))
+            {
+                yield return row;
             }
         }
     }

@@ -2,10 +2,13 @@ using Picodata.Core;
 
 namespace Picodata.Sql.SystemViews;
 
-/// <summary>information_schema: table_constraints, key_column_usage, constraint_*_usage, check_constraints.</summary>
+/// <summary>information_schema: table_constraints, key_column_usage, constraint_*_usage, check_constraints, referential_constraints.</summary>
 internal static class InformationSchemaConstraints
 {
-    private sealed record Entry(TableDef Table, string Name, string Type, IReadOnlyList<int> Ordinals, string? Clause, TableIndex? Index = null);
+    private sealed record Entry(TableDef Table, string Name, string Type, IReadOnlyList<int> Ordinals, string? Clause, TableIndex? Index = null, ForeignKey? Key = null)
+    {
+        public Parsing.Deferral Deferral => Key?.Deferral ?? Index?.Options.Deferral ?? Parsing.Deferral.None;
+    }
 
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
     {
@@ -14,6 +17,7 @@ internal static class InformationSchemaConstraints
         rows["information_schema.constraint_column_usage"] = ColumnUsage;
         rows["information_schema.constraint_table_usage"] = TableUsage;
         rows["information_schema.check_constraints"] = Checks;
+        rows["information_schema.referential_constraints"] = ForeignKeyRows.Referential;
     }
 
     private static IEnumerable<Entry> All(SystemScan scan)
@@ -24,6 +28,11 @@ internal static class InformationSchemaConstraints
             {
                 yield return new Entry(table, IndexRows.ConstraintName(table, index), index.IsPrimary ? "PRIMARY KEY" : "UNIQUE",
                     [.. index.Parts.Select(part => part.Ordinal)], null, index);
+            }
+
+            foreach (ForeignKey key in table.ForeignKeys)
+            {
+                yield return new Entry(table, key.Name, "FOREIGN KEY", key.Columns, null, Key: key);
             }
 
             foreach (CheckDef check in table.Checks)
@@ -44,10 +53,13 @@ internal static class InformationSchemaConstraints
         .Set("constraint_schema", SystemScan.SchemaOf(entry.Table))
         .Set("constraint_name", entry.Name);
 
-    private static RowBuilder OfTable(SystemScan scan, Entry entry) => Named(scan, entry)
+    /// <summary>The table whose columns a constraint uses: the parent of a foreign key.</summary>
+    private static TableDef Used(SystemScan scan, Entry entry) => entry.Key is { } key ? ForeignKeyRows.ParentOf(scan.Catalog, key) : entry.Table;
+
+    private static RowBuilder OfTable(SystemScan scan, Entry entry, TableDef? table = null) => Named(scan, entry)
         .Set("table_catalog", scan.Database)
-        .Set("table_schema", SystemScan.SchemaOf(entry.Table))
-        .Set("table_name", entry.Table.Name);
+        .Set("table_schema", SystemScan.SchemaOf(table ?? entry.Table))
+        .Set("table_name", (table ?? entry.Table).Name);
 
     private static IEnumerable<Datum[]> Constraints(SystemScan scan)
     {
@@ -55,8 +67,8 @@ internal static class InformationSchemaConstraints
         {
             RowBuilder row = OfTable(scan, entry)
                 .Set("constraint_type", entry.Type)
-                .Yes("is_deferrable", entry.Index is { IsDeferrable: true })
-                .Yes("initially_deferred", entry.Index?.Options.Deferral == Parsing.Deferral.Deferred)
+                .Yes("is_deferrable", entry.Deferral != Parsing.Deferral.None)
+                .Yes("initially_deferred", entry.Deferral == Parsing.Deferral.Deferred)
                 .Yes("enforced", true);
             yield return (entry.Type == "UNIQUE" ? row.Yes("nulls_distinct", !entry.Index!.Storage.NullsAreEqual) : row).Done();
         }
@@ -68,10 +80,11 @@ internal static class InformationSchemaConstraints
         {
             for (int i = 0; i < entry.Ordinals.Count; i++)
             {
-                yield return OfTable(scan, entry)
+                RowBuilder row = OfTable(scan, entry)
                     .Set("column_name", entry.Table.Columns[entry.Ordinals[i]].Name)
-                    .Set("ordinal_position", i + 1)
-                    .Done();
+                    .Set("ordinal_position", i + 1);
+                int? place = entry.Key?.IndexIn(Used(scan, entry))?.Ordinals.ToList().IndexOf(entry.Key.ParentColumns[i]);
+                yield return (place is null ? row : row.Set("position_in_unique_constraint", place.Value + 1)).Done();
             }
         }
     }
@@ -80,15 +93,16 @@ internal static class InformationSchemaConstraints
     {
         foreach (Entry entry in All(scan))
         {
-            foreach (int ordinal in entry.Ordinals)
+            TableDef used = Used(scan, entry);
+            foreach (int ordinal in entry.Key?.ParentColumns ?? entry.Ordinals)
             {
-                yield return OfTable(scan, entry).Set("column_name", entry.Table.Columns[ordinal].Name).Done();
+                yield return OfTable(scan, entry, used).Set("column_name", used.Columns[ordinal].Name).Done();
             }
         }
     }
 
     private static IEnumerable<Datum[]> TableUsage(SystemScan scan) =>
-        All(scan).Where(entry => entry.Type != "CHECK").Select(entry => OfTable(scan, entry).Done());
+        All(scan).Where(entry => entry.Type != "CHECK").Select(entry => OfTable(scan, entry, Used(scan, entry)).Done());
 
     private static IEnumerable<Datum[]> Checks(SystemScan scan) =>
         All(scan).Where(entry => entry.Clause is not null).Select(entry => Named(scan, entry).Set("check_clause", entry.Clause).Done());

@@ -16,7 +16,7 @@ internal static class RelationRows
         rows["pg_attrdef"] = Defaults;
         rows["pg_namespace"] = Namespaces;
         rows["pg_description"] = Descriptions;
-        rows["pg_depend"] = Dependencies;
+        rows["pg_depend"] = scan => Dependencies(scan).Concat(ForeignKeyRows.Dependencies(scan));
         rows["pg_sequence"] = Sequences;
     }
 
@@ -71,6 +71,7 @@ internal static class RelationRows
             .Set("relhasindex", SystemScan.IndexesOf(table).Any())
             .Set("relpersistence", table.IsUnlogged ? "u" : "p")
             .Set("relchecks", table.Checks.Count)
+            .Set("relhastriggers", table.HasKeys)
             .Set("relrowsecurity", table.RowSecurity.IsEnabled)
             .Set("relforcerowsecurity", table.RowSecurity.IsForced)
             .Done();

@@ -99,6 +99,7 @@ internal sealed class AccessGate(UserCatalog users, UserEntry actor)
             AccessRight.Admin => false,
             AccessRight.Own => Owns(users, userId, target),
             AccessRight.Self => userId == target.Id || Owns(users, userId, target) || Holds(users, userId, "alter", target),
+            AccessRight.Refer => Owns(users, userId, target) || Holds(users, userId, "references", target) || Holds(users, userId, "alter", target),
             AccessRight.Use => Owns(users, userId, target) || Holds(users, userId, "usage", target) || Holds(users, userId, "write", target) || Fills(users, userId, target),
             AccessRight.Look => Owns(users, userId, target) || Holds(users, userId, "usage", target) || Holds(users, userId, "read", target) || Fills(users, userId, target),
             _ => Owns(users, userId, target) || Holds(users, userId, Word(right), target),
@@ -115,6 +116,7 @@ internal sealed class AccessGate(UserCatalog users, UserEntry actor)
         AccessRight.Drop => "drop",
         AccessRight.Execute => "execute",
         AccessRight.Use => "usage",
+        AccessRight.Refer => "references",
         AccessRight.Own => "own",
         _ => "admin",
     };

@@ -8,7 +8,7 @@ internal enum AccessCommand
 {
     Select, SelectForUpdate, Insert, Update, Delete, Truncate, LockForReading, LockForWriting,
     NextValue, CurrentValue, SetValue,
-    Create, Replace, Alter, AlterOwn, Rename, Comment, ChangeOwner, Drop, CreateIndex, RenameIndex, DropIndex, ChangePolicies,
+    Create, Replace, Alter, AlterOwn, Rename, Comment, ChangeOwner, Drop, CreateIndex, RenameIndex, DropIndex, ChangePolicies, Reference,
     Call, Grant,
     ConfigureCluster, Checkpoint, Backup, AuditPolicy, RestorePoint, WriteLog, ReloadFiles, GrantOnAll,
 }
@@ -27,6 +27,9 @@ internal enum AccessRight
 
     /// <summary>To see what was drawn from a sequence: as <see cref="Use"/>, or granted as read.</summary>
     Look,
+
+    /// <summary>To make a foreign key that refers to a table: granted as references, or as alter, which ALL gives.</summary>
+    Refer,
 
     /// <summary>Of oneself everybody has it, of others who may alter them.</summary>
     Self,
@@ -108,6 +111,7 @@ internal static class AccessRules
         new(AccessCommand.RenameIndex, AccessClass.Table, AccessRight.Alter),
         new(AccessCommand.DropIndex, AccessClass.Table, AccessRight.Drop),
         new(AccessCommand.ChangePolicies, AccessClass.Table, AccessRight.Own),
+        new(AccessCommand.Reference, AccessClass.Table, AccessRight.Refer),
 
         new(AccessCommand.Call, AccessClass.Routine, AccessRight.Execute),
         new(AccessCommand.Grant, AccessClass.Table, AccessRight.Own),
@@ -142,13 +146,13 @@ internal static class AccessRules
         [typeof(LockTableStatement)] = [AccessCommand.LockForReading, AccessCommand.LockForWriting],
         [typeof(CallStatement)] = [AccessCommand.Call],
 
-        [typeof(CreateTableStatement)] = [AccessCommand.Create, AccessCommand.Select],
+        [typeof(CreateTableStatement)] = [AccessCommand.Create, AccessCommand.Reference, AccessCommand.Select],
         [typeof(CreateIndexStatement)] = [AccessCommand.CreateIndex],
         [typeof(CreateViewStatement)] = [AccessCommand.Create, AccessCommand.Replace],
         [typeof(CreateSequenceStatement)] = [AccessCommand.Create, AccessCommand.Alter],
         [typeof(CreateProcedureStatement)] = [AccessCommand.Create, AccessCommand.Replace],
         [typeof(CreateUserStatement)] = [AccessCommand.Create, AccessCommand.Grant],
-        [typeof(AlterTableStatement)] = [AccessCommand.Alter, AccessCommand.Rename, AccessCommand.ChangeOwner, AccessCommand.RenameIndex, AccessCommand.ChangePolicies, AccessCommand.Replace],
+        [typeof(AlterTableStatement)] = [AccessCommand.Alter, AccessCommand.Reference, AccessCommand.Rename, AccessCommand.ChangeOwner, AccessCommand.RenameIndex, AccessCommand.ChangePolicies, AccessCommand.Replace],
         [typeof(CreatePolicyStatement)] = [AccessCommand.ChangePolicies],
         [typeof(AlterPolicyStatement)] = [AccessCommand.ChangePolicies],
         [typeof(DropPolicyStatement)] = [AccessCommand.ChangePolicies],

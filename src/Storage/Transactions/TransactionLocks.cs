@@ -137,6 +137,19 @@ public sealed unsafe partial class Transaction
         }
     }
 
+    /// <summary>
+    /// Keeps others from deleting a row, or changing its unique keys, here or in another database; what to wait for, or null when the lock is held.
+    /// It is no write: the caller holds any lock on the table, and a change behind the transaction's view is no conflict.
+    /// </summary>
+    public Task? ShareKey(uint spaceId, ReadOnlySpan<byte> primaryKey)
+    {
+        lock (engine.Gate)
+        {
+            BeginChange();
+            return LockKey(CurrentSpace(spaceId)!, 0, LockKeyOf(spaceId, primaryKey).Hash, RowLockMode.KeyShare);
+        }
+    }
+
     /// <summary>Takes a lock on a whole table until the transaction ends.</summary>
     public WriteResult LockTable(uint spaceId, TableLockMode mode)
     {

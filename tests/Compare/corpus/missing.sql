@@ -2,7 +2,7 @@
 create table ms (a int primary key);
 create role ms_role;
 -- differs: not-supported
-create table ms_child ({{a int references ms (a) on delete cascade on update set null|a int, foreign key (a) references ms|a point|a money|a macaddr|a xml}}); drop table ms_child;
+create table ms_child ({{a point|a money|a macaddr|a xml}}); drop table ms_child;
 -- differs: not-supported
 {{create index on ms ((a + 1))|create index on ms (a) where a > 0|create materialized view ms_kept as table ms|grant select on ms to ms_role with grant option}};
 -- differs: not-supported

@@ -167,6 +167,7 @@ internal sealed class ChangeRun : WriteRun
     private Task? Delete(Datum[] row, ReadOnlySpan<byte> latest)
     {
         shape.WholeRow?.Decode(latest, whole);
+        shape.Target.NoteDeleted(latest, Context);
         return Unless(Context.Delete(shape.Target.SpaceId, key.Written), shape.Target, whole) ?? Done(row);
     }
 
@@ -220,11 +221,12 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
             return null;
         }
 
-        return shape.Assignments is null ? Delete(key, row) : Update(key, latest, row, shape.Assignments);
+        return shape.Assignments is null ? Delete(key, latest, row) : Update(key, latest, row, shape.Assignments);
     }
 
-    private Task? Delete(TupleWriter key, Datum[] row)
+    private Task? Delete(TupleWriter key, ReadOnlySpan<byte> latest, Datum[] row)
     {
+        shape.Target.NoteDeleted(latest, Context);
         Task? wait = Unless(Context.Delete(shape.Target.SpaceId, key.Written), shape.Target, row);
         if (wait is null)
         {

@@ -144,7 +144,7 @@ internal sealed class InsertRun : WriteRun
             return wait;
         }
 
-        return shape.Action == ConflictAction.Replace ? Replace(index, takenKey) : Update(takenKey, old);
+        return shape.Action == ConflictAction.Replace ? Replace(index, takenKey, old) : Update(takenKey, old);
     }
 
     private bool IsTaken(TableIndex index)
@@ -188,8 +188,17 @@ internal sealed class InsertRun : WriteRun
     }
 
     /// <summary>DO REPLACE: the row in the way becomes the new row, or goes when it has another primary key. What is in the way of other indexes is an error.</summary>
-    private Task? Replace(TableIndex index, byte[] takenKey)
+    private Task? Replace(TableIndex index, byte[] takenKey, ReadOnlySpan<byte> old)
     {
+        if (index.IsPrimary)
+        {
+            shape.Target.NoteReplaced(old, tuple.Written, Context);
+        }
+        else
+        {
+            shape.Target.NoteDeleted(old, Context);
+        }
+
         if (!index.IsPrimary && Unless(Context.Delete(shape.Target.SpaceId, takenKey), shape.Target, row) is { } locked)
         {
             return locked;

@@ -27,6 +27,7 @@ internal sealed class WriteTarget
     private readonly SqlType?[] narrow;
     private readonly CheckShape[] checks;
     private readonly CheckShape[] guards;
+    private readonly KeyWatch? keys;
     private readonly (int Ordinal, Evaluator Value)[] generated;
 
     /// <summary>Its rows are looked at again when the statement or the transaction ends (<see cref="PendingChecks"/>).</summary>
@@ -38,6 +39,7 @@ internal sealed class WriteTarget
     public WriteTarget(TableDef table, CheckShape[] checks)
     {
         Table = table;
+        keys = KeyWatch.Of(table);
         this.checks = [.. checks.Where(check => check.Kind is CheckKind.Constraint or CheckKind.View)];
         guards = [.. checks.Where(check => check.Kind is CheckKind.NewRow or CheckKind.TakenRow or CheckKind.ChangedRow or CheckKind.TakenThroughView)];
         generated = [.. checks.Where(check => check.Kind == CheckKind.Generated).Select(check => (table.FindColumn(check.Name), check.Condition))];
@@ -89,7 +91,14 @@ internal sealed class WriteTarget
         }
 
         Watch(tuple, context);
+        keys?.Inserted(row, context);
     }
+
+    /// <summary>Notes a row that is about to be deleted, for the foreign keys that refer to it.</summary>
+    public void NoteDeleted(ReadOnlySpan<byte> old, ExecutionContext context) => keys?.Deleted(old, context);
+
+    /// <summary>Notes a row that is about to be replaced by a tuple which <see cref="WriteChanged"/> has not made.</summary>
+    public void NoteReplaced(ReadOnlySpan<byte> old, ReadOnlySpan<byte> tuple, ExecutionContext context) => keys?.Updated(old, tuple, context);
 
     /// <summary>Computes the generated columns of a new row, and of the assigned values that it was made with.</summary>
     public void Generate(Datum[] row, AssignmentShape[] assignments, Span<Datum> values, ExecutionContext context)
@@ -190,6 +199,7 @@ internal sealed class WriteTarget
         }
 
         Watch(writer.Written, context);
+        keys?.Updated(old, writer.Written, context);
     }
 
     /// <summary>42501 when a policy for rows of this kind does not let the row pass; 55000 when a view hides it.</summary>

@@ -1,0 +1,104 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql.Execution;
+
+/// <summary>Notes what writes of one table do to the foreign keys on both of its sides, in the statement's <see cref="KeyChanges"/>. Immutable.</summary>
+internal sealed class KeyWatch
+{
+    private readonly Side[] own;
+    private readonly Side[] referring;
+
+    private KeyWatch(TableDef table)
+    {
+        own = [.. table.ForeignKeys.Where(key => !key.IsOffAtChild).Select(key => new Side(key, [.. key.Columns], RowDecoder.ForColumns(table, key.Columns)))];
+        referring = [.. table.ReferringKeys.Where(key => !key.IsOffAtParent).Select(key => new Side(key, [.. key.ParentColumns], RowDecoder.ForColumns(table, key.ParentColumns)))];
+    }
+
+    /// <summary>Null for a table that no foreign key concerns.</summary>
+    public static KeyWatch? Of(TableDef table) => table.HasKeys ? new KeyWatch(table) : null;
+
+    /// <param name="row">Its slots are the table's ordinals.</param>
+    public void Inserted(Datum[] row, ExecutionContext context)
+    {
+        foreach (Side side in own)
+        {
+            var values = new Datum[side.Ordinals.Length];
+            for (int i = 0; i < values.Length; i++)
+            {
+                values[i] = row[side.Ordinals[i]];
+            }
+
+            Refers(side.Key, values, context);
+        }
+    }
+
+    public void Updated(ReadOnlySpan<byte> old, ReadOnlySpan<byte> tuple, ExecutionContext context)
+    {
+        foreach (Side side in referring)
+        {
+            if (side.Differ(old, tuple) && side.ValuesOf(old) is var values && !RowEquality.HasNull(values))
+            {
+                context.NoteKey(side.Key, KeyEvent.Updated, values, side.Key.OnUpdate == KeyAction.Cascade ? side.ValuesOf(tuple) : null);
+            }
+        }
+
+        foreach (Side side in own)
+        {
+            if (side.Differ(old, tuple))
+            {
+                Refers(side.Key, side.ValuesOf(tuple), context);
+            }
+        }
+    }
+
+    public void Deleted(ReadOnlySpan<byte> old, ExecutionContext context)
+    {
+        foreach (Side side in referring)
+        {
+            if (side.ValuesOf(old) is var values && !RowEquality.HasNull(values))
+            {
+                context.NoteKey(side.Key, KeyEvent.Deleted, values, null);
+            }
+        }
+    }
+
+    /// <summary>False for values of a child that need no parent.</summary>
+    public static bool NeedsParent(ForeignKey key, Datum[] values) => key.IsMatchFull ? !Array.TrueForAll(values, value => value.IsNull) : !RowEquality.HasNull(values);
+
+    private static void Refers(ForeignKey key, Datum[] values, ExecutionContext context)
+    {
+        if (NeedsParent(key, values))
+        {
+            context.NoteKey(key, KeyEvent.Referred, values, null);
+        }
+    }
+
+    /// <summary>The columns that a key has in this table.</summary>
+    private sealed record Side(ForeignKey Key, int[] Ordinals, RowDecoder Decoder)
+    {
+        public Datum[] ValuesOf(ReadOnlySpan<byte> tuple)
+        {
+            var values = new Datum[Ordinals.Length];
+            Decoder.Decode(tuple, values);
+            return values;
+        }
+
+        /// <summary>By their bytes: 1.0 that becomes 1.00 is passed on to the children, as in PostgreSQL.</summary>
+        public bool Differ(ReadOnlySpan<byte> old, ReadOnlySpan<byte> tuple)
+        {
+            var before = new TupleReader(old);
+            var after = new TupleReader(tuple);
+            foreach (int ordinal in Ordinals)
+            {
+                if (!before.Raw(ordinal).SequenceEqual(after.Raw(ordinal)))
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
+    }
+}
