@@ -46,7 +46,7 @@ public sealed partial class Binder
         ExistsExpr x => BindSubquery(SubqueryKind.Exists, x.Query, frame, x.Position),
         SubqueryExpr x => BindSubquery(SubqueryKind.Scalar, x.Query, frame, x.Position),
         ArrayQueryExpr x => BindSubquery(SubqueryKind.Array, x.Query, frame, x.Position),
-        StarExpr { Qualifier: [.., var alias] } => WholeRow(FindRange(frame.Scope, alias) ?? throw Error(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{alias}\"", e.Position)),
+        StarExpr { Qualifier: [.., var alias] and var parts } => WholeRow(FindRange(frame.Scope, parts, parts.Count) ?? throw Error(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{alias}\"", e.Position)),
         DefaultExpr => throw Error(SqlStates.SyntaxError, "DEFAULT is not allowed in this context", e.Position),
         GroupingSetExpr => throw Error(SqlStates.GroupingError, "grouping sets are only allowed in GROUP BY", e.Position),
         _ => throw Error(SqlStates.SyntaxError, "row expansion via \"*\" is not supported here", e.Position),
@@ -108,7 +108,7 @@ public sealed partial class Binder
         }
 
         string alias = x.Parts[^2];
-        BoundRange range = FindRange(frame.Scope, alias)
+        BoundRange range = FindRange(frame.Scope, x.Parts, x.Parts.Count - 1)
             ?? throw Error(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{alias}\"", x.Position);
         for (int i = 0; i < range.Columns.Count; i++)
         {

@@ -47,7 +47,7 @@ public sealed partial class Binder
             return new BoundCteSource(cteRange, cte);
         }
 
-        Relation relation = Brought.FirstOrDefault(rows => rows.Schema == source.Name.Schema && rows.Name == name) ?? catalog.GetRelation(source.Name.Schema, name, source.Position);
+        Relation relation = Brought.FirstOrDefault(rows => rows.Schema == source.Name.Schema && rows.Name == name) ?? RelationNamed(source.Name, source.Position);
         Touch(relation, true, false);
         if (openViews.Count == 0)
         {
@@ -61,6 +61,7 @@ public sealed partial class Binder
 
         BoundRange range = MakeRange(source, name, RangeColumns(relation));
         range.Table = relation as TableDef;
+        range.SchemaOid = source.Alias is null ? relation.SchemaOid : 0;
         target.Add(range, source.Position);
         return relation switch
         {
@@ -84,6 +85,7 @@ public sealed partial class Binder
             throw Error(SqlStates.InvalidObjectDefinition, $"infinite recursion detected in rules for relation \"{view.Name}\"", source.Position);
         }
 
+        using KeptText kept = InKeptText();
         openViews.Add(view);
         BoundQuery query = BindQuery(SqlParser.ParseQuery(view.Text), null, true);
         openViews.RemoveAt(openViews.Count - 1);
@@ -102,6 +104,7 @@ public sealed partial class Binder
         }
 
         BoundRange range = MakeRange(source, view.Name, columns);
+        range.SchemaOid = source.Alias is null ? view.SchemaOid : 0;
         target.Add(range, source.Position);
         return new BoundSubquerySource(range, view.Options.IsBarrier ? Fenced(query) : query) { View = view };
     }
@@ -245,12 +248,7 @@ public sealed partial class Binder
         RunningStatement.ThrowIfCancelled();
         foreach (BoundRange range in from.Ranges)
         {
-            if (range.Alias.Length > 0 && target.FindRange(range.Alias) is not null)
-            {
-                throw Error(SqlStates.DuplicateAlias, $"table name \"{range.Alias}\" specified more than once", position);
-            }
-
-            target.Ranges.Add(range);
+            target.AddRange(range, position);
         }
     }
 

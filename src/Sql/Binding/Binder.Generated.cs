@@ -21,6 +21,7 @@ public sealed partial class Binder
 
     internal BoundExpression BindGenerated(TableDef table, BoundRange range, ColumnDef column)
     {
+        using KeptText kept = InKeptText();
         var scope = new Scope(null);
         scope.Add(OwnNames(table, range), 0);
         BoundExpression value = BindExpression(SqlParser.ParseExpression(column.GeneratedText!), new ExpressionFrame(scope, "column generation expressions"));

@@ -57,7 +57,7 @@ public sealed partial class Binder
     {
         try
         {
-            return TypeCodec.For(target).ParseText(text, modifier, context.Types);
+            return TypeCodec.For(target).ParseText(text, modifier, LiteralContext(target));
         }
         catch (DbException error) when (error.SqlState == SqlStates.NumericValueOutOfRange && how != CastContext.Explicit && NarrowIntegers.IsNarrow(target))
         {

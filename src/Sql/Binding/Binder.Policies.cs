@@ -23,6 +23,7 @@ public sealed partial class Binder
     /// <summary>Binds a condition of a policy over the columns of its table.</summary>
     internal BoundExpression BindPolicy(string text, string tableName, BoundRange range)
     {
+        using KeptText kept = InKeptText();
         var scope = new Scope(null) { TableName = tableName };
         scope.Add(range, 0);
         Expr expression = SqlParser.ParseExpression(text);

@@ -157,7 +157,7 @@ public sealed partial class Binder
         return new BoundTarget(e, new ResultColumn(name, e.Type, e is BoundCast { TypeModifier: >= 0 } cast ? cast.TypeModifier : -1));
     }
 
-    private static void ExpandStar(StarExpr star, Scope scope, List<BoundTarget> targets)
+    private void ExpandStar(StarExpr star, Scope scope, List<BoundTarget> targets)
     {
         if (star.Qualifier.Count == 0)
         {
@@ -181,7 +181,7 @@ public sealed partial class Binder
         }
 
         string alias = star.Qualifier[^1];
-        BoundRange range = FindRange(scope, alias) ?? throw Error(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{alias}\"", star.Position);
+        BoundRange range = FindRange(scope, star.Qualifier, star.Qualifier.Count) ?? throw Error(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{alias}\"", star.Position);
         for (int i = 0; i < range.Columns.Count; i++)
         {
             if (!range.Columns[i].IsHidden)

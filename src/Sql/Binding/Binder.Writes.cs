@@ -224,6 +224,7 @@ public sealed partial class Binder
 
     private BoundCheck[] BindChecks(WrittenRelation written)
     {
+        using KeptText kept = InKeptText();
         (TableDef table, BoundRange range) = (written.Source.Table, written.Source.Range);
         IEnumerable<BoundCheck> constraints = table.Checks.Where(c => !(c.IsNotValid && RewritesRows))
             .Select(c => new BoundCheck(c.Name, BindTableExpression(SqlParser.ParseExpression(c.Text), OwnNames(table, range), SqlType.Bool)));

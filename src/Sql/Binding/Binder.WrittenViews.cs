@@ -32,7 +32,7 @@ public sealed partial class Binder
 
         try
         {
-            var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default));
+            var binder = new Binder(catalog.OfTexts, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default));
             WrittenRelation written = binder.WriteTarget(new NamedSource(new ObjectName([relation.Schema, relation.Name])), "update", false);
             return [.. relation.Columns.Select((_, i) => written.OrdinalOf(i) >= 0)];
         }
@@ -48,12 +48,13 @@ public sealed partial class Binder
     /// <param name="verb">For messages: <c>insert into</c>.</param>
     private WrittenRelation WriteTarget(NamedSource named, string verb, bool reads)
     {
-        Relation relation = catalog.GetRelation(named.Name.Schema, named.Name.Name, named.Name.Position);
+        Relation relation = RelationNamed(named.Name, named.Name.Position);
         Touch(relation, reads, true);
         if (relation is TableDef table && !(table.IsSystem && openViews.Count > 0))
         {
             BoundRange range = MakeRange(named, table.Name, RangeColumns(table));
             range.Table = table;
+            range.SchemaOid = named.Alias is null ? table.SchemaOid : 0;
             return new WrittenRelation(new BoundTableSource(range, table) { IndexedBy = FindIndexedBy(table, named.IndexedBy, named.Position) }, range);
         }
 
@@ -67,6 +68,7 @@ public sealed partial class Binder
             throw Error(SqlStates.InvalidObjectDefinition, $"infinite recursion detected in rules for relation \"{view.Name}\"", 0);
         }
 
+        using KeptText kept = InKeptText();
         openViews.Add(view);
         WrittenRelation inner = WriteThrough(SqlParser.ParseQuery(view.Text), verb, reads);
         openViews.RemoveAt(openViews.Count - 1);

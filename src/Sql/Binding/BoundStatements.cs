@@ -32,6 +32,9 @@ public sealed class BoundRange(string alias, IReadOnlyList<RangeColumn> columns)
     /// <summary>The table, where it is one itself and no query.</summary>
     public TableDef? Table { get; internal set; }
 
+    /// <summary>Schema of a relation that has no alias; else 0.</summary>
+    public uint SchemaOid { get; internal set; }
+
     /// <summary>It stands on a side of an outer join that may find no partner: its columns are NULL then, and so is its whole row.</summary>
     public bool CanBeMissing { get; internal set; }
 

@@ -15,6 +15,8 @@ internal readonly record struct ScopeColumn(string Name, BoundExpression Value, 
 /// </summary>
 internal sealed class Scope(Scope? parent)
 {
+    private const string AmbiguousAlias = "42P09";
+
     /// <summary>The enclosing query's scope; null at the top.</summary>
     public Scope? Parent { get; } = parent;
 
@@ -63,16 +65,22 @@ internal sealed class Scope(Scope? parent)
     /// <summary>Adds a FROM item under its alias; 42712 when the alias is taken.</summary>
     public void Add(BoundRange range, int position)
     {
+        AddRange(range, position);
+        AddColumns(range);
+    }
+
+    /// <summary>The same without its bare columns. Relations of different schemas may have one name.</summary>
+    public void AddRange(BoundRange range, int position)
+    {
         foreach (BoundRange other in Ranges)
         {
-            if (other.Alias == range.Alias && range.Alias.Length > 0)
+            if (other.Alias == range.Alias && range.Alias.Length > 0 && (other.SchemaOid == range.SchemaOid || other.SchemaOid == 0 || range.SchemaOid == 0))
             {
                 throw new DbException(SqlStates.DuplicateAlias, $"table name \"{range.Alias}\" specified more than once", position: position);
             }
         }
 
         Ranges.Add(range);
-        AddColumns(range);
     }
 
     private void AddColumns(BoundRange range)
@@ -84,18 +92,19 @@ internal sealed class Scope(Scope? parent)
         }
     }
 
-    /// <summary>The range with this alias at this level, or null.</summary>
+    /// <summary>The range with this alias at this level, or null; 42P09 when there are several.</summary>
     public BoundRange? FindRange(string alias)
     {
+        BoundRange? found = null;
         foreach (BoundRange range in Ranges)
         {
             if ((TableName ?? range.Alias) == alias)
             {
-                return range;
+                found = found is null ? range : throw new DbException(AmbiguousAlias, $"table reference \"{alias}\" is ambiguous");
             }
         }
 
-        return null;
+        return found;
     }
 
     /// <summary>The column of a bare name at this level; null when there is none, 42702 when there are several.</summary>

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Parsing;
 using Picodata.Sql.SystemViews;
 
 namespace Picodata.Sql;
@@ -14,6 +15,9 @@ public sealed partial class CatalogSnapshot
 
     public SearchPath Path { get; private set; }
 
+    /// <summary>The one that names are looked up in.</summary>
+    public DatabaseDef Database => Namespaces.FindDatabase(Path.Database) ?? throw new DbException(SqlStates.AdminShutdown, "the session's database was dropped");
+
     /// <summary>Those of the database, with pg_catalog and information_schema.</summary>
     public IEnumerable<SchemaDef> Schemas => Namespaces.Schemas.Where(schema => Holds(schema.Oid));
 
@@ -23,6 +27,13 @@ public sealed partial class CatalogSnapshot
 
     /// <summary>The catalog as texts that are kept in it are bound: names without a schema are those of pg_catalog and public, whoever asks.</summary>
     public CatalogSnapshot OfTexts => Path.IsOfTexts ? this : ofTexts ??= Along(SearchPath.Plain(Namespaces, Path.Database, isOfTexts: true));
+
+    /// <summary>The same for the texts of any database.</summary>
+    public CatalogSnapshot OfTextsIn(uint database) => database == Path.Database ? OfTexts : Along(SearchPath.Plain(Namespaces, database, isOfTexts: true));
+
+    /// <summary>A kept text as it has to be written along this path.</summary>
+    [return: System.Diagnostics.CodeAnalysis.NotNullIfNotNull(nameof(text))]
+    public string? Shown(string? text) => text is null ? null : TextNames.Translate(text, OfTexts, this);
 
     /// <summary>The same objects along another path. Nothing is copied.</summary>
     public CatalogSnapshot Along(SearchPath path)
@@ -47,6 +58,20 @@ public sealed partial class CatalogSnapshot
     /// <summary>The name of the schema that an object keeps the oid of.</summary>
     public string SchemaName(uint oid) => (FindSchema(oid) ?? SchemaDef.Public).Name;
 
+    public SchemaDef SchemaOf(Relation relation) => FindSchema(relation.SchemaOid) ?? SchemaDef.Public;
+
+    /// <summary>True for the temporary schema of another session.</summary>
+    public bool IsOfOtherSession(uint schemaOid) => FindSchema(schemaOid) is { IsTemporary: true } && schemaOid != Path.Temporary?.Oid;
+
+    /// <summary>0A000 when the name begins with that of another database.</summary>
+    public void CheckDatabase(ObjectName name)
+    {
+        if (name.Parts.Count > 2 && (Namespaces.FindDatabase(name.Parts[0])?.Oid ?? DatabaseDef.FirstOid) != Path.Database)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, $"cross-database references are not implemented: \"{name}\"", position: name.Position);
+        }
+    }
+
     /// <summary>Where a name is looked up, in order: the path, or the one schema that is written before it. None when that does not exist; 42501 without USAGE on it.</summary>
     public IReadOnlyList<SchemaDef> SchemasFor(string? qualifier)
     {
@@ -58,7 +83,7 @@ public sealed partial class CatalogSnapshot
         return FindSchema(qualifier) switch
         {
             null => [],
-            { IsTemporary: true } others when !Path.IsOfTexts && others.Oid != Path.Temporary?.Oid =>
+            { } others when !Path.IsOfTexts && IsOfOtherSession(others.Oid) =>
                 throw new DbException(SqlStates.FeatureNotSupported, "cannot access temporary tables of other sessions"),
             { } schema when Path.MayUse(schema) => [schema],
             _ => throw new DbException(SqlStates.InsufficientPrivilege, $"permission denied for schema {qualifier}", hint: "its owner can GRANT USAGE ON SCHEMA"),

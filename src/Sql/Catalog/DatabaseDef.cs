@@ -4,7 +4,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Sql;
 
 /// <summary>
-/// A database, which is a set of schemas: <c>["sql:database:&lt;oid&gt;", {name, owner, comment, connections, limit, others, settings}]</c> in <c>_schema</c>.
+/// A database, which is a set of schemas: <c>["sql:database:&lt;oid&gt;", {name, owner, comment, connections, limit, open, others, settings}]</c> in <c>_schema</c>.
 /// The one that a cluster begins with has a row when it was changed, or another one was ever made.
 /// </summary>
 /// <param name="Oid">pg_database.oid.</param>
@@ -24,6 +24,9 @@ public sealed record DatabaseDef(uint Oid, string Name, uint Owner)
     /// <summary>Sessions at one instance; -1 for no limit.</summary>
     public int ConnectionLimit { get; init; } = -1;
 
+    /// <summary>Everybody has CONNECT, without a row of <c>_pico_privilege</c>.</summary>
+    public bool IsOpen { get; init; } = true;
+
     /// <summary>Of the first database: CREATE DATABASE was said once, so names that nobody made lead nowhere.</summary>
     public bool HasOthers { get; init; }
 
@@ -34,8 +37,8 @@ public sealed record DatabaseDef(uint Oid, string Name, uint Owner)
 
     internal ReadOnlyMemory<byte> ToRow()
     {
-        RowBuilder row = new RowBuilder(2).Text(Key(Oid)).Map(7).Text("name").Text(Name).Text("owner").Number(Owner).Text("comment").TextOrNil(Comment)
-            .Text("connections").Bool(AllowsConnections).Text("limit").Number(ConnectionLimit).Text("others").Bool(HasOthers).Text("settings").Map(Settings.Count);
+        RowBuilder row = new RowBuilder(2).Text(Key(Oid)).Map(8).Text("name").Text(Name).Text("owner").Number(Owner).Text("comment").TextOrNil(Comment)
+            .Text("connections").Bool(AllowsConnections).Text("limit").Number(ConnectionLimit).Text("open").Bool(IsOpen).Text("others").Bool(HasOthers).Text("settings").Map(Settings.Count);
         foreach ((string name, string value) in Settings)
         {
             row.Text(name).Text(value);
@@ -65,6 +68,9 @@ public sealed record DatabaseDef(uint Oid, string Name, uint Owner)
                     break;
                 case "limit":
                     database = database with { ConnectionLimit = (int)row.ReadInt64() };
+                    break;
+                case "open":
+                    database = database with { IsOpen = row.ReadBoolean() };
                     break;
                 case "others":
                     database = database with { HasOthers = row.ReadBoolean() };

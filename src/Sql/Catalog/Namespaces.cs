@@ -11,6 +11,9 @@ namespace Picodata.Sql;
 /// </summary>
 public sealed class Namespaces
 {
+    /// <summary>Key of the row that counts changes of databases and of schemas that are no session's own.</summary>
+    internal const string VersionKey = "sql:namespaces";
+
     private const string NamePrefix = "sql:name:";
 
     private readonly Dictionary<uint, DatabaseDef> databases = new() { [DatabaseDef.FirstOid] = DatabaseDef.First };
@@ -25,6 +28,8 @@ public sealed class Namespaces
         Add(SchemaDef.Public);
     }
 
+    internal long Version { get; private set; }
+
     public IReadOnlyCollection<DatabaseDef> Databases => databases.Values;
 
     /// <summary>Those of all databases.</summary>
@@ -33,6 +38,10 @@ public sealed class Namespaces
     public DatabaseDef? FindDatabase(uint oid) => databases.GetValueOrDefault(oid);
 
     public DatabaseDef? FindDatabase(string name) => databases.Values.FirstOrDefault(database => database.Name == name);
+
+    /// <summary>Where a client comes to by a name. One that nobody made leads to the first database until another is made; from then on only <c>postgres</c> and the names of users do.</summary>
+    internal DatabaseDef? Reached(string name, UserCatalog users) => FindDatabase(name)
+        ?? (databases[DatabaseDef.FirstOid] is var first && (!first.HasOthers || name == "postgres" || users.Find(name) is { IsRole: false }) ? first : null);
 
     public SchemaDef? FindSchema(uint oid) => schemas.GetValueOrDefault(oid);
 
@@ -63,6 +72,10 @@ public sealed class Namespaces
         {
             row.ReadArrayHead();
             relations[relation] = (row.ReadUInt32(), row.ReadString());
+        }
+        else if (key == VersionKey)
+        {
+            Version = row.ReadInt64();
         }
         else if (OidBehind(key, SchemaDef.Prefix) is { } schema)
         {

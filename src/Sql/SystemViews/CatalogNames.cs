@@ -6,6 +6,8 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>Names of relations and schemas for regclass and regnamespace, from one catalog.</summary>
 public sealed class CatalogNames(CatalogSnapshot catalog) : IObjectNames
 {
+    internal CatalogSnapshot Catalog => catalog;
+
     public uint? FindRelation(string name)
     {
         List<string> parts = Split(name);
@@ -16,31 +18,17 @@ public sealed class CatalogNames(CatalogSnapshot catalog) : IObjectNames
             return relation.Oid;
         }
 
-        if (catalog.FindIndex(schema, last) is (_, TableIndex index))
-        {
-            return index.Oid;
-        }
-
-        return schema == "pg_catalog" && catalog.FindRelation("public", last) is TableDef { IsSystem: true } system ? system.Oid : null;
+        return catalog.FindIndex(schema, last)?.Index.Oid;
     }
 
     public string? RelationName(uint oid) =>
-        catalog.FindRelation(oid) is Relation relation ? Deparser.Visible(relation)
-        : catalog.FindIndex(oid) is (_, TableIndex index) ? Deparser.Identifier(index.Name)
+        catalog.FindRelation(oid) is Relation relation ? catalog.Written(relation)
+        : catalog.FindIndex(oid) is (TableDef table, TableIndex index) ? catalog.Written(table.SchemaOid, index.Name)
         : null;
 
-    public uint? FindNamespace(string name) => Split(name) is [string single] && CatalogOids.Namespace(single) is var oid and not 0 ? oid : null;
+    public uint? FindNamespace(string name) => Split(name) is [string single] ? catalog.FindSchema(single)?.Oid : null;
 
-    public string? NamespaceName(uint oid) => Namespace(oid);
-
-    /// <summary>The schema with this oid, or null.</summary>
-    internal static string? Namespace(uint oid) => oid switch
-    {
-        CatalogOids.PgCatalog => "pg_catalog",
-        CatalogOids.Public => "public",
-        CatalogOids.InformationSchema => "information_schema",
-        _ => null,
-    };
+    public string? NamespaceName(uint oid) => catalog.FindSchema(oid) is { } schema ? Deparser.Identifier(schema.Name) : null;
 
     /// <summary>Parts of a qualified name: quoted ones as they are, others in lower case. 42602 when it is malformed.</summary>
     internal static List<string> Split(string name)

@@ -50,7 +50,7 @@ internal static partial class ObjectReference
             return new DbException(SqlStates.AmbiguousFunction, $"more than one {(IsOperator(type) ? "operator" : "function")} named \"{text}\"");
         }
 
-        if (Qualifier().Match(text) is { Success: true, Value: var schema } && CatalogOids.Namespace(schema.ToLowerInvariant()) == 0)
+        if (Qualifier().Match(text) is { Success: true, Value: var schema } && (names?.FindNamespace(schema) ?? CatalogOids.Namespace(schema.ToLowerInvariant())) == 0)
         {
             (type, text) = (SqlType.RegNamespace, schema);
         }
@@ -73,6 +73,8 @@ internal static partial class ObjectReference
 
     public static bool IsOperator(SqlType type) => type == SqlType.RegOper || type == SqlType.RegOperator;
 
+    private static CatalogSnapshot? CatalogOf(IObjectNames? names) => (names as CatalogNames)?.Catalog ?? (names as ISystemAccess)?.Catalog;
+
     private static bool HasArguments(SqlType type) => type == SqlType.RegProcedure || type == SqlType.RegOperator;
 
     private static string Unqualified(string text) =>
@@ -84,7 +86,7 @@ internal static partial class ObjectReference
         "regconfig" => SearchConfiguration.All.Select(configuration => (configuration.Oid, configuration.Name)),
         "regdictionary" => SearchDictionary.All.Select(dictionary => (dictionary.Oid, dictionary.Name)),
         "regcollation" => TypeRows.CollationNames,
-        _ => TypeRows.Names((names as ISystemAccess)?.Catalog).Concat(InternalTypes),
+        _ => TypeRows.Names(CatalogOf(names)).Concat(InternalTypes),
     };
 
     private static uint? FindListed(SqlType type, string? name, IObjectNames? names) =>
@@ -119,7 +121,7 @@ internal static partial class ObjectReference
             return Operators.Value.Where(sign => isMeant(sign.Oid, sign.Name));
         }
 
-        IEnumerable<Signature> procedures = ((names as ISystemAccess)?.Catalog.Routines ?? []).Where(routine => isMeant(routine.Oid, routine.Name))
+        IEnumerable<Signature> procedures = (CatalogOf(names)?.Routines ?? []).Where(routine => isMeant(routine.Oid, routine.Name))
             .Select(routine => new Signature(routine.Oid, routine.Name, [.. routine.Parameters.Select(parameter => parameter.Oid)], "public"));
         return FunctionTable.BuiltIn.All.Where(function => isMeant(function.Oid, function.Name)).Select(SignatureOf).Concat(procedures);
     }

@@ -80,9 +80,9 @@ internal sealed class TextNames
         SyntaxNode tree;
         try
         {
-            tree = SqlParser.ParseExpression(text);
+            tree = text.StartsWith("select ", StringComparison.OrdinalIgnoreCase) ? SqlParser.ParseQuery(text) : SqlParser.ParseExpression(text);
         }
-        catch (DbException)
+        catch (DbException error) when (error.SqlState == SqlStates.SyntaxError)
         {
             tree = SqlParser.ParseQuery(text);
         }

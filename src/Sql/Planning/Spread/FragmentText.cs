@@ -25,7 +25,8 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
     public (BoundRange Range, string From) Add(Relation relation)
     {
         var range = new BoundRange($"t{relations.Count}", [.. relation.Columns.Select(column => new RangeColumn(column.Name, column.Type))]);
-        string name = $"{Quote(relation.Schema)}.{Quote(relation.Name)}{(isAlone ? "" : " AS " + range.Alias)}";
+        string database = relation is TableDef && catalog.Path.Database != DatabaseDef.FirstOid ? Quote(catalog.Database.Name) + "." : "";
+        string name = $"{database}{Quote(relation.Schema)}.{Quote(relation.Name)}{(isAlone ? "" : " AS " + range.Alias)}";
         relations.Add((range, name));
         if (relation is VirtualTableDef rows)
         {
