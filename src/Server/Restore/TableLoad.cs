@@ -75,6 +75,21 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
         }
     }
 
+    /// <summary>Statements for the types of the table that the cluster has not. One that it has is used as it is now: rows that do not fit it fail the load.</summary>
+    private async Task<List<string>> MissingTypesAsync(PgClient cluster, TableWish wish, CancellationToken cancel)
+    {
+        var statements = new List<string>();
+        foreach (string?[] type in (await past.QueryAsync($"SELECT name, statement FROM pico_type_script({Text(Quoted(wish.Name))})", cancel))[0].Rows)
+        {
+            if (await cluster.ScalarAsync($"SELECT to_regtype({Text(type[0])})", cancel) is null)
+            {
+                statements.Add(type[1]!);
+            }
+        }
+
+        return statements;
+    }
+
     /// <summary>The empty table, under its working name; names of indexes and sequences are the final ones.</summary>
     private async Task MakeAsync(PgClient cluster, TableWish wish, CancellationToken cancel)
     {
@@ -96,7 +111,7 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
         }
 
         HashSet<string> tiers = [.. (await cluster.QueryAsync("SELECT name FROM _pico_tier", cancel))[0].Rows.Select(row => row[0]!)];
-        string[] steps = [.. script[0].Rows.Select(row => InTier(row[0]!, tiers)), .. HiddenTable.Hide(wish.As, Mark)];
+        string[] steps = [.. await MissingTypesAsync(cluster, wish, cancel), .. script[0].Rows.Select(row => InTier(row[0]!, tiers)), .. HiddenTable.Hide(wish.As, Mark)];
         await cluster.QueryAsync(string.Join(";\n", steps), cancel);
     }
 

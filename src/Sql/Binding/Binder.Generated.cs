@@ -48,7 +48,7 @@ public sealed partial class Binder
     private List<BoundAssignment> BindSet(WrittenRelation written, IReadOnlyList<Assignment> set, Scope scope)
     {
         TableDef table = written.Source.Table;
-        set = TableAssignments(written, set);
+        set = TableAssignments(written, WithoutQualifiers(set, written.Range));
         scope.Written = written.Source.Range;
         List<BoundAssignment> result = BindAssignments(set, table, scope);
         foreach (Assignment assignment in set)

@@ -67,7 +67,7 @@ public sealed partial class Binder
         part is null || SubscriptChain(part).Exists(step => step.IsSlice) ? column : column.Element ?? column;
 
     private BoundExpression BindPartValue(Expr value, ExpressionFrame frame) =>
-        value is DefaultExpr ? throw Error(SqlStates.FeatureNotSupported, "cannot set an array element to DEFAULT", value.Position) : BindExpression(value, frame);
+        value is DefaultExpr ? throw Error(SqlStates.FeatureNotSupported, "cannot set an array element or a subfield to DEFAULT", value.Position) : BindExpression(value, frame);
 
     private void AddWholeOrPart(List<BoundAssignment> result, TableDef table, Identifier name, Expr value, Scope scope)
     {
@@ -87,7 +87,7 @@ public sealed partial class Binder
         BoundAssignment? earlier = result.Find(each => each.Ordinal == ordinal && each.Value is BoundCall { Function.Name: PartAssignment });
         result.RemoveAll(each => ReferenceEquals(each, earlier));
         BoundExpression whole = earlier?.Value ?? new BoundColumn(scope.Written!, ordinal, table.Columns[ordinal].Type);
-        AddAssignment(result, table, name, column => AssignPart(column, whole, name.Part!, value, new ExpressionFrame(scope, "UPDATE")));
+        AddAssignment(result, table, name, column => AssignPath(column, whole, name.Part!, value, new ExpressionFrame(scope, "UPDATE")));
     }
 
     /// <summary>The value of a column after a part of it was assigned to.</summary>

@@ -91,6 +91,25 @@ public sealed partial class Binder
         return new BoundCall(target.Naming, [row with { Fields = fields }], target.Type);
     }
 
+    /// <summary>Picodata takes <c>SET t.a = 1</c> for the column a. It is a field of t only where t is a column, and not merely the table's name.</summary>
+    private static IReadOnlyList<Assignment> WithoutQualifiers(IReadOnlyList<Assignment> set, BoundRange table)
+    {
+        return set.Any(IsQualified) ? [.. set.Select(one => IsQualified(one) ? one with { Columns = [Unqualified(one.Columns[0])] } : one)] : set;
+
+        bool IsQualified(Assignment assignment) => assignment is { IsMultiple: false, Columns: [{ Part: { } part } name] } && StepsOf(part)[0] is FieldExpr
+            && !table.Columns.Any(column => column.Name == name.Name && (column.Name != table.Alias || column.Type.Kind == DatumKind.Record));
+
+        static Identifier Unqualified(Identifier name) => StepsOf(name.Part!) is [FieldExpr first, .. var rest]
+            ? new Identifier(first.Name, name.Position) { Part = rest.Length == 0 ? null : Behind(name.Part!, first) }
+            : name;
+
+        static Expr Behind(Expr part, FieldExpr first) => part switch
+        {
+            FieldExpr field => ReferenceEquals(field, first) ? new ColumnExpr([first.Name]) : field with { Operand = Behind(field.Operand, first) },
+            _ => (SubscriptExpr)part with { Operand = Behind(((SubscriptExpr)part).Operand, first) },
+        };
+    }
+
     /// <summary>The value of a column after a field, an element or a part of those was assigned to.</summary>
     /// <param name="whole">Its value before; null in a new row.</param>
     private BoundCall AssignPath(ColumnDef column, BoundExpression? whole, Expr part, BoundExpression value, ExpressionFrame frame)

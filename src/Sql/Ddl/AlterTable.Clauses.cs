@@ -99,6 +99,13 @@ internal sealed partial class AlterTable
 
     private void CheckConversion(ColumnDef column, AlterTypeAction change, SqlType type)
     {
+        if (change.Using is null && (type.IsUserDefined || column.Type.IsUserDefined) && Functions.CastTable.Find(column.Type, type, Functions.CastContext.Assignment) is null)
+        {
+            throw new DbException(
+                SqlStates.DatatypeMismatch, $"column \"{column.Name}\" cannot be cast automatically to type {type.DisplayName}",
+                hint: $"You might need to specify \"USING {SystemViews.Deparser.Identifier(column.Name)}::{type.DisplayName}\".");
+        }
+
         if (column.Identity != IdentityKind.None)
         {
             ColumnRules.CheckIdentityType(type);

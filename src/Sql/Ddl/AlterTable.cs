@@ -275,7 +275,7 @@ internal sealed partial class AlterTable
         }
 
         context.PutTable(table, table.Name, [.. table.Columns, column]);
-        if ((column.DefaultText ?? column.GeneratedText) is not null)
+        if ((column.DefaultText ?? column.GeneratedText) is not null || column.Domain is { IsArray: false })
         {
             Reload();
             Fill(column.Ordinal);
@@ -482,7 +482,8 @@ internal sealed partial class AlterTable
     private void ChangeType(AlterTypeAction change)
     {
         int ordinal = Ordinal(change.Column);
-        (SqlType type, int modifier) = ColumnTypes.Of(context, change.Type);
+        (SqlType declared, int modifier) = ColumnTypes.Of(context, change.Type);
+        SqlType type = DomainType.BaseOf(declared);
         ColumnDef old = table.Columns[ordinal];
         if (NarrowIntegers.Wide(type) != NarrowIntegers.Wide(old.Type) || modifier != old.TypeModifier || change.Using is not null)
         {
@@ -499,6 +500,8 @@ internal sealed partial class AlterTable
         {
             ColumnTypes.ChangeWidth(context, table, ordinal, type);
         }
+
+        ChangeDomain(ordinal, declared);
     }
 
     private void ConvertColumn(AlterTypeAction change, int ordinal, SqlType type, int modifier)
@@ -528,7 +531,7 @@ internal sealed partial class AlterTable
             Reload();
         }
 
-        ColumnDef[] columns = [.. Changed(ordinal, column => column with { Type = type, FieldType = ColumnCodec.FormatType(type), TypeModifier = modifier })];
+        ColumnDef[] columns = [.. Changed(ordinal, column => column with { Type = type, Domain = null, FieldType = ColumnCodec.FormatType(type), TypeModifier = modifier })];
         context.PutTable(table, table.Name, columns);
         Array.ForEach(indexes, index => Rebuild(index, columns));
         Reload();

@@ -11,10 +11,15 @@ namespace Picodata.Sql;
 /// <summary>The types that new columns get.</summary>
 internal static class ColumnTypes
 {
-    /// <summary>The type and its modifier, -1 for none. Picodata's rule holds while a member of the cluster knows no other.</summary>
+    /// <summary>The type, which may be a domain, and the modifier of the values, -1 for none. Picodata's rule holds while a member of the cluster knows no other.</summary>
     public static (SqlType Type, int Modifier) Of(DdlContext context, TypeName written)
     {
-        (SqlType declared, int modifier) = TypeNames.Resolve(written);
+        (SqlType declared, int modifier) = TypeDdl.ForDefinition(context, written);
+        if (declared.IsUserDefined)
+        {
+            return (declared, modifier);
+        }
+
         if (written.Name.Name == "citext")
         {
             context.Notice(SqlStates.SuccessfulCompletion, "citext is text here: capital and small letters differ");
@@ -25,8 +30,9 @@ internal static class ColumnTypes
     }
 
     /// <summary>A type as a definition would name it.</summary>
-    public static TypeName Written(SqlType type, int modifier) =>
-        ((CastExpr)SqlParser.ParseExpression($"NULL::{TypeModifier.Format(type.Oid, modifier)}")).Type;
+    public static TypeName Written(SqlType type, int modifier) => UserType.Of(type) is { } defined
+        ? TypeNames.Written(type, defined)
+        : ((CastExpr)SqlParser.ParseExpression($"NULL::{TypeModifier.Format(type.Oid, modifier)}")).Type;
 
     /// <summary>True when the stored values of a column stay as they are under another type; 22001 or 22003 when one does not fit.</summary>
     public static bool KeepsValues(DdlContext context, TableDef table, int ordinal, SqlType type, int modifier)

@@ -9,6 +9,11 @@ internal static class CommentDdl
     public static void Run(DdlContext context, CommentStatement statement)
     {
         context.LockCatalog();
+        if (TypeDdl.TryComment(context, statement))
+        {
+            return;
+        }
+
         switch (statement.Kind)
         {
             case "table":

@@ -174,6 +174,7 @@ internal sealed partial class DdlContext
     /// <summary>42P07 when the name is taken by a relation or an index.</summary>
     public void CheckFree(string name)
     {
+        TypeDdl.CheckRelationName(Catalog, CatalogOids.Public, name);
         if (IsTaken(name))
         {
             throw new DbException(SqlStates.DuplicateTable, $"relation \"{name}\" already exists");
@@ -196,9 +197,12 @@ internal sealed partial class DdlContext
     }
 
     /// <summary>The role that OWNER TO names: the present owner gives, to a role that he has himself, so that nobody gets an owner's rights who could not have made the object; 42501, 42704.</summary>
-    public uint NewOwner(OwnerAction action, Relation relation)
+    public uint NewOwner(OwnerAction action, Relation relation) => NewOwner(action, AccessObject.Of(relation));
+
+    /// <inheritdoc cref="NewOwner(OwnerAction, Relation)"/>
+    public uint NewOwner(OwnerAction action, AccessObject target)
     {
-        Gate.Require(AccessCommand.ChangeOwner, relation);
+        Gate.Require(AccessCommand.ChangeOwner, target);
         UserEntry owner = action.Owner is "current_user" or "session_user" or "current_role" ? User : State.Users.Get(action.Owner, action.Position);
         return User.Id == UserCatalog.Admin || State.Users.IsMember(User.Id, owner.Id) ? owner.Id
             : throw new DbException(SqlStates.InsufficientPrivilege, $"must be member of role \"{owner.Name}\"", position: action.Position);

@@ -119,7 +119,7 @@ internal static class DropDdl
     public static IEnumerable<SequenceDef> OwnedBy(DdlContext context, TableDef table) =>
         context.Catalog.Relations.OfType<SequenceDef>().Where(sequence => sequence.OwnerTableOid == table.Oid).ToArray();
 
-    private static void DropView(DdlContext context, ViewDef view, bool isCascade)
+    public static void DropView(DdlContext context, ViewDef view, bool isCascade)
     {
         DropDependents(context, view, isCascade, "view");
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(view.Name)));

@@ -91,7 +91,7 @@ internal static class TableLike
             constraints.Add(new IdentityConstraint(column.Identity == IdentityKind.Always, options));
         }
 
-        TypeName type = column.FieldType == FieldType.Unsigned ? new TypeName(new ObjectName(["unsigned"]), [], 0) : ColumnTypes.Written(column.Type, column.TypeModifier);
+        TypeName type = column.FieldType == FieldType.Unsigned ? new TypeName(new ObjectName(["unsigned"]), [], 0) : ColumnTypes.Written(column.DeclaredType, column.TypeModifier);
         return new ColumnDefinition(column.Name, type, constraints) { Position = like.Position };
     }
 

@@ -29,6 +29,11 @@ public sealed partial class SqlParser
             return ParseAlterSequence(position);
         }
 
+        if (IsWord("type") || IsWord("domain"))
+        {
+            return ParseAlterUserType(position);
+        }
+
         if (AcceptWord("system"))
         {
             return ParseAlterSystem(position);
@@ -53,7 +58,7 @@ public sealed partial class SqlParser
             return new RenameProcedureStatement(name, types, Name()) { Position = position };
         }
 
-        foreach (string kind in (ReadOnlySpan<string>)["database", "schema", "function", "type", "domain", "extension", "default", "plugin", "publication", "subscription", "materialized", "trigger", "collation", "tablespace", "language", "aggregate", "operator", "foreign", "server", "statistics", "event", "large"])
+        foreach (string kind in (ReadOnlySpan<string>)["database", "schema", "function", "extension", "default", "plugin", "publication", "subscription", "materialized", "trigger", "collation", "tablespace", "language", "aggregate", "operator", "foreign", "server", "statistics", "event", "large"])
         {
             if (IsWord(kind))
             {

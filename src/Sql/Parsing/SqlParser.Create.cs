@@ -74,7 +74,7 @@ public sealed partial class SqlParser
             return database;
         }
 
-        return ParseCreateOther();
+        return ParseCreateOther(position);
     }
 
     private bool AcceptTemporary()
@@ -87,14 +87,19 @@ public sealed partial class SqlParser
         return AcceptWord("temporary") || AcceptWord("temp");
     }
 
-    private Statement ParseCreateOther()
+    private Statement ParseCreateOther(int position)
     {
+        if (IsWord("type") || IsWord("domain"))
+        {
+            return ParseCreateType(position);
+        }
+
         if (IsWord("extension"))
         {
             return ParseCreateExtension();
         }
 
-        foreach (string kind in (ReadOnlySpan<string>)["type", "domain", "function", "trigger", "rule", "cast", "operator", "aggregate", "collation", "tablespace", "server", "publication", "subscription", "plugin", "language", "statistics", "event", "foreign", "text", "access", "conversion", "constraint"])
+        foreach (string kind in (ReadOnlySpan<string>)[ "function", "trigger", "rule", "cast", "operator", "aggregate", "collation", "tablespace", "server", "publication", "subscription", "plugin", "language", "statistics", "event", "foreign", "text", "access", "conversion", "constraint"])
         {
             if (IsWord(kind))
             {

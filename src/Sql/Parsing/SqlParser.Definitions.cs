@@ -9,9 +9,9 @@ public sealed partial class SqlParser
 
     private static readonly string[] AbsentKinds =
     [
-        "access method", "aggregate", "cast", "collation", "conversion", "domain", "event trigger", "extension", "foreign data wrapper", "foreign table",
+        "access method", "aggregate", "cast", "collation", "conversion", "event trigger", "extension", "foreign data wrapper", "foreign table",
         "function", "language", "materialized view", "operator", "operator class", "operator family", "publication", "rule", "server", "statistics",
-        "subscription", "tablespace", "text search configuration", "text search dictionary", "text search parser", "text search template", "trigger", "type",
+        "subscription", "tablespace", "text search configuration", "text search dictionary", "text search parser", "text search template", "trigger",
     ];
 
     private LikeClause ParseLikeClause(int at)

@@ -116,13 +116,7 @@ public sealed partial class SqlParser
                 continue;
             }
 
-            Identifier column = NameWithPosition();
-            if (Accept(TokenKind.Dot))
-            {
-                column = new Identifier(Label(), position);
-            }
-
-            column = WithPart(column);
+            Identifier column = WithPart(NameWithPosition());
             Expect(TokenKind.Equal);
             set.Add(new Assignment([column], ParseExpr(), false) { Position = position });
         }
@@ -145,10 +139,11 @@ public sealed partial class SqlParser
 
     private Identifier WithPart(Identifier column)
     {
-        while (Kind == TokenKind.LeftBracket)
+        while (Kind is TokenKind.LeftBracket or TokenKind.Dot)
         {
             Grow();
-            column = column with { Part = ParseSubscript((Expr?)column.Part ?? new ColumnExpr([column.Name])) };
+            Expr whole = column.Part ?? new ColumnExpr([column.Name]);
+            column = column with { Part = Accept(TokenKind.Dot) ? new FieldExpr(whole, Label()) { Position = column.Position } : ParseSubscript(whole) };
         }
 
         return column;

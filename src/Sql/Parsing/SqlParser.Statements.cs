@@ -454,6 +454,11 @@ public sealed partial class SqlParser
 
         if (Accept(Keyword.On))
         {
+            if (IsWord("domain") && Peek(1).Keyword != Keyword.Is && Peek(1).Kind != TokenKind.Dot)
+            {
+                kind = $"{TakeWord()} {kind}";
+            }
+
             name = new ObjectName([.. ParseAnyName().Parts, name.Name]) { Position = name.Position };
         }
 

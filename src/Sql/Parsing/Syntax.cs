@@ -35,8 +35,8 @@ public sealed record TypeName(ObjectName Name, IReadOnlyList<int> Modifiers, int
 /// <summary>A name that keeps where it stood: a column in a list, an alias.</summary>
 public readonly record struct Identifier(string Name, int Position)
 {
-    /// <summary>For a column that INSERT or UPDATE writes a part of: that part, as in <c>SET a[2] = 1</c>.</summary>
-    public SubscriptExpr? Part { get; init; }
+    /// <summary>For a column that INSERT or UPDATE writes a part of: that part, as in <c>SET a[2] = 1</c> or <c>SET a.f = 1</c>.</summary>
+    public Expr? Part { get; init; }
 
     public override string ToString() => Name;
 }

@@ -109,6 +109,11 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
     {
         const uint relations = 1259;
         Relation? relation = classOid == relations ? Catalog.Catalog.FindRelation(objectOid) : null;
+        if (relation is null && UserTypeRows.Comment(Catalog.Catalog, classOid, objectOid, column) is { } ofType)
+        {
+            return ofType;
+        }
+
         if (relation is not TableDef table)
         {
             return column != 0 ? null

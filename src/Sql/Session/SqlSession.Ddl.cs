@@ -102,6 +102,9 @@ public sealed partial class SqlSession
         CreateTableStatement { AsQuery: null } create => RunDdlAsync(statement, context => CreateTable(context, create)),
         DropStatement { Kind: ObjectKind.User or ObjectKind.Role } => RunUsersAsync(statement),
         DropStatement { Kind: ObjectKind.Schema } drop => new ValueTask<string>(DropSchema(drop)),
+        DropStatement { Kind: ObjectKind.Type or ObjectKind.Domain } drop => RunDdlAsync(statement, context => TypeDdl.Drop(context, drop)),
+        CreateTypeStatement type => RunDdlAsync(statement, context => TypeDdl.Create(context, type)),
+        AlterTypeStatement type => RunDdlAsync(statement, context => TypeDdl.Alter(context, type)),
         DropStatement drop => RunDdlAsync(statement, context => DropDdl.Run(context, drop)),
         AlterTableStatement alter => RunDdlAsync(statement, context => AlterTable.Run(context, alter)),
         CreatePolicyStatement policy => RunDdlAsync(statement, context => Done("CREATE POLICY", () => PolicyDdl.Create(context, policy))),
@@ -264,6 +267,7 @@ public sealed partial class SqlSession
         var lines = new List<string>();
         Add("tables", context.Catalog.Relations.Where(relation => relation.Owner == id && relation is TableDef or ViewDef).Select(relation => relation.Name));
         Add("sequences", context.Catalog.Relations.OfType<SequenceDef>().Where(sequence => sequence.Owner == id && sequence.OwnerTableOid == 0).Select(sequence => sequence.Name));
+        Add("types", context.Catalog.Types.All.Where(type => type.Row.Owner == id).Select(type => type.DisplayName));
         Add("policies", context.Catalog.Relations.OfType<TableDef>().SelectMany(table => table.RowSecurity.Policies.Where(policy => policy.Roles.Contains(id)).Select(policy => $"{policy.Name} on {table.Name}")));
         Add("procedures", context.Catalog.Routines.Where(routine => routine.Owner == id).Select(routine => routine.Name));
         Add("users", context.State.Users.Users.Where(other => other.Owner == id && !other.IsRole && other.Id != id).Select(other => other.Name));

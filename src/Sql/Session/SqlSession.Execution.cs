@@ -69,7 +69,7 @@ public sealed partial class SqlSession
         var planner = new Planner(RowsOf, engine.Options.Shards is null ? null : IsSpread) { Statistics = engine.StatisticsOf };
         PlanNode root = engine.Options.Shards is null
             ? planner.Plan(bound)
-            : new PushDown(catalog.Catalog, IsSpread, RowsOf, transaction.HasOlderMembers).Rewrite(planner.Plan(bound), bound);
+            : new PushDown(catalog.Catalog, IsSpread, RowsOf, transaction.HasOlderMembers) { KnowTypes = catalog.Catalog.Types.IsSameAs(engine.State.Catalog.Types) }.Rewrite(planner.Plan(bound), bound);
         return new CachedPlan
         {
             Bound = bound,

@@ -73,12 +73,12 @@ public sealed partial class SqlSession
         }
     }
 
-    private static SqlType?[] Declared(IReadOnlyList<uint> oids, Statement statement)
+    private SqlType?[] Declared(IReadOnlyList<uint> oids, Statement statement)
     {
         var types = new SqlType?[Math.Max(oids.Count, 0)];
         for (int i = 0; i < types.Length; i++)
         {
-            types[i] = oids[i] is 0 or 705 ? null : SqlType.ByOid(oids[i])
+            types[i] = oids[i] is 0 or 705 ? null : SqlType.ByOid(oids[i]) ?? Catalog.Catalog.FindType(oids[i])
                 ?? throw new DbException(SqlStates.UndefinedObject, $"type with OID {oids[i].ToString(CultureInfo.InvariantCulture)} does not exist", position: statement.Position);
         }
 
@@ -100,7 +100,7 @@ public sealed partial class SqlSession
             CachedPlan plan = PlanOf(planned);
             prepared.ParameterTypes = plan.ParameterTypes;
             prepared.Columns = plan.Columns;
-            planned.Declared = [.. plan.ParameterTypes];
+            planned.Declared = [.. plan.ParameterTypes.Select((type, i) => planned.Declared.ElementAtOrDefault(i) is { IsUserDefined: true } declared ? declared : type)];
             return;
         }
 
@@ -193,7 +193,7 @@ public sealed partial class SqlSession
 
         for (int i = 0; i < left.Count; i++)
         {
-            if (left[i].Name != right[i].Name || left[i].Type != right[i].Type)
+            if (left[i].Name != right[i].Name || left[i].Type.Oid != right[i].Type.Oid)
             {
                 return false;
             }

@@ -19,7 +19,7 @@ public sealed partial class SqlSession
             throw new DbException(SqlStates.DuplicatePreparedStatement, $"prepared statement \"{prepare.Name}\" already exists");
         }
 
-        SqlType?[] types = [.. prepare.Types.Select(type => Sql.TypeNames.Resolve(type).Type)];
+        SqlType?[] types = [.. prepare.Types.Select(type => Sql.TypeNames.Declared(type, Catalog.Catalog).Type)];
         var prepared = new PreparedStatement(prepare.Name, work.LastQuery, new PlannedStatement(prepare.Target, types, null))
         {
             IsFromSql = true,
@@ -28,6 +28,20 @@ public sealed partial class SqlSession
         Analyze(prepared);
         CheckStatementCount();
         statements.Put(prepared);
+    }
+
+    /// <summary>Values of parameters are read by the types as they are now: an enum may have got a label.</summary>
+    private PreparedStatement WithCurrentTypes(PreparedStatement prepared)
+    {
+        for (int i = 0; i < prepared.ParameterTypes.Count; i++)
+        {
+            if (prepared.ParameterTypes[i] is { IsUserDefined: true } old && Catalog.Catalog.FindType(old.Oid) is { } current && current != old)
+            {
+                prepared.ParameterTypes = [.. prepared.ParameterTypes.Select(type => type == old ? current : type)];
+            }
+        }
+
+        return prepared;
     }
 
     private string Deallocate(DeallocateStatement deallocate)
@@ -47,7 +61,7 @@ public sealed partial class SqlSession
     {
         PreparedStatement prepared = FindStatement(execute.Name);
         await FixMomentAsync().ConfigureAwait(false);
-        Revalidate(prepared, []);
+        Revalidate(WithCurrentTypes(prepared), []);
         prepared.Runs++;
         Datum[] arguments = Arguments(execute.Arguments, prepared.ParameterTypes, $"prepared statement \"{execute.Name}\"");
         return await CollectAsync(prepared.Planned, arguments).ConfigureAwait(false);

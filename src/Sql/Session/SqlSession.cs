@@ -163,7 +163,7 @@ public sealed partial class SqlSession : ISqlSession
     private CatalogState Catalog => transaction.Catalog;
 
     /// <inheritdoc/>
-    public IPreparedStatement GetStatement(string name) => FindStatement(name);
+    public IPreparedStatement GetStatement(string name) => WithCurrentTypes(FindStatement(name));
 
     /// <inheritdoc/>
     public IPortal GetPortal(string name) => FindPortal(name);

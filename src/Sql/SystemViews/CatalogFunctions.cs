@@ -31,11 +31,16 @@ internal static class CatalogFunctions
             CatalogSnapshot catalog = context.System().Catalog;
             return catalog.FindRelation(oid) is Relation relation
                 ? Datum.Bool(relation.Schema != "information_schema")
-                : Datum.Bool(catalog.FindIndex(oid) is not null);
+                : Datum.Bool(catalog.FindIndex(oid) is not null || (UserTypeRows.OfClass(catalog, oid) is { } composite && catalog.IsVisible(composite)));
+        });
+        Add("pg_type_is_visible", SqlType.Bool, [O], (arguments, context) =>
+        {
+            CatalogSnapshot catalog = context.System().Catalog;
+            return Datum.Bool(catalog.FindType(arguments.Oid(0)) is not { } type || UserType.Of(type) is not { } defined || catalog.IsVisible(defined));
         });
         string[] others =
         [
-            "pg_type_is_visible", "pg_function_is_visible", "pg_operator_is_visible", "pg_opclass_is_visible", "pg_opfamily_is_visible",
+            "pg_function_is_visible", "pg_operator_is_visible", "pg_opclass_is_visible", "pg_opfamily_is_visible",
             "pg_collation_is_visible", "pg_conversion_is_visible", "pg_statistics_obj_is_visible", "pg_ts_config_is_visible",
             "pg_ts_dict_is_visible", "pg_ts_parser_is_visible", "pg_ts_template_is_visible",
         ];

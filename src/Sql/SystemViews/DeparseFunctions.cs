@@ -14,11 +14,11 @@ internal static class DeparseFunctions
 
     public static void Register()
     {
-        Add("format_type", T, [O, I], (arguments, _) => arguments[0].IsNull
+        Add("format_type", T, [O, I], (arguments, context) => arguments[0].IsNull
             ? Datum.Null
-            : Datum.Text(TypeModifier.Format(arguments.Oid(0), arguments[1].IsNull ? null : (int)arguments[1].AsInt)), Volatility.Stable, strict: false);
+            : Datum.Text(TypeModifier.Format(context.System().Catalog, arguments.Oid(0), arguments[1].IsNull ? null : (int)arguments[1].AsInt)), Volatility.Stable, strict: false);
         AddOverloads("pg_get_expr", T, [[SqlType.PgNodeTree, O], [SqlType.PgNodeTree, O, B], [T, O], [T, O, B]], (arguments, _) => Datum.Text(arguments[0].AsText));
-        AddOverloads("pg_get_constraintdef", T, [[O], [O, B]], (arguments, context) => TextOrNull(Constraint(context.System().Catalog, arguments.Oid(0))));
+        AddOverloads("pg_get_constraintdef", T, [[O], [O, B]], (arguments, context) => TextOrNull(Constraint(context.System().Catalog, arguments.Oid(0)) ?? UserTypeRows.ConstraintText(context.System().Catalog, arguments.Oid(0))));
         AddOverloads("pg_get_indexdef", T, [[O], [O, I, B]], (arguments, context) =>
             TextOrNull(Index(context.System().Catalog, arguments.Oid(0), arguments.Length > 1 ? (int)arguments[1].AsInt : 0)));
         AddOverloads("pg_get_viewdef", T, [[O], [O, B], [O, I]], (arguments, context) => TextOrNull(View(context.System().Catalog.FindRelation(arguments.Oid(0)))));

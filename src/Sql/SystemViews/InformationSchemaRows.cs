@@ -69,10 +69,6 @@ internal static class InformationSchemaRows
             .Set("ordinal_position", number)
             .Set("column_default", relation is TableDef && column.GeneratedText is null ? SystemScan.DefaultOf(column) : null)
             .Yes("is_nullable", column.IsNullable)
-            .Set("data_type", DataType(column.Type))
-            .Set("udt_catalog", scan.Database)
-            .Set("udt_schema", "pg_catalog")
-            .Set("udt_name", column.Type.Name)
             .Set("dtd_identifier", number.ToString())
             .Yes("is_self_referencing", false)
             .Yes("is_identity", column.Identity != IdentityKind.None)
@@ -80,6 +76,7 @@ internal static class InformationSchemaRows
             .Set("is_generated", column.GeneratedText is null ? "NEVER" : "ALWAYS")
             .Set("generation_expression", column.GeneratedText)
             .Yes("is_updatable", isWritable);
+        UserTypeInformation.SetType(scan, row, column);
         SetSizes(row, column);
         if (column.Identity != IdentityKind.None)
         {
@@ -89,7 +86,7 @@ internal static class InformationSchemaRows
         return row.Done();
     }
 
-    private static void SetSizes(RowBuilder row, ColumnDef column)
+    public static void SetSizes(RowBuilder row, ColumnDef column)
     {
         if (TypeModifier.Length(column.Type, column.TypeModifier) is int length)
         {
@@ -143,7 +140,7 @@ internal static class InformationSchemaRows
     }
 
     /// <summary>data_type: arrays are all ARRAY.</summary>
-    public static string DataType(SqlType type) => type.IsArray && type.Name[0] == '_' ? "ARRAY" : type.DisplayName;
+    public static string DataType(SqlType type) => type.IsArray && type.Name[0] == '_' ? "ARRAY" : type.IsUserDefined ? "USER-DEFINED" : type.DisplayName;
 
     private static IEnumerable<Datum[]> Views(SystemScan scan)
     {

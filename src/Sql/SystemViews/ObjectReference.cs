@@ -94,7 +94,7 @@ internal static partial class ObjectReference
 
     private static uint? FindType(string text, IObjectNames? names)
     {
-        if (!text.Contains('(') && Types.TypeNames.Find(text) is { } plain)
+        if (!text.Contains('(') && (!text.Contains('"') || !text.Any(char.IsUpper)) && Types.TypeNames.Find(text) is { } plain)
         {
             return plain.Oid;
         }
@@ -102,7 +102,7 @@ internal static partial class ObjectReference
         TypeName parsed = SqlParser.ParseTypeName(text);
         try
         {
-            return Sql.TypeNames.Resolve(parsed).Type.Oid;
+            return (names is ISystemAccess session ? Sql.TypeNames.Declared(parsed, session.Catalog) : Sql.TypeNames.Resolve(parsed)).Type.Oid;
         }
         catch (DbException unknown) when (unknown.SqlState is SqlStates.UndefinedObject or SqlStates.FeatureNotSupported or SqlStates.InvalidSchemaName)
         {
@@ -112,6 +112,7 @@ internal static partial class ObjectReference
     }
 
     private static string? TypeName(uint oid, IObjectNames? names) => SqlType.ByOid(oid)?.DisplayName
+        ?? (names is ISystemAccess { Catalog: var catalog } && catalog.FindType(oid) is { } type ? catalog.Written(type) : null)
         ?? Listed(SqlType.RegType, names).Where(entry => entry.Oid == oid).Select(entry => Deparser.Identifier(entry.Name)).FirstOrDefault();
 
     private static IEnumerable<Signature> Signatures(SqlType type, Func<uint, string, bool> isMeant, IObjectNames? names)

@@ -300,6 +300,12 @@ internal static class PgTypeShapes
         2503 anyarray_send 17 2277
         2777 anynonarray_in 2776 2275
         2778 anynonarray_out 2275 2776
+        2597 domain_in 2276 2275 26 23
+        2598 domain_recv 2276 2281 26 23
+        3506 enum_in 3500 2275 26
+        3507 enum_out 2275 3500
+        3532 enum_recv 3500 2281 26
+        3533 enum_send 17 3500
         2902 varbittypmodin 23 1263
         2903 intervaltypmodin 23 1263
         2904 intervaltypmodout 2275 23

@@ -124,18 +124,18 @@ internal static class RelationRows
         }
     }
 
-    private static Datum[] Attribute(SystemScan scan, uint relation, ColumnDef column, int number, bool canHaveDefault)
+    public static Datum[] Attribute(SystemScan scan, uint relation, ColumnDef column, int number, bool canHaveDefault)
     {
         (bool byValue, string align, string storage) = TypeRows.Physical(column.Type);
         return scan.Row()
             .Set("attrelid", relation)
             .Set("attname", column.Name)
-            .Set("atttypid", column.Type.Oid)
+            .Set("atttypid", column.DeclaredType.Oid)
             .Set("attstattarget", -1)
             .Set("attlen", column.Type.Length)
             .Set("attnum", number)
             .Set("attcacheoff", -1)
-            .Set("atttypmod", column.TypeModifier)
+            .Set("atttypmod", column.Domain is null ? column.TypeModifier : -1)
             .Set("attndims", column.Type.IsArray ? 1 : 0)
             .Set("attbyval", byValue)
             .Set("attalign", align)

@@ -17,6 +17,7 @@ public static class SystemCatalog
         RecoveryRows.Register();
         InstanceFunctions.Register();
         TableScript.Register();
+        TypeScript.Register();
         PolicyRows.Register();
         AccessLists.Register();
         DumpFunctions.Register();
@@ -43,6 +44,7 @@ public static class SystemCatalog
         PolicyRows.AddTo(rows);
         InformationSchemaRows.AddTo(rows);
         InformationSchemaConstraints.AddTo(rows);
+        UserTypeRows.AddTo(rows);
         var relations = new List<VirtualTableDef>();
         Add("pg_catalog", PgCatalogShapes.Text, "", rows, relations);
         Add("pg_catalog", RecoveryRows.Shape, "", rows, relations);

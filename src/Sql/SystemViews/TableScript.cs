@@ -90,7 +90,7 @@ internal sealed class TableScript
 
     private string Column(ColumnDef column)
     {
-        string type = column.FieldType == Storage.FieldType.Unsigned ? "unsigned" : TypeModifier.Format(column.Type.Oid, column.TypeModifier);
+        string type = column.FieldType == Storage.FieldType.Unsigned ? "unsigned" : TypeModifier.Format(session.Catalog.OfTexts, column.DeclaredType.Oid, column.TypeModifier);
         string value = column.Identity != IdentityKind.None
             ? $" GENERATED {(column.Identity == IdentityKind.Always ? "ALWAYS" : "BY DEFAULT")} AS IDENTITY{(sequences.TryGetValue(column, out SequenceDef? identity) ? $" ({Options(identity).TrimStart()})" : "")}"
             : sequences.TryGetValue(column, out SequenceDef? serial) && column.DefaultText == SequenceDdl.NextValueText(serial.Name) ? $" DEFAULT {SequenceDdl.NextValueText(SequenceOf(column))}"

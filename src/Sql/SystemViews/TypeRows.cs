@@ -36,7 +36,10 @@ internal static class TypeRows
 
     /// <summary>attbyval, attalign and attstorage of columns of a type.</summary>
     public static (bool ByValue, string Align, string Storage) Physical(SqlType type) =>
-        BuiltIn.TryGetValue(type.Oid, out string[]? fields) ? (fields[3] == "t", fields[16], fields[17]) : (false, "i", "x");
+        type.IsUserDefined ? UserTypeRows.Physical(type) : BuiltIn.TryGetValue(type.Oid, out string[]? fields) ? (fields[3] == "t", fields[16], fields[17]) : (false, "i", "x");
+
+    /// <summary>typoutput and typsend of a built-in type.</summary>
+    public static (long Output, long Send) OutputFunctions(SqlType type) => (long.Parse(BuiltIn[type.Oid][10]), long.Parse(BuiltIn[type.Oid][12]));
 
     private static IEnumerable<Datum[]> Types(SystemScan scan)
     {

@@ -14,7 +14,7 @@ internal enum AccessCommand
 }
 
 /// <summary>What it is done to. The words are those of <c>_pico_privilege</c>, but for views and sequences, which count as tables there.</summary>
-internal enum AccessClass { Table, View, Sequence, Routine, User, Role, Universe }
+internal enum AccessClass { Table, View, Sequence, Routine, Type, User, Role, Universe }
 
 /// <summary>What it takes.</summary>
 internal enum AccessRight
@@ -113,6 +113,13 @@ internal static class AccessRules
         new(AccessCommand.ChangePolicies, AccessClass.Table, AccessRight.Own),
         new(AccessCommand.Reference, AccessClass.Table, AccessRight.Refer),
 
+        // who may make tables may make types; everybody may use them
+        new(AccessCommand.Create, AccessClass.Type, AccessRight.Create),
+        new(AccessCommand.Alter, AccessClass.Type, AccessRight.Own),
+        new(AccessCommand.ChangeOwner, AccessClass.Type, AccessRight.Own),
+        new(AccessCommand.Comment, AccessClass.Type, AccessRight.Own),
+        new(AccessCommand.Drop, AccessClass.Type, AccessRight.Own),
+
         new(AccessCommand.Call, AccessClass.Routine, AccessRight.Execute),
         new(AccessCommand.Grant, AccessClass.Table, AccessRight.Own),
         new(AccessCommand.Grant, AccessClass.View, AccessRight.Own),
@@ -153,6 +160,8 @@ internal static class AccessRules
         [typeof(CreateProcedureStatement)] = [AccessCommand.Create, AccessCommand.Replace],
         [typeof(CreateUserStatement)] = [AccessCommand.Create, AccessCommand.Grant],
         [typeof(AlterTableStatement)] = [AccessCommand.Alter, AccessCommand.Reference, AccessCommand.Rename, AccessCommand.ChangeOwner, AccessCommand.RenameIndex, AccessCommand.ChangePolicies, AccessCommand.Replace],
+        [typeof(CreateTypeStatement)] = [AccessCommand.Create],
+        [typeof(AlterTypeStatement)] = [AccessCommand.Alter, AccessCommand.ChangeOwner],
         [typeof(CreatePolicyStatement)] = [AccessCommand.ChangePolicies],
         [typeof(AlterPolicyStatement)] = [AccessCommand.ChangePolicies],
         [typeof(DropPolicyStatement)] = [AccessCommand.ChangePolicies],

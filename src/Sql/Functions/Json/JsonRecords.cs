@@ -46,6 +46,12 @@ internal sealed class JsonRecords(string function, IReadOnlyList<RangeColumn> co
             return Datum.Array(ReadArray(node, type.Element!, column));
         }
 
+        if (type.Definition is CompositeType composite && node.Kind != JsonKind.String)
+        {
+            RangeColumn[] fields = [.. composite.Fields.Select(field => new RangeColumn(field.Name, field.Type, field.TypeModifier))];
+            return composite.Make(new JsonRecords(function, fields, json, context).Row(node, Datum.Null));
+        }
+
         bool keepsQuotes = node.Kind == JsonKind.String && (type == SqlType.Json || type == SqlType.Jsonb);
         string text = keepsQuotes ? JsonText.Quote(node.Text) : JsonOperators.AsText(json, node, IsBinary).AsText;
         return CastTable.ApplyModifier(type, column.TypeModifier, TypeCodec.For(type).ParseText(text, column.TypeModifier, context), isExplicit: false);

@@ -17,6 +17,9 @@ internal sealed class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSprea
     /// <summary>Joins that are to be made at home, because places could not make them: only what is below them is looked at.</summary>
     private readonly HashSet<PlanNode> atHome = new(ReferenceEqualityComparer.Instance);
 
+    /// <summary>False while the transaction has types that the places have not: they then give tuples as they are stored.</summary>
+    public bool KnowTypes { get; init; } = true;
+
     /// <summary>The whole plan of a statement. A join whose order nobody asks for is not put in order by the places: that could need more memory than they have.</summary>
     public PlanNode Rewrite(PlanNode root, BoundStatement bound) => Rewrite(root, isOrdered: !IsJoin(root) || bound is not BoundQuery query || AsksForOrder(query));
 
@@ -64,6 +67,7 @@ internal sealed class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSprea
 
     private FragmentQuery? Query(PlanNode node) => node switch
     {
+        _ when !KnowTypes => null,
         FullScanNode or IndexScanNode => node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId) ? FragmentQuery.OfScan(scan, catalog, hasOlderMembers) : null,
         _ => IsJoin(node) && !atHome.Contains(JoinOf(node)) ? FragmentQuery.OfJoin(node, catalog, hasOlderMembers, isSpread, estimateRows) : null,
     };

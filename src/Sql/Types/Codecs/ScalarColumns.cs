@@ -420,6 +420,9 @@ internal sealed class ArrayColumn(SqlType type, ColumnCodec element) : ColumnCod
             : new DatumArray(element.Type, [.. elements], [.. lengths], bounds ?? [.. lengths.Select(_ => UsualBound)]));
     }
 
+    /// <summary>A composite value is a map too, but its keys are numbers.</summary>
+    private static bool AreBounds(MsgPackReader ahead) => ahead.PeekKind() == MsgPackKind.Map && ahead.ReadMapHead() > 0 && ahead.PeekKind() == MsgPackKind.String;
+
     private int UsualBound => Type == SqlType.Int2Vector || Type == SqlType.OidVector ? 0 : 1;
 
     /// <summary>True when the value is stored with its lower bounds, which version 0.1.0 cannot read.</summary>
@@ -460,7 +463,7 @@ internal sealed class ArrayColumn(SqlType type, ColumnCodec element) : ColumnCod
             {
                 ReadDimension(ref reader, depth + 1, elements, lengths);
             }
-            else if (depth == 0 && i == count - 1 && reader.PeekKind() == MsgPackKind.Map)
+            else if (depth == 0 && i == count - 1 && AreBounds(reader))
             {
                 lengths[0]--;
                 return ReadBounds(ref reader, lengths.Count);

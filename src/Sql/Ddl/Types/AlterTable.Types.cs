@@ -1,0 +1,34 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+// What types of users mean for the columns of a table.
+internal sealed partial class AlterTable
+{
+    /// <summary>Drops a column whose type goes, and what depends on it. It takes no right on the table.</summary>
+    public static void DropColumn(DdlContext context, TableDef table, string column)
+    {
+        context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+        new AlterTable(context, new ObjectName([table.Schema, table.Name]), table).Run([new DropColumnAction(column, false, true)]);
+    }
+
+    /// <summary>Declares a column with a domain, or without one, when its values have their new type; 23502 or 23514 when one is not of the domain.</summary>
+    private void ChangeDomain(int ordinal, SqlType declared)
+    {
+        Reload();
+        ColumnDef column = table.Columns[ordinal];
+        if (DomainType.IsIn(declared))
+        {
+            context.ReadRows(table);
+            DomainDdl.CheckValues(context, table, column.Name, declared);
+        }
+
+        if (column.Domain is not null || UserType.Of(declared) is DomainType)
+        {
+            context.PutTable(table, table.Name, Changed(ordinal, old => UserType.Of(declared) is DomainType ? old.WithDeclaredType(declared) : old with { Domain = null }));
+        }
+    }
+}
