@@ -8,6 +8,9 @@ namespace Picodata.Sql;
 // Names with schemas. Texts that are kept in the catalog mean the same under every search path.
 public sealed partial class Binder
 {
+    /// <summary>Oid of the table that CREATE TABLE AS is filling: it hides no other from the query.</summary>
+    private uint newTable;
+
     /// <summary>Until the result is disposed, names are those of <see cref="CatalogSnapshot.OfTexts"/>.</summary>
     private KeptText InKeptText()
     {
@@ -31,7 +34,9 @@ public sealed partial class Binder
         }
 
         catalog.CheckDatabase(name);
-        return catalog.GetRelation(name.Schema, name.Name, position);
+        Relation relation = catalog.GetRelation(name.Schema, name.Name, position);
+        return relation.Oid != newTable || name.Schema is not null ? relation
+            : catalog.Path.Searched.Select(schema => catalog.RelationIn(schema.Oid, name.Name)).FirstOrDefault(other => other is not null && other != relation) ?? relation;
     }
 
     /// <summary>The range that a qualifier means; a schema before its name tells tables of one name apart. Null when there is none.</summary>

@@ -58,6 +58,7 @@ public sealed partial class Binder
             Array.Resize(ref parameters, statement.ParameterCount);
         }
 
+        newTable = statement.NewTable;
         BoundStatement bound = BindStatement(statement, null);
         StatementOptions.InferParameters(statement, parameters);
         bound.Ctes = sharedViews.Count == 0 ? bound.Ctes : [.. sharedViews, .. bound.Ctes];

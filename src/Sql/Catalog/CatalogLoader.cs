@@ -20,12 +20,13 @@ internal sealed class CatalogLoader
     private readonly Dictionary<uint, TableExtras> extras = [];
     private readonly Dictionary<uint, (uint Space, int Ordinal)> sequenceOwners = [];
     private readonly Dictionary<uint, uint> sequenceCreators = [];
-    private readonly Dictionary<string, SequenceDef> sequencesByDefault = new(StringComparer.Ordinal);
-    private readonly Dictionary<uint, string> generated = [];
+    private readonly Dictionary<(uint Database, string Schema, string Name), SequenceDef> sequencesByName = [];
+    private readonly Namespaces namespaces = new();
+    private readonly Dictionary<uint, SequenceDef> generated = [];
     private readonly List<Relation> relations = [];
     private readonly Dictionary<uint, uint> owners = [];
     private readonly Dictionary<uint, Distribution> distributions = [];
-    private readonly HashSet<string> indexNames = new(StringComparer.Ordinal);
+    private readonly HashSet<(uint Schema, string Name)> indexNames = [];
     private readonly Dictionary<uint, byte[]> extraRows = [];
     private readonly List<string> widenedKeys = [];
     private readonly HashSet<(uint Space, int Ordinal)> widened = [];
@@ -52,7 +53,7 @@ internal sealed class CatalogLoader
         new CatalogLoader(transaction, tier, tiers, former).Load(version);
 
     /// <summary>First asked for behind the rows of schemas, whose keys come before those of views.</summary>
-    private UserTypes Types => types ??= UserTypes.Load(transaction, new Namespaces(), former?.Catalog.Types ?? UserTypes.None);
+    private UserTypes Types => types ??= UserTypes.Load(transaction, namespaces, former?.Catalog.Types ?? UserTypes.None);
 
     private IReadOnlyDictionary<string, SqlType> TypesByName => Types.ByStoredName;
 
@@ -71,10 +72,10 @@ internal sealed class CatalogLoader
             }
         }
 
-        var catalog = new CatalogSnapshot(version, relations, ReadRoutines()) { Types = Types };
+        var catalog = new CatalogSnapshot(version, relations, ReadRoutines(), namespaces) { Types = Types };
         if (widened.Count > 0)
         {
-            catalog = new CatalogSnapshot(version, relations.ConvertAll(relation => relation is ViewDef view ? WidenedColumns.Follow(view, catalog) : relation), catalog.Routines) { Types = Types };
+            catalog = new CatalogSnapshot(version, relations.ConvertAll(relation => relation is ViewDef view ? WidenedColumns.Follow(view, catalog) : relation), catalog.Routines, namespaces) { Types = Types };
         }
 
         return new CatalogState(catalog, UserCatalog.Load(transaction), SystemConfiguration.Load(transaction, tier), extras, schema.Version) { ExtraRows = extraRows, WidenedKeys = widenedKeys };
@@ -88,22 +89,24 @@ internal sealed class CatalogLoader
     {
         TableExtras extra = extras.GetValueOrDefault(space.Id) ?? TableExtras.None;
         bool isSystem = space.IsSystem;
-        if (hasSameTypes && FormerTable(space, extra) is { } same)
+        (SchemaDef place, string name) = namespaces.Locate(CatalogOids.Table(space.Id), space.Name);
+        if (hasSameTypes && FormerTable(space, extra, place) is { } same)
         {
             return same;
         }
 
         List<ColumnDef> columns = Columns(space);
-        if (generated.TryGetValue(space.Id, out string? sequence) && space.Primary is { } primary && primary.Parts[0].Field < columns.Count)
+        if (generated.TryGetValue(space.Id, out SequenceDef? sequence) && space.Primary is { } primary && primary.Parts[0].Field < columns.Count)
         {
             int key = primary.Parts[0].Field;
-            columns[key] = columns[key] with { DefaultText = columns[key].DefaultText ?? $"nextval('{Quote(sequence).Replace("'", "''")}')" };
+            columns[key] = columns[key] with { DefaultText = columns[key].DefaultText ?? SequenceDdl.NextValueText(sequence.Name, sequence.Schema) };
         }
 
         uint owner = owners.GetValueOrDefault(space.Id, UserCatalog.Admin);
         foreach (ColumnDef column in columns)
         {
-            if (column.DefaultText is { } text && sequencesByDefault.TryGetValue(SequenceDdl.Plain(text), out SequenceDef? source) && (source.Owner == owner || source.IsOwnerUnknown))
+            if (SequenceDdl.SourceOf(column) is { } named && sequencesByName.TryGetValue((place.Database, named.Schema, named.Name), out SequenceDef? source)
+                && (source.Owner == owner || source.IsOwnerUnknown))
             {
                 source.FilledSpaces.Add(space.Id);
             }
@@ -115,12 +118,14 @@ internal sealed class CatalogLoader
         return new TableDef
         {
             Oid = CatalogOids.Table(space.Id),
-            Schema = "public",
-            Name = space.Name,
+            Schema = isSystem ? "public" : place.Name,
+            SchemaOid = place.Oid,
+            Name = name,
+            StoredName = space.Name,
             Columns = columns,
             SpaceId = space.Id,
             Space = space,
-            Indexes = [.. space.Indexes.Select(index => Index(space, index, extra, columns.Count))],
+            Indexes = [.. space.Indexes.Select(index => Index(space, place, index, extra, columns.Count))],
             Checks = extra.Checks,
             ForeignKeys = extra.ForeignKeys,
             ReferringKeys = [.. KeysByParent[space.Id]],
@@ -138,10 +143,10 @@ internal sealed class CatalogLoader
     }
 
     /// <summary>The table of the former catalog when nothing that it was made of has changed. One with defaults is made anew: they name sequences.</summary>
-    private TableDef? FormerTable(SpaceDef space, TableExtras extra)
+    private TableDef? FormerTable(SpaceDef space, TableExtras extra, SchemaDef place)
     {
         if (former?.Catalog.FindTableBySpace(space.Id) is not { } known || !ReferenceEquals(known.Space, space) || !ReferenceEquals(extra, former.ExtrasOf(space.Id))
-            || generated.ContainsKey(space.Id) || known.Owner != owners.GetValueOrDefault(space.Id, UserCatalog.Admin) || !known.ReferringKeys.SequenceEqual(KeysByParent[space.Id]))
+            || (!space.IsSystem && (known.SchemaOid, known.Schema) != (place.Oid, place.Name)) || generated.ContainsKey(space.Id) || known.Owner != owners.GetValueOrDefault(space.Id, UserCatalog.Admin) || !known.ReferringKeys.SequenceEqual(KeysByParent[space.Id]))
         {
             return null;
         }
@@ -150,7 +155,7 @@ internal sealed class CatalogLoader
         TableTier own = tiers.FirstOrDefault(one => one.Name == distribution.Tier) ?? defaultTier;
         bool isSame = distribution.Kind == known.Distribution.Kind && distribution.Tier == known.Distribution.Tier && distribution.Columns.SequenceEqual(known.Distribution.Columns)
             && own.Name == known.Tier && (own.BucketCount > 0 ? own.BucketCount : 3000) == known.BucketCount && (distribution.Tier is null || distribution.Tier == defaultTier.Name) == known.IsInDefaultTier
-            && known.Columns.All(column => column.DefaultText is null && !DomainType.IsIn(column.DeclaredType)) && known.Indexes.All(index => index.Name == index.Storage.Name && !indexNames.Contains(index.Name));
+            && known.Columns.All(column => column.DefaultText is null && !DomainType.IsIn(column.DeclaredType)) && known.Indexes.All(index => index.Name == index.Storage.Name && !indexNames.Contains((place.Oid, index.Name)));
         if (!isSame)
         {
             return null;
@@ -158,7 +163,7 @@ internal sealed class CatalogLoader
 
         foreach (TableIndex index in known.Indexes)
         {
-            indexNames.Add(index.Name);
+            indexNames.Add((place.Oid, index.Name));
         }
 
         return known;
@@ -184,10 +189,10 @@ internal sealed class CatalogLoader
         return columns;
     }
 
-    private TableIndex Index(SpaceDef space, IndexDef index, TableExtras extra, int columns)
+    private TableIndex Index(SpaceDef space, SchemaDef place, IndexDef index, TableExtras extra, int columns)
     {
-        string name = indexNames.Add(index.Name) ? index.Name : $"{space.Name}_{index.Name}";
-        indexNames.Add(name);
+        string name = indexNames.Add((place.Oid, index.Name)) ? index.Name : $"{space.Name}_{index.Name}";
+        indexNames.Add((place.Oid, name));
         return new TableIndex
         {
             Oid = CatalogOids.Index(space.Id, index.Id),
@@ -212,6 +217,11 @@ internal sealed class CatalogLoader
         Scan(SystemSpaces.Schema, (ref MsgPackReader row, ReadOnlySpan<byte> tuple) =>
         {
             string key = row.ReadString();
+            if (namespaces.TryRead(key, ref row))
+            {
+                return; // these keys sort before those of views, which need them
+            }
+
             if (key.StartsWith("sql:table:", StringComparison.Ordinal))
             {
                 uint id = uint.Parse(key.AsSpan(10), System.Globalization.CultureInfo.InvariantCulture);
@@ -226,7 +236,7 @@ internal sealed class CatalogLoader
             }
             else if (key.StartsWith("sql:view:", StringComparison.Ordinal))
             {
-                relations.Add(ViewRow.Read(key[9..], ref row, TypesByName));
+                relations.Add(ViewRow.Read(key[9..], namespaces, ref row, TypesByName));
             }
             else if (key.StartsWith(SequenceRow.CreatorPrefix, StringComparison.Ordinal))
             {
@@ -242,20 +252,20 @@ internal sealed class CatalogLoader
 
     private void ReadSequences()
     {
-        var names = new Dictionary<uint, string>();
+        var byId = new Dictionary<uint, SequenceDef>();
         Scan(SystemSpaces.Sequence, (ref MsgPackReader row) =>
         {
-            SequenceDef sequence = SequenceRow.Read(ref row, sequenceOwners, OwnerOf);
-            names[sequence.SequenceId] = sequence.Name;
-            sequencesByDefault[SequenceDdl.NextValueText(sequence.Name)] = sequence;
+            SequenceDef sequence = SequenceRow.Read(ref row, namespaces, sequenceOwners, OwnerOf);
+            byId[sequence.SequenceId] = sequence;
+            sequencesByName[(namespaces.Locate(sequence.Oid, sequence.StoredName).Schema.Database, sequence.Schema, sequence.Name)] = sequence;
             relations.Add(sequence);
         });
         Scan(SystemSpaces.SpaceSequence, (ref MsgPackReader row) =>
         {
             uint space = row.ReadUInt32();
-            if (names.TryGetValue(row.ReadUInt32(), out string? name))
+            if (byId.TryGetValue(row.ReadUInt32(), out SequenceDef? sequence))
             {
-                generated[space] = name;
+                generated[space] = sequence;
             }
         });
     }

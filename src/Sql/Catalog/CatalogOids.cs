@@ -31,6 +31,13 @@ public static class CatalogOids
 
     public static uint Routine(uint routineId) => FirstUser + (1u << 30) + (1u << 25) + routineId;
 
+    public static uint Schema(uint schemaId) => FirstUser + (1u << 30) + (12u << 24) + schemaId;
+
+    public static uint Database(uint databaseId) => FirstUser + (1u << 30) + (13u << 24) + databaseId;
+
+    /// <summary>The schema of a session's temporary objects.</summary>
+    public static uint TemporarySchema(int processId) => FirstUser + (1u << 30) + (1u << 29) + ((uint)processId & 0xFFFFFFF);
+
     /// <summary>pg_constraint.oid of a primary key or unique constraint.</summary>
     public static uint IndexConstraint(uint indexOid) => indexOid + 0x30000000;
 
@@ -44,7 +51,7 @@ public static class CatalogOids
     public static uint SpaceOf(uint tableOid) =>
         tableOid >= FirstUser && ((tableOid - FirstUser) & 0xFF) == 0 && tableOid - FirstUser < (1u << 30) ? (tableOid - FirstUser) >> 8 : 0;
 
-    /// <summary>Oid of a namespace, 0 for unknown names.</summary>
+    /// <summary>Oid of a schema that a cluster begins with, 0 for other names.</summary>
     public static uint Namespace(string schema) => schema switch
     {
         "pg_catalog" => PgCatalog,

@@ -36,7 +36,7 @@ internal static class ViewRow
         return row.ToArray();
     }
 
-    public static ViewDef Read(string name, ref MsgPackReader row, IReadOnlyDictionary<string, SqlType> types)
+    public static ViewDef Read(string storedName, Namespaces namespaces, ref MsgPackReader row, IReadOnlyDictionary<string, SqlType> types)
     {
         (uint id, uint owner, string text) = (0, UserCatalog.Admin, "");
         var columns = new List<ColumnDef>();
@@ -75,7 +75,8 @@ internal static class ViewRow
             }
         }
 
-        return new ViewDef { Oid = CatalogOids.View(id), Schema = "public", Name = name, Columns = columns, Owner = owner, Text = text, Options = options };
+        (SchemaDef schema, string name) = namespaces.Locate(CatalogOids.View(id), storedName);
+        return new ViewDef { Oid = CatalogOids.View(id), Schema = schema.Name, SchemaOid = schema.Oid, Name = name, StoredName = storedName, Columns = columns, Owner = owner, Text = text, Options = options };
     }
 }
 
@@ -96,13 +97,13 @@ internal static class SequenceRow
 
     public static string OwnerKey(uint sequenceId) => $"sql:sequence:{sequenceId}";
 
-    public static ReadOnlyMemory<byte> Write(SequenceDef sequence)
+    public static ReadOnlyMemory<byte> Write(SequenceDef sequence, string storedName)
     {
         var row = new MsgPackWriter();
         row.WriteArrayHead(9);
         row.WriteUInt64(sequence.SequenceId);
         row.WriteUInt64(UserCatalog.Admin);
-        row.WriteString(sequence.Name);
+        row.WriteString(storedName);
         row.WriteInt64(sequence.Increment);
         row.WriteInt64(sequence.Minimum);
         row.WriteInt64(sequence.Maximum);
@@ -126,17 +127,20 @@ internal static class SequenceRow
 
     /// <param name="owners">Columns that sequences fill.</param>
     /// <param name="ownerOf">Gives the owner, from the sequence's id and the space of the table that it belongs to, 0 for none; null when nobody knows.</param>
-    public static SequenceDef Read(ref MsgPackReader row, IReadOnlyDictionary<uint, (uint Space, int Ordinal)> owners, Func<uint, uint, uint?> ownerOf)
+    public static SequenceDef Read(ref MsgPackReader row, Namespaces namespaces, IReadOnlyDictionary<uint, (uint Space, int Ordinal)> owners, Func<uint, uint, uint?> ownerOf)
     {
         uint id = row.ReadUInt32();
         row.Skip();
-        string name = row.ReadString();
+        string storedName = row.ReadString();
+        (SchemaDef schema, string name) = namespaces.Locate(CatalogOids.Sequence(id), storedName);
         bool isOwned = owners.TryGetValue(id, out (uint Space, int Ordinal) table);
         uint? creator = ownerOf(id, isOwned ? table.Space : 0);
         var sequence = new SequenceDef
         {
             Oid = CatalogOids.Sequence(id),
-            Schema = "public",
+            Schema = schema.Name,
+            SchemaOid = schema.Oid,
+            StoredName = storedName,
             Name = name,
             Columns = Columns,
             Owner = creator ?? UserCatalog.Admin,

@@ -61,12 +61,6 @@ public sealed partial class CatalogSnapshot
     /// <summary>The relation of a name, null when there is none. Without a schema it is looked for along the <see cref="Path"/>.</summary>
     public Relation? FindRelation(string? schema, string name)
     {
-        if (schema == "pg_temp")
-        {
-            // temporary tables are the unlogged ones of public; no lasting table is reached by this name
-            return byName.GetValueOrDefault((CatalogOids.Public, name)) is { } found and not TableDef { IsUnlogged: false } ? found : null;
-        }
-
         IReadOnlyList<SchemaDef> schemas = SchemasFor(schema);
         for (int i = 0; i < schemas.Count; i++)
         {
@@ -93,7 +87,7 @@ public sealed partial class CatalogSnapshot
 
     /// <summary>An index is in its table's schema.</summary>
     public (TableDef Table, TableIndex Index)? FindIndex(string? schema, string name) =>
-        SchemasFor(schema == "pg_temp" ? "public" : schema).FirstOrDefault(one => indexes.ContainsKey((one.Oid, name))) is { } found ? indexes[(found.Oid, name)] : null;
+        SchemasFor(schema).FirstOrDefault(one => indexes.ContainsKey((one.Oid, name))) is { } found ? indexes[(found.Oid, name)] : null;
 
     public (TableDef Table, TableIndex Index)? FindIndex(uint oid) =>
         indexesByOid.TryGetValue(oid, out var found) ? found : null;

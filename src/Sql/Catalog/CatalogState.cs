@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Picodata.Core;
 
 namespace Picodata.Sql;
@@ -17,6 +18,11 @@ internal sealed record CatalogState(
     IReadOnlyDictionary<uint, TableExtras> Extras,
     long SchemaVersion)
 {
+    private const int MostPaths = 1024;
+
+    /// <summary>By the keys of their paths: sessions with equal paths share one, and so their plans.</summary>
+    private readonly ConcurrentDictionary<string, CatalogState> seen = new(StringComparer.Ordinal);
+
     /// <summary>The rows that <see cref="Extras"/> were read from, to see whether they have changed.</summary>
     public IReadOnlyDictionary<uint, byte[]> ExtraRows { get; init; } = new Dictionary<uint, byte[]>();
 
@@ -25,8 +31,25 @@ internal sealed record CatalogState(
 
     /// <summary>Space of a Picodata system table; 42P01 when it is missing.</summary>
     public uint SystemSpace(SystemTable table) =>
-        Catalog.FindRelation("public", table.Name) is TableDef found ? found.SpaceId
+        Catalog.RelationIn(CatalogOids.PgCatalog, table.Name) is TableDef found ? found.SpaceId
         : throw new DbException(SqlStates.UndefinedTable, $"system table {table.Name} is missing");
+
+    /// <summary>The same with names looked up along another path.</summary>
+    public CatalogState Along(SearchPath path)
+    {
+        if (path.Key == Catalog.Path.Key)
+        {
+            return this;
+        }
+
+        if (seen.TryGetValue(path.Key, out CatalogState? known))
+        {
+            return known;
+        }
+
+        CatalogState made = this with { Catalog = Catalog.Along(path) };
+        return path.Temporary is null && seen.Count < MostPaths ? seen.GetOrAdd(path.Key, made) : made;
+    }
 
     public TableExtras ExtrasOf(uint spaceId) => Extras.GetValueOrDefault(spaceId) ?? TableExtras.None;
 }

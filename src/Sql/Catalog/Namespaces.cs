@@ -1,4 +1,5 @@
 using System.Globalization;
+using Picodata.Core;
 using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
@@ -42,6 +43,10 @@ public sealed class Namespaces
     /// <summary>Where a client comes to by a name. One that nobody made leads to the first database until another is made; from then on only <c>postgres</c> and the names of users do.</summary>
     internal DatabaseDef? Reached(string name, UserCatalog users) => FindDatabase(name)
         ?? (databases[DatabaseDef.FirstOid] is var first && (!first.HasOthers || name == "postgres" || users.Find(name) is { IsRole: false }) ? first : null);
+
+    /// <summary>3D000.</summary>
+    internal static DbException NoDatabase(string name) =>
+        new(SqlStates.InvalidCatalogName, $"database \"{name}\" does not exist", hint: $"the database that the cluster began with is called {DatabaseDef.First.Name}");
 
     public SchemaDef? FindSchema(uint oid) => schemas.GetValueOrDefault(oid);
 

@@ -52,13 +52,13 @@ internal static class WidenedColumns
     /// <summary>A view with the types that its query has now.</summary>
     public static ViewDef Follow(ViewDef view, CatalogSnapshot catalog)
     {
-        var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default));
+        var binder = new Binder(catalog.OfTextsIn(catalog.SchemaOf(view).Database), FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default));
         if (ViewDdl.TryBind(binder, view)?.ResultColumns is not { } results || results.Count != view.Columns.Count)
         {
             return view;
         }
 
         ColumnDef[] columns = [.. view.Columns.Select((column, i) => column with { Type = Binder.ViewColumnType(column.Type, results[i].Type) })];
-        return new ViewDef { Oid = view.Oid, Schema = view.Schema, Name = view.Name, Owner = view.Owner, Text = view.Text, Options = view.Options, Columns = columns };
+        return new ViewDef { Oid = view.Oid, Schema = view.Schema, SchemaOid = view.SchemaOid, Name = view.Name, StoredName = view.StoredName, Owner = view.Owner, Text = view.Text, Options = view.Options, Columns = columns };
     }
 }

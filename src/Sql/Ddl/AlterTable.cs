@@ -37,6 +37,7 @@ internal sealed partial class AlterTable
             return "ALTER " + kind;
         }
 
+        context.Schema = relation is null ? context.Schema : context.Catalog.SchemaOf(relation);
         switch (relation)
         {
             case ViewDef view:
@@ -76,6 +77,7 @@ internal sealed partial class AlterTable
         }
 
         context.Gate.Require(AccessCommand.RenameIndex, found.Table);
+        context.Schema = context.Catalog.SchemaOf(found.Table);
         foreach (AlterAction action in statement.Actions)
         {
             if (action is RenameAction rename)
@@ -119,7 +121,6 @@ internal sealed partial class AlterTable
                     context.CheckFree(rename.NewName);
                     PolicyDdl.Follow(context, view, null, rename.NewName);
                     IReadOnlyList<(ViewDef, IReadOnlyList<NamedSource>)> readers = ViewDdl.Naming(context, view);
-                    context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(view.Name)));
                     ViewDdl.Put(context, view.Oid - CatalogOids.View(0), rename.NewName, view.Owner, view.Text, view.Columns);
                     ViewDdl.Follow(context, readers, rename.NewName);
                     break;
@@ -134,7 +135,8 @@ internal sealed partial class AlterTable
                     ViewDdl.Put(context, view.Oid - CatalogOids.View(0), view.Name, context.NewOwner(owner, view), view.Text, view.Columns);
                     break;
                 case SetSchemaAction schema:
-                    DdlContext.CheckSchema(schema);
+                    context.Gate.Require(AccessCommand.Rename, view);
+                    RelationMembers.Move(context, view, schema.Schema);
                     break;
                 default:
                     throw new DbException(SqlStates.FeatureNotSupported, "this ALTER VIEW is not supported", position: action.Position);
@@ -222,7 +224,7 @@ internal sealed partial class AlterTable
                 context.PutPicoTable(table.SpaceId, table.Name, table.Distribution, table.Columns, context.NewOwner(owner, table), table.IsUnlogged);
                 break;
             case SetSchemaAction schema:
-                DdlContext.CheckSchema(schema);
+                RelationMembers.Move(context, table, schema.Schema);
                 break;
             default:
                 RunRare(action);
@@ -263,7 +265,7 @@ internal sealed partial class AlterTable
         IdentityConstraint? identity = add.Column.Constraints.OfType<IdentityConstraint>().FirstOrDefault();
         bool isSerial = CreateTable.IsSerial(add.Column.Type!) || identity is not null;
         bool isNotNull = isSerial || add.Column.Constraints.Any(constraint => constraint is NotNullConstraint { IsNotNull: true } or PrimaryKeyConstraint);
-        column = column with { DefaultText = value?.Text, GeneratedText = add.Column.Constraints.OfType<GeneratedConstraint>().FirstOrDefault()?.Text };
+        column = column with { DefaultText = context.Keep(value?.Text), GeneratedText = context.Keep(add.Column.Constraints.OfType<GeneratedConstraint>().FirstOrDefault()?.Text) };
         if (value is not null)
         {
             ColumnRules.CheckDefault(context, column, value.Value);
@@ -324,7 +326,7 @@ internal sealed partial class AlterTable
     {
         string sequenceName = context.FreeName(options.Name ?? $"{table.Name}_{column.Name}_seq", []);
         SequenceDdl.Write(context, SequenceDdl.Make(SequenceDdl.NextId(context), sequenceName, context.User.Id, options), table.SpaceId, column.Ordinal);
-        return column with { DefaultText = SequenceDdl.NextValueText(sequenceName) };
+        return column with { DefaultText = SequenceDdl.NextValueText(sequenceName, table.Schema) };
     }
 
     /// <summary>Gives every row the column's default: as <c>UPDATE t SET c = DEFAULT</c> would.</summary>
@@ -421,7 +423,7 @@ internal sealed partial class AlterTable
             ColumnRules.CheckDefault(context, table.Columns[ordinal], change.Value);
         }
 
-        context.PutTable(table, table.Name, Changed(ordinal, column => column with { DefaultText = change.Text }));
+        context.PutTable(table, table.Name, Changed(ordinal, column => column with { DefaultText = context.Keep(change.Text) }));
     }
 
     private void SetNotNull(int ordinal, bool isNotNull)
@@ -473,7 +475,7 @@ internal sealed partial class AlterTable
             {
                 throw new DbException(SqlStates.NotNullViolation, $"column \"{table.Columns[ordinal].Name}\" of relation \"{table.Name}\" contains null values")
                 {
-                    TableName = table.Name, ColumnName = table.Columns[ordinal].Name, SchemaName = "public",
+                    TableName = table.Name, ColumnName = table.Columns[ordinal].Name, SchemaName = table.Schema,
                 };
             }
         }
@@ -553,7 +555,7 @@ internal sealed partial class AlterTable
     {
         try
         {
-            _ = column.DefaultText is null ? null : context.Binder().BindConstantExpression(SqlParser.ParseExpression(column.DefaultText), type);
+            _ = column.DefaultText is null ? null : context.BinderOfTexts().BindConstantExpression(SqlParser.ParseExpression(column.DefaultText), type);
         }
         catch (DbException misfit) when (misfit.SqlState is SqlStates.CannotCoerce or SqlStates.DatatypeMismatch or SqlStates.InvalidTextRepresentation)
         {
@@ -678,8 +680,9 @@ internal sealed partial class AlterTable
             context.ReadRows(table);
         }
 
-        TableRewrite.CheckRows(context, table, constraint, check.Condition, readsRows: !check.IsNotValid);
-        context.PutExtras(table.SpaceId, extras with { Checks = [.. extras.Checks, new CheckDef(constraint, check.Text, check.IsNotValid)] });
+        string text = context.Keep(check.Text);
+        TableRewrite.CheckRows(context, table, constraint, text == check.Text ? check.Condition : SqlParser.ParseExpression(text), readsRows: !check.IsNotValid);
+        context.PutExtras(table.SpaceId, extras with { Checks = [.. extras.Checks, new CheckDef(constraint, text, check.IsNotValid)] });
         context.PutTable(table, table.Name, table.Columns); // a new version: nobody writes by a plan that does not know the check
     }
 

@@ -20,6 +20,12 @@ internal static class CommentDdl
                 TableDef table = context.Table(statement.Name, AccessCommand.Comment);
                 context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { Comment = statement.Text });
                 return;
+            case "schema" when context.AllMembersAreCurrent && (!context.KnowsSchemasByNameOnly || context.Catalog.FindSchema(statement.Name.Name) is not null):
+                SchemaDdl.Comment(context, statement);
+                return;
+            case "database" when context.AllMembersAreCurrent:
+                DatabaseDdl.Comment(context, statement);
+                return;
             case "column":
                 TableDef owner = context.Table(TableOf(statement, "column name must be qualified"), AccessCommand.Comment);
                 Column(context, owner, statement.Name.Name, statement.Text);

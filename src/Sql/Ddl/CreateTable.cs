@@ -42,7 +42,7 @@ internal sealed class CreateTable
     public static bool Run(DdlContext context, CreateTableStatement statement)
     {
         string name = DdlContext.NewName(statement.Name);
-        context.Gate.RequireCreate(AccessClass.Table, name);
+        context.SchemaForNew(statement.Name, AccessClass.Table, statement.IsTemporary);
         uint id = context.NewSpaceId();
         if (context.IsTaken(name))
         {
@@ -55,8 +55,11 @@ internal sealed class CreateTable
             return false;
         }
 
+        statement = statement with { IsTemporary = statement.IsTemporary || context.Schema.IsTemporary };
+        // the new table may hide one of its name further down the path
+        LikeClause[] likes = [.. statement.Likes.Select(like => context.Find(like.Source) is { } source ? like with { Source = new ObjectName([source.Schema, source.Name]) } : like)];
         new CreateTable(context, TableLike.Expand(context, statement), name).Run(id);
-        foreach (LikeClause like in statement.Likes)
+        foreach (LikeClause like in likes)
         {
             TableLike.Finish(context, name, like);
         }
@@ -191,7 +194,7 @@ internal sealed class CreateTable
         string sequenceName = context.FreeName(options.Name ?? $"{name}_{column.Name}_seq", taken);
         SequenceDef sequence = SequenceDdl.Make(nextSequence++, sequenceName, context.User.Id, options);
         sequences.Add((sequence, column.Ordinal));
-        return column with { DefaultText = SequenceDdl.NextValueText(sequenceName) };
+        return column with { DefaultText = SequenceDdl.NextValueText(sequenceName, context.Schema.Name) };
     }
 
     private void AddColumnConstraints(ColumnDefinition definition)
@@ -205,11 +208,11 @@ internal sealed class CreateTable
                     columns[ordinal] = columns[ordinal] with { IsNullable = !notNull.IsNotNull && !IsSerial(definition.Type!) };
                     break;
                 case DefaultConstraint value:
-                    columns[ordinal] = columns[ordinal] with { DefaultText = value.Text };
+                    columns[ordinal] = columns[ordinal] with { DefaultText = context.Keep(value.Text) };
                     defaults.Add((ordinal, value));
                     break;
                 case GeneratedConstraint generated:
-                    columns[ordinal] = columns[ordinal] with { GeneratedText = generated.Text };
+                    columns[ordinal] = columns[ordinal] with { GeneratedText = context.Keep(generated.Text) };
                     break;
                 case IdentityConstraint identity:
                     columns[ordinal] = WithSequence(columns[ordinal], identity.Options) with
@@ -292,7 +295,7 @@ internal sealed class CreateTable
                 : throw new DbException(SqlStates.DuplicateObject, $"check constraint \"{constraintName}\" already exists");
         }
 
-        checks.Add(new CheckDef(free, text));
+        checks.Add(new CheckDef(free, context.Keep(text)));
     }
 
     /// <summary>Index parts by names of columns; 42703, 42701, 0A000.</summary>
@@ -339,7 +342,7 @@ internal sealed class CreateTable
         bool hasKey = columns[key![0].Ordinal].Name != RowIdColumn;
         Distribution distribution = DistributionOf();
         MemberVersions.RequireTypes(context.Transaction, columns);
-        context.Writer.Insert(SystemSpaces.Space, SpaceRows.Space(id, name, isUnlogged, columns));
+        context.Writer.Insert(SystemSpaces.Space, SpaceRows.Space(id, context.PutName(CatalogOids.Table(id), name), isUnlogged, columns));
         string indexName = context.FreeName(hasKey ? keyName ?? $"{name}_pkey" : $"{name}_{RowIdColumn}_idx", taken);
         context.PutPicoTable(id, name, distribution, columns, context.User.Id, isUnlogged);
         context.PutIndex(id, 0, indexName, true, key, columns);
@@ -372,7 +375,7 @@ internal sealed class CreateTable
     private void Place(Distribution distribution, bool isUnlogged)
     {
         context.Reload();
-        var table = (TableDef)context.Catalog.FindRelation("public", name)!;
+        var table = (TableDef)context.Catalog.RelationIn(context.Schema.Oid, name)!;
         if (table.Spread is { } spread)
         {
             if (!context.Shards!.TryPlace(context.Transaction, spread))
@@ -433,7 +436,7 @@ internal sealed class CreateTable
         }
 
         context.Reload();
-        var table = (TableDef)context.Catalog.FindRelation("public", name)!;
+        var table = (TableDef)context.Catalog.RelationIn(context.Schema.Oid, name)!;
         foreach ((int ordinal, DefaultConstraint value) in defaults)
         {
             ColumnRules.CheckDefault(context, columns[ordinal], value.Value);
@@ -442,7 +445,7 @@ internal sealed class CreateTable
         context.Binder().BindGenerated(table, Binder.TableSource(table).Range);
         foreach (CheckDef check in checks)
         {
-            context.Binder().BindTableExpression(SqlParser.ParseExpression(check.Text), Binder.TableSource(table).Range, SqlType.Bool);
+            context.BinderOfTexts().BindTableExpression(SqlParser.ParseExpression(check.Text), Binder.TableSource(table).Range, SqlType.Bool);
         }
     }
 }

@@ -108,7 +108,7 @@ internal sealed partial class DdlContext
     /// <summary>False while a member of the cluster runs an older version (<see cref="MemberVersions"/>).</summary>
     public bool AllMembersAreCurrent => allMembersAreCurrent ??= MemberVersions.AreCurrent(Transaction);
 
-    public void Reload() => State = reload();
+    public void Reload() => State = Seen(reload());
 
     public void Audit(string title, AuditSeverity severity, string message, params (string Name, string Value)[] fields) =>
         AuditedChanges.Add(new AuditEvent(title, severity, Initiator, message) { Fields = fields });
@@ -126,24 +126,30 @@ internal sealed partial class DdlContext
 
     // ---- names
 
-    /// <summary>The name of an object to be made, in public.</summary>
+    /// <summary>The name of an object to be made, without its schema (<see cref="SchemaForNew"/>); 42622.</summary>
     public static string NewName(ObjectName name)
     {
-        if (name.Schema is { } schema and not ("public" or "pg_temp"))
-        {
-            throw CatalogSnapshot.SchemaExists(schema)
-                ? new DbException(SqlStates.InsufficientPrivilege, $"permission denied for schema {schema}", position: name.Position)
-                : new DbException(SqlStates.InvalidSchemaName, $"schema \"{schema}\" does not exist", hint: "all objects of users are in the schema public", position: name.Position);
-        }
-
         const int longest = 1024;
         return name.Name.Length <= longest ? name.Name
             : throw new DbException(SqlStates.NameTooLong, $"a name may have at most {longest} characters", position: name.Position);
     }
 
-    /// <summary>The relation, null when there is none.</summary>
-    public Relation? Find(ObjectName name) =>
-        Catalog.FindRelation(name.Schema ?? "public", name.Name) ?? Catalog.FindRelation(name.Schema, name.Name);
+    /// <summary>The relation, null when there is none. Those of users come before those of the system, which nobody can change.</summary>
+    public Relation? Find(ObjectName name)
+    {
+        Catalog.CheckDatabase(name);
+        return Catalog.SchemasFor(name.Schema).Where(schema => !schema.IsSystem).Select(schema => Catalog.RelationIn(schema.Oid, name.Name)).FirstOrDefault(found => found is not null)
+            ?? Catalog.FindRelation(name.Schema, name.Name);
+    }
+
+    /// <summary>3F000 when a name that was not found is in a schema that does not exist.</summary>
+    public void CheckSchemaOf(ObjectName name)
+    {
+        if (name.Schema is { } schema)
+        {
+            Catalog.GetSchema(schema, name.Position);
+        }
+    }
 
     /// <summary>A table that a user may change; 42P01, 42809, 42501.</summary>
     public TableDef Table(ObjectName name, AccessCommand command)
@@ -151,6 +157,7 @@ internal sealed partial class DdlContext
         switch (Find(name))
         {
             case null:
+                CheckSchemaOf(name);
                 throw new DbException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist", position: name.Position);
             case TableDef { IsSystem: true } or VirtualTableDef:
                 throw AccessGate.DeniedForAll(AccessGate.Word(AccessRules.Find(command, AccessClass.Table)!.Value), name.Name);
@@ -171,7 +178,7 @@ internal sealed partial class DdlContext
         }
     }
 
-    /// <summary>42P07 when the name is taken by a relation or an index.</summary>
+    /// <summary>42P07 when the name is taken in <see cref="Schema"/> by a relation or an index.</summary>
     public void CheckFree(string name)
     {
         TypeDdl.CheckRelationName(Catalog, CatalogOids.Public, name);
@@ -181,7 +188,8 @@ internal sealed partial class DdlContext
         }
     }
 
-    public bool IsTaken(string name) => Catalog.FindRelation("public", name) is not null || Catalog.FindIndex(name) is not null;
+    public bool IsTaken(string name) =>
+        Catalog.HasRelation(Schema.Oid, name) || Catalog.RelationIn(CatalogOids.PgCatalog, Catalog.Namespaces.StoredName(Schema, name)) is TableDef;
 
     /// <summary>The name, or the name with the first number that makes it free.</summary>
     public string FreeName(string name, ICollection<string> alsoTaken)
@@ -203,19 +211,19 @@ internal sealed partial class DdlContext
     public uint NewOwner(OwnerAction action, AccessObject target)
     {
         Gate.Require(AccessCommand.ChangeOwner, target);
-        UserEntry owner = action.Owner is "current_user" or "session_user" or "current_role" ? User : State.Users.Get(action.Owner, action.Position);
-        return User.Id == UserCatalog.Admin || State.Users.IsMember(User.Id, owner.Id) ? owner.Id
-            : throw new DbException(SqlStates.InsufficientPrivilege, $"must be member of role \"{owner.Name}\"", position: action.Position);
+        return NewOwner(action.Owner, action.Position);
     }
 
-    /// <summary>3F000 for another schema than the one where all objects of users are.</summary>
-    public static void CheckSchema(SetSchemaAction action)
+    /// <summary>The same where the right to give the object away was asked for, or it is being made.</summary>
+    public uint NewOwner(string name, int position)
     {
-        if (action.Schema != "public")
-        {
-            throw new DbException(SqlStates.InvalidSchemaName, $"schema \"{action.Schema}\" does not exist", position: action.Position);
-        }
+        UserEntry owner = Role(name, position);
+        return User.Id == UserCatalog.Admin || State.Users.IsMember(User.Id, owner.Id) ? owner.Id
+            : throw new DbException(SqlStates.InsufficientPrivilege, $"must be member of role \"{owner.Name}\"", position: position);
     }
+
+    /// <summary>A role by its name, or CURRENT_USER; 42704.</summary>
+    public UserEntry Role(string name, int position) => name is "current_user" or "session_user" or "current_role" ? User : Gate.Users.Get(name, position);
 
     // ---- ids
 
@@ -250,6 +258,8 @@ internal sealed partial class DdlContext
         {
             throw new LockWaitException(Task.CompletedTask);
         }
+
+        CheckNamespaces();
     }
 
     // ---- rows kept beside the storage's
@@ -261,18 +271,18 @@ internal sealed partial class DdlContext
     public void PutTable(TableDef table, string name, IReadOnlyList<ColumnDef> columns)
     {
         MemberVersions.RequireTypes(Transaction, columns);
-        Writer.Put(SystemSpaces.Space, RowBuilder.Key(table.SpaceId), SpaceRows.Space(table.SpaceId, name, table.IsUnlogged, columns));
+        Writer.Put(SystemSpaces.Space, RowBuilder.Key(table.SpaceId), SpaceRows.Space(table.SpaceId, PutName(table.Oid, name), table.IsUnlogged, columns));
         PutPicoTable(table.SpaceId, name, table.Distribution, columns, table.Owner, table.IsUnlogged);
     }
 
     public void PutPicoTable(uint id, string name, Distribution distribution, IReadOnlyList<ColumnDef> columns, uint owner, bool isUnlogged) =>
-        Writer.Put(State.SystemSpace(PicoSystemTables.Table), RowBuilder.Key(id), PicoRows.Table(id, name, distribution, columns, owner, isUnlogged));
+        Writer.Put(State.SystemSpace(PicoSystemTables.Table), RowBuilder.Key(id), PicoRows.Table(id, Catalog.Namespaces.StoredName(SchemaOf(CatalogOids.Table(id)), name), distribution, columns, owner, isUnlogged));
 
     /// <summary>Writes an index into <c>_index</c> and <c>_pico_index</c>.</summary>
     public void PutIndex(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns, bool nullsAreEqual = false)
     {
         Writer.Put(SystemSpaces.Index, RowBuilder.Key(spaceId, id), SpaceRows.Index(spaceId, id, name, isUnique, parts, columns, nullsAreEqual));
-        Writer.Put(State.SystemSpace(PicoSystemTables.Index), RowBuilder.Key(spaceId, id), PicoRows.Index(spaceId, id, name, isUnique, parts, columns));
+        PutPicoIndex(spaceId, id, name, isUnique, parts, columns);
     }
 
     /// <summary>Writes an index again, under a name and over columns that may be new.</summary>

@@ -81,11 +81,29 @@ internal static class DropDdl
         string kind = KindName(statement.Kind);
         if (!statement.IfExists)
         {
+            context.CheckSchemaOf(name);
             string state = statement.Kind == ObjectKind.Index ? SqlStates.UndefinedObject : SqlStates.UndefinedTable;
             throw new DbException(state, $"{kind} \"{name.Name}\" does not exist", position: name.Position);
         }
 
         context.Notice(SqlStates.SuccessfulCompletion, $"{kind} \"{name.Name}\" does not exist, skipping");
+    }
+
+    /// <summary>Drops a relation with all that depends on it. The caller has asked for the right.</summary>
+    public static void Cascade(DdlContext context, Relation relation)
+    {
+        switch (relation)
+        {
+            case TableDef table:
+                DropTable(context, table, isCascade: true);
+                break;
+            case ViewDef view:
+                DropView(context, view, isCascade: true);
+                break;
+            default:
+                DropSequence(context, (SequenceDef)relation, isCascade: true);
+                break;
+        }
     }
 
     private static void DropTable(DdlContext context, TableDef table, bool isCascade)
@@ -111,6 +129,7 @@ internal static class DropDdl
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(TableExtras.Key(table.SpaceId)));
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(SpreadTable.MapKey(table.SpaceId))); // that of a table which never had rows
         WidenedColumns.Delete(context, table);
+        context.DeleteName(table.Oid);
         context.DeletePrivileges("table", table.SpaceId);
         context.Audit("drop_table", "dropped", table.Name);
     }
@@ -122,7 +141,8 @@ internal static class DropDdl
     public static void DropView(DdlContext context, ViewDef view, bool isCascade)
     {
         DropDependents(context, view, isCascade, "view");
-        context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(view.Name)));
+        context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(view.StoredName)));
+        context.DeleteName(view.Oid);
         context.DeletePrivileges("table", view.Oid);
     }
 

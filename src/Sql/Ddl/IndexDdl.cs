@@ -11,6 +11,7 @@ internal static class IndexDdl
     {
         context.LockCatalog();
         TableDef table = context.Table(statement.Table, AccessCommand.CreateIndex);
+        context.Schema = context.Catalog.SchemaOf(table);
         if (statement.Where is not null)
         {
             throw new DbException(SqlStates.FeatureNotSupported, "partial indexes are not supported", position: statement.Where.Position);
@@ -84,7 +85,7 @@ internal static class IndexDdl
     public static string Reindex(CatalogSnapshot catalog, ReindexStatement statement)
     {
         ObjectName name = statement.Name;
-        if (statement.Kind == ObjectKind.Schema && !CatalogSnapshot.SchemaExists(name.Name))
+        if (statement.Kind == ObjectKind.Schema && catalog.FindSchema(name.Name) is null)
         {
             throw new DbException(SqlStates.InvalidSchemaName, $"schema \"{name}\" does not exist", position: name.Position);
         }

@@ -1,5 +1,4 @@
 using Picodata.Core;
-using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Storage;
 
@@ -19,7 +18,7 @@ internal static class PolicyDdl
         }
 
         MemberVersions.Require(context.Transaction, Feature);
-        var made = new PolicyDef(statement.Name, statement.Command, statement.IsPermissive, RolesOf(context, statement.Roles), statement.Using, statement.Check, table.Name);
+        var made = new PolicyDef(statement.Name, statement.Command, statement.IsPermissive, RolesOf(context, statement.Roles), context.Keep(statement.Using), context.Keep(statement.Check), table.Name);
         Check(context, table, made, statement.Position);
         Put(context, table, table.RowSecurity with { Policies = [.. table.RowSecurity.Policies, made] });
         context.Audit("create_policy", AuditSeverity.High, $"created policy `{made.Name}` of table `{table.Name}`", ("name", made.Name), ("table", table.Name));
@@ -39,8 +38,8 @@ internal static class PolicyDdl
         {
             Name = statement.NewName ?? old.Name,
             Roles = statement.Roles is null ? old.Roles : RolesOf(context, statement.Roles),
-            Using = statement.Using ?? old.Using,
-            Check = statement.Check ?? old.Check,
+            Using = context.Keep(statement.Using) ?? old.Using,
+            Check = context.Keep(statement.Check) ?? old.Check,
             TableName = statement.Using is null && statement.Check is null ? old.TableName : table.Name,
         };
         Check(context, table, changed, statement.Position);
@@ -150,7 +149,7 @@ internal static class PolicyDdl
     {
         foreach (string text in Texts(policy))
         {
-            Binder binder = context.Binder();
+            Binder binder = context.BinderOfTexts();
             bool reads = false;
             try
             {
@@ -219,7 +218,7 @@ internal static class PolicyDdl
 
         foreach (string text in Texts(policy))
         {
-            new Binder(context.Catalog, FunctionTable.BuiltIn, context.Evaluation).BindPolicy(text, policy.TableName, Binder.TableSource(table).Range);
+            context.BinderOfTexts().BindPolicy(text, policy.TableName, Binder.TableSource(table).Range);
         }
     }
 }

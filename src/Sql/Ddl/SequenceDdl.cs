@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Picodata.Core;
 using Picodata.Sql.Parsing;
 using Picodata.Storage;
@@ -5,7 +6,7 @@ using Picodata.Storage;
 namespace Picodata.Sql;
 
 /// <summary>CREATE, ALTER, DROP SEQUENCE, and the sequences that columns own.</summary>
-internal static class SequenceDdl
+internal static partial class SequenceDdl
 {
     /// <summary>An id that no sequence has.</summary>
     public static uint NextId(DdlContext context)
@@ -23,13 +24,19 @@ internal static class SequenceDdl
     }
 
     /// <summary>The default expression of a column that a sequence fills.</summary>
-    public static string NextValueText(string sequence) => $"nextval('{CatalogLoader.Quote(sequence).Replace("'", "''")}')";
+    public static string NextValueText(string sequence, string schema = "public") =>
+        $"nextval('{((schema == "public" ? "" : CatalogLoader.Quote(schema) + ".") + CatalogLoader.Quote(sequence)).Replace("'", "''")}')";
 
-    /// <summary>A default without the cast that PostgreSQL's catalogs and dumps write into a call of nextval.</summary>
-    public static string Plain(string text) => text.Replace("'::regclass)", "')", StringComparison.Ordinal);
+    /// <summary>The sequence whose next value is the column's default, null for other defaults. PostgreSQL's catalogs and dumps write a cast into the call.</summary>
+    public static (string Schema, string Name)? SourceOf(ColumnDef column) =>
+        column.DefaultText is { } text && NextValueCall().Match(text) is { Success: true } call
+        && SystemViews.CatalogNames.Split(call.Groups[1].Value.Replace("''", "'", StringComparison.Ordinal)) is var parts ? (parts.Count > 1 ? parts[^2] : "public", parts[^1]) : null;
+
+    [GeneratedRegex("""^nextval\('((?:(?:"(?:[^"']|""|'')+"|[^"'.\s]+)(?:\.(?!')|(?=')))+)'(?:::regclass)?\)$""", RegexOptions.IgnoreCase)]
+    private static partial Regex NextValueCall();
 
     /// <summary>True when the column's default is the next value of the sequence.</summary>
-    public static bool Fills(SequenceDef sequence, ColumnDef column) => column.DefaultText is { } text && Plain(text) == NextValueText(sequence.Name);
+    public static bool Fills(SequenceDef sequence, ColumnDef column) => SourceOf(column) == (sequence.Schema, sequence.Name);
 
     /// <summary>The bounds. Those that are the limits of a type follow a new type.</summary>
     private static (long Minimum, long Maximum) Bounds(SequenceOptions options, SequenceDef? old, long increment)
@@ -91,7 +98,7 @@ internal static class SequenceDdl
     /// <summary>Writes a sequence; with the column that owns it when there is one.</summary>
     public static void Write(DdlContext context, SequenceDef sequence, uint ownerSpace = 0, int ownerOrdinal = -1)
     {
-        context.Writer.Put(SystemSpaces.Sequence, RowBuilder.Key(sequence.SequenceId), SequenceRow.Write(sequence));
+        context.Writer.Put(SystemSpaces.Sequence, RowBuilder.Key(sequence.SequenceId), SequenceRow.Write(sequence, context.PutName(sequence.Oid, sequence.Name)));
         if (!sequence.IsOwnerUnknown)
         {
             string creator = SequenceRow.CreatorKey(sequence.SequenceId);
@@ -107,7 +114,7 @@ internal static class SequenceDdl
     public static void Create(DdlContext context, CreateSequenceStatement statement)
     {
         string name = DdlContext.NewName(statement.Name);
-        context.Gate.RequireCreate(AccessClass.Sequence, name);
+        context.SchemaForNew(statement.Name, AccessClass.Sequence, statement.IsTemporary);
         context.LockCatalog();
         if (context.IsTaken(name) && statement.IfNotExists)
         {
@@ -130,6 +137,7 @@ internal static class SequenceDdl
 
         context.Gate.Require(AccessCommand.Alter, old);
         context.LockCatalog();
+        context.Schema = context.Catalog.SchemaOf(old);
         Change(context, old, statement.Options);
     }
 
@@ -191,7 +199,8 @@ internal static class SequenceDdl
                     Write(context, Made(sequence, sequence.Name, context.NewOwner(owner, sequence)));
                     break;
                 case SetSchemaAction schema:
-                    DdlContext.CheckSchema(schema);
+                    context.Gate.Require(AccessCommand.Rename, sequence);
+                    RelationMembers.Move(context, sequence, schema.Schema);
                     break;
             }
         }
@@ -202,11 +211,8 @@ internal static class SequenceDdl
         context.Gate.Require(AccessCommand.Rename, sequence);
         context.LockCatalog();
         context.CheckFree(newName);
+        context.FollowName(NameKind.Relation, sequence.SchemaOid, sequence.Name, context.Schema, newName);
         Write(context, Made(sequence, newName, sequence.Owner));
-        foreach (TableDef table in context.Catalog.Relations.OfType<TableDef>().Where(table => table.Columns.Any(column => Fills(sequence, column))))
-        {
-            context.PutTable(table, table.Name, [.. table.Columns.Select(column => Fills(sequence, column) ? column with { DefaultText = NextValueText(newName) } : column)]);
-        }
     }
 
     private static SequenceDef Made(SequenceDef sequence, string name, uint owner) => new()
@@ -250,6 +256,7 @@ internal static class SequenceDdl
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(SequenceRow.OwnerKey(sequence.SequenceId)));
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(SequenceRow.CreatorKey(sequence.SequenceId)));
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(RestartKey(sequence)));
+        context.DeleteName(sequence.Oid);
         context.DeletePrivileges("table", sequence.Oid);
     }
 
@@ -260,9 +267,14 @@ internal static class SequenceDdl
             return (0, -1);
         }
 
-        if (owner.Count < 2 || context.Catalog.FindRelation("public", owner[^2]) is not TableDef table)
+        if (owner.Count < 2 || context.Find(new ObjectName([.. owner.SkipLast(1)])) is not TableDef table)
         {
             throw new DbException(SqlStates.UndefinedTable, $"relation \"{string.Join('.', owner.SkipLast(1))}\" does not exist");
+        }
+
+        if (table.SchemaOid != context.Schema.Oid)
+        {
+            throw new DbException(SqlStates.ObjectNotInPrerequisiteState, "sequence must be in same schema as table it is linked to");
         }
 
         // who writes the table draws from the sequence

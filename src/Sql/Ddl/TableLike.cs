@@ -19,7 +19,7 @@ internal static class TableLike
             columns.InsertRange(like.At, SystemScan.ColumnsOf(source).Select(column => Column(context, source, column, like)));
             if (source is TableDef table)
             {
-                constraints.AddRange(Constraints(table, like));
+                constraints.AddRange(Constraints(context.Catalog, table, like));
             }
         }
 
@@ -53,7 +53,7 @@ internal static class TableLike
         TableDef Made()
         {
             context.Reload();
-            return (TableDef)context.Catalog.FindRelation("public", name)!;
+            return (TableDef)context.Catalog.RelationIn(context.Schema.Oid, name)!;
         }
     }
 
@@ -76,11 +76,11 @@ internal static class TableLike
     private static ColumnDefinition Column(DdlContext context, Relation source, ColumnDef column, LikeClause like)
     {
         List<ColumnConstraint> constraints = column.IsNullable ? [] : [new NotNullConstraint(true)];
-        if (column.GeneratedText is { } generated && like.Including.Contains("generated"))
+        if (context.Catalog.Shown(column.GeneratedText) is { } generated && like.Including.Contains("generated"))
         {
             constraints.Add(new GeneratedConstraint(SqlParser.ParseExpression(generated), generated));
         }
-        else if (column is { Identity: IdentityKind.None, DefaultText: { } text } && like.Including.Contains("defaults"))
+        else if (column.Identity == IdentityKind.None && context.Catalog.Shown(column.DefaultText) is { } text && like.Including.Contains("defaults"))
         {
             constraints.Add(new DefaultConstraint(SqlParser.ParseExpression(text), text));
         }
@@ -95,11 +95,12 @@ internal static class TableLike
         return new ColumnDefinition(column.Name, type, constraints) { Position = like.Position };
     }
 
-    private static IEnumerable<TableConstraint> Constraints(TableDef table, LikeClause like)
+    private static IEnumerable<TableConstraint> Constraints(CatalogSnapshot catalog, TableDef table, LikeClause like)
     {
         foreach (CheckDef check in like.Including.Contains("constraints") ? table.Checks : [])
         {
-            yield return new TableCheck(SqlParser.ParseExpression(check.Text), check.Text) { Name = check.Name };
+            string text = catalog.Shown(check.Text);
+            yield return new TableCheck(SqlParser.ParseExpression(text), text) { Name = check.Name };
         }
 
         foreach (TableIndex index in Indexes(table, like).Where(index => index.IsPrimary || index.IsConstraint))

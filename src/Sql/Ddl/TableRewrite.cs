@@ -15,8 +15,8 @@ internal static class TableRewrite
     /// <summary>UPDATE t SET column = value, for all rows.</summary>
     public static void Run(DdlContext context, TableDef table, int ordinal, Expr value)
     {
-        var update = new UpdateStatement(new ObjectName(["public", table.Name]), null, [new Assignment([new Identifier(table.Columns[ordinal].Name, 0)], value, false)], [], null);
-        Execute(context, table, update, out StatementOutcome outcome)?.End();
+        var update = new UpdateStatement(new ObjectName([table.Schema, table.Name]), null, [new Assignment([new Identifier(table.Columns[ordinal].Name, 0)], value, false)], [], null);
+        Execute(context, context.Binder(), table, update, out StatementOutcome outcome)?.End();
         if (outcome.Wait is not null)
         {
             throw new LockWaitException(outcome.Wait);
@@ -24,20 +24,21 @@ internal static class TableRewrite
     }
 
     /// <summary>Refuses with 23514 when a row breaks the condition.</summary>
+    /// <param name="condition">Of a text as the catalog keeps it.</param>
     /// <param name="readsRows">False to check only that it is a condition over the table.</param>
     public static void CheckRows(DdlContext context, TableDef table, string constraint, Expr condition, bool readsRows = true)
     {
-        context.Binder().BindTableExpression(condition, Binder.TableSource(table).Range, SqlType.Bool);
-        var source = new NamedSource(new ObjectName(["public", table.Name]));
+        context.BinderOfTexts().BindTableExpression(condition, Binder.TableSource(table).Range, SqlType.Bool);
+        var source = new NamedSource(new ObjectName([table.Schema, table.Name]));
         var body = new SelectBody([new SelectItem(new LiteralExpr(Datum.Int(1), SqlType.Int8), null)], [source], new NotExpr(condition));
         var query = new QueryStatement(new Query(null, body, [], new LiteralExpr(Datum.Int(readsRows ? 1 : 0), SqlType.Int8), null, []));
-        ExecutionContext? execution = Execute(context, table, query, out StatementOutcome outcome);
+        ExecutionContext? execution = Execute(context, context.BinderOfTexts(), table, query, out StatementOutcome outcome);
         using RowSource? rows = outcome.Rows;
         if (rows?.MoveNext() == true)
         {
             throw new DbException(SqlStates.CheckViolation, $"check constraint \"{constraint}\" of relation \"{table.Name}\" is violated by some row")
             {
-                SchemaName = "public", TableName = table.Name, ConstraintName = constraint,
+                SchemaName = table.Schema, TableName = table.Name, ConstraintName = constraint,
             };
         }
 
@@ -45,9 +46,8 @@ internal static class TableRewrite
     }
 
     /// <summary>Nobody asks here for rights on other tables, or for their policies: so none is read.</summary>
-    private static ExecutionContext? Execute(DdlContext context, TableDef table, Statement statement, out StatementOutcome outcome)
+    private static ExecutionContext? Execute(DdlContext context, Binder binder, TableDef table, Statement statement, out StatementOutcome outcome)
     {
-        Binder binder = context.Binder();
         binder.RewritesRows = true;
         BoundStatement bound = binder.Bind(statement);
         if (bound.Accesses.Count > 1 || bound.Accesses.Any(access => access.Relation.Oid != table.Oid))
@@ -86,8 +86,8 @@ internal static class TableRewrite
         Expr value = conversion ?? new ColumnExpr([column]);
         IEnumerable<string> keys = table.PrimaryIndex!.Parts.Select(part => table.Columns[part.Ordinal].Name);
         SelectItem[] items = [new SelectItem(new CastExpr(value, ColumnTypes.Written(type, type == SqlType.Interval ? modifier : -1)), null), .. keys.Select(key => new SelectItem(new ColumnExpr([key]), null))];
-        var body = new SelectBody(items, [new NamedSource(new ObjectName(["public", table.Name]))], null);
-        ExecutionContext? execution = Execute(context, table, new QueryStatement(new Query(null, body, [], null, null, [])), out StatementOutcome outcome);
+        var body = new SelectBody(items, [new NamedSource(new ObjectName([table.Schema, table.Name]))], null);
+        ExecutionContext? execution = Execute(context, context.Binder(), table, new QueryStatement(new Query(null, body, [], null, null, [])), out StatementOutcome outcome);
         ColumnCodec codec = ColumnCodec.For(type);
         ColumnCodec[] keyCodecs = [.. table.PrimaryIndex.Parts.Select(part => CodecOf(table.Columns[part.Ordinal]))];
         var rows = new List<(byte[], byte[])>();

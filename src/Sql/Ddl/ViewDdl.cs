@@ -16,22 +16,22 @@ internal static class ViewDdl
         }
 
         string name = DdlContext.NewName(statement.Name);
-        context.Gate.RequireCreate(AccessClass.View, name);
+        context.SchemaForNew(statement.Name, AccessClass.View, statement.IsTemporary || ReadsTemporary(context, statement));
         context.LockCatalog();
-        Relation? existing = context.Catalog.FindRelation("public", name);
+        Relation? existing = context.Catalog.RelationIn(context.Schema.Oid, name);
         if (existing is not null && statement.IfNotExists)
         {
             context.Notice(SqlStates.DuplicateTable, $"relation \"{name}\" already exists, skipping");
             return;
         }
 
-        if (existing is not null && !(existing is ViewDef && statement.OrReplace))
+        if (!(existing is ViewDef && statement.OrReplace))
         {
             context.CheckFree(name);
         }
 
         List<ColumnDef> columns = Columns(context, statement);
-        string text = WithoutStars(context, statement.QueryText);
+        string text = context.Keep(WithoutStars(context, statement.QueryText));
         if (existing is ViewDef old)
         {
             context.Gate.Require(AccessCommand.Replace, old);
@@ -44,8 +44,20 @@ internal static class ViewDdl
         }
 
         context.Reload();
-        var made = (ViewDef)context.Catalog.FindRelation("public", name)!;
+        var made = (ViewDef)context.Catalog.RelationIn(context.Schema.Oid, name)!;
         PutOptions(context, made, (made.Options with { Parameters = [] }).With(statement.Parameters, isReset: false));
+    }
+
+    /// <summary>A view cannot outlast what it reads.</summary>
+    private static bool ReadsTemporary(DdlContext context, CreateViewStatement statement)
+    {
+        if (context.Catalog.Path.Temporary is not { } own || !TextNames.In(statement.QueryText).Any(name => TextNames.Resolve(context.Catalog, name) == own))
+        {
+            return false;
+        }
+
+        context.Notice(SqlStates.SuccessfulCompletion, $"view \"{statement.Name.Name}\" will be a temporary view");
+        return true;
     }
 
     /// <summary>The text with columns in the place of stars: what is added to a table later is not in the view.</summary>
@@ -61,7 +73,7 @@ internal static class ViewDdl
 
     /// <summary>Views that use a column of a table, or the table when <paramref name="ordinal"/> is null.</summary>
     public static IEnumerable<ViewDef> Using(DdlContext context, Relation relation, int? ordinal) => context.Catalog.Relations.OfType<ViewDef>().Where(view =>
-        view.Oid != relation.Oid && TryBind(context.Binder(), view) is BoundQuery query && query.Accesses.Any(access => access.Relation.Oid == relation.Oid)
+        view.Oid != relation.Oid && TryBind(context.BinderOfTexts(), view) is BoundQuery query && query.Accesses.Any(access => access.Relation.Oid == relation.Oid)
         && (ordinal is not { } column || UsedColumns(query, relation).Contains(column))).ToArray();
 
     private static HashSet<int> UsedColumns(BoundQuery query, Relation relation)
@@ -82,7 +94,7 @@ internal static class ViewDdl
     {
         foreach ((ViewDef view, IReadOnlyList<NamedSource> sources) in Naming(context, table))
         {
-            HashSet<int> used = UsedColumns((BoundQuery)TryBind(context.Binder(), view)!, table);
+            HashSet<int> used = UsedColumns((BoundQuery)TryBind(context.BinderOfTexts(), view)!, table);
             if (used.Contains(ordinal))
             {
                 string text = WithSources(view.Text, sources, (source, written) =>
@@ -99,8 +111,19 @@ internal static class ViewDdl
     /// <summary>Writes a view, with the options that it has.</summary>
     public static void Put(DdlContext context, uint id, string name, uint owner, string text, IReadOnlyList<ColumnDef> columns)
     {
-        ViewOptions options = (context.Catalog.FindRelation(CatalogOids.View(id)) as ViewDef)?.Options ?? ViewOptions.None;
-        context.Writer.Put(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(name)), ViewRow.Write(id, name, owner, text, columns, options));
+        var old = context.Catalog.FindRelation(CatalogOids.View(id)) as ViewDef;
+        string stored = context.PutName(CatalogOids.View(id), name);
+        if (old is not null && old.StoredName != stored)
+        {
+            context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(old.StoredName)));
+        }
+
+        if (old?.StoredName != stored && context.Writer.Lock(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(stored))))
+        {
+            throw new DbException(SqlStates.DuplicateTable, $"relation \"{stored}\" already exists");
+        }
+
+        context.Writer.Put(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(stored)), ViewRow.Write(id, stored, owner, text, columns, old?.Options ?? ViewOptions.None));
     }
 
     public static void PutOptions(DdlContext context, ViewDef view, ViewOptions options)
@@ -115,7 +138,7 @@ internal static class ViewDdl
             throw new DbException(SqlStates.FeatureNotSupported, "WITH CHECK OPTION is supported only on automatically updatable views");
         }
 
-        context.Writer.Put(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(view.Name)), ViewRow.Write(view.Oid - CatalogOids.View(0), view.Name, view.Owner, view.Text, view.Columns, options));
+        context.Writer.Put(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(view.StoredName)), ViewRow.Write(view.Oid - CatalogOids.View(0), view.StoredName, view.Owner, view.Text, view.Columns, options));
     }
 
     public static void RenameColumn(DdlContext context, ViewDef view, RenameColumnAction rename)
@@ -154,7 +177,7 @@ internal static class ViewDdl
         var found = new List<(ViewDef, IReadOnlyList<NamedSource>)>();
         foreach (ViewDef view in context.Catalog.Relations.OfType<ViewDef>())
         {
-            Binder binder = context.Binder();
+            Binder binder = context.BinderOfTexts();
             binder.Sources = [];
             NamedSource[] sources = TryBind(binder, view) is null ? [] : [.. binder.Sources.Where(named => named.Relation.Oid == relation.Oid).Select(named => named.Source)];
             if (sources.Length > 0)
@@ -191,7 +214,7 @@ internal static class ViewDdl
         WrittenNames.Exchange(text, sources, source => (source.Name.Position, source.Name.Parts.Count), (source, before, last) => write(source, before + last));
 
     private static uint NextId(DdlContext context) =>
-        context.Catalog.Relations.OfType<ViewDef>().Select(view => view.Oid - CatalogOids.View(0)).DefaultIfEmpty(0u).Max() + 1;
+        context.Catalog.AllRelations.OfType<ViewDef>().Select(view => view.Oid - CatalogOids.View(0)).DefaultIfEmpty(0u).Max() + 1;
 
     private static List<ColumnDef> Columns(DdlContext context, CreateViewStatement statement)
     {

@@ -198,10 +198,6 @@ public sealed record CreateSequenceStatement(ObjectName Name, bool IfNotExists, 
 
 public sealed record AlterSequenceStatement(ObjectName Name, bool IfExists, SequenceOptions Options) : Statement;
 
-public sealed record CreateSchemaStatement(string Name, bool IfNotExists) : Statement;
-
-public sealed record CreateDatabaseStatement(string Name) : Statement;
-
 /// <summary>COMMENT ON. Text null removes it.</summary>
 public sealed record CommentStatement(string Kind, ObjectName Name, string? Text) : Statement;
 

@@ -58,7 +58,12 @@ public sealed partial class SqlParser
             return new RenameProcedureStatement(name, types, Name()) { Position = position };
         }
 
-        foreach (string kind in (ReadOnlySpan<string>)["database", "schema", "function", "extension", "default", "plugin", "publication", "subscription", "materialized", "trigger", "collation", "tablespace", "language", "aggregate", "operator", "foreign", "server", "statistics", "event", "large"])
+        if (IsWord("schema") || IsWord("database"))
+        {
+            return TakeWord() == "schema" ? ParseAlterSchema(position) : ParseAlterDatabase(position);
+        }
+
+        foreach (string kind in (ReadOnlySpan<string>)["function", "extension", "default", "plugin", "publication", "subscription", "materialized", "trigger", "collation", "tablespace", "language", "aggregate", "operator", "foreign", "server", "statistics", "event", "large"])
         {
             if (IsWord(kind))
             {
@@ -386,6 +391,11 @@ public sealed partial class SqlParser
             throw SyntaxError();
         }
 
+        if (kind == ObjectKind.Database)
+        {
+            return ParseDropDatabase(position);
+        }
+
         if (Accept(Keyword.Concurrently))
         {
             Unused(UnusedClause.Concurrently);
@@ -408,17 +418,7 @@ public sealed partial class SqlParser
             return Unsupported("DROP PLUGIN");
         }
 
-        if (kind == ObjectKind.Schema)
-        {
-            Unused(UnusedClause.OtherSchema);
-        }
-
         bool isCascade = AcceptBehavior();
-        if (kind == ObjectKind.Database && Accept(Keyword.With))
-        {
-            ParseExplainFacets([]);
-        }
-
         return new DropStatement(kind.Value, names, ifExists, isCascade) { Position = position, ArgumentTypes = types };
     }
 

@@ -42,19 +42,7 @@ public sealed partial class SqlParser
 
         if (AcceptWord("schema"))
         {
-            bool ifNotExists = AcceptIfNotExists();
-            string name = Accept(Keyword.Authorization) ? Name() : Name();
-            if (Accept(Keyword.Authorization))
-            {
-                Name();
-            }
-
-            if (name != "public")
-            {
-                Unused(UnusedClause.OtherSchema);
-            }
-
-            return new CreateSchemaStatement(name, ifNotExists) { Position = position };
+            return ParseCreateSchema(position);
         }
 
         if (Word == Keyword.User || IsWord("role") || Word == Keyword.Group)
@@ -69,9 +57,7 @@ public sealed partial class SqlParser
 
         if (AcceptWord("database"))
         {
-            var database = new CreateDatabaseStatement(Name()) { Position = position };
-            Unsupported("");
-            return database;
+            return ParseCreateDatabase(position);
         }
 
         return ParseCreateOther(position);
@@ -136,11 +122,6 @@ public sealed partial class SqlParser
 
             Expect(TokenKind.RightParen);
             hasTypes |= columns.Count == 0;
-        }
-
-        if (isTemporary)
-        {
-            Unused(UnusedClause.TemporaryTable);
         }
 
         var statement = new CreateTableStatement(name, ifNotExists, columns, constraints) { Position = position, IsTemporary = isTemporary, IsUnlogged = isUnlogged, Likes = likes };
@@ -350,11 +331,6 @@ public sealed partial class SqlParser
         bool ifNotExists = AcceptIfNotExists();
         ObjectName name = ParseObjectName();
         List<Identifier> columns = Kind == TokenKind.LeftParen ? ParenthesizedNames() : [];
-        if (isTemporary)
-        {
-            Unused(UnusedClause.TemporaryObject);
-        }
-
         List<(string, string?)> parameters = Accept(Keyword.With) ? ParseStorageParameters() : [];
         Expect(Keyword.As);
         int start = _tokens[_at].Start;
@@ -386,11 +362,6 @@ public sealed partial class SqlParser
     {
         bool ifNotExists = AcceptIfNotExists();
         ObjectName name = ParseObjectName();
-        if (isTemporary)
-        {
-            Unused(UnusedClause.TemporaryObject);
-        }
-
         return new CreateSequenceStatement(name, ifNotExists, ParseSequenceOptions()) { Position = position, IsTemporary = isTemporary };
     }
 

@@ -223,11 +223,6 @@ public sealed partial class SqlParser
     {
         int position = Position;
         bool isTemporary = AcceptTemporary(), isUnlogged = AcceptWord("unlogged");
-        if (isTemporary)
-        {
-            Unused(UnusedClause.TemporaryTable);
-        }
-
         Accept(Keyword.Table);
         return new CreateTableStatement(ParseObjectName(), false, [], []) { Position = position, IsTemporary = isTemporary, IsUnlogged = isUnlogged };
     }

@@ -85,6 +85,11 @@ public sealed partial class SqlParser
             return options with { CanCreateRoles = IsPositive() };
         }
 
+        if (AcceptWord("createdb") || AcceptWord("nocreatedb"))
+        {
+            return options with { CanCreateDatabases = IsPositive() };
+        }
+
         if (AcceptWord("inherit") || AcceptWord("noinherit"))
         {
             return options with { Inherits = IsPositive() };
@@ -133,7 +138,7 @@ public sealed partial class SqlParser
 
     private UserOptions? ParseIgnoredUserOption(UserOptions options)
     {
-        foreach (string word in (ReadOnlySpan<string>)["createdb", "nocreatedb", "replication", "noreplication"])
+        foreach (string word in (ReadOnlySpan<string>)["replication", "noreplication"])
         {
             if (AcceptWord(word))
             {
@@ -178,7 +183,7 @@ public sealed partial class SqlParser
                 values = ParseSettingValues();
             }
 
-            return new AlterUserStatement(name, isRole, UserOptions.None) { Position = position, SetParameter = parameter, ParameterValue = values.Count == 0 ? null : string.Join(", ", values) };
+            return new AlterUserStatement(name, isRole, UserOptions.None) { Position = position, SetParameter = parameter, ParameterValue = values.Count == 0 ? null : SessionPath.Join(parameter, values) };
         }
 
         int start = _at;

@@ -20,6 +20,9 @@ public abstract record Statement : SyntaxNode
 
     /// <summary><c>WAIT APPLIED LOCALLY</c>: true; GLOBALLY or nothing: false.</summary>
     public bool WaitsLocally { get; internal set; }
+
+    /// <summary>Oid of the table that CREATE TABLE AS has made for this INSERT; else 0.</summary>
+    internal uint NewTable { get; init; }
 }
 
 /// <summary>An option's name and value (a literal, a parameter, or a <see cref="ColumnExpr"/> for a bare word).</summary>

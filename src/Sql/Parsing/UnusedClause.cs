@@ -3,8 +3,8 @@ namespace Picodata.Sql.Parsing;
 /// <summary>Clauses and statements that are read, and from which nothing follows here. What would change a row, a right or a guarantee is not among them: it is built, or refused.</summary>
 public enum UnusedClause
 {
-    Analyze, Cache, Clustering, Collation, ColumnStorage, Concurrently, Deferrable, Extension, Freeze, NoInherit, NotValid, OperatorClass, OtherSchema, Reindex, ReplicaIdentity,
-    SchemaTimeout, Storage, Tablespace, TemporaryObject, TemporaryTable, Triggers, Vacuum, Vinyl,
+    Analyze, Cache, Clustering, Collation, ColumnStorage, Concurrently, Deferrable, Extension, Freeze, NoInherit, NotValid, OperatorClass, Reindex, ReplicaIdentity,
+    SchemaTimeout, Storage, Tablespace, Triggers, Vacuum, Vinyl,
 }
 
 /// <summary>What a client is told of a clause that has no effect.</summary>
@@ -24,14 +24,11 @@ public static class UnusedClauses
         [UnusedClause.NoInherit] = "NO INHERIT has no effect here: tables have no children",
         [UnusedClause.NotValid] = "NOT VALID has no effect here: the rows that are there are checked",
         [UnusedClause.OperatorClass] = "operator classes have no effect here: there is one order for each type",
-        [UnusedClause.OtherSchema] = "all objects of users are in the schema public: others exist by name only",
         [UnusedClause.Reindex] = "REINDEX has nothing to do here: indexes are built anew at every start",
         [UnusedClause.ReplicaIdentity] = "REPLICA IDENTITY has no effect here: replicas have the whole log",
         [UnusedClause.SchemaTimeout] = "OPTION (TIMEOUT) has no effect here: a change of the schema is a statement like others, see sql_statement_timeout",
         [UnusedClause.Storage] = "storage parameters have no effect here: tables are in memory",
         [UnusedClause.Tablespace] = "TABLESPACE has no effect here: tables are in memory",
-        [UnusedClause.TemporaryObject] = "TEMPORARY has no effect here: the object stays until it is dropped",
-        [UnusedClause.TemporaryTable] = "a temporary table is an UNLOGGED one here: other sessions see it, and it stays until it is dropped",
         [UnusedClause.Triggers] = "there are no triggers and rules to enable or disable",
         [UnusedClause.Vacuum] = "VACUUM has nothing to do here: rows that nobody sees any more are gone",
         [UnusedClause.Vinyl] = "USING VINYL has no effect here: the table is kept in memory, and counts against memtx.memory",

@@ -24,6 +24,8 @@ public sealed record UserOptions
 
     public bool? CanCreateRoles { get; init; }
 
+    public bool? CanCreateDatabases { get; init; }
+
     public bool? Inherits { get; init; }
 
     public bool? BypassesPolicies { get; init; }
@@ -34,7 +36,7 @@ public sealed record UserOptions
     /// <summary>VALID UNTIL: a moment as text.</summary>
     public string? ValidUntil { get; init; }
 
-    /// <summary>Other words of PostgreSQL's that mean nothing here (CREATEDB, REPLICATION), in lower case.</summary>
+    /// <summary>Other words of PostgreSQL's that mean nothing here (REPLICATION), in lower case.</summary>
     public IReadOnlyList<string> Ignored { get; init; } = [];
 
     /// <summary>IN ROLE / ROLE lists.</summary>

@@ -14,7 +14,7 @@ namespace Picodata.Sql;
 /// 3. An error in a block leaves it failed, with what its savepoints hold; an error outside of one leaves nothing.
 /// Used by one thread at a time.
 /// </summary>
-internal sealed class SessionTransaction(SqlEngine engine, SessionSettings settings, EvaluationContext evaluation)
+internal sealed class SessionTransaction(SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, SessionPath path)
 {
     private sealed record SavepointEntry(string Name, long Stamp, TransactionMark Storage, int Elsewhere, int Settings, int AuditedChanges)
     {
@@ -202,7 +202,9 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     // ---- the catalog that it sees
 
     /// <summary>The catalog that the next statement sees.</summary>
-    public CatalogState Catalog
+    public CatalogState Catalog => path.See(WholeCatalog);
+
+    private CatalogState WholeCatalog
     {
         get
         {
@@ -251,7 +253,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     public CatalogState Reload()
     {
         HasDdl = true;
-        return own = engine.Load(Storage!);
+        return path.See(own = engine.Load(Storage!));
     }
 
     /// <summary>What the open statement has done to the catalog is taken back.</summary>

@@ -56,7 +56,7 @@ public sealed partial class SqlEngine : ISqlEngine
     internal WaitingThreads WaitingThreads { get; }
 
     /// <summary>The tables whose rows may be spread over several replicasets, as the newest committed catalog has them.</summary>
-    public IReadOnlyList<SpreadTable> SpreadTables => [.. State.Catalog.Relations.OfType<TableDef>().Select(table => table.Spread).OfType<SpreadTable>()];
+    public IReadOnlyList<SpreadTable> SpreadTables => [.. State.Catalog.AllRelations.OfType<TableDef>().Select(table => table.Spread).OfType<SpreadTable>()];
 
     /// <summary>The value of a parameter of ALTER SYSTEM.</summary>
     public Datum Parameter(string name) => State.Config[name];
@@ -80,6 +80,7 @@ public sealed partial class SqlEngine : ISqlEngine
         }
 
         engine.Refresh();
+        engine.DropLeftSchemas();
         return engine;
     }
 
@@ -171,11 +172,14 @@ public sealed partial class SqlEngine : ISqlEngine
             throw new DbException(SqlStates.TooManyConnections, "sorry, too many clients already");
         }
 
-        var session = new SqlSession(this, options, user, Interlocked.Increment(ref lastProcessId));
+        DatabaseDef database = DatabaseFor(options, user);
+        var session = new SqlSession(this, options, user, Interlocked.Increment(ref lastProcessId), database.Oid);
         sessions[session.ProcessId] = session;
         try
         {
             CheckCount(user);
+            CheckCount(database, user);
+            session.Begin(database.Settings);
             session.Begin(user.Attributes.Settings);
         }
         catch (DbException)
@@ -198,6 +202,7 @@ public sealed partial class SqlEngine : ISqlEngine
     public async ValueTask DisposeAsync()
     {
         ForgetExpiry();
+        await StopDroppingAsync().ConfigureAwait(false);
         foreach (SqlSession session in sessions.Values)
         {
             await session.DisposeAsync().ConfigureAwait(false);

@@ -19,6 +19,7 @@ public sealed partial class SqlSession
             throw new DbException(SqlStates.ReadOnlySqlTransaction, "cannot execute a statement that changes the catalog in a read-only transaction");
         }
 
+        hasChangedCatalog = true;
         while (true)
         {
             Transaction current = BeginStatement();
@@ -89,6 +90,7 @@ public sealed partial class SqlSession
     {
         Gate = AccessGate.For(statement, transaction.Users, Actor),
         Initiator = LoginName,
+        OwnSchema = OwnSchema,
         NewestVersion = () => transaction.Isolation != IsolationLevel.ReadCommitted ? null : engine.Database.Schema.Version,
         Tiers = engine.Tiers,
         HomeTier = engine.Options.Tier,
@@ -97,11 +99,10 @@ public sealed partial class SqlSession
         Notice = (state, message) => AddNotice(NoticeSeverity.Notice, state, message),
     };
 
-    private ValueTask<string>? TryRunDdl(Statement statement) => statement switch
+    private ValueTask<string>? TryRunDdl(Statement statement) => TryRunOnNamespaces(statement) ?? statement switch
     {
-        CreateTableStatement { AsQuery: null } create => RunDdlAsync(statement, context => CreateTable(context, create)),
+        CreateTableStatement { AsQuery: null } create => RunDdlAsync(statement, context => Done("CREATE TABLE", () => CreateTable(context, create))),
         DropStatement { Kind: ObjectKind.User or ObjectKind.Role } => RunUsersAsync(statement),
-        DropStatement { Kind: ObjectKind.Schema } drop => new ValueTask<string>(DropSchema(drop)),
         DropStatement { Kind: ObjectKind.Type or ObjectKind.Domain } drop => RunDdlAsync(statement, context => TypeDdl.Drop(context, drop)),
         CreateTypeStatement type => RunDdlAsync(statement, context => TypeDdl.Create(context, type)),
         AlterTypeStatement type => RunDdlAsync(statement, context => TypeDdl.Alter(context, type)),
@@ -126,7 +127,6 @@ public sealed partial class SqlSession
         DropAbsentStatement drop => new ValueTask<string>(Done("DROP " + drop.Kind, () =>
             AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"no {drop.Kind.ToLowerInvariant()} can be made here, skipping"))),
         SetConstraintsStatement set => SetConstraintsAsync(set),
-        CreateSchemaStatement schema => new ValueTask<string>(CreateSchema(schema)),
         _ => null,
     };
 
@@ -136,15 +136,22 @@ public sealed partial class SqlSession
         return tag;
     }
 
-    private string CreateTable(DdlContext context, CreateTableStatement create)
+    /// <summary>Gives the table where the rest of the statement or of the transaction needs it; else, and when it was there before, null.</summary>
+    private TableDef? CreateTable(DdlContext context, CreateTableStatement create, bool isFilled = false)
     {
-        if (Sql.CreateTable.Run(context, create) && create.OnCommit == "drop")
+        if (!Sql.CreateTable.Run(context, create) || !(isFilled || create.OnCommit == "drop"))
         {
-            context.Reload();
-            dropAtCommit.Add(((TableDef)context.Find(create.Name)!).SpaceId);
+            return null;
         }
 
-        return "CREATE TABLE";
+        context.Reload();
+        var made = (TableDef)context.Catalog.RelationIn(context.Schema.Oid, create.Name.Name)!;
+        if (create.OnCommit == "drop")
+        {
+            dropAtCommit.Add(made.SpaceId);
+        }
+
+        return made;
     }
 
     /// <summary>ON COMMIT DROP: what the transaction commits has these tables no more.</summary>
@@ -156,39 +163,10 @@ public sealed partial class SqlSession
         {
             if (Catalog.Catalog.FindTableBySpace(space) is { } table)
             {
-                var drop = new DropStatement(ObjectKind.Table, [new ObjectName([table.Name])], true, true);
+                var drop = new DropStatement(ObjectKind.Table, [new ObjectName([table.Schema, table.Name])], true, true);
                 await RunDdlAsync(drop, context => DropDdl.Run(context, drop)).ConfigureAwait(false);
             }
         }
-    }
-
-    /// <summary>Objects are all in public; other schemas are accepted by name only, as Picodata does.</summary>
-    private string CreateSchema(CreateSchemaStatement schema)
-    {
-        if (CatalogSnapshot.SchemaExists(schema.Name))
-        {
-            if (!schema.IfNotExists)
-            {
-                throw new DbException(SqlStates.DuplicateSchema, $"schema \"{schema.Name}\" already exists");
-            }
-
-            AddNotice(NoticeSeverity.Notice, SqlStates.DuplicateSchema, $"schema \"{schema.Name}\" already exists, skipping");
-        }
-
-        return "CREATE SCHEMA";
-    }
-
-    private static string DropSchema(DropStatement drop)
-    {
-        foreach (ObjectName name in drop.Names)
-        {
-            if (CatalogSnapshot.SchemaExists(name.Name))
-            {
-                throw new DbException(SqlStates.DependentObjectsStillExist, $"cannot drop schema {name.Name} because it is required by the database system");
-            }
-        }
-
-        return "DROP SCHEMA";
     }
 
     private async ValueTask<string> RunUsersAsync(Statement statement)
@@ -237,7 +215,8 @@ public sealed partial class SqlSession
             ParseMoment = text => TypeCodec.For(SqlType.TimestampTz).ParseText(text, settings.Types).AsInt,
             LoginId = identity.LoginId,
             FindObject = (kind, name) => FindGrantObject(context, kind, name, (statement as GrantStatement)?.ArgumentTypes.GetValueOrDefault(name)),
-            AllObjects = kind => AllObjects(context.Catalog, kind),
+            AllObjects = (kind, schema) => AllObjects(context.Catalog, kind, context.Catalog.GetSchema(schema.Name, schema.Position).Oid),
+            TryGrantOnNamespaces = (granting, grant) => NamespaceGrants.TryRun(context, granting, grant),
             OwnedObjects = id => OwnedObjects(context, id),
             Notify = notices.Add,
             Unlock = engine.Logins.Unlock,
@@ -258,18 +237,20 @@ public sealed partial class SqlSession
         return AccessObject.Of(relation);
     }
 
-    private static List<AccessObject> AllObjects(CatalogSnapshot catalog, ObjectKind kind) =>
-        kind is ObjectKind.Procedure or ObjectKind.Function ? [.. catalog.Routines.Select(AccessObject.Of)]
-        : [.. catalog.Relations.Where(relation => kind == ObjectKind.Sequence ? relation is SequenceDef : relation is ViewDef or TableDef { IsSystem: false }).Select(AccessObject.Of)];
+    private static List<AccessObject> AllObjects(CatalogSnapshot catalog, ObjectKind kind, uint schema) =>
+        kind is ObjectKind.Procedure or ObjectKind.Function ? [.. catalog.Routines.Where(_ => schema == CatalogOids.Public).Select(AccessObject.Of)]
+        : [.. catalog.Relations.Where(relation => relation.SchemaOid == schema).Where(relation => kind == ObjectKind.Sequence ? relation is SequenceDef : relation is ViewDef or TableDef { IsSystem: false }).Select(AccessObject.Of)];
 
     private static List<string> OwnedObjects(DdlContext context, uint id)
     {
         var lines = new List<string>();
-        Add("tables", context.Catalog.Relations.Where(relation => relation.Owner == id && relation is TableDef or ViewDef).Select(relation => relation.Name));
-        Add("sequences", context.Catalog.Relations.OfType<SequenceDef>().Where(sequence => sequence.Owner == id && sequence.OwnerTableOid == 0).Select(sequence => sequence.Name));
+        Add("tables", context.Catalog.AllRelations.Where(relation => relation.Owner == id && relation is TableDef or ViewDef).Select(relation => relation.StoredName));
+        Add("sequences", context.Catalog.AllRelations.OfType<SequenceDef>().Where(sequence => sequence.Owner == id && sequence.OwnerTableOid == 0).Select(sequence => sequence.StoredName));
         Add("types", context.Catalog.Types.All.Where(type => type.Row.Owner == id).Select(type => type.DisplayName));
-        Add("policies", context.Catalog.Relations.OfType<TableDef>().SelectMany(table => table.RowSecurity.Policies.Where(policy => policy.Roles.Contains(id)).Select(policy => $"{policy.Name} on {table.Name}")));
+        Add("policies", context.Catalog.AllRelations.OfType<TableDef>().SelectMany(table => table.RowSecurity.Policies.Where(policy => policy.Roles.Contains(id)).Select(policy => $"{policy.Name} on {table.StoredName}")));
         Add("procedures", context.Catalog.Routines.Where(routine => routine.Owner == id).Select(routine => routine.Name));
+        Add("schemas", context.Catalog.Namespaces.Schemas.Where(schema => schema.Owner == id).Select(schema => schema.Name));
+        Add("databases", context.Catalog.Namespaces.Databases.Where(database => database.Owner == id).Select(database => database.Name));
         Add("users", context.State.Users.Users.Where(other => other.Owner == id && !other.IsRole && other.Id != id).Select(other => other.Name));
         Add("roles", context.State.Users.Users.Where(other => other.Owner == id && other.IsRole).Select(other => other.Name));
         return lines;

@@ -19,10 +19,12 @@ public sealed partial class SqlSession
     {
         get
         {
-            if (plansOfSettings != settings.Version)
+            SearchPath path = Catalog.Catalog.Path;
+            if (plansOfSettings != settings.Version || !ReferenceEquals(plansOfPath, path))
             {
-                plansOfSettings = settings.Version;
-                plans = engine.Plans.For($"{settings.Types.TimeZone.Name}|{settings.Types.DateOrder}|{settings.Types.DateStyle}|{settings.Types.IntervalStyle}|{settings.Get("search_path")}");
+                // plans for a path with the session's own schema are of no use to others
+                (plansOfSettings, plansOfPath) = (settings.Version, path);
+                plans = path.Temporary is not null ? new PlanCache() : engine.Plans.For($"{settings.Types.TimeZone.Name}|{settings.Types.DateOrder}|{settings.Types.DateStyle}|{settings.Types.IntervalStyle}|{path.Key}");
             }
 
             return plans;

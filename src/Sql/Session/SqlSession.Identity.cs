@@ -13,7 +13,8 @@ public sealed partial class SqlSession
     internal uint LoginId => identity.LoginId;
 
     /// <summary>Why the session has to end; null while its user may be logged in. May be asked from any thread.</summary>
-    internal DbException? Refusal => engine.Refusal(identity.LoginId, options.IsAdminSocket);
+    internal DbException? Refusal => engine.Refusal(identity.LoginId, options.IsAdminSocket)
+        ?? (engine.State.Catalog.Namespaces.FindDatabase(DatabaseOid) is null ? new DbException(SqlStates.AdminShutdown, "terminating connection because its database was dropped") : null);
 
     /// <summary>For whom statements are planned.</summary>
     private RowPolicies Reader
@@ -39,7 +40,7 @@ public sealed partial class SqlSession
         terminate?.Invoke(reason);
     }
 
-    /// <summary>Puts in what ALTER USER ... SET has kept for the user.</summary>
+    /// <summary>Puts in what ALTER USER or ALTER DATABASE ... SET has kept.</summary>
     internal void Begin(IReadOnlyDictionary<string, string> settingsOfUser)
     {
         foreach ((string name, string value) in settingsOfUser)

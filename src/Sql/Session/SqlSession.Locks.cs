@@ -78,8 +78,8 @@ public sealed partial class SqlSession
         return catalog.GetRelation(name.Schema, name.Name, name.Position) switch
         {
             TableDef table => [new RelationAccess(table, false, false)],
-            ViewDef view => new Binder(catalog, FunctionTable.BuiltIn, evaluation)
-                .Bind(SqlParser.ParseStatement($"select 1 from {view.Schema}.{CatalogLoader.Quote(view.Name)}"))
+            ViewDef view => new Binder(catalog.OfTexts, FunctionTable.BuiltIn, evaluation)
+                .Bind(SqlParser.ParseStatement($"select 1 from {CatalogLoader.Quote(view.Schema)}.{CatalogLoader.Quote(view.Name)}"))
                 .Accesses.Where(access => access.Relation is TableDef or ViewDef),
             _ => throw new DbException(SqlStates.WrongObjectType, $"\"{name.Name}\" is not a table", position: name.Position),
         };

@@ -262,12 +262,6 @@ public sealed partial class SqlSession
     private async ValueTask<string> CreateTableAsAsync(CreateTableStatement create, Query query)
     {
         IReadOnlyList<ResultColumn> columns = new Binder(Catalog.Catalog, FunctionTable.BuiltIn, evaluation).Bind(new QueryStatement(query)).ResultColumns!;
-        if (create.IfNotExists && Catalog.Catalog.FindRelation("public", create.Name.Name) is not null)
-        {
-            AddNotice(NoticeSeverity.Notice, SqlStates.DuplicateTable, $"relation \"{create.Name.Name}\" already exists, skipping");
-            return "CREATE TABLE AS";
-        }
-
         if (create.Columns.Count > columns.Count)
         {
             throw new DbException(SqlStates.SyntaxError, "too many column names were specified", position: create.Columns[columns.Count].Position);
@@ -280,13 +274,15 @@ public sealed partial class SqlSession
             definitions.Add(new ColumnDefinition(i < create.Columns.Count ? create.Columns[i].Name : columns[i].Name, written, []));
         }
 
-        await RunDdlAsync(create, context => CreateTable(context, create with { AsQuery = null, Columns = definitions })).ConfigureAwait(false);
-        if (create.WithNoData)
+        TableDef? made = null;
+        await RunDdlAsync(create, context => Done("", () => made = CreateTable(context, create with { AsQuery = null, Columns = definitions }, isFilled: true))).ConfigureAwait(false);
+        if (made is null || create.WithNoData)
         {
             return "CREATE TABLE AS";
         }
 
-        UtilityResult inserted = await CollectAsync(new PlannedStatement(new InsertStatement(create.Name, null, [], query), [], null), []).ConfigureAwait(false);
+        var fill = new InsertStatement(new ObjectName([made.Schema, made.Name]), null, [], query) { NewTable = made.Oid };
+        UtilityResult inserted = await CollectAsync(new PlannedStatement(fill, [], null), []).ConfigureAwait(false);
         return "SELECT " + inserted.Tag["INSERT 0 ".Length..];
     }
 }

@@ -101,8 +101,6 @@ public sealed partial class SqlSession
                 return UtilityResult.Of("CREATE EXTENSION");
             case VacuumStatement vacuum:
                 return UtilityResult.Of(Vacuum(vacuum));
-            case CreateDatabaseStatement:
-                throw Unsupported("CREATE DATABASE", "All database names stand for the one database.");
             case ListenStatement or NotifyStatement:
                 throw Unsupported("LISTEN and NOTIFY", null);
             case UnsupportedStatement other:
@@ -124,7 +122,7 @@ public sealed partial class SqlSession
             AddNotice(NoticeSeverity.Warning, SqlStates.NoActiveSqlTransaction, "SET LOCAL can only be used in transaction blocks");
         }
 
-        string? value = set.Values.Count == 0 ? null : JoinValues(set);
+        string? value = set.Values.Count == 0 ? null : SessionPath.Join(set.Name, set.Values);
         ChangeSetting(set.Name, value, isLocal);
         return "SET";
     }
@@ -138,6 +136,11 @@ public sealed partial class SqlSession
             return;
         }
 
+        if (value is not null && name == SessionPath.Setting && SessionPath.Split(value) is null)
+        {
+            throw new DbException(SqlStates.InvalidParameterValue, $"invalid value for parameter \"{name}\": \"{value}\"", "List syntax is invalid.");
+        }
+
         settings.Set(name, value, isLocal);
         if (value is null || SettingDef.TryFind(name) is not { } setting)
         {
@@ -148,10 +151,6 @@ public sealed partial class SqlSession
         if (setting.WithoutEffect is { } reason && now != setting.Default)
         {
             AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"parameter \"{setting.Name}\" has no effect here: {reason}");
-        }
-        else if (setting.Name == "search_path" && now.Length > 0 && !now.Contains("public", StringComparison.Ordinal))
-        {
-            AddNotice(NoticeSeverity.Warning, SqlStates.Warning, UnusedClauses.Notices[UnusedClause.OtherSchema]);
         }
         else if (setting.Name == "seed")
         {
@@ -175,10 +174,6 @@ public sealed partial class SqlSession
             AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, UnusedClauses.Notices[clause]);
         }
     }
-
-    private static string JoinValues(SetStatement set) => set.Values.Count == 1
-        ? set.Values[0]
-        : string.Join(", ", set.Name == "search_path" ? set.Values.Select(CatalogLoader.Quote) : set.Values);
 
     private void SetDefaultModes(TransactionModes modes)
     {

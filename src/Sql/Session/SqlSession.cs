@@ -42,13 +42,15 @@ public sealed partial class SqlSession : ISqlSession
     private Portal? running;
 
     private int plansOfSettings = -1;
+    private SearchPath? plansOfPath;
+    private bool hasChangedCatalog;
     private int settingsOfIdleLimits = -1;
     private TimeSpan idleLimit, idleInBlockLimit;
     private readonly SessionIdentity identity;
     private Action<DbException>? terminate;
     private bool isDisposed;
 
-    internal SqlSession(SqlEngine engine, SessionOptions options, UserEntry user, int processId)
+    internal SqlSession(SqlEngine engine, SessionOptions options, UserEntry user, int processId, uint database)
     {
         this.engine = engine;
         this.options = options;
@@ -56,6 +58,7 @@ public sealed partial class SqlSession : ISqlSession
         memory = new StatementMemory(0, Memory);
         statements = new KeptStatements(Memory);
         ProcessId = processId;
+        DatabaseOid = database;
         settings.SetFixed("read_preference", engine.Parameter("read_preference").AsText);
         if (options.MaxConnections is { } most)
         {
@@ -77,7 +80,7 @@ public sealed partial class SqlSession : ISqlSession
             PendingChecks = pendingChecks,
             Session = this,
         };
-        transaction = new SessionTransaction(engine, settings, evaluation);
+        transaction = new SessionTransaction(engine, settings, evaluation, new SessionPath(settings, database, engine.IsStandby ? 0 : OwnSchema.Oid));
         settings.Identity = identity = new SessionIdentity(user.Id, settings, () => transaction.Users);
         evaluation.Sequences = sequences = new SessionSequences(transaction, identity);
         work = new SessionWork(engine, settings, evaluation, memory);
@@ -199,6 +202,12 @@ public sealed partial class SqlSession : ISqlSession
         memory.End();
         engine.AdvisoryLocks.ReleaseSession(ProcessId);
         work.Dispose();
+        if (hasChangedCatalog)
+        {
+            engine.DropTemporary(OwnSchema.Oid);
+        }
+
+        ended.SetResult();
         await Task.CompletedTask.ConfigureAwait(false);
     }
 

@@ -19,6 +19,8 @@ internal sealed record AccessObject(AccessClass Class, long Id, string Name, uin
         AccessClass.Routine => "routine",
         AccessClass.User => "user",
         AccessClass.Role => "role",
+        AccessClass.Schema => "schema",
+        AccessClass.Database => "database",
         AccessClass.Universe => "universe",
         _ => "table",
     };
@@ -32,11 +34,15 @@ internal sealed record AccessObject(AccessClass Class, long Id, string Name, uin
 
     public static AccessObject Of(RoutineDef routine) => new(AccessClass.Routine, routine.Id, routine.Name, routine.Owner);
 
+    public static AccessObject Of(SchemaDef schema) => new(AccessClass.Schema, schema.Oid, schema.Name, schema.Owner);
+
+    public static AccessObject Of(DatabaseDef database) => new(AccessClass.Database, database.Oid, database.Name, database.Owner);
+
     public static AccessObject Of(UserEntry user) => new(user.IsRole ? AccessClass.Role : AccessClass.User, user.Id, user.Name, user.Owner);
 }
 
 /// <summary>Asks <see cref="AccessRules"/> for one user at one moment. Errors are 42501 in Picodata's words.</summary>
-internal sealed class AccessGate(UserCatalog users, UserEntry actor)
+internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
 {
     private AccessCommand[]? allowed;
 
@@ -130,7 +136,7 @@ internal sealed class AccessGate(UserCatalog users, UserEntry actor)
         }
 
         string right = command == AccessCommand.Grant ? "grant" : Word(AccessRules.Find(command, target.Class) ?? AccessRight.Admin);
-        string type = target.Class switch { AccessClass.Routine => "function", AccessClass.User => "user", AccessClass.Role => "role", _ => "space" };
+        string type = target.Class switch { AccessClass.Routine => "function", AccessClass.User => "user", AccessClass.Role => "role", AccessClass.Schema or AccessClass.Database => target.Type, _ => "space" };
         return new DbException(SqlStates.InsufficientPrivilege, $"{Capital(right)} access to {type} '{target.Name}' is denied for user '{user}'")
         {
             Denial = new AccessDenial(right, target.Type, target.Name, user),

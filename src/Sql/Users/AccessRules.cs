@@ -10,11 +10,11 @@ internal enum AccessCommand
     NextValue, CurrentValue, SetValue,
     Create, Replace, Alter, AlterOwn, Rename, Comment, ChangeOwner, Drop, CreateIndex, RenameIndex, DropIndex, ChangePolicies, Reference,
     Call, Grant,
-    ConfigureCluster, Checkpoint, Backup, AuditPolicy, RestorePoint, WriteLog, ReloadFiles, GrantOnAll,
+    CreateDatabase, ConfigureCluster, Checkpoint, Backup, AuditPolicy, RestorePoint, WriteLog, ReloadFiles, GrantOnAll,
 }
 
 /// <summary>What it is done to. The words are those of <c>_pico_privilege</c>, but for views and sequences, which count as tables there.</summary>
-internal enum AccessClass { Table, View, Sequence, Routine, Type, User, Role, Universe }
+internal enum AccessClass { Table, View, Sequence, Routine, Type, User, Role, Schema, Database, Universe }
 
 /// <summary>What it takes.</summary>
 internal enum AccessRight
@@ -127,6 +127,15 @@ internal static class AccessRules
         new(AccessCommand.Grant, AccessClass.Routine, AccessRight.Own),
         new(AccessCommand.Grant, AccessClass.User, AccessRight.Own),
         new(AccessCommand.Grant, AccessClass.Role, AccessRight.Own),
+        new(AccessCommand.Alter, AccessClass.Schema, AccessRight.Own),
+        new(AccessCommand.Comment, AccessClass.Schema, AccessRight.Own),
+        new(AccessCommand.Drop, AccessClass.Schema, AccessRight.Own),
+        new(AccessCommand.Grant, AccessClass.Schema, AccessRight.Own),
+        new(AccessCommand.Alter, AccessClass.Database, AccessRight.Own),
+        new(AccessCommand.Comment, AccessClass.Database, AccessRight.Own),
+        new(AccessCommand.Drop, AccessClass.Database, AccessRight.Own),
+        new(AccessCommand.Grant, AccessClass.Database, AccessRight.Own),
+        new(AccessCommand.CreateDatabase, AccessClass.Universe, AccessRight.Create),
         new(AccessCommand.GrantOnAll, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.ConfigureCluster, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.Checkpoint, AccessClass.Universe, AccessRight.Admin),
@@ -172,6 +181,11 @@ internal static class AccessRules
         [typeof(DropStatement)] = [AccessCommand.Drop, AccessCommand.DropIndex],
         [typeof(TruncateStatement)] = [AccessCommand.Truncate],
         [typeof(GrantStatement)] = [AccessCommand.Grant, AccessCommand.GrantOnAll, AccessCommand.Alter],
+        [typeof(CreateSchemaStatement)] = [AccessCommand.Create],
+        [typeof(AlterSchemaStatement)] = [AccessCommand.Alter],
+        [typeof(CreateDatabaseStatement)] = [AccessCommand.CreateDatabase],
+        [typeof(AlterDatabaseStatement)] = [AccessCommand.Alter],
+        [typeof(DropDatabaseStatement)] = [AccessCommand.Drop],
         [typeof(AlterSystemStatement)] = [AccessCommand.ConfigureCluster],
         [typeof(AuditPolicyStatement)] = [AccessCommand.AuditPolicy],
         [typeof(CheckpointStatement)] = [AccessCommand.Checkpoint],
@@ -203,10 +217,8 @@ internal static class AccessRules
         [typeof(ReindexStatement)] = [],
         [typeof(DropAbsentStatement)] = [],
         [typeof(VacuumStatement)] = [],
-        [typeof(CreateSchemaStatement)] = [],
 
         // answered with 0A000
-        [typeof(CreateDatabaseStatement)] = [],
         [typeof(ListenStatement)] = [],
         [typeof(NotifyStatement)] = [],
         [typeof(UnsupportedStatement)] = [],

@@ -11,9 +11,9 @@ internal static class RoleOptions
     public static void Apply(UserStatementContext context, UserEntry user, UserOptions options)
     {
         CheckSuperuser(user, options);
-        foreach (string word in options.Ignored.Where(word => !word.StartsWith("no", StringComparison.Ordinal)))
+        if (options.Ignored.Contains("replication"))
         {
-            context.Notify(new Notice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, WithoutEffect(word)));
+            context.Notify(new Notice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, "REPLICATION has no effect here: instances replicate as the service user"));
         }
 
         RoleAttributes old = user.Attributes;
@@ -39,6 +39,11 @@ internal static class RoleOptions
         {
             AllowRoles(context, user, may);
         }
+
+        if (options.CanCreateDatabases is { } mayCreate)
+        {
+            AllowDatabases(context, user, mayCreate);
+        }
     }
 
     /// <summary>ALTER USER ... SET and RESET: what the user's sessions begin with.</summary>
@@ -55,15 +60,28 @@ internal static class RoleOptions
         }
         else
         {
-            if (SessionIdentity.Keeps(name) || SettingDef.TryFind(name) is { IsOfStart: true })
-            {
-                throw new DbException(SqlStates.CantChangeRuntimeParameter, $"parameter \"{name}\" cannot be kept for a user");
-            }
-
-            settings[name] = name.Contains('.') ? value : SettingDef.Find(name).Normalize(value);
+            settings[name] = KeptValue(name, value, "a user");
         }
 
         Put(context, user, user.Attributes with { Settings = settings });
+    }
+
+    /// <summary>The value of a setting as it is kept for sessions to begin with; 55P02, 42704, 22023.</summary>
+    /// <param name="whose">As <c>a user</c>.</param>
+    public static string KeptValue(string name, string value, string whose) => SessionIdentity.Keeps(name) || SettingDef.TryFind(name) is { IsOfStart: true }
+        ? throw new DbException(SqlStates.CantChangeRuntimeParameter, $"parameter \"{name}\" cannot be kept for {whose}")
+        : name.Contains('.') ? value : SettingDef.Find(name).Normalize(value);
+
+    /// <summary>CREATEDB is the right to create on the universe; nobody gives it who has it not.</summary>
+    private static void AllowDatabases(UserStatementContext context, UserEntry user, bool may)
+    {
+        if (may && !AccessGate.May(context.Users, context.ActorId, AccessCommand.CreateDatabase, AccessGate.Universe))
+        {
+            context.Notify(new Notice(NoticeSeverity.Warning, SqlStates.Warning, "CREATEDB was not given: only who has it can give it"));
+            return;
+        }
+
+        UserStatements.Change(context, !may, new PrivilegeEntry(context.ActorId, user.Id, "create", "universe", 0), user, null);
     }
 
     private static void Put(UserStatementContext context, UserEntry user, RoleAttributes changed)
@@ -101,10 +119,4 @@ internal static class RoleOptions
     }
 
     private static long? Moment(UserStatementContext context, string text) => context.ParseMoment(text) is var moment && moment == long.MaxValue ? null : moment;
-
-    private static string WithoutEffect(string word) => word switch
-    {
-        "createdb" => "CREATEDB has no effect here: all database names stand for the one database",
-        _ => "REPLICATION has no effect here: instances replicate as the service user",
-    };
 }

@@ -32,8 +32,11 @@ internal sealed record UserStatementContext(Transaction Transaction, UserCatalog
     /// <summary>Finds a table or routine by name; throws 42P01 or 42883.</summary>
     public required Func<ObjectKind, ObjectName, AccessObject> FindObject { get; init; }
 
-    /// <summary>All tables (with views), sequences or procedures of users.</summary>
-    public required Func<ObjectKind, IReadOnlyList<AccessObject>> AllObjects { get; init; }
+    /// <summary>All tables (with views), sequences or procedures of users in a schema; throws 3F000.</summary>
+    public required Func<ObjectKind, ObjectName, IReadOnlyList<AccessObject>> AllObjects { get; init; }
+
+    /// <summary>Runs a GRANT or REVOKE on schemas or databases (<see cref="NamespaceGrants.TryRun"/>).</summary>
+    public required Func<UserStatementContext, GrantStatement, bool> TryGrantOnNamespaces { get; init; }
 
     /// <summary>All that a user owns, as lines of DROP USER's error (<c>owner of tables a, b</c>).</summary>
     public required Func<uint, IReadOnlyList<string>> OwnedObjects { get; init; }
@@ -350,7 +353,11 @@ internal static class UserStatements
     {
         if (grant.Kind is ObjectKind.Schema or ObjectKind.Database && grant.Objects.Count > 0)
         {
-            GrantOnWhole(context, grant);
+            if (!context.TryGrantOnNamespaces(context, grant))
+            {
+                GrantOnWhole(context, grant);
+            }
+
             return grant.IsRevoke ? "REVOKE" : "GRANT";
         }
 
@@ -366,7 +373,7 @@ internal static class UserStatements
     }
 
     /// <summary>
-    /// PostgreSQL's rights on the schema and the database. To create in public is the right to create tables and procedures; everybody has the others who can log in, and that cannot be taken away.
+    /// Where schemas exist by name only. To create in public is the right to create tables and procedures; everybody has the others who can log in, and that cannot be taken away.
     /// </summary>
     private static void GrantOnWhole(UserStatementContext context, GrantStatement grant)
     {
@@ -413,12 +420,7 @@ internal static class UserStatements
         string type = TypeOf(grant.Kind ?? ObjectKind.Table);
         if (grant.IsAllInSchema)
         {
-            if (grant.Objects.FirstOrDefault(schema => !CatalogSnapshot.SchemaExists(schema.Name)) is { } unknown)
-            {
-                throw new DbException(SqlStates.InvalidSchemaName, $"schema \"{unknown}\" does not exist", position: unknown.Position);
-            }
-
-            foreach (AccessObject target in grant.Objects.Any(schema => schema.Name == "public") ? context.AllObjects(grant.Kind ?? ObjectKind.Table) : [])
+            foreach (AccessObject target in grant.Objects.SelectMany(schema => context.AllObjects(grant.Kind ?? ObjectKind.Table, schema)))
             {
                 context.Gate.Require(AccessCommand.Grant, target);
                 Change(context, grant.IsRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, privilege, type, target.Id), grantee, target.Name);

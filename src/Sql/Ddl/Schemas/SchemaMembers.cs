@@ -6,6 +6,7 @@ internal static class SchemaMembers
     /// <summary>In the order in which DROP SCHEMA takes them.</summary>
     public static readonly IReadOnlyList<ISchemaMembers> Kinds =
     [
+        new RelationMembers(),
         new TypeMembers(),
     ];
 

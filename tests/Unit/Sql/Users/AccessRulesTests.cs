@@ -214,6 +214,8 @@ public sealed class AccessRulesTests
         await server.RunAsync(creates);
         await using SqlClient owner = server.LogIn(way == "own" ? "actor" : "owner");
         await owner.RunAsync(Objects);
+        await server.RunAsync($"create schema sc authorization {(way == "own" ? "actor" : "owner")}");
+        await server.RunAsync($"create database db owner {(way == "own" ? "actor" : "owner")}");
         string holder = way == "by role" ? "holder" : "actor";
         SqlClient actor = server.LogIn("actor");
         if (way is "granted" or "by role" or "made again" or "revoked")

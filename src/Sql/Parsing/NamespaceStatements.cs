@@ -1,0 +1,24 @@
+namespace Picodata.Sql.Parsing;
+
+/// <param name="Name">Null when the schema is called as its owner.</param>
+/// <param name="Owner">Of AUTHORIZATION, or null.</param>
+public sealed record CreateSchemaStatement(string? Name, bool IfNotExists, string? Owner = null) : Statement;
+
+/// <param name="Action">A <see cref="RenameAction"/> or an <see cref="OwnerAction"/>.</param>
+public sealed record AlterSchemaStatement(string Name, AlterAction Action) : Statement;
+
+/// <param name="Options">By names in lower case (<c>connection_limit</c>); DEFAULT is left out.</param>
+public sealed record CreateDatabaseStatement(string Name, IReadOnlyDictionary<string, string> Options) : Statement;
+
+/// <param name="Action">A <see cref="RenameAction"/>, <see cref="OwnerAction"/>, <see cref="DatabaseOptionsAction"/> or <see cref="DatabaseSettingAction"/>.</param>
+public sealed record AlterDatabaseStatement(string Name, AlterAction Action) : Statement;
+
+public sealed record DatabaseOptionsAction(IReadOnlyDictionary<string, string> Options) : AlterAction;
+
+/// <summary>SET and RESET of what sessions begin with.</summary>
+/// <param name="Name"><c>all</c> for RESET ALL.</param>
+/// <param name="Values">None for RESET and TO DEFAULT.</param>
+public sealed record DatabaseSettingAction(string Name, IReadOnlyList<string> Values) : AlterAction;
+
+/// <param name="IsForced">Its sessions are ended.</param>
+public sealed record DropDatabaseStatement(string Name, bool IfExists, bool IsForced) : Statement;
