@@ -64,7 +64,10 @@ internal sealed class EnumType : UserType
             (low, high) = order < 0 ? (low, middle - 1) : (middle + 1, high);
         }
 
-        throw new DbException(SqlStates.DataCorrupted, $"a stored value 0x{Convert.ToHexStringLower(key)} is none of enum {DisplayName}");
+        // ADD VALUE waits for nobody, and a conflict of keys is settled with the newest row
+        throw new DbException(
+            SqlStates.SerializationFailure, $"a row has a value of enum {DisplayName} that this statement does not know",
+            $"Its key is 0x{Convert.ToHexStringLower(key)}; the label may have been added meanwhile.", "run the transaction again");
     }
 
     /// <summary>The binary form is the label too.</summary>

@@ -46,6 +46,7 @@ public sealed class SpreadCorpusTests
     [InlineData("integers.txt")]
     [InlineData("queries.txt")]
     [InlineData("transactions.txt")]
+    [InlineData("user-types.txt")]
     [InlineData("values.txt")]
     public Task Scripts_give_the_same_outputs_on_two_places(string file) => CompareScriptAsync(file, 2);
 
