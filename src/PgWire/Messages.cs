@@ -20,6 +20,7 @@ internal static class Messages
         Field(writer, 'c', error.ColumnName);
         Field(writer, 'd', error.DataTypeName);
         Field(writer, 'n', error.ConstraintName);
+        Field(writer, 'R', error.Routine);
         writer.Byte(0);
         writer.End();
     }

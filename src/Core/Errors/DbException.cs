@@ -47,6 +47,9 @@ public sealed class DbException : Exception
     /// <inheritdoc cref="SchemaName"/>
     public string? ConstraintName { get; init; }
 
+    /// <summary>PostgreSQL's routine that raises the error (field R of ErrorResponse), where clients tell errors apart by it; else null.</summary>
+    public string? Routine { get; init; }
+
     /// <summary>Not null when a right was missing.</summary>
     public AccessDenial? Denial { get; init; }
 

@@ -131,6 +131,7 @@ public sealed partial class Binder
         _ when range.Join is not null => null,
         "tableoid" when range.Columns.FirstOrDefault(c => c.TableOid != 0) is { } column => new BoundConstant(Datum.Int(column.TableOid), SqlType.Oid_),
         BucketFunction.Column => BucketFunction.ColumnOf(range, catalog),
+        RowVersion.Column => RowVersion.ColumnOf(range),
         _ => null,
     };
 

@@ -23,7 +23,7 @@ public sealed record ResultColumn(string Name, SqlType Type, int TypeModifier = 
     public bool IsOutdated { get; init; }
 
     /// <summary>0A000, at which drivers prepare the statement again.</summary>
-    public static DbException TypeChanged() => new(SqlStates.FeatureNotSupported, "cached plan must not change result type");
+    public static DbException TypeChanged() => new(SqlStates.FeatureNotSupported, "cached plan must not change result type") { Routine = "RevalidateCachedQuery" };
 
     /// <summary>An expression without an alias, which Picodata calls <c>col_N</c>.</summary>
     internal bool IsUnnamed { get; init; }

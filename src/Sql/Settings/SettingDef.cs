@@ -145,7 +145,7 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
 
     /// <summary>Those that SHOW ALL and pg_settings list, by name.</summary>
     public static IEnumerable<SettingDef> Listed =>
-        All.OrderBy(setting => setting.Name, StringComparer.OrdinalIgnoreCase);
+        All.Where(setting => setting.Name != "seed").OrderBy(setting => setting.Name, StringComparer.OrdinalIgnoreCase);
 
     public static SettingDef? TryFind(string name) => ByName.GetValueOrDefault(name);
 

@@ -13,7 +13,8 @@ internal static class ConvenienceRows
         rows["pg_sequences"] = Sequences;
         rows["pg_stat_all_tables"] = scan => TableStatistics(scan, scan.Tables());
         rows["pg_stat_user_tables"] = scan => TableStatistics(scan, scan.Tables().Where(table => !table.IsSystem));
-        rows["pg_statio_user_tables"] = BlockStatistics;
+        rows["pg_statio_all_tables"] = scan => BlockStatistics(scan, scan.Tables());
+        rows["pg_statio_user_tables"] = scan => BlockStatistics(scan, scan.Tables().Where(table => !table.IsSystem));
         rows["pg_stat_all_indexes"] = scan => IndexStatistics(scan, scan.Tables());
         rows["pg_stat_user_indexes"] = scan => IndexStatistics(scan, scan.Tables().Where(table => !table.IsSystem));
     }
@@ -84,7 +85,7 @@ internal static class ConvenienceRows
                 .Set("schemaname", sequence.Schema)
                 .Set("sequencename", sequence.Name)
                 .Set("sequenceowner", scan.RoleName(sequence.Owner))
-                .Set("data_type", SqlType.Int8.Oid)
+                .Set("data_type", SystemScan.TypeOf(sequence).Oid)
                 .Set("start_value", sequence.Start)
                 .Set("min_value", sequence.Minimum)
                 .Set("max_value", sequence.Maximum)
@@ -110,11 +111,11 @@ internal static class ConvenienceRows
         }
     }
 
-    private static IEnumerable<Datum[]> BlockStatistics(SystemScan scan)
+    private static IEnumerable<Datum[]> BlockStatistics(SystemScan scan, IEnumerable<TableDef> tables)
     {
-        foreach (TableDef table in scan.Tables().Where(table => !table.IsSystem))
+        foreach (TableDef table in tables)
         {
-            yield return scan.Row().Set("relid", table.Oid).Set("schemaname", table.Schema).Set("relname", table.Name).Done();
+            yield return scan.Row().Set("relid", table.Oid).Set("schemaname", SystemScan.SchemaOf(table)).Set("relname", table.Name).Done();
         }
     }
 

@@ -17,8 +17,9 @@ internal static class DeparseFunctions
         Add("format_type", T, [O, I], (arguments, context) => arguments[0].IsNull
             ? Datum.Null
             : Datum.Text(TypeModifier.Format(context.System().Catalog, arguments.Oid(0), arguments[1].IsNull ? null : (int)arguments[1].AsInt)), Volatility.Stable, strict: false);
-        AddOverloads("pg_get_expr", T, [[SqlType.PgNodeTree, O], [SqlType.PgNodeTree, O, B], [T, O], [T, O, B]], (arguments, _) => Datum.Text(arguments[0].AsText));
-        AddOverloads("pg_get_constraintdef", T, [[O], [O, B]], (arguments, context) => TextOrNull(Constraint(context.System().Catalog, arguments.Oid(0)) ?? UserTypeRows.ConstraintText(context.System().Catalog, arguments.Oid(0))));
+        AddOverloads("pg_get_expr", T, [[SqlType.PgNodeTree, O], [SqlType.PgNodeTree, O, B], [T, O], [T, O, B]], (arguments, context) =>
+            Datum.Text(ExpressionText.Print(arguments[0].AsText, context.System().Catalog.FindRelation(arguments.Oid(1)) as TableDef, context, arguments is [_, _, { AsBool: true }])));
+        AddOverloads("pg_get_constraintdef", T, [[O], [O, B]], (arguments, context) => TextOrNull(Constraint(context, arguments.Oid(0), arguments is [_, { AsBool: true }]) ?? UserTypeRows.ConstraintText(context.System().Catalog, arguments.Oid(0))));
         AddOverloads("pg_get_indexdef", T, [[O], [O, I, B]], (arguments, context) =>
             TextOrNull(Index(context.System().Catalog, arguments.Oid(0), arguments.Length > 1 ? (int)arguments[1].AsInt : 0)));
         AddOverloads("pg_get_viewdef", T, [[O], [O, B], [O, I]], (arguments, context) => TextOrNull(View(context.System().Catalog.FindRelation(arguments.Oid(0)))));
@@ -81,8 +82,9 @@ internal static class DeparseFunctions
         return part == 0 ? Deparser.Index(table, index) : part <= index.Ordinals.Count ? Deparser.Part(table, index, part - 1) : "";
     }
 
-    private static string? Constraint(CatalogSnapshot catalog, uint oid)
+    private static string? Constraint(EvaluationContext context, uint oid, bool isPretty)
     {
+        CatalogSnapshot catalog = context.System().Catalog;
         foreach (TableDef table in catalog.Relations.OfType<TableDef>())
         {
             foreach (TableIndex index in table.Indexes)
@@ -97,7 +99,7 @@ internal static class DeparseFunctions
             {
                 if (CatalogOids.CheckConstraint(table.Oid, i) == oid)
                 {
-                    return Deparser.Check(table.Checks[i]);
+                    return Deparser.Check(table.Checks[i], ExpressionText.TryPrint(table.Checks[i].Text, table, context, isPretty));
                 }
             }
 

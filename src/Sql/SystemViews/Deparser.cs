@@ -48,7 +48,8 @@ internal static class Deparser
         index.Options.Include.Count == 0 ? "" : $" INCLUDE ({string.Join(", ", index.Options.Include.Select(ordinal => Identifier(table.Columns[ordinal].Name)))})";
 
     /// <summary>CHECK ((a > 0)).</summary>
-    public static string Check(CheckDef check) => $"CHECK (({check.Text})){(check.IsNotValid ? " NOT VALID" : "")}";
+    /// <param name="printed">The condition as <see cref="ExpressionText"/> prints it; null to show it as it was written.</param>
+    public static string Check(CheckDef check, string? printed = null) => $"CHECK ({printed ?? $"({check.Text})"}){(check.IsNotValid ? " NOT VALID" : "")}";
 
     /// <summary>CREATE PROCEDURE.</summary>
     public static string Routine(RoutineDef routine) =>

@@ -114,6 +114,9 @@ public interface ISystemAccess
     /// <summary>The statement's catalog.</summary>
     CatalogSnapshot Catalog { get; }
 
+    /// <summary>What the session computes expressions with; null where there is no session.</summary>
+    Functions.EvaluationContext? Evaluation => null;
+
     /// <summary>The statement's transaction, for row counts and values of sequences; null outside of one.</summary>
     Transaction? Transaction { get; }
 

@@ -5,9 +5,6 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>pg_index and pg_constraint.</summary>
 internal static class IndexRows
 {
-    private const uint BtreeInt8Ops = 3124;
-    private const uint BtreeTextOps = 3126;
-
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
     {
         rows["pg_index"] = Indexes;
@@ -69,7 +66,7 @@ internal static class IndexRows
         .Set("indislive", true)
         .SetArray("indkey", index.Ordinals.Select(ordinal => (long)ordinal + 1))
         .SetArray("indcollation", index.Parts.Select(part => (long)SystemScan.CollationOf(table.Columns[part.Ordinal].Type)))
-        .SetArray("indclass", index.Parts.Select(part => (long)(table.Columns[part.Ordinal].Type.Kind == DatumKind.Text ? BtreeTextOps : BtreeInt8Ops)))
+        .SetArray("indclass", index.Parts.Select(part => (long)OperatorClasses.Of(table.Columns[part.Ordinal].Type)))
         .SetArray("indoption", index.Parts.Select(part => part.Descending ? 3L : 0L))
         .Done();
 

@@ -37,7 +37,7 @@ internal static class InformationSchemaConstraints
 
             foreach (CheckDef check in table.Checks)
             {
-                yield return new Entry(table, check.Name, "CHECK", [], $"(({check.Text}))");
+                yield return new Entry(table, check.Name, "CHECK", [], $"({scan.Printed($"({check.Text})", table)})");
             }
 
             foreach (ColumnDef column in SystemScan.ColumnsOf(table).Where(column => !column.IsNullable))

@@ -67,14 +67,14 @@ internal static class InformationSchemaRows
             .Set("table_name", relation.Name)
             .Set("column_name", column.Name)
             .Set("ordinal_position", number)
-            .Set("column_default", relation is TableDef && column.GeneratedText is null ? SystemScan.DefaultOf(column) : null)
+            .Set("column_default", relation is TableDef && column.GeneratedText is null ? scan.Printed(SystemScan.DefaultOf(column), relation) : null)
             .Yes("is_nullable", column.IsNullable)
             .Set("dtd_identifier", number.ToString())
             .Yes("is_self_referencing", false)
             .Yes("is_identity", column.Identity != IdentityKind.None)
             .Yes("identity_cycle", false)
             .Set("is_generated", column.GeneratedText is null ? "NEVER" : "ALWAYS")
-            .Set("generation_expression", column.GeneratedText)
+            .Set("generation_expression", scan.Printed(column.GeneratedText, relation))
             .Yes("is_updatable", isWritable);
         UserTypeInformation.SetType(scan, row, column);
         SetSizes(row, column);
@@ -182,8 +182,8 @@ internal static class InformationSchemaRows
                 .Set("sequence_catalog", scan.Database)
                 .Set("sequence_schema", sequence.Schema)
                 .Set("sequence_name", sequence.Name)
-                .Set("data_type", "bigint")
-                .Set("numeric_precision", 64)
+                .Set("data_type", SystemScan.TypeOf(sequence).DisplayName)
+                .Set("numeric_precision", SystemScan.TypeOf(sequence).Length * 8)
                 .Set("numeric_precision_radix", 2)
                 .Set("numeric_scale", 0)
                 .Set("start_value", sequence.Start.ToString())

@@ -223,7 +223,7 @@ internal static class RelationRows
         {
             yield return scan.Row()
                 .Set("seqrelid", sequence.Oid)
-                .Set("seqtypid", SqlType.Int8.Oid)
+                .Set("seqtypid", SystemScan.TypeOf(sequence).Oid)
                 .Set("seqstart", sequence.Start)
                 .Set("seqincrement", sequence.Increment)
                 .Set("seqmax", sequence.Maximum)

@@ -11,6 +11,7 @@ public static class SystemCatalog
     {
         CatalogFunctions.Register();
         DeparseFunctions.Register();
+        IndexProperties.Register();
         SessionFunctions.Register();
         PrivilegeFunctions.Register();
         TypeFunctions.Register();

@@ -80,7 +80,24 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
     {
         { Identity: not IdentityKind.None } => null,
         { DefaultText: { } text } when text.Split('\'') is ["nextval(", _, ")"] => text[..^1] + "::regclass)",
+        { DefaultText: { } text } when text.Equals("null", StringComparison.OrdinalIgnoreCase) => null,
+
+        // pg_get_expr does not know the column, so a bare literal takes its type along
+        { DefaultText: ['\'', .., '\''] text } when Parsing.SqlParser.ParseExpression(text) is Parsing.LiteralExpr =>
+            $"{text}::{(Types.UserType.Of(column.Type) is { } own ? own.QualifiedName + (column.Type.IsArray ? "[]" : "") : TypeModifier.Format(column.Type.Oid, -1))}",
         _ => column.DefaultText ?? column.GeneratedText,
+    };
+
+    /// <summary>A stored expression as pg_get_expr prints it; null for null.</summary>
+    public string? Printed(string? text, Relation relation) =>
+        text is not null && Session.Evaluation is { } evaluation ? ExpressionText.Print(text, relation as TableDef, evaluation) : text;
+
+    /// <summary>The type of a sequence is not stored. It is the one whose limit the sequence has.</summary>
+    public static SqlType TypeOf(SequenceDef sequence) => Math.Max(sequence.Maximum, ~sequence.Minimum) switch
+    {
+        short.MaxValue => SqlType.Int2,
+        int.MaxValue => SqlType.Int4,
+        _ => SqlType.Int8,
     };
 
     public string RoleName(uint id)

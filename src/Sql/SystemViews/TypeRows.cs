@@ -3,7 +3,7 @@ using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.SystemViews;
 
-/// <summary>pg_type, pg_proc, pg_collation, pg_am, pg_language, pg_opclass, pg_opfamily.</summary>
+/// <summary>pg_type, pg_proc, pg_collation, pg_am, pg_language.</summary>
 internal static class TypeRows
 {
     private static readonly Dictionary<uint, string[]> BuiltIn = PgTypeShapes.Types
@@ -21,8 +21,7 @@ internal static class TypeRows
         rows["pg_collation"] = Collations;
         rows["pg_am"] = AccessMethods;
         rows["pg_language"] = Languages;
-        rows["pg_opclass"] = OperatorClasses;
-        rows["pg_opfamily"] = OperatorFamilies;
+        OperatorClasses.AddTo(rows);
     }
 
     /// <summary>Input, output, receive and send functions of the types: oid, name, result, arguments.</summary>
@@ -189,32 +188,6 @@ internal static class TypeRows
         foreach ((int oid, string name) in new[] { (12, "internal"), (14, "sql") })
         {
             yield return scan.Row().Set("oid", oid).Set("lanname", name).Set("lanowner", CatalogOids.Role(1)).Set("lanpltrusted", oid == 14).Done();
-        }
-    }
-
-    private static IEnumerable<Datum[]> OperatorClasses(SystemScan scan)
-    {
-        foreach ((int oid, string name, int family, uint type) in new[] { (3124, "int8_ops", 1976, SqlType.Int8.Oid), (3126, "text_ops", 1994, SqlType.Text.Oid) })
-        {
-            yield return scan.Row()
-                .Set("oid", oid)
-                .Set("opcmethod", 403)
-                .Set("opcname", name)
-                .Set("opcnamespace", CatalogOids.PgCatalog)
-                .Set("opcowner", CatalogOids.Role(1))
-                .Set("opcfamily", family)
-                .Set("opcintype", type)
-                .Set("opcdefault", true)
-                .Done();
-        }
-    }
-
-    private static IEnumerable<Datum[]> OperatorFamilies(SystemScan scan)
-    {
-        foreach ((int oid, string name) in new[] { (1976, "integer_ops"), (1994, "text_ops") })
-        {
-            yield return scan.Row().Set("oid", oid).Set("opfmethod", 403).Set("opfname", name)
-                .Set("opfnamespace", CatalogOids.PgCatalog).Set("opfowner", CatalogOids.Role(1)).Done();
         }
     }
 }

@@ -68,7 +68,7 @@ public sealed class SystemViewTests
         Assert.Equal([true, false, false], columns.Select(row => row["attnotnull"].AsBool));
         Assert.Equal([false, true, false], columns.Select(row => row["atthasdef"].AsBool));
         Assert.Equal(["d", "", ""], columns.Select(row => row["attidentity"].AsText));
-        Assert.Equal("'x'", Assert.Single(Rows("pg_attrdef"), row => row["adrelid"].AsInt == Items.Oid)["adbin"].AsText);
+        Assert.Equal("'x'::character varying", Assert.Single(Rows("pg_attrdef"), row => row["adrelid"].AsInt == Items.Oid)["adbin"].AsText);
     }
 
     [Fact]
