@@ -17,6 +17,7 @@ public sealed partial class Binder
     [
         .. table.Columns.Where(column => column.GeneratedText is not null)
             .Select(column => new BoundCheck(column.Name, BindGenerated(table, range, column)) { Kind = CheckKind.Generated }),
+        .. BindKeyFields(table, range),
     ];
 
     internal BoundExpression BindGenerated(TableDef table, BoundRange range, ColumnDef column)
@@ -69,6 +70,8 @@ public sealed partial class Binder
             result.Add(new BoundAssignment(column.Ordinal, BoundConstant.NullOf(column.Type)));
         }
 
+        IEnumerable<ColumnDef> keyFields = table.ComputedIndexes.SelectMany(index => index.Parts).Select(part => table.Columns[part.Ordinal]).Where(column => column.IsKeyField);
+        result.AddRange(keyFields.Select(field => new BoundAssignment(field.Ordinal, BoundConstant.NullOf(field.Type))));
         return result;
     }
 }

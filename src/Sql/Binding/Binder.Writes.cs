@@ -236,13 +236,11 @@ public sealed partial class Binder
         TableDef table = written.Source.Table;
         var scope = new Scope(outer);
         scope.Add(written.Range, clause.Position);
-
-        // every index has all rows, so it serves whatever the predicate is
-        _ = BindWriteWhere(clause.TargetWhere, scope);
+        BoundExpression? predicate = BindWriteWhere(clause.TargetWhere, scope);
         TableIndex? arbiter = clause.Constraint is not null
             ? table.Indexes.FirstOrDefault(i => (i.IsUnique || i.IsDeferrable) && (i.Name == clause.Constraint || (i.IsPrimary && table.PrimaryKeyName == clause.Constraint)))
                 ?? throw Error(SqlStates.UndefinedObject, $"constraint \"{clause.Constraint}\" for table \"{table.Name}\" does not exist", clause.Position)
-            : clause.Target.Count == 0 ? null : FindArbiter(clause, written);
+            : clause.Target.Count == 0 ? null : FindArbiter(clause, written, scope, predicate);
         if (arbiter?.IsDeferrable ?? (clause.Action == Parsing.ConflictAction.Nothing && table.Indexes.Any(i => i.IsDeferrable)))
         {
             throw Error(SqlStates.ObjectNotInPrerequisiteState, "ON CONFLICT does not support deferrable unique constraints as arbiters", clause.Position);
@@ -274,22 +272,6 @@ public sealed partial class Binder
         {
             Action = ConflictAction.Update, Arbiter = arbiter, Assignments = BindSet(written, clause.Set, scope), Where = where, Excluded = excluded.Source.Range,
         };
-    }
-
-    private static TableIndex FindArbiter(Parsing.ConflictClause clause, WrittenRelation written)
-    {
-        TableDef table = written.Source.Table;
-        var wanted = new HashSet<int>();
-        foreach (Expr column in clause.Target)
-        {
-            string name = (column is CollateExpr collate ? collate.Operand : column) is ColumnExpr { Parts: [.., var last] } ? last
-                : throw Error(SqlStates.InvalidColumnReference, "there is no unique constraint over an expression to match the ON CONFLICT specification", column.Position);
-            int ordinal = table.FindColumn(TableColumn(written, new Identifier(name, column.Position)).Name);
-            wanted.Add(ordinal >= 0 ? ordinal : throw Error(SqlStates.UndefinedColumn, $"column \"{name}\" does not exist", column.Position));
-        }
-
-        return table.Indexes.FirstOrDefault(i => (i.IsUnique || i.IsDeferrable) && wanted.SetEquals(i.Parts.Select(p => p.Ordinal)))
-            ?? throw Error(SqlStates.InvalidColumnReference, "there is no unique or exclusion constraint matching the ON CONFLICT specification", clause.Position);
     }
 
     private List<BoundAssignment> BindAssignments(IReadOnlyList<Assignment> set, TableDef table, Scope scope)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Sql.SystemViews;
 using Picodata.Sql.Types;
@@ -32,6 +33,9 @@ internal sealed class CatalogLoader
     private readonly HashSet<(uint Space, int Ordinal)> widened = [];
     private UserTypes? types;
     private bool hasSameTypes;
+
+    /// <summary>What is being loaded, once it is complete.</summary>
+    private readonly StrongBox<CatalogSnapshot> loaded = new();
 
     /// <summary>Tables that are as they were are taken from it: a statement that changes one costs little more with thousands of others.</summary>
     private readonly CatalogState? former;
@@ -78,6 +82,7 @@ internal sealed class CatalogLoader
             catalog = new CatalogSnapshot(version, relations.ConvertAll(relation => relation is ViewDef view ? WidenedColumns.Follow(view, catalog) : relation), catalog.Routines, namespaces) { Types = Types };
         }
 
+        loaded.Value = catalog;
         return new CatalogState(catalog, UserCatalog.Load(transaction), SystemConfiguration.Load(transaction, tier), extras, schema.Version) { ExtraRows = extraRows, WidenedKeys = widenedKeys };
     }
 
@@ -126,6 +131,7 @@ internal sealed class CatalogLoader
             SpaceId = space.Id,
             Space = space,
             Indexes = [.. space.Indexes.Select(index => Index(space, place, index, extra, columns.Count))],
+            UnbuiltIndexes = [.. Unbuilt(space, extra).Select(index => Index(space, place, index, extra, columns.Count))],
             Checks = extra.Checks,
             ForeignKeys = extra.ForeignKeys,
             ReferringKeys = [.. KeysByParent[space.Id]],
@@ -155,6 +161,7 @@ internal sealed class CatalogLoader
         TableTier own = tiers.FirstOrDefault(one => one.Name == distribution.Tier) ?? defaultTier;
         bool isSame = distribution.Kind == known.Distribution.Kind && distribution.Tier == known.Distribution.Tier && distribution.Columns.SequenceEqual(known.Distribution.Columns)
             && own.Name == known.Tier && (own.BucketCount > 0 ? own.BucketCount : 3000) == known.BucketCount && (distribution.Tier is null || distribution.Tier == defaultTier.Name) == known.IsInDefaultTier
+            && known.AllIndexes.All(index => index.IsBuilt && index.Expressions is null)
             && known.Columns.All(column => column.DefaultText is null && !DomainType.IsIn(column.DeclaredType)) && known.Indexes.All(index => index.Name == index.Storage.Name && !indexNames.Contains((place.Oid, index.Name)));
         if (!isSame)
         {
@@ -202,10 +209,20 @@ internal sealed class CatalogLoader
             IsUnique = index.IsUnique,
             IsPrimary = index.Id == 0,
             Options = extra.Indexes.GetValueOrDefault(index.Id, IndexOptions.None),
+            Expressions = extra.Indexes.GetValueOrDefault(index.Id)?.Definition is { IsComputed: true } definition ? ExpressionsOf(loaded, space.Id, definition) : null,
             IsConstraint = extra.UniqueConstraints.Contains(index.Id),
             IsUsable = index.Kind is IndexKind.Tree or IndexKind.Hash && index.Parts.All(part => part.Path is null && part.Collation is 0 or 3 && part.Field < columns),
         };
     }
+
+    /// <summary>Static, so that the index keeps neither the loader nor the former catalog alive.</summary>
+    private static Lazy<IndexExpressions> ExpressionsOf(StrongBox<CatalogSnapshot> catalog, uint space, IndexDefinition definition) =>
+        new(() => IndexExpressions.Bind(catalog.Value!, catalog.Value!.FindTableBySpace(space)!, definition), LazyThreadSafetyMode.PublicationOnly);
+
+    private static IEnumerable<IndexDef> Unbuilt(SpaceDef space, TableExtras extra) =>
+        from index in extra.Indexes
+        where index.Value.Definition?.UnbuiltName is not null
+        select new IndexDef(space.Id, index.Key, index.Value.Definition!.UnbuiltName!, IndexKind.Tree, false, []) { Tuple = default };
 
     internal static string Quote(string name) =>
         name.Length > 0 && name.All(c => c is (>= 'a' and <= 'z') or '_' or (>= '0' and <= '9')) && !char.IsAsciiDigit(name[0]) ? name : $"\"{name.Replace("\"", "\"\"")}\"";

@@ -47,7 +47,7 @@ public sealed partial class CatalogSnapshot
     private void AddTable(TableDef table)
     {
         bySpace[table.SpaceId] = table;
-        foreach (TableIndex index in table.Indexes)
+        foreach (TableIndex index in table.AllIndexes)
         {
             if (!table.IsSystem)
             {

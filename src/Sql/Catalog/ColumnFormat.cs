@@ -63,9 +63,10 @@ internal static class ColumnFormat
         }
     }
 
-    /// <summary>A dropped column does not keep a type of a user alive, and so does not use it any more.</summary>
+    /// <summary>A dropped column does not keep a type of a user alive, and so does not use it any more. Nor does a spare key field, once the type is gone.</summary>
     private static SqlType? TypeOf(FieldDef field, string stored, IReadOnlyDictionary<string, SqlType> typesByName) =>
-        stored.StartsWith('#') && field.Name.StartsWith(ColumnDef.DroppedPrefix, StringComparison.Ordinal) ? DroppedType.Instance.Type : typesByName.GetValueOrDefault(stored);
+        stored.StartsWith('#') && field.Name.StartsWith(ColumnDef.DroppedPrefix, StringComparison.Ordinal) ? DroppedType.Instance.Type
+        : typesByName.GetValueOrDefault(stored) ?? (field.Name.StartsWith(ColumnDef.KeyFieldPrefix, StringComparison.Ordinal) ? DroppedType.Instance.Type : null);
 
     /// <summary>The column of a format entry.</summary>
     public static ColumnDef Read(FieldDef field, int ordinal, IReadOnlyDictionary<string, SqlType> typesByName)

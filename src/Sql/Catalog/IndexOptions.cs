@@ -3,25 +3,32 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
-/// <summary>What SQL knows of an index besides its row of <c>_index</c>. Kept in <see cref="TableExtras"/> as [[ordinals], deferral, comment, comment].</summary>
+/// <summary>What SQL knows of an index besides its row of <c>_index</c>. Kept in <see cref="TableExtras"/> as [[ordinals], deferral, comment, comment], and the definition when there is one.</summary>
 /// <param name="Include">Ordinals of INCLUDE. They belong to the definition only: an index leads to whole rows.</param>
 /// <param name="Deferral">Unless None, the storage's index is not unique, and <see cref="PendingChecks"/> keeps the constraint.</param>
 public sealed record IndexOptions(IReadOnlyList<int> Include, Deferral Deferral, string? Comment = null, string? ConstraintComment = null)
 {
     public static readonly IndexOptions None = new([], Deferral.None);
 
+    /// <summary>Null when the row of <c>_index</c> says all of it.</summary>
+    public IndexDefinition? Definition { get; init; }
+
     internal void Write(MsgPackWriter row)
     {
-        row.WriteArrayHead(4);
+        row.WriteArrayHead(Definition is null ? 4 : 5);
         TableExtras.WriteOrdinals(row, Include);
         row.WriteInt64((int)Deferral);
         TableExtras.WriteNullable(row, Comment);
         TableExtras.WriteNullable(row, ConstraintComment);
+        Definition?.Write(row);
     }
 
     internal static IndexOptions Read(ref MsgPackReader row)
     {
-        row.ReadArrayHead();
-        return new IndexOptions(TableExtras.ReadOrdinals(ref row), (Deferral)row.ReadUInt32(), TableExtras.ReadNullable(ref row), TableExtras.ReadNullable(ref row));
+        int count = row.ReadArrayHead();
+        return new IndexOptions(TableExtras.ReadOrdinals(ref row), (Deferral)row.ReadUInt32(), TableExtras.ReadNullable(ref row), TableExtras.ReadNullable(ref row))
+        {
+            Definition = count > 4 ? IndexDefinition.Read(ref row) : null,
+        };
     }
 }

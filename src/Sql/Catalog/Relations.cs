@@ -50,6 +50,11 @@ public sealed record ColumnDef(string Name, SqlType Type)
     /// <summary>What the name of a dropped column begins with. Its field stays in the rows.</summary>
     public const string DroppedPrefix = "........pg.dropped.";
 
+    /// <summary>What the name of a field begins with that holds a key of an index (<see cref="KeyFields"/>).</summary>
+    public const string KeyFieldPrefix = "........index.key.";
+
+    public bool IsKeyField => IsHidden && Name.StartsWith(KeyFieldPrefix, StringComparison.Ordinal);
+
     /// <summary>Field of the tuple that holds it, from 0. The attribute number is this plus one.</summary>
     public int Ordinal { get; init; }
 
@@ -110,7 +115,7 @@ public abstract class Relation
     {
         for (int i = 0; i < Columns.Count; i++)
         {
-            if (Columns[i].Name == name && !(Columns[i].IsHidden && name.StartsWith(ColumnDef.DroppedPrefix, StringComparison.Ordinal)))
+            if (Columns[i].Name == name && !Columns[i].IsKeyField && !(Columns[i].IsHidden && name.StartsWith(ColumnDef.DroppedPrefix, StringComparison.Ordinal)))
             {
                 return i;
             }
@@ -138,7 +143,27 @@ public sealed class TableIndex
     /// <summary>The storage's definition, with the id that cursors take.</summary>
     public required IndexDef Storage { get; init; }
 
+    /// <summary>The fields that its tree is ordered by. Of a partial or expression index some are <see cref="KeyFields"/>.</summary>
     public required IReadOnlyList<IndexPart> Parts { get; init; }
+
+    /// <summary>The index as its user knows it.</summary>
+    public IndexDefinition Definition => Options.Definition ?? new(IndexDefinition.Btree, [.. Parts.Select(part => new IndexKey(part.Ordinal, null, part.Descending))], null);
+
+    public IReadOnlyList<IndexKey> Keys => Definition.Keys;
+
+    public bool IsPartial => Options.Definition?.Predicate is not null;
+
+    /// <summary>False for one of <see cref="TableDef.UnbuiltIndexes"/>.</summary>
+    public bool IsBuilt => Options.Definition?.UnbuiltName is null;
+
+    /// <summary>Null unless it has an expression or a predicate. Bound when first needed, by the snapshot that the table belongs to.</summary>
+    internal Lazy<IndexExpressions>? Expressions { get; init; }
+
+    /// <summary>The part that holds one of <see cref="Keys"/>.</summary>
+    public IndexPart PartOf(int key) => Parts[IsPartial ? key + 1 : key];
+
+    /// <summary>True when a key, INCLUDE or the predicate names the column.</summary>
+    public bool Uses(ColumnDef column) => Ordinals.Contains(column.Ordinal) || Definition.Reads(column.Name);
 
     /// <summary>No two rows have the same key, at any moment.</summary>
     public required bool IsUnique { get; init; }
@@ -148,8 +173,8 @@ public sealed class TableIndex
     /// <summary>A UNIQUE constraint that may be broken until it is checked.</summary>
     public bool IsDeferrable => Options.Deferral != Parsing.Deferral.None;
 
-    /// <summary>Ordinals of its parts, then those of INCLUDE.</summary>
-    public IReadOnlyList<int> Ordinals => [.. Parts.Select(part => part.Ordinal), .. Options.Include];
+    /// <summary>Ordinals of its keys (-1 for an expression), then those of INCLUDE.</summary>
+    public IReadOnlyList<int> Ordinals => [.. Keys.Select(key => key.Ordinal), .. Options.Include];
 
     /// <summary>True for index 0.</summary>
     public required bool IsPrimary { get; init; }
@@ -187,6 +212,19 @@ public sealed class TableDef : Relation
 
     /// <summary>Indexes in order of their ids; the first is the primary key.</summary>
     public required IReadOnlyList<TableIndex> Indexes { get; init; }
+
+    /// <summary>Indexes that are in the catalog alone (GIN and the like). They have no parts, and storage does not know them.</summary>
+    public IReadOnlyList<TableIndex> UnbuiltIndexes { get; init; } = [];
+
+    /// <summary>Built or not, in order of their ids.</summary>
+    public IEnumerable<TableIndex> AllIndexes => UnbuiltIndexes.Count == 0 ? Indexes : Indexes.Concat(UnbuiltIndexes).OrderBy(index => index.Storage.Id);
+
+    /// <summary>The partial and expression indexes that are built.</summary>
+    internal TableIndex[] ComputedIndexes => computedIndexes ??= [.. Indexes.Where(index => index.Expressions is not null)];
+
+    private TableIndex[]? computedIndexes;
+
+    internal uint NextIndexId => AllIndexes.Max(index => index.Storage.Id) + 1;
 
     public IReadOnlyList<CheckDef> Checks { get; init; } = [];
 

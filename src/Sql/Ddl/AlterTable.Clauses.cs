@@ -122,6 +122,19 @@ internal sealed partial class AlterTable
         }
     }
 
+    /// <summary>Drops the indexes whose expressions, or whether they can be built at all, depend on the column's type. Gives what they were.</summary>
+    private TableIndex[] DropIndexesForType(ColumnDef column)
+    {
+        TableIndex[] indexes = [.. table.AllIndexes.Where(index => index.IsBuilt ? index.Definition.Reads(column.Name) : index.Uses(column))];
+        foreach (TableIndex index in indexes)
+        {
+            DropDdl.Delete(context, table, index);
+            Reload();
+        }
+
+        return indexes;
+    }
+
     /// <summary>Makes an index again over converted values. A deferrable one is made unique first, which checks them.</summary>
     private void Rebuild(TableIndex index, ColumnDef[] columns)
     {
@@ -169,7 +182,7 @@ internal sealed partial class AlterTable
     /// <summary>The index gives way to a constraint over the same columns.</summary>
     private void AddUsingIndex(TableUsingIndex existing)
     {
-        TableIndex index = table.Indexes.FirstOrDefault(one => one.Name == existing.Index)
+        TableIndex index = table.AllIndexes.FirstOrDefault(one => one.Name == existing.Index)
             ?? throw new DbException(SqlStates.UndefinedObject, $"index \"{existing.Index}\" does not exist", position: existing.Position);
         if (index.IsPrimary || index.IsConstraint)
         {
@@ -179,6 +192,13 @@ internal sealed partial class AlterTable
         if (!index.IsUnique || !index.IsUsable)
         {
             throw new DbException(SqlStates.WrongObjectType, $"\"{index.Name}\" is not a unique index");
+        }
+
+        if (index.Expressions is not null)
+        {
+            throw new DbException(
+                SqlStates.WrongObjectType, index.IsPartial ? $"\"{index.Name}\" is a partial index" : $"index \"{index.Name}\" contains expressions",
+                "Cannot create a primary key or unique constraint using such an index.", position: existing.Position);
         }
 
         IndexItem[] items = IndexDdl.ItemsOf(table, index);

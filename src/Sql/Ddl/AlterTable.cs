@@ -99,7 +99,15 @@ internal sealed partial class AlterTable
     private static void RenameIndex(DdlContext context, TableDef table, TableIndex index, string newName)
     {
         context.CheckFree(newName);
-        context.PutIndex(index, newName, table.Columns);
+        if (index.IsBuilt)
+        {
+            context.PutIndex(index, newName, table.Columns);
+        }
+        else
+        {
+            IndexDdl.PutOptions(context, table, index.Storage.Id, index.Options with { Definition = index.Definition with { UnbuiltName = newName } });
+        }
+
         if (index.IsPrimary && table.PrimaryKeyName is not null)
         {
             context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { PrimaryKeyName = newName });
@@ -260,7 +268,7 @@ internal sealed partial class AlterTable
             return;
         }
 
-        ColumnDef column = CreateTable.Column(context, add.Column, table.Columns.Count);
+        ColumnDef column = CreateTable.Column(context, add.Column, KeyFields.EndOfColumns(table));
         DefaultConstraint? value = add.Column.Constraints.OfType<DefaultConstraint>().FirstOrDefault();
         IdentityConstraint? identity = add.Column.Constraints.OfType<IdentityConstraint>().FirstOrDefault();
         bool isSerial = CreateTable.IsSerial(add.Column.Type!) || identity is not null;
@@ -276,7 +284,7 @@ internal sealed partial class AlterTable
             column = WithSequence(column, identity?.Options ?? SequenceOptions.None) with { Identity = identity is null ? IdentityKind.None : identity.IsAlways ? IdentityKind.Always : IdentityKind.ByDefault };
         }
 
-        context.PutTable(table, table.Name, [.. table.Columns, column]);
+        KeyFields.PutColumn(context, table, column);
         if ((column.DefaultText ?? column.GeneratedText) is not null || column.Domain is { IsArray: false })
         {
             Reload();
@@ -358,7 +366,7 @@ internal sealed partial class AlterTable
         DropGeneratedFrom(drop);
         KeyDependents.DropOfColumn(context, table, ordinal, drop.IsCascade);
         DropDdl.DropDependents(context, table, drop.IsCascade, "table", ordinal);
-        foreach (TableIndex index in table.Indexes.Where(index => !index.IsPrimary && index.Ordinals.Contains(ordinal)))
+        foreach (TableIndex index in table.AllIndexes.Where(index => !index.IsPrimary && index.Uses(table.Columns[ordinal])))
         {
             DropDdl.Delete(context, table, index);
             context.Reload();
@@ -408,6 +416,7 @@ internal sealed partial class AlterTable
         context.PutTable(table, table.Name, Array.ConvertAll(
             Changed(ordinal, column => column with { Name = rename.NewName }),
             column => column.GeneratedText is { } text ? column with { GeneratedText = ColumnNames.Renamed(text, rename.Column, rename.NewName) } : column));
+        IndexDefinitions.Follow(context, table, text => ColumnNames.Renamed(text, rename.Column, rename.NewName));
     }
 
     private void SetDefault(AlterDefaultAction change)
@@ -487,9 +496,11 @@ internal sealed partial class AlterTable
         (SqlType declared, int modifier) = ColumnTypes.Of(context, change.Type);
         SqlType type = DomainType.BaseOf(declared);
         ColumnDef old = table.Columns[ordinal];
+        TableIndex[] dropped = [];
         if (NarrowIntegers.Wide(type) != NarrowIntegers.Wide(old.Type) || modifier != old.TypeModifier || change.Using is not null)
         {
             CheckConversion(old, change, type);
+            dropped = DropIndexesForType(old);
             ConvertColumn(change, ordinal, NarrowIntegers.Wide(type), modifier);
             if (old.GeneratedText is not null)
             {
@@ -501,6 +512,12 @@ internal sealed partial class AlterTable
         if (type != table.Columns[ordinal].Type && !old.IsForeign)
         {
             ColumnTypes.ChangeWidth(context, table, ordinal, type);
+        }
+
+        foreach (TableIndex index in dropped)
+        {
+            Reload();
+            IndexDefinitions.Restore(context, table, index);
         }
 
         ChangeDomain(ordinal, declared);

@@ -298,25 +298,27 @@ internal sealed class CreateTable
         checks.Add(new CheckDef(free, context.Keep(text)));
     }
 
+    /// <summary>The ordinal of the column that a part of a key names; 42703, and 42601 for an expression.</summary>
+    public static int KeyColumn(IndexItem item, IReadOnlyList<ColumnDef> columns)
+    {
+        if (item.Column is null)
+        {
+            throw new DbException(SqlStates.SyntaxError, "a constraint cannot have an expression as its key", hint: "use CREATE UNIQUE INDEX", position: item.Position);
+        }
+
+        int ordinal = columns.ToList().FindIndex(column => column.Name == item.Column && !column.IsKeyField && !(column.IsHidden && column.Name.Contains("dropped")));
+        return ordinal >= 0 ? ordinal : throw new DbException(
+            SqlStates.UndefinedColumn, $"column \"{item.Column}\" named in key does not exist",
+            hint: item.Column == BucketFunction.Column ? "it is computed from the distribution key and stored nowhere: leave it out, or name that key's columns" : null, position: item.Position);
+    }
+
     /// <summary>Index parts by names of columns; 42703, 42701, 0A000.</summary>
     public static IReadOnlyList<IndexPart> Parts(IReadOnlyList<IndexItem> items, IReadOnlyList<ColumnDef> columns)
     {
         var parts = new List<IndexPart>(items.Count);
         foreach (IndexItem item in items)
         {
-            if (item.Column is null)
-            {
-                throw new DbException(SqlStates.FeatureNotSupported, "indexes over expressions are not supported", position: item.Position);
-            }
-
-            int ordinal = columns.ToList().FindIndex(column => column.Name == item.Column && !(column.IsHidden && column.Name.Contains("dropped")));
-            if (ordinal < 0)
-            {
-                throw new DbException(
-                    SqlStates.UndefinedColumn, $"column \"{item.Column}\" named in key does not exist",
-                    hint: item.Column == BucketFunction.Column ? "it is computed from the distribution key and stored nowhere: leave it out, or name that key's columns" : null, position: item.Position);
-            }
-
+            int ordinal = KeyColumn(item, columns);
             if (parts.Exists(part => part.Ordinal == ordinal))
             {
                 throw new DbException(SqlStates.DuplicateColumn, $"column \"{item.Column}\" appears twice in the key", position: item.Position);

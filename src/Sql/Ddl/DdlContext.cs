@@ -279,15 +279,15 @@ internal sealed partial class DdlContext
         Writer.Put(State.SystemSpace(PicoSystemTables.Table), RowBuilder.Key(id), PicoRows.Table(id, Catalog.Namespaces.StoredName(SchemaOf(CatalogOids.Table(id)), name), distribution, columns, owner, isUnlogged));
 
     /// <summary>Writes an index into <c>_index</c> and <c>_pico_index</c>.</summary>
-    public void PutIndex(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns, bool nullsAreEqual = false)
+    public void PutIndex(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns, bool nullsAreEqual = false, bool isPartial = false)
     {
-        Writer.Put(SystemSpaces.Index, RowBuilder.Key(spaceId, id), SpaceRows.Index(spaceId, id, name, isUnique, parts, columns, nullsAreEqual));
+        Writer.Put(SystemSpaces.Index, RowBuilder.Key(spaceId, id), SpaceRows.Index(spaceId, id, name, isUnique, parts, columns, nullsAreEqual, isPartial));
         PutPicoIndex(spaceId, id, name, isUnique, parts, columns);
     }
 
     /// <summary>Writes an index again, under a name and over columns that may be new.</summary>
     public void PutIndex(TableIndex index, string name, IReadOnlyList<ColumnDef> columns) =>
-        PutIndex(index.Storage.SpaceId, index.Storage.Id, name, index.IsUnique, index.Parts, columns, index.Storage.NullsAreEqual);
+        PutIndex(index.Storage.SpaceId, index.Storage.Id, name, index.IsUnique, index.Parts, columns, index.Storage.NullsAreEqual, index.IsPartial);
 
     public void DeleteIndex(uint spaceId, uint id)
     {

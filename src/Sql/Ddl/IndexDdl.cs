@@ -12,26 +12,16 @@ internal static class IndexDdl
         context.LockCatalog();
         TableDef table = context.Table(statement.Table, AccessCommand.CreateIndex);
         context.Schema = context.Catalog.SchemaOf(table);
-        if (statement.Where is not null)
-        {
-            throw new DbException(SqlStates.FeatureNotSupported, "partial indexes are not supported", position: statement.Where.Position);
-        }
-
-        if (statement.Method is { } method and not ("tree" or "btree" or "hash"))
-        {
-            throw new DbException(SqlStates.FeatureNotSupported, $"index type \"{method}\" is not supported", hint: "Use TREE.");
-        }
-
         StorageParameters.CheckIndex(statement.Storage);
-        IReadOnlyList<IndexPart> parts = CreateTable.Parts(statement.Items, table.Columns);
-        string name = statement.Name ?? context.FreeName($"{NameOf(table.Name, table.Columns, parts, statement.Clauses)}_idx", []);
+        IndexDefinition definition = IndexDefinitions.Of(context, table, statement);
+        string name = statement.Name ?? context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, statement.Clauses)}_idx", []);
         if (context.IsTaken(name) && statement.IfNotExists)
         {
             context.Notice(SqlStates.DuplicateTable, $"relation \"{name}\" already exists, skipping");
             return;
         }
 
-        Add(context, table, name, statement.IsUnique, parts, statement.Clauses);
+        IndexDefinitions.Add(context, table, name, statement.IsUnique, definition, statement.Clauses);
         context.Audit("create_index", "created", name);
     }
 
@@ -96,7 +86,7 @@ internal static class IndexDdl
     }
 
     /// <summary>Makes the index; gives its id.</summary>
-    public static uint Add(DdlContext context, TableDef table, string name, bool isUnique, IReadOnlyList<IndexPart> parts, KeyClauses? clauses)
+    public static uint Add(DdlContext context, TableDef table, string name, bool isUnique, IReadOnlyList<IndexPart> parts, KeyClauses? clauses, IndexDefinition? definition = null)
     {
         context.CheckFree(name);
         context.Writer.LockTable(table.SpaceId, TableLockMode.ShareWrite);
@@ -106,9 +96,9 @@ internal static class IndexDdl
             context.NeedRows(table);
         }
 
-        uint id = table.Indexes.Max(index => index.Storage.Id) + 1;
+        uint id = table.NextIndexId;
         IndexOptions options = OptionsOf(context, table.Columns, clauses, canDefer: table.Spread is null || table.Tier == context.HomeTier);
-        context.PutIndex(table.SpaceId, id, name, isUnique, parts, table.Columns, clauses is { NullsAreEqual: true });
+        context.PutIndex(table.SpaceId, id, name, isUnique, parts, table.Columns, clauses is { NullsAreEqual: true }, definition?.Predicate is not null);
         if (options.Deferral != Deferral.None)
         {
             // the unique index has checked the rows that are there
@@ -116,9 +106,9 @@ internal static class IndexDdl
             context.PutIndex(table.SpaceId, id, name, false, parts, table.Columns, clauses!.NullsAreEqual);
         }
 
-        if (clauses is not null)
+        if (clauses is not null || definition is not null)
         {
-            PutOptions(context, table, id, options);
+            PutOptions(context, table, id, options with { Definition = definition });
         }
 
         return id;

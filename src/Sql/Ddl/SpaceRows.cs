@@ -35,7 +35,7 @@ internal static class SpaceRows
     }
 
     /// <summary>[space, id, name, type, {unique}, parts].</summary>
-    public static ReadOnlyMemory<byte> Index(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns, bool nullsAreEqual = false)
+    public static ReadOnlyMemory<byte> Index(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns, bool nullsAreEqual = false, bool isPartial = false)
     {
         RowBuilder row = new RowBuilder(6).Number(spaceId).Number(id).Text(name).Text("tree").Map(nullsAreEqual ? 2 : 1).Text("unique").Bool(isUnique);
         if (nullsAreEqual)
@@ -46,7 +46,7 @@ internal static class SpaceRows
         row.Array(parts.Count);
         foreach (IndexPart part in parts)
         {
-            Part(row, part, columns[part.Ordinal]);
+            Part(row, part, columns[part.Ordinal], excludesNull: isPartial && part == parts[0]);
         }
 
         return row.Row();
@@ -59,7 +59,7 @@ internal static class SpaceRows
             ? column.FieldType == FieldType.Unsigned ? FieldType.Unsigned : type
             : throw new DbException(SqlStates.FeatureNotSupported, $"column \"{column.Name}\" of type {Sql.TypeNames.Display(column.Type)} cannot be part of an index");
 
-    private static void Part(RowBuilder row, IndexPart part, ColumnDef column)
+    private static void Part(RowBuilder row, IndexPart part, ColumnDef column, bool excludesNull)
     {
         string type = ColumnFormat.Name(PartType(column));
         if (!column.IsNullable && !part.Descending)
@@ -68,10 +68,15 @@ internal static class SpaceRows
             return;
         }
 
-        row.Map(2 + (column.IsNullable ? 1 : 0) + (part.Descending ? 1 : 0)).Text("field").Number(part.Ordinal).Text("type").Text(type);
+        row.Map(2 + (column.IsNullable ? 1 : 0) + (part.Descending ? 1 : 0) + (excludesNull ? 1 : 0)).Text("field").Number(part.Ordinal).Text("type").Text(type);
         if (column.IsNullable)
         {
             row.Text("is_nullable").Bool(true);
+        }
+
+        if (excludesNull)
+        {
+            row.Text("exclude_null").Bool(true);
         }
 
         if (part.Descending)

@@ -37,9 +37,10 @@ internal static class TableLike
         foreach (TableIndex index in Indexes(source, like).Where(index => !index.IsPrimary && !index.IsConstraint))
         {
             TableDef table = Made();
-            IReadOnlyList<IndexPart> parts = CreateTable.Parts(IndexDdl.ItemsOf(source, index), table.Columns);
+            IndexKey[] keys = [.. index.Keys.Select(key => key.Text is null ? key with { Ordinal = table.FindColumn(source.Columns[key.Ordinal].Name) } : key)];
+            IndexDefinition definition = index.Definition with { Keys = keys, UnbuiltName = null };
             KeyClauses clauses = IndexDdl.ClausesOf(source, index);
-            IndexDdl.Add(context, table, context.FreeName($"{IndexDdl.NameOf(name, table.Columns, parts, clauses)}_idx", []), index.IsUnique, parts, clauses);
+            IndexDefinitions.Add(context, table, context.FreeName($"{IndexDefinitions.NameOf(name, table, definition, clauses)}_idx", []), index.IsUnique, definition, clauses);
         }
 
         if (like.Including.Contains("comments"))

@@ -80,8 +80,16 @@ public sealed record TableForeignKey(IReadOnlyList<Identifier> Columns, ForeignK
 /// <summary>PRIMARY KEY or UNIQUE USING INDEX name.</summary>
 public sealed record TableUsingIndex(string Index, bool IsPrimary, Deferral Deferral = Deferral.None) : TableConstraint;
 
-/// <summary>An index part: a column, or an expression (refused by the session: 0A000).</summary>
-public sealed record IndexItem(string? Column, Expr? Expression, bool IsDescending, NullsOrder Nulls) : SyntaxNode;
+/// <summary>An index part: a column, or an expression.</summary>
+public sealed record IndexItem(string? Column, Expr? Expression, bool IsDescending, NullsOrder Nulls) : SyntaxNode
+{
+    /// <summary>The expression as it was written; null for a column.</summary>
+    public string? Text { get; init; }
+
+    public string? Collation { get; init; }
+
+    public string? OperatorClass { get; init; }
+}
 
 public sealed record CreateIndexStatement(string? Name, bool IsUnique, bool IfNotExists, ObjectName Table, string? Method, IReadOnlyList<IndexItem> Items) : Statement
 {
@@ -89,8 +97,10 @@ public sealed record CreateIndexStatement(string? Name, bool IsUnique, bool IfNo
 
     public IReadOnlyList<(string Name, string? Value)> Storage { get; init; } = [];
 
-    /// <summary>Predicate of a partial index (refused by the session), or null.</summary>
+    /// <summary>Predicate of a partial index, or null.</summary>
     public Expr? Where { get; init; }
+
+    public string? WhereText { get; init; }
 
     public bool IsConcurrent { get; init; }
 }

@@ -55,12 +55,15 @@ public sealed partial class SqlParser
     }
 
     /// <summary>COLLATE of a column or an index.</summary>
-    private void SkipCollation()
+    private string? SkipCollation()
     {
-        if (Accept(Keyword.Collate) && ParseAnyName().Name is not ("default" or "C" or "POSIX" or "ucs_basic"))
+        string? name = Accept(Keyword.Collate) ? ParseAnyName().Name : null;
+        if (name is not (null or "default" or "C" or "POSIX" or "ucs_basic"))
         {
             Unused(UnusedClause.Collation);
         }
+
+        return name;
     }
 
     /// <summary>DEFERRABLE of other constraints than keys.</summary>

@@ -281,13 +281,15 @@ public sealed partial class SqlParser
             Unused(UnusedClause.Storage);
         }
 
-        Expr? where = Accept(Keyword.Where) ? ParseExpr() : null;
+        int? start = Accept(Keyword.Where) ? _tokens[_at].Start : null;
+        Expr? where = start is null ? null : ParseExpr();
         return new CreateIndexStatement(name, isUnique, ifNotExists, table, method, items)
         {
             Position = position,
             Clauses = clauses,
             Storage = storage,
             Where = where,
+            WhereText = start is null ? null : Source(start.Value),
             IsConcurrent = isConcurrent,
         };
     }
@@ -298,12 +300,20 @@ public sealed partial class SqlParser
         Expect(TokenKind.LeftParen);
         do
         {
-            int position = Position;
+            int position = Position, first = _at;
             Expr expr = Kind == TokenKind.LeftParen ? FromParenthesized(ParseParenthesized(), position) : ParseNamed();
-            SkipCollation();
+            int parentheses = _tokens[first].Kind == TokenKind.LeftParen ? 1 : 0;
+            Token last = _tokens[_at - 1 - parentheses];
+            string text = _sql[_tokens[first + parentheses].Start..(last.Start + last.Length)];
+            string? collation = SkipCollation(), operatorClass = null;
+            if (expr is CollateExpr collate)
+            {
+                (expr, collation) = (collate.Operand, collation ?? collate.Collation.Name);
+            }
+
             if (IsColumnName() && Word != Keyword.Nulls)
             {
-                ParseAnyName();
+                operatorClass = ParseAnyName().Name;
                 Unused(UnusedClause.OperatorClass);
             }
 
@@ -314,9 +324,8 @@ public sealed partial class SqlParser
             }
 
             NullsOrder nulls = ParseNullsOrder();
-            items.Add(expr is ColumnExpr { Parts.Count: 1 } column
-                ? new IndexItem(column.Parts[0], null, isDescending, nulls) { Position = position }
-                : new IndexItem(null, expr, isDescending, nulls) { Position = position });
+            IndexItem item = expr is ColumnExpr { Parts: [var column] } ? new(column, null, isDescending, nulls) : new(null, expr, isDescending, nulls) { Text = text };
+            items.Add(item with { Position = position, Collation = collation, OperatorClass = operatorClass });
         }
         while (Accept(TokenKind.Comma));
         Expect(TokenKind.RightParen);

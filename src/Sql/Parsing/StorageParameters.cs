@@ -20,7 +20,11 @@ internal static class StorageParameters
     private static readonly string[] OfTables =
         [.. OfToast, .. OfToast.Select(name => "toast." + name), .. OfVinyl, "fillfactor", "toast_tuple_target", "parallel_workers", "user_catalog_table", "oids"];
 
-    private static readonly string[] OfIndexes = [.. OfVinyl, "fillfactor", "deduplicate_items", "vacuum_cleanup_index_scale_factor", "dimension", "distance", "hint"];
+    private static readonly string[] OfIndexes =
+    [
+        .. OfVinyl, "fillfactor", "deduplicate_items", "vacuum_cleanup_index_scale_factor", "dimension", "distance", "hint",
+        "fastupdate", "gin_pending_list_limit", "pages_per_range", "autosummarize", "buffering",
+    ];
 
     public static void CheckTable(IReadOnlyList<(string Name, string? Value)> parameters) => Check(parameters, OfTables);
 

@@ -18,7 +18,7 @@ public sealed partial class Planner
     /// <summary>The best access to a table under conditions that read no other unit.</summary>
     private Access ChooseAccess(BoundTableSource table, IReadOnlyList<BoundExpression> conditions, OrderWish? wish)
     {
-        List<ColumnTerm> terms = ColumnTerms(table.Range, conditions);
+        List<ColumnTerm> terms = IndexTerms(table, conditions);
         if (table.IndexedBy is null && wish is null && FindPoint(table.Table, terms) is { } point)
         {
             return point;
@@ -178,7 +178,7 @@ public sealed partial class Planner
 
             equal.Add(terms[term].Value);
             answered.Add(terms[term].Source);
-            scanned *= KnownShare(terms[term].Source, rows) ?? (part == 0 ? Selectivity.OfIndexEqual(rows) : Selectivity.OfFurtherPart);
+            scanned *= KnownShare(terms[term].Source, rows) ?? GuessedShare(index, part, rows);
         }
 
         bool isWhole = index.IsUnique && part == index.Parts.Count;
@@ -186,7 +186,7 @@ public sealed partial class Planner
         scanned = isWhole ? 1 : Math.Max(1, scanned);
         bool isMany = range.In is not null || range.InArray is not null;
         bool reverse = false;
-        bool ordered = wish is not null && MatchesOrder(table, index, equal.Count, wish, terms, out reverse);
+        bool ordered = wish is not null && MatchesOrder(table, index, equal.Count, OverKeyFields(table, index, wish), terms, out reverse);
 
         passing = Math.Min(passing, scanned);
         double read = ordered && wish!.Limit < passing ? Math.Min(scanned, wish.Limit * scanned / Math.Max(1, passing)) : scanned;
@@ -204,6 +204,10 @@ public sealed partial class Planner
         };
     }
 
+    /// <summary>Share of the rows that one value of a part leaves, where there are no statistics. The first part of a partial index only says that a row is in it.</summary>
+    private static double GuessedShare(TableIndex index, int part, double rows) =>
+        index.IsPartial && part == 0 ? Selectivity.OfRange : index.Parts[part] == index.PartOf(0) ? Selectivity.OfIndexEqual(rows) : Selectivity.OfFurtherPart;
+
     /// <summary>A list or bounds on the first part without an equality.</summary>
     private IndexRange NextPart(
         TableIndex index, List<ColumnTerm> terms, List<BoundExpression> equal, List<BoundExpression> answered, double rows, ref double scanned)
@@ -214,7 +218,7 @@ public sealed partial class Planner
             if (term.Ordinal == part.Ordinal && (term.In is not null || term.IsArray))
             {
                 answered.Add(term.Source);
-                scanned *= KnownShare(term.Source, rows) ?? Math.Min(1, (term.In?.Count ?? 10) * (equal.Count == 0 ? Selectivity.OfIndexEqual(rows) : Selectivity.OfFurtherPart));
+                scanned *= KnownShare(term.Source, rows) ?? Math.Min(1, (term.In?.Count ?? 10) * GuessedShare(index, equal.Count, rows));
                 return new IndexRange(equal, term.In, term.IsArray ? term.Value : null);
             }
         }

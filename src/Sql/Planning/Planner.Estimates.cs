@@ -19,7 +19,7 @@ public sealed partial class Planner
     /// <summary>None under a policy, where estimates would tell of hidden rows, and none where the rows are at other instances.</summary>
     private ColumnStatistics? StatisticsOf(BoundExpression expression)
     {
-        if (Statistics is null || Conditions.Bare(Substitute(expression)) is not BoundColumn column
+        if (Statistics is null || (keyFieldOf?.GetValueOrDefault(expression) ?? Conditions.Bare(Substitute(expression))) is not BoundColumn column
             || tableOf.GetValueOrDefault(column.Range) is not { Policy: null, Table: { IsSystem: false } table } source || IsSpread(source))
         {
             return null;

@@ -285,7 +285,7 @@ public sealed partial class Planner
     /// <summary>The index whose leading parts the conditions fix best, by values that do not read the table itself.</summary>
     private LookupKey? FindLookup(BoundTableSource table, List<BoundExpression> conditions, double rows)
     {
-        List<ColumnTerm> terms = ColumnTerms(table.Range, conditions);
+        List<ColumnTerm> terms = IndexTerms(table, conditions);
         LookupKey? best = null;
         foreach (TableIndex index in table.Table.Indexes)
         {

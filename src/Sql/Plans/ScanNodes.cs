@@ -188,5 +188,6 @@ internal static class ScanText
         return "(" + string.Join(" AND ", terms) + ")";
     }
 
-    private static string Column(TableDef table, TableIndex index, int part) => table.Columns[index.Parts[part].Ordinal].Name;
+    private static string Column(TableDef table, TableIndex index, int part) =>
+        index.IsPartial && part == 0 ? index.Definition.Predicate! : index.Keys[index.IsPartial ? part - 1 : part].Text ?? table.Columns[index.Parts[part].Ordinal].Name;
 }

@@ -47,6 +47,9 @@ internal sealed class CachedPlan
     /// <summary>A table whose policies leave out rows, or null.</summary>
     public TableDef? Guarded { get; init; }
 
+    /// <summary>With constants in place of its parameters an index might serve it.</summary>
+    public bool WantsConstants { get; init; }
+
     /// <summary>Which tag its completion has.</summary>
     public required string Tag { get; init; }
 

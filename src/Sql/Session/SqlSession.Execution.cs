@@ -86,6 +86,7 @@ public sealed partial class SqlSession
             IsBrief = BriefPlans.IsBrief(root),
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
             Statistics = planner.UsedStatistics,
+            WantsConstants = planner.WantsConstants,
             Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>().Select(table => (table.SpaceId, RowsOf(table.SpaceId)))],
             Tag = bound switch
             {

@@ -175,7 +175,7 @@ public sealed partial class SqlSession
             planned = NormalizedPlan();
         }
 
-        if (planned is null || !TryTakeLiterals(planned.Plan!, out Datum[] parameters))
+        if (planned is null || planned.Plan!.WantsConstants || !TryTakeLiterals(planned.Plan, out Datum[] parameters))
         {
             return false;
         }

@@ -71,7 +71,7 @@ internal static class ConvenienceRows
                     .Set("schemaname", SystemScan.SchemaOf(table))
                     .Set("tablename", table.Name)
                     .Set("indexname", index.Name)
-                    .Set("indexdef", Deparser.Index(table, index))
+                    .Set("indexdef", Deparser.Index(table, index, scan.Session.Evaluation))
                     .Done();
             }
         }

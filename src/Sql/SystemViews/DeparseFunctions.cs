@@ -21,7 +21,7 @@ internal static class DeparseFunctions
             Datum.Text(ExpressionText.Print(arguments[0].AsText, context.System().Catalog.FindRelation(arguments.Oid(1)) as TableDef, context, arguments is [_, _, { AsBool: true }])));
         AddOverloads("pg_get_constraintdef", T, [[O], [O, B]], (arguments, context) => TextOrNull(Constraint(context, arguments.Oid(0), arguments is [_, { AsBool: true }]) ?? UserTypeRows.ConstraintText(context.System().Catalog, arguments.Oid(0))));
         AddOverloads("pg_get_indexdef", T, [[O], [O, I, B]], (arguments, context) =>
-            TextOrNull(Index(context.System().Catalog, arguments.Oid(0), arguments.Length > 1 ? (int)arguments[1].AsInt : 0)));
+            TextOrNull(Index(context, arguments.Oid(0), arguments.Length > 1 ? (int)arguments[1].AsInt : 0, arguments.Length > 1 && arguments[2].AsBool)));
         AddOverloads("pg_get_viewdef", T, [[O], [O, B], [O, I]], (arguments, context) => TextOrNull(View(context.System().Catalog.FindRelation(arguments.Oid(0)))));
         AddOverloads("pg_get_viewdef", T, [[T], [T, B]], (arguments, context) =>
         {
@@ -72,14 +72,14 @@ internal static class DeparseFunctions
 
     private static string? View(Relation? relation) => relation is ViewDef view ? " " + view.Text.Trim().TrimEnd(';') + ";" : null;
 
-    private static string? Index(CatalogSnapshot catalog, uint oid, int part)
+    private static string? Index(EvaluationContext context, uint oid, int part, bool isPretty)
     {
-        if (catalog.FindIndex(oid) is not (TableDef table, TableIndex index))
+        if (context.System().Catalog.FindIndex(oid) is not (TableDef table, TableIndex index))
         {
             return null;
         }
 
-        return part == 0 ? Deparser.Index(table, index) : part <= index.Ordinals.Count ? Deparser.Part(table, index, part - 1) : "";
+        return part == 0 ? Deparser.Index(table, index, context, isPretty) : part > 0 && part <= index.Ordinals.Count ? new IndexText(table, index, context, isPretty).Column(part - 1) : "";
     }
 
     private static string? Constraint(EvaluationContext context, uint oid, bool isPretty)

@@ -1,4 +1,3 @@
-using System.Text;
 using Picodata.Core;
 using Picodata.Sql.Parsing;
 
@@ -24,11 +23,8 @@ internal static class Deparser
         relation.Schema == "information_schema" ? Qualified(relation.Schema, relation.Name) : Identifier(relation.Name);
 
     /// <summary>CREATE INDEX.</summary>
-    public static string Index(TableDef table, TableIndex index) =>
-        $"CREATE {(index.IsUnique || index.IsDeferrable ? "UNIQUE " : "")}INDEX {Identifier(index.Name)} ON {Qualified(SystemScan.SchemaOf(table), table.Name)} USING btree {IndexTail(table, index)}";
-
-    /// <summary>One part of an index as it stands in CREATE INDEX, without its order.</summary>
-    public static string Part(TableDef table, TableIndex index, int part) => Identifier(table.Columns[index.Ordinals[part]].Name);
+    public static string Index(TableDef table, TableIndex index, Functions.EvaluationContext? reader = null, bool isPretty = false) =>
+        $"CREATE {(index.IsUnique || index.IsDeferrable ? "UNIQUE " : "")}INDEX {Identifier(index.Name)} ON {Qualified(SystemScan.SchemaOf(table), table.Name)} {IndexTail(table, index, reader, isPretty)}";
 
     /// <summary>PRIMARY KEY (a, b) or UNIQUE (a).</summary>
     public static string Constraint(TableDef table, TableIndex index) =>
@@ -39,8 +35,12 @@ internal static class Deparser
         $"{(index.IsPrimary ? "PRIMARY KEY" : "UNIQUE")}{Nulls(index)} ({parts}){Include(table, index)}"
         + (index.IsDeferrable ? " DEFERRABLE" : "") + (index.Options.Deferral == Deferral.Deferred ? " INITIALLY DEFERRED" : "");
 
-    /// <summary>CREATE INDEX from its parts on.</summary>
-    public static string IndexTail(TableDef table, TableIndex index) => $"({Parts(table, index)}){Include(table, index)}{Nulls(index)}";
+    /// <summary>CREATE INDEX from USING on.</summary>
+    public static string IndexTail(TableDef table, TableIndex index, Functions.EvaluationContext? reader = null, bool isPretty = false)
+    {
+        var text = new IndexText(table, index, reader, isPretty);
+        return $"USING {index.Definition.Method} ({text.Keys}){Include(table, index)}{Nulls(index)}{text.Where}";
+    }
 
     private static string Nulls(TableIndex index) => index.Storage.NullsAreEqual ? " NULLS NOT DISTINCT" : "";
 
@@ -57,15 +57,4 @@ internal static class Deparser
 
     /// <summary>Types of a procedure's parameters.</summary>
     public static string Arguments(RoutineDef routine) => string.Join(", ", routine.Parameters.Select(type => type.DisplayName));
-
-    private static string Parts(TableDef table, TableIndex index)
-    {
-        var text = new StringBuilder();
-        for (int i = 0; i < index.Parts.Count; i++)
-        {
-            text.Append(i == 0 ? "" : ", ").Append(Part(table, index, i)).Append(index.Parts[i].Descending ? " DESC" : "");
-        }
-
-        return text.ToString();
-    }
 }

@@ -23,7 +23,7 @@ internal static class IndexRows
         const uint relations = 1259, constraints = 2606;
         foreach (TableDef table in catalog.Relations.OfType<TableDef>())
         {
-            foreach (TableIndex index in table.Indexes)
+            foreach (TableIndex index in table.AllIndexes)
             {
                 yield return (relations, index.Oid, index.Options.Comment);
                 yield return (constraints, CatalogOids.IndexConstraint(index.Oid), index.Options.ConstraintComment);
@@ -56,7 +56,7 @@ internal static class IndexRows
         .Set("indexrelid", index.Oid)
         .Set("indrelid", table.Oid)
         .Set("indnatts", index.Ordinals.Count)
-        .Set("indnkeyatts", index.Parts.Count)
+        .Set("indnkeyatts", index.Keys.Count)
         .Set("indisunique", index.IsUnique || index.IsDeferrable)
         .Set("indnullsnotdistinct", index.Storage.NullsAreEqual)
         .Set("indisprimary", index.IsPrimary)
@@ -65,10 +65,21 @@ internal static class IndexRows
         .Set("indisready", true)
         .Set("indislive", true)
         .SetArray("indkey", index.Ordinals.Select(ordinal => (long)ordinal + 1))
-        .SetArray("indcollation", index.Parts.Select(part => (long)SystemScan.CollationOf(table.Columns[part.Ordinal].Type)))
-        .SetArray("indclass", index.Parts.Select(part => (long)OperatorClasses.Of(table.Columns[part.Ordinal].Type)))
-        .SetArray("indoption", index.Parts.Select(part => part.Descending ? 3L : 0L))
+        .SetArray("indcollation", ColumnsOf(table, index).Take(index.Keys.Count).Select(column => (long)SystemScan.CollationOf(column.Type)))
+        .SetArray("indclass", index.Keys.Zip(ColumnsOf(table, index), (key, column) => (long)OperatorClasses.Of(column.Type, key.OperatorClass)))
+        .SetArray("indoption", index.Keys.Select(key => (key.Descending ? 1L : 0L) + (key.NullsFirst ? 2L : 0L)))
+        .Set("indexprs", index.Keys.Any(key => key.Text is not null) ? scan.Catalog.Shown(string.Join(", ", index.Keys.Select(key => key.Text).OfType<string>())) : null)
+        .Set("indpred", scan.Catalog.Shown(index.Definition.Predicate))
         .Done();
+
+    /// <summary>The index's own columns: its keys, then those of INCLUDE.</summary>
+    public static IEnumerable<ColumnDef> ColumnsOf(TableDef table, TableIndex index)
+    {
+        List<string> names = IndexDefinitions.ColumnNamesOf(table, index.Keys, index.Options.Include.Select(ordinal => table.Columns[ordinal].Name));
+        return index.Ordinals.Select((ordinal, i) => ordinal < 0
+            ? new ColumnDef(names[i], index.Expressions!.Value.Keys[i].Type)
+            : table.Columns[ordinal] with { Name = names[i], IsNullable = true, DefaultText = null, Identity = IdentityKind.None });
+    }
 
     private static IEnumerable<Datum[]> Constraints(SystemScan scan)
     {

@@ -20,11 +20,23 @@ internal static class OperatorClasses
         new(3122, "date", 1082, 434, "datetime"), new(3128, "timestamp", 1114, 434, "datetime"), new(3127, "timestamptz", 1184, 434, "datetime"),
     ];
 
+    /// <summary>Classes that are no type's default, and that migrations name.</summary>
+    private static readonly (uint Oid, string Name, string Method, SqlType Type)[] Named =
+    [
+        (4217, "text_pattern_ops", "btree", SqlType.Text), (4218, "varchar_pattern_ops", "btree", SqlType.Text), (4219, "bpchar_pattern_ops", "btree", SqlType.Bpchar),
+        (10091, "jsonb_path_ops", "gin", SqlType.Jsonb), (12901, "gin_trgm_ops", "gin", SqlType.Text), (12902, "gist_trgm_ops", "gist", SqlType.Text),
+    ];
+
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
     {
         rows["pg_opclass"] = Classes;
         rows["pg_opfamily"] = Families;
     }
+
+    public static bool IsDefault(string? name, SqlType type) => name == All.First(one => one.Oid == Of(type)).Name + "_ops";
+
+    /// <summary>Oid of the class that a key names; the default's for none, and for one that is not listed.</summary>
+    public static uint Of(SqlType type, string? name) => Array.Find(Named, one => one.Name == name).Oid is > 0 and var oid ? oid : Of(type);
 
     /// <summary>Oid of the class that orders an index part of this type.</summary>
     public static uint Of(SqlType type)
@@ -50,7 +62,14 @@ internal static class OperatorClasses
         .Set("opcfamily", one.Family)
         .Set("opcintype", one.Type)
         .Set("opcdefault", true)
-        .Done());
+        .Done()).Concat(Named.Select(one => scan.Row()
+        .Set("oid", one.Oid)
+        .Set("opcmethod", IndexMethods.Oid(one.Method))
+        .Set("opcname", one.Name)
+        .Set("opcnamespace", CatalogOids.PgCatalog)
+        .Set("opcowner", CatalogOids.Role(1))
+        .Set("opcintype", one.Type.Oid)
+        .Done()));
 
     private static IEnumerable<Datum[]> Families(SystemScan scan) => All.DistinctBy(one => one.Family).Select(one => scan.Row()
         .Set("oid", one.Family)

@@ -5,7 +5,6 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>pg_class, pg_attribute, pg_attrdef, pg_namespace, pg_description, pg_depend, pg_sequence.</summary>
 internal static class RelationRows
 {
-    private const uint Btree = 403;
     private const uint Heap = 2;
     private const uint ClassCatalog = 1259;
 
@@ -82,7 +81,7 @@ internal static class RelationRows
         .Set("relname", index.Name)
         .Set("relnamespace", SystemScan.NamespaceOf(table))
         .Set("relowner", CatalogOids.Role(table.Owner))
-        .Set("relam", Btree)
+        .Set("relam", IndexMethods.Oid(index.Definition.Method))
         .Set("relfilenode", index.Oid)
         .Set("relpages", 1)
         .Set("reltuples", (double)Math.Max(scan.RowsOf(table), 0))
@@ -116,10 +115,9 @@ internal static class RelationRows
     {
         foreach (TableIndex index in SystemScan.IndexesOf(table))
         {
-            for (int i = 0; i < index.Ordinals.Count; i++)
+            foreach ((int i, ColumnDef column) in IndexRows.ColumnsOf(table, index).Index())
             {
-                ColumnDef column = table.Columns[index.Ordinals[i]];
-                yield return Attribute(scan, index.Oid, column with { IsNullable = true, DefaultText = null, Identity = IdentityKind.None }, i + 1, false);
+                yield return Attribute(scan, index.Oid, column, i + 1, false);
             }
         }
     }

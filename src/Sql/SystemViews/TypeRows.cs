@@ -180,7 +180,10 @@ internal static class TypeRows
     private static IEnumerable<Datum[]> AccessMethods(SystemScan scan)
     {
         yield return scan.Row().Set("oid", 2).Set("amname", "heap").Set("amhandler", 3).Set("amtype", "t").Done();
-        yield return scan.Row().Set("oid", 403).Set("amname", "btree").Set("amhandler", 330).Set("amtype", "i").Done();
+        foreach ((string name, uint oid, uint function) in IndexMethods.All)
+        {
+            yield return scan.Row().Set("oid", oid).Set("amname", name).Set("amhandler", function).Set("amtype", "i").Done();
+        }
     }
 
     private static IEnumerable<Datum[]> Languages(SystemScan scan)

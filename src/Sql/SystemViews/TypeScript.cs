@@ -14,7 +14,8 @@ internal static class TypeScript
         var needed = new List<UserType>();
         if (catalog.FindRelation((uint)arguments[0].AsInt) is TableDef table)
         {
-            IEnumerable<string?> texts = table.Columns.Select(column => column.DefaultText ?? column.GeneratedText).Concat(table.Checks.Select(check => check.Text));
+            IEnumerable<string?> texts = table.Columns.Select(column => column.DefaultText ?? column.GeneratedText).Concat(table.Checks.Select(check => check.Text))
+                .Concat(table.AllIndexes.SelectMany(index => index.Definition.Texts));
             Collect(catalog, SystemScan.ColumnsOf(table).Select(column => column.DeclaredType), texts, [], needed);
         }
 

@@ -267,6 +267,9 @@ internal static class DefinitionReader
                 case "is_nullable":
                     part = part with { IsNullable = reader.ReadBoolean() };
                     break;
+                case "exclude_null":
+                    part = part with { ExcludesNull = reader.ReadBoolean() };
+                    break;
                 case "sort_order":
                     part = part with { Descending = reader.ReadString().Equals("desc", StringComparison.OrdinalIgnoreCase) };
                     break;

@@ -16,7 +16,11 @@ public enum IndexKind : byte { Tree, Hash, Rtree, Bitset }
 public sealed record FieldDef(string Name, FieldType Type, bool IsNullable, ReadOnlyMemory<byte> Extra = default);
 
 /// <summary>One part of a key. Field counts from 0. NULL sorts lowest. Path is a JSON path inside the field or null.</summary>
-public sealed record KeyPart(int Field, FieldType Type, bool IsNullable = false, bool Descending = false, uint Collation = 0, string? Path = null);
+public sealed record KeyPart(int Field, FieldType Type, bool IsNullable = false, bool Descending = false, uint Collation = 0, string? Path = null)
+{
+    /// <summary>Tarantool's <c>exclude_null</c>: a key with NULL here is never a duplicate. Our trees hold such rows all the same.</summary>
+    public bool ExcludesNull { get; init; }
+}
 
 /// <summary>An index as <c>_index</c> has it. Index 0 is the primary key and always unique.</summary>
 public sealed record IndexDef(uint SpaceId, uint Id, string Name, IndexKind Kind, bool IsUnique, IReadOnlyList<KeyPart> Parts)

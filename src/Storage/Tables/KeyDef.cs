@@ -161,7 +161,7 @@ internal sealed unsafe class KeyDef
     {
         for (int i = 0; i < Own; i++)
         {
-            if (parts[i].IsNullable && !NullsAreEqual && IsNull(FieldOf(tuple, in parts[i])))
+            if (parts[i].IsNullable && (!NullsAreEqual || parts[i].ExcludesNull) && IsNull(FieldOf(tuple, in parts[i])))
             {
                 return true;
             }
@@ -451,6 +451,7 @@ internal sealed unsafe class KeyDef
             Field = part.Field;
             Type = part.Type;
             IsNullable = isNullable;
+            ExcludesNull = part.ExcludesNull;
             Descending = part.Descending;
             Collation = part.Collation;
             IgnoreCase = part.Type is FieldType.String or FieldType.Scalar or FieldType.Any && IsCaseInsensitive(part.Collation);
@@ -472,6 +473,8 @@ internal sealed unsafe class KeyDef
 
         public bool IsNullable { get; }
 
+        public bool ExcludesNull { get; }
+
         public bool Descending { get; }
 
         public uint Collation { get; }
@@ -484,7 +487,7 @@ internal sealed unsafe class KeyDef
         public JsonPath? Path { get; }
 
         public bool Equals(Part other) => Field == other.Field && Type == other.Type && IsNullable == other.IsNullable
-            && Descending == other.Descending && Collation == other.Collation && Path?.Text == other.Path?.Text;
+            && ExcludesNull == other.ExcludesNull && Descending == other.Descending && Collation == other.Collation && Path?.Text == other.Path?.Text;
 
         public override bool Equals(object? other) => other is Part part && Equals(part);
 

@@ -101,6 +101,8 @@ internal sealed class RelationMembers : ISchemaMembers
         extras = extras with
         {
             Checks = [.. extras.Checks.Select(check => check with { Text = Changed(check.Text)! })],
+            Indexes = extras.Indexes.SetItems(extras.Indexes.Select(
+                index => KeyValuePair.Create(index.Key, index.Value with { Definition = index.Value.Definition?.WithTexts(text => Changed(text)!) }))),
             Security = extras.Security with { Policies = [.. extras.Security.Policies.Select(policy => policy with { Using = Changed(policy.Using), Check = Changed(policy.Check) })] },
         };
         if (isChanged)

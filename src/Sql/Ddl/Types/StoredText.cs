@@ -13,7 +13,7 @@ internal sealed record StoredText(string What, string Text, Action<Binder> Bind,
     /// <summary>All that the catalog has now.</summary>
     public static IEnumerable<StoredText> All(DdlContext context) =>
     [
-        .. context.Catalog.Relations.OfType<TableDef>().OrderBy(table => table.Oid).SelectMany(table => OfColumns(context, table).Concat(OfRules(context, table))),
+        .. context.Catalog.Relations.OfType<TableDef>().OrderBy(table => table.Oid).SelectMany(table => OfColumns(context, table).Concat(OfRules(context, table)).Concat(OfIndexes(context, table))),
         .. context.Catalog.Relations.OfType<ViewDef>().OrderBy(view => view.Oid).Select(view => OfView(context, view)),
         .. context.Catalog.UserTypes.OfType<DomainType>().SelectMany(domain => OfDomain(context, domain)),
     ];
@@ -106,6 +106,27 @@ internal sealed record StoredText(string What, string Text, Action<Binder> Bind,
             }));
 
         void PutExtras(Func<TableExtras, TableExtras> change) => context.PutExtras(Locked(context, table).SpaceId, change(context.State.ExtrasOf(table.SpaceId)));
+    }
+
+    private static IEnumerable<StoredText> OfIndexes(DdlContext context, TableDef table)
+    {
+        return table.AllIndexes.SelectMany(index => index.Definition.Texts.Distinct().Select(text => new StoredText(
+            $"index {index.Name}", text,
+            binder => binder.BindIndexExpression(SqlParser.ParseExpression(text), Binder.TableSource(table).Range, text == index.Definition.Predicate),
+            changed => Put(index.Oid, text, changed))));
+
+        void Put(uint oid, string text, string? changed)
+        {
+            TableDef now = Locked(context, table);
+            TableIndex index = now.AllIndexes.First(one => one.Oid == oid);
+            if (changed is null)
+            {
+                DropDdl.Delete(context, now, index);
+                return;
+            }
+
+            IndexDdl.PutOptions(context, now, index.Storage.Id, index.Options with { Definition = index.Definition.WithTexts(old => old == text ? changed : old) });
+        }
     }
 
     private static T[] Exchange<T>(IEnumerable<T> items, Predicate<T> isMeant, Func<T, T?> change)

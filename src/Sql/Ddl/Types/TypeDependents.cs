@@ -11,7 +11,7 @@ internal static class TypeDependents
     [
         .. from table in catalog.Relations.OfType<TableDef>().OrderBy(table => table.Oid)
            from column in table.Columns
-           where type.IsWithin(column.DeclaredType)
+           where !column.IsKeyField && type.IsWithin(column.DeclaredType)
            select (table, column),
     ];
 

@@ -150,7 +150,8 @@ internal sealed class InsertRun : WriteRun
     private bool IsTaken(TableIndex index)
     {
         WriteKeyIn(index);
-        return (index.Storage.NullsAreEqual || !index.Parts.Any(part => row[part.Ordinal].IsNull)) && Context.TryGetLatest(shape.Target.SpaceId, index.Storage.Id, key.Written, out _);
+        bool isExempt = index.Storage.NullsAreEqual ? index.IsPartial && row[index.Parts[0].Ordinal].IsNull : index.Parts.Any(part => row[part.Ordinal].IsNull);
+        return !isExempt && Context.TryGetLatest(shape.Target.SpaceId, index.Storage.Id, key.Written, out _);
     }
 
     /// <summary>The new row's key in an index.</summary>

@@ -42,7 +42,7 @@ internal sealed class WriteTarget
         keys = KeyWatch.Of(table);
         this.checks = [.. checks.Where(check => check.Kind is CheckKind.Constraint or CheckKind.View)];
         guards = [.. checks.Where(check => check.Kind is CheckKind.NewRow or CheckKind.TakenRow or CheckKind.ChangedRow or CheckKind.TakenThroughView)];
-        generated = [.. checks.Where(check => check.Kind == CheckKind.Generated).Select(check => (table.FindColumn(check.Name), check.Condition))];
+        generated = [.. checks.Where(check => check.Kind == CheckKind.Generated).Select(check => (table.Columns.First(column => column.Name == check.Name).Ordinal, check.Condition))];
         isWatched = table.IsEmptiedAtCommit || table.Indexes.Any(index => index.IsDeferrable);
         hidesValues = guards.Length > 0 || checks.Any(check => check.Kind == CheckKind.View);
         TableIndex primary = table.PrimaryIndex
@@ -277,8 +277,8 @@ internal sealed class WriteTarget
     public DbException UniqueViolation(IndexDef? storageIndex, Datum[] row, ExecutionContext context)
     {
         TableIndex index = IndexOf(storageIndex);
-        string columns = string.Join(", ", index.Parts.Select(part => Table.Columns[part.Ordinal].Name));
-        string values = string.Join(", ", index.Parts.Select(part => Text(row[part.Ordinal], Table.Columns[part.Ordinal].Type, context)));
+        string columns = string.Join(", ", index.Keys.Select((key, i) => key.Text is null ? Table.Columns[key.Ordinal].Name : new SystemViews.IndexText(Table, index, context.Evaluation, isPretty: true).Column(i)));
+        string values = string.Join(", ", index.Keys.Select((_, i) => index.PartOf(i)).Select(part => Text(row[part.Ordinal], Table.Columns[part.Ordinal].Type, context)));
         return new DbException(
             SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{index.Name}\"", hidesValues ? null : $"Key ({columns})=({values}) already exists.")
         {

@@ -1,0 +1,35 @@
+using Picodata.Core;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql;
+
+/// <summary>One form for the spellings of an expression that have the same value in every row. It is for comparing, and is never run.</summary>
+internal static class NormalForm
+{
+    public static BoundExpression Of(BoundExpression expression) => ExpressionRewriter.Rewrite(expression, node => node switch
+    {
+        BoundSubquery => node,
+        BoundRelabel relabel when Widest(relabel.Type) == Widest(relabel.Operand.Type) => Of(relabel.Operand),
+        BoundConstant constant => constant with { Type = Widest(constant.Type) },
+        BoundCast { IsExplicit: true, TypeModifier: < 0 } cast => Of(cast with { IsExplicit = false }),
+        BoundInList { Items: [var only] } list => Of(new BoundComparison(list.Negated ? ComparisonOperator.NotEqual : ComparisonOperator.Equal, list.Operand, only)),
+        BoundQuantified { IsAll: false, Comparison: ComparisonOperator.Equal } or BoundQuantified { IsAll: true, Comparison: ComparisonOperator.NotEqual }
+            when node is BoundQuantified test && Elements(test.Array) is { Count: > 0 } items => Of(new BoundInList(test.Left, items, test.IsAll)),
+        _ => null,
+    });
+
+    /// <summary>The type that holds the same values: text for varchar, bigint for the other integers.</summary>
+    private static SqlType Widest(SqlType type) => type == SqlType.Varchar ? SqlType.Text : type.IsArray ? type : NarrowIntegers.Wide(type);
+
+    /// <summary>The elements of an array that is written out; else null.</summary>
+    private static IReadOnlyList<BoundExpression>? Elements(BoundExpression array) => array switch
+    {
+        BoundConstant { Value.Kind: DatumKind.Array } constant => [.. constant.Value.AsArray.Elements.Select(element => new BoundConstant(element, array.Type.Element!))],
+        BoundArray { IsNested: false } written => written.Elements,
+        BoundRelabel relabel when KeepsElements(relabel.Operand.Type, array.Type) => Elements(relabel.Operand),
+        BoundCast { TypeModifier: < 0 } cast when cast.Operand.Type.Element == SqlType.Varchar && KeepsElements(cast.Operand.Type, array.Type) => Elements(cast.Operand),
+        _ => null,
+    };
+
+    private static bool KeepsElements(SqlType from, SqlType to) => from.IsArray && to.IsArray && Widest(from.Element!) == Widest(to.Element!);
+}

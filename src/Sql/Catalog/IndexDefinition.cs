@@ -1,0 +1,91 @@
+using Picodata.Sql.Parsing;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sql;
+
+/// <summary>One key of an index as CREATE INDEX named it.</summary>
+/// <param name="Ordinal">Column of the table; -1 for an expression.</param>
+/// <param name="Text">The expression as SQL; null for a column.</param>
+public sealed record IndexKey(int Ordinal, string? Text, bool Descending)
+{
+    /// <summary>As PostgreSQL has it. Only the catalog shows it: in a tree NULL is always lowest.</summary>
+    public bool NullsFirst { get; init; } = Descending;
+
+    public string? Collation { get; init; }
+
+    /// <summary>Null for the type's default.</summary>
+    public string? OperatorClass { get; init; }
+
+    internal bool IsPlain => Text is null && NullsFirst == Descending && Collation is null && OperatorClass is null;
+}
+
+/// <summary>
+/// What CREATE INDEX said beyond a list of columns. Kept in <see cref="IndexOptions"/> as
+/// [method, predicate, name, [[ordinal, text, descending, nulls first, collation, operator class]]].
+/// </summary>
+/// <param name="Predicate">WHERE as SQL; null for an index of all rows.</param>
+public sealed record IndexDefinition(string Method, IReadOnlyList<IndexKey> Keys, string? Predicate)
+{
+    public const string Btree = "btree";
+
+    /// <summary>The name of an index that has no tree, and so no row of <c>_index</c>. Null for the others.</summary>
+    public string? UnbuiltName { get; init; }
+
+    /// <summary>It has an expression or a predicate.</summary>
+    public bool IsComputed => Predicate is not null || Keys.Any(key => key.Text is not null);
+
+    /// <summary>The row of <c>_index</c> says all of it.</summary>
+    internal bool IsPlain => Method == Btree && Predicate is null && Keys.All(key => key.IsPlain);
+
+    /// <summary>The expressions, then the predicate.</summary>
+    internal IEnumerable<string> Texts => Keys.Select(key => key.Text).Append(Predicate).OfType<string>();
+
+    /// <summary>True when an expression or the predicate reads the column.</summary>
+    internal bool Reads(string column) => Texts.Any(text => ColumnNames.In(SqlParser.ParseExpression(text)).Contains(column));
+
+    /// <summary>The same with each expression and the predicate changed.</summary>
+    internal IndexDefinition WithTexts(Func<string, string> change) => this with
+    {
+        Keys = [.. Keys.Select(key => key.Text is null ? key : key with { Text = change(key.Text) })],
+        Predicate = Predicate is null ? null : change(Predicate),
+    };
+
+    internal void Write(MsgPackWriter row)
+    {
+        row.WriteArrayHead(4);
+        row.WriteString(Method);
+        TableExtras.WriteNullable(row, Predicate);
+        TableExtras.WriteNullable(row, UnbuiltName);
+        row.WriteArrayHead(Keys.Count);
+        foreach (IndexKey key in Keys)
+        {
+            row.WriteArrayHead(6);
+            row.WriteInt64(key.Ordinal);
+            TableExtras.WriteNullable(row, key.Text);
+            row.WriteBoolean(key.Descending);
+            row.WriteBoolean(key.NullsFirst);
+            TableExtras.WriteNullable(row, key.Collation);
+            TableExtras.WriteNullable(row, key.OperatorClass);
+        }
+    }
+
+    internal static IndexDefinition Read(ref MsgPackReader row)
+    {
+        row.ReadArrayHead();
+        string method = row.ReadString();
+        string? predicate = TableExtras.ReadNullable(ref row), name = TableExtras.ReadNullable(ref row);
+        var keys = new IndexKey[row.ReadArrayHead()];
+        for (int i = 0; i < keys.Length; i++)
+        {
+            row.ReadArrayHead();
+            keys[i] = new IndexKey((int)row.ReadInt64(), TableExtras.ReadNullable(ref row), row.ReadBoolean())
+            {
+                NullsFirst = row.ReadBoolean(),
+                Collation = TableExtras.ReadNullable(ref row),
+                OperatorClass = TableExtras.ReadNullable(ref row),
+            };
+        }
+
+        return new IndexDefinition(method, keys, predicate) { UnbuiltName = name };
+    }
+}
