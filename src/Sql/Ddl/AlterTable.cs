@@ -496,6 +496,7 @@ internal sealed partial class AlterTable
         (SqlType declared, int modifier) = ColumnTypes.Of(context, change.Type);
         SqlType type = DomainType.BaseOf(declared);
         ColumnDef old = table.Columns[ordinal];
+        change = WithoutNeedlessUsing(change, old, type, modifier);
         TableIndex[] dropped = [];
         if (NarrowIntegers.Wide(type) != NarrowIntegers.Wide(old.Type) || modifier != old.TypeModifier || change.Using is not null)
         {

@@ -7,12 +7,10 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>What tools ask about an access method, an index or one of its columns. An unknown object or property gives NULL.</summary>
 internal static class IndexProperties
 {
-    private const uint Btree = 403;
-
     public static void Register()
     {
         Add("pg_indexam_has_property", SqlType.Bool, [SqlType.Oid_, SqlType.Text], (arguments, _) =>
-            Answer(arguments.Oid(0) == Btree ? OfMethod(Property(arguments)) : null));
+            Answer(Method(arguments.Oid(0)) is { } method ? OfMethod(method, Property(arguments)) : null));
         Add("pg_index_has_property", SqlType.Bool, [SqlType.RegClass, SqlType.Text], (arguments, context) =>
             Answer(Find(arguments, context) is null ? null : OfIndex(Property(arguments))));
         Add("pg_index_column_has_property", SqlType.Bool, [SqlType.RegClass, SqlType.Int4, SqlType.Text], (arguments, context) =>
@@ -26,9 +24,13 @@ internal static class IndexProperties
 
     private static Datum Answer(bool? value) => value is { } known ? Datum.Bool(known) : Datum.Null;
 
-    private static bool? OfMethod(string property) => property switch
+    private static string? Method(uint oid) => IndexMethods.All.FirstOrDefault(one => one.Oid == oid).Name;
+
+    private static bool? OfMethod(string method, string property) => property switch
     {
-        "can_order" or "can_unique" or "can_multi_col" or "can_include" => true,
+        "can_order" or "can_unique" => method == "btree",
+        "can_multi_col" => method is not ("hash" or "spgist"),
+        "can_include" => method is "btree" or "gist" or "spgist",
         "can_exclude" => false,
         _ => null,
     };
@@ -40,7 +42,6 @@ internal static class IndexProperties
         _ => null,
     };
 
-    /// <summary>The place of NULLs is the one that pg_index.indoption tells.</summary>
     private static bool? OfColumn(TableIndex index, long number, string property)
     {
         if (number < 1 || number > index.Ordinals.Count)
@@ -48,13 +49,12 @@ internal static class IndexProperties
             return null;
         }
 
-        bool isKey = number <= index.Parts.Count;
-        bool? descends = isKey ? index.Parts[(int)number - 1].Descending : null;
+        bool isKey = number <= index.Keys.Count, isOrdered = index.Definition.Method == "btree";
         return property switch
         {
-            "desc" or "nulls_first" => descends,
-            "asc" or "nulls_last" => !descends,
-            "orderable" => isKey,
+            "asc" or "desc" => isKey ? isOrdered && index.Keys[(int)number - 1].Descending == (property == "desc") : null,
+            "nulls_first" or "nulls_last" => isKey ? isOrdered && index.Keys[(int)number - 1].NullsFirst == (property == "nulls_first") : null,
+            "orderable" => isKey && isOrdered,
             "distance_orderable" => false,
             "returnable" => true,
             "search_array" or "search_nulls" => isKey ? true : null,
