@@ -115,6 +115,11 @@ internal static class DropDdl
         context.Writer.Delete(SystemSpaces.Truncate, RowBuilder.Key(table.SpaceId));
         foreach (SequenceDef sequence in OwnedBy(context, table))
         {
+            if (isCascade)
+            {
+                SequenceDependents.Drop(context, sequence, isCascade, table.Oid);
+            }
+
             SequenceDdl.Delete(context, sequence);
         }
 
@@ -148,21 +153,7 @@ internal static class DropDdl
 
     private static void DropSequence(DdlContext context, SequenceDef sequence, bool isCascade)
     {
-        foreach (TableDef table in context.Catalog.Relations.OfType<TableDef>())
-        {
-            if (table.Columns.FirstOrDefault(column => SequenceDdl.Fills(sequence, column)) is not { } filled)
-            {
-                continue;
-            }
-
-            if (!isCascade || filled.Identity != IdentityKind.None || filled.IsHidden)
-            {
-                throw Depends($"sequence {sequence.Name}", $"default value for column {filled.Name} of table {table.Name} depends on sequence {sequence.Name}");
-            }
-
-            context.PutTable(table, table.Name, [.. table.Columns.Select(column => SequenceDdl.Fills(sequence, column) ? column with { DefaultText = null } : column)]);
-        }
-
+        SequenceDependents.Drop(context, sequence, isCascade);
         SequenceDdl.Delete(context, sequence);
     }
 

@@ -159,9 +159,18 @@ internal static class ForeignKeyDdl
             : throw new DbException(SqlStates.InvalidForeignKey, "foreign key referenced-columns list must not contain duplicates", position: target.Position);
     }
 
+    private static bool IsTemporary(TableDef table) => table.Schema.StartsWith(SchemaDef.TemporaryPrefix, StringComparison.Ordinal);
+
     /// <summary>A parent's rows must not vanish under those of its child.</summary>
     private static void CheckPersistence(TableDef child, TableDef parent)
     {
+        if (IsTemporary(child) != IsTemporary(parent) && child.IsUnlogged)
+        {
+            throw new DbException(SqlStates.InvalidTableDefinition, IsTemporary(child)
+                ? "constraints on temporary tables may reference only temporary tables"
+                : "constraints on unlogged tables may reference only permanent or unlogged tables");
+        }
+
         if (parent.IsUnlogged && !child.IsUnlogged)
         {
             throw new DbException(SqlStates.InvalidTableDefinition, "constraints on permanent tables may reference only permanent tables");

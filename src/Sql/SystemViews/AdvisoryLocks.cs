@@ -16,12 +16,12 @@ public sealed class AdvisoryLocks
     private const int WakeMilliseconds = 50;
 
     private readonly object gate = new();
-    private readonly Dictionary<(long, bool), Dictionary<Hold, int>> held = [];
-    private readonly Dictionary<int, ((long, bool) Key, bool Shared)> waiting = [];
+    private readonly Dictionary<AdvisoryKey, Dictionary<Hold, int>> held = [];
+    private readonly Dictionary<int, (AdvisoryKey Key, bool Shared)> waiting = [];
     private int transactionHolds;
 
     /// <summary>Waits until the lock is granted; 57014 when the statement is cancelled, 40P01 when those who hold it wait for this session.</summary>
-    internal void Lock((long, bool) key, int processId, LockScope scope, EvaluationContext context)
+    internal void Lock(AdvisoryKey key, int processId, LockScope scope, EvaluationContext context)
     {
         lock (gate)
         {
@@ -51,7 +51,7 @@ public sealed class AdvisoryLocks
         }
     }
 
-    internal bool TryLock((long, bool) key, int processId, LockScope scope)
+    internal bool TryLock(AdvisoryKey key, int processId, LockScope scope)
     {
         lock (gate)
         {
@@ -60,7 +60,7 @@ public sealed class AdvisoryLocks
     }
 
     /// <summary>Gives one lock of the session back; false when it holds none.</summary>
-    internal bool Unlock((long, bool) key, int processId, bool shared)
+    internal bool Unlock(AdvisoryKey key, int processId, bool shared)
     {
         lock (gate)
         {
@@ -91,7 +91,7 @@ public sealed class AdvisoryLocks
     internal void ReleaseSession(int processId) => Release(processId, ofTransaction: false, since: 0);
 
     /// <summary>Locks that are held or waited for, once for each session and mode.</summary>
-    internal List<((long, bool) Key, int ProcessId, bool IsShared, bool IsGranted)> Describe()
+    internal List<(AdvisoryKey Key, int ProcessId, bool IsShared, bool IsGranted)> Describe()
     {
         lock (gate)
         {
@@ -117,7 +117,7 @@ public sealed class AdvisoryLocks
     {
         lock (gate)
         {
-            foreach (((long, bool) key, Dictionary<Hold, int> holders) in held.ToArray())
+            foreach ((AdvisoryKey key, Dictionary<Hold, int> holders) in held.ToArray())
             {
                 foreach (Hold hold in holders.Keys.Where(hold => hold.ProcessId == processId && hold.Scope.OfTransaction == ofTransaction && hold.Scope.Stamp >= since).ToArray())
                 {
@@ -135,7 +135,7 @@ public sealed class AdvisoryLocks
         }
     }
 
-    private bool Grant((long, bool) key, int processId, LockScope scope)
+    private bool Grant(AdvisoryKey key, int processId, LockScope scope)
     {
         if (Blockers(key, processId, scope.Shared).Any())
         {
@@ -154,7 +154,7 @@ public sealed class AdvisoryLocks
         return true;
     }
 
-    private IEnumerable<int> Blockers((long, bool) key, int processId, bool shared) => held.TryGetValue(key, out Dictionary<Hold, int>? holders)
+    private IEnumerable<int> Blockers(AdvisoryKey key, int processId, bool shared) => held.TryGetValue(key, out Dictionary<Hold, int>? holders)
         ? holders.Keys.Where(hold => hold.ProcessId != processId && !(shared && hold.Scope.Shared)).Select(hold => hold.ProcessId)
         : [];
 
@@ -164,7 +164,7 @@ public sealed class AdvisoryLocks
         var open = new Stack<int>([processId]);
         while (open.TryPop(out int waiter))
         {
-            if (!waiting.TryGetValue(waiter, out ((long, bool) Key, bool Shared) wanted))
+            if (!waiting.TryGetValue(waiter, out (AdvisoryKey Key, bool Shared) wanted))
             {
                 continue;
             }
@@ -190,6 +190,10 @@ public sealed class AdvisoryLocks
     /// <param name="OfTransaction">The lock ends with the transaction.</param>
     /// <param name="Stamp">Of the transaction when it took the lock (<see cref="SessionTransaction.Stamp"/>).</param>
     internal readonly record struct LockScope(bool Shared, bool OfTransaction, long Stamp = 0);
+
+    /// <param name="IsPair">It was given as two halves.</param>
+    /// <param name="Database">Oid: each has locks of its own.</param>
+    internal readonly record struct AdvisoryKey(long Number, bool IsPair, uint Database);
 
     private readonly record struct Hold(int ProcessId, LockScope Scope);
 }

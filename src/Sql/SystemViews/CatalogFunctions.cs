@@ -29,9 +29,8 @@ internal static class CatalogFunctions
         {
             uint oid = arguments.Oid(0);
             CatalogSnapshot catalog = context.System().Catalog;
-            return catalog.FindRelation(oid) is Relation relation
-                ? Datum.Bool(relation.Schema != "information_schema")
-                : Datum.Bool(catalog.FindIndex(oid) is not null || (UserTypeRows.OfClass(catalog, oid) is { } composite && catalog.IsVisible(composite)));
+            (Relation? relation, string? name) = catalog.FindIndex(oid) is var (table, index) ? (table, index.Name) : (catalog.FindRelation(oid), catalog.FindRelation(oid)?.Name);
+            return relation is null ? Datum.Null : Datum.Bool(catalog.IsVisible(relation.SchemaOid, schema => catalog.HasRelation(schema, name!)));
         });
         Add("pg_type_is_visible", SqlType.Bool, [O], (arguments, context) =>
         {
@@ -82,13 +81,8 @@ internal static class CatalogFunctions
                 Found(ObjectReference.Find(type, arguments[0].AsText, context.Types.Names ?? new CatalogNames(context.System().Catalog))));
         }
 
-        Add("current_schema", N, [], (_, _) => Datum.Text("public"));
-        Add("current_schemas", SqlType.ArrayOf(N), [SqlType.Bool], (arguments, _) => Datum.Array(arguments[0].AsBool
-            ? DatumArray.Of(N, Datum.Text("pg_catalog"), Datum.Text("public"))
-            : DatumArray.Of(N, Datum.Text("public"))));
+        NamespaceRows.Register();
         Add("pg_get_serial_sequence", T, [T, T], SerialSequence);
-        Add("pg_my_temp_schema", O, [], (_, _) => Datum.Int(0));
-        Add("pg_is_other_temp_schema", SqlType.Bool, [O], (_, _) => Datum.False);
         Add("pg_tablespace_location", T, [O], (_, _) => Datum.Text(""));
     }
 
@@ -145,7 +139,6 @@ internal static class CatalogFunctions
 
         AddOverloads("pg_relation_size", I, [[c], [c, T]], (arguments, context) => RelationSize.Of(context.System(), arguments.Oid(0)));
         AddOverloads("pg_indexes_size", I, [[c]], (arguments, context) => RelationSize.OfIndexes(context.System(), arguments.Oid(0)));
-        AddOverloads("pg_database_size", I, [[N], [O]], (_, context) => RelationSize.OfAll(context.System()));
         AddOverloads("pg_tablespace_size", I, [[N], [O]], (_, context) => RelationSize.OfAll(context.System()));
         AddOverloads("pg_size_pretty", T, [[I], [SqlType.Numeric]], (arguments, _) => Datum.Text(RelationSize.Pretty(arguments[0])), Volatility.Immutable);
     }

@@ -22,11 +22,11 @@ internal static class DeparseFunctions
         AddOverloads("pg_get_constraintdef", T, [[O], [O, B]], (arguments, context) => TextOrNull(Constraint(context, arguments.Oid(0), arguments is [_, { AsBool: true }]) ?? UserTypeRows.ConstraintText(context.System().Catalog, arguments.Oid(0))));
         AddOverloads("pg_get_indexdef", T, [[O], [O, I, B]], (arguments, context) =>
             TextOrNull(Index(context, arguments.Oid(0), arguments.Length > 1 ? (int)arguments[1].AsInt : 0, arguments.Length > 1 && arguments[2].AsBool)));
-        AddOverloads("pg_get_viewdef", T, [[O], [O, B], [O, I]], (arguments, context) => TextOrNull(View(context.System().Catalog.FindRelation(arguments.Oid(0)))));
+        AddOverloads("pg_get_viewdef", T, [[O], [O, B], [O, I]], (arguments, context) => TextOrNull(View(context.System().Catalog, arguments.Oid(0))));
         AddOverloads("pg_get_viewdef", T, [[T], [T, B]], (arguments, context) =>
         {
             CatalogSnapshot catalog = context.System().Catalog;
-            return TextOrNull(new CatalogNames(catalog).FindRelation(arguments[0].AsText) is uint oid ? View(catalog.FindRelation(oid)) : null);
+            return TextOrNull(new CatalogNames(catalog).FindRelation(arguments[0].AsText) is uint oid ? View(catalog, oid) : null);
         });
         Routines();
         AddOverloads("pg_get_ruledef", T, [[O], [O, B]], (_, _) => Datum.Null);
@@ -70,7 +70,7 @@ internal static class DeparseFunctions
 
     private static FunctionDef? FindFunction(uint oid) => FunctionTable.BuiltIn.All.FirstOrDefault(function => function.Oid == oid && !function.IsOperator);
 
-    private static string? View(Relation? relation) => relation is ViewDef view ? " " + view.Text.Trim().TrimEnd(';') + ";" : null;
+    private static string? View(CatalogSnapshot catalog, uint oid) => catalog.FindRelation(oid) is ViewDef view ? " " + catalog.Shown(view.Text).Trim().TrimEnd(';') + ";" : null;
 
     private static string? Index(EvaluationContext context, uint oid, int part, bool isPretty)
     {
@@ -99,7 +99,8 @@ internal static class DeparseFunctions
             {
                 if (CatalogOids.CheckConstraint(table.Oid, i) == oid)
                 {
-                    return Deparser.Check(table.Checks[i], ExpressionText.TryPrint(table.Checks[i].Text, table, context, isPretty));
+                    CheckDef check = table.Checks[i] with { Text = catalog.Shown(table.Checks[i].Text) };
+                    return Deparser.Check(check, ExpressionText.TryPrint(check.Text, table, context, isPretty));
                 }
             }
 

@@ -18,10 +18,6 @@ internal static class Deparser
     /// <summary>The name with its schema.</summary>
     public static string Qualified(string schema, string name) => Identifier(schema) + "." + Identifier(name);
 
-    /// <summary>The name as a user with the default search path must write it.</summary>
-    public static string Visible(Relation relation) =>
-        relation.Schema == "information_schema" ? Qualified(relation.Schema, relation.Name) : Identifier(relation.Name);
-
     /// <summary>CREATE INDEX.</summary>
     public static string Index(TableDef table, TableIndex index, Functions.EvaluationContext? reader = null, bool isPretty = false) =>
         $"CREATE {(index.IsUnique || index.IsDeferrable ? "UNIQUE " : "")}INDEX {Identifier(index.Name)} ON {Qualified(SystemScan.SchemaOf(table), table.Name)} {IndexTail(table, index, reader, isPretty)}";

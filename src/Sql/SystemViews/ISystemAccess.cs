@@ -12,6 +12,9 @@ namespace Picodata.Sql.SystemViews;
 /// <param name="MemberOf">Ids of the roles that were granted to it.</param>
 public sealed record RoleEntry(uint Id, string Name, bool CanLogin, bool IsSuperuser, bool CanCreateRole, IReadOnlyList<uint> MemberOf)
 {
+    /// <summary>CREATEDB.</summary>
+    public bool CanCreateDatabase { get; init; }
+
     /// <summary>Holds CREATE TABLE.</summary>
     public bool CanCreateTable { get; init; }
 
@@ -161,6 +164,9 @@ public interface ISystemAccess
 
     /// <summary>True when the role may do this to the relation: SELECT, INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER.</summary>
     bool HasPrivilege(string role, uint relationOid, string privilege) => true;
+
+    /// <summary>Users and rights as they are now; null without a session.</summary>
+    internal UserCatalog? Users => null;
 
     /// <summary>Who was granted what on a relation, or on all of its kind, in the words of <c>_pico_privilege</c>.</summary>
     IEnumerable<(uint Role, string Privilege)> GrantsOn(Relation relation) => [];

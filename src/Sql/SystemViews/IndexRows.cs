@@ -99,7 +99,7 @@ internal static class IndexRows
             {
                 yield return Constraint(scan, table, CatalogOids.CheckConstraint(table.Oid, i), table.Checks[i].Name, "c")
                     .Set("convalidated", !table.Checks[i].IsNotValid)
-                    .Set("conbin", table.Checks[i].Text)
+                    .Set("conbin", scan.Catalog.Shown(table.Checks[i].Text))
                     .SetArray("conkey", ColumnsIn(table, table.Checks[i].Text))
                     .Done();
             }

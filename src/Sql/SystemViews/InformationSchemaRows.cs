@@ -25,7 +25,7 @@ internal static class InformationSchemaRows
 
     /// <summary>Tables and views, those of the catalogs included; not sequences.</summary>
     public static IEnumerable<Relation> TablesAndViews(SystemScan scan) =>
-        scan.Catalog.Relations.Where(relation => relation is not SequenceDef).OrderBy(relation => relation.Oid);
+        scan.Catalog.Relations.Where(relation => relation is not SequenceDef && !scan.Catalog.IsOfOtherSession(relation.SchemaOid)).OrderBy(relation => relation.Oid);
 
     private static bool IsView(Relation relation) => relation.Kind == RelationKind.View;
 
@@ -39,7 +39,7 @@ internal static class InformationSchemaRows
                 .Set("table_catalog", scan.Database)
                 .Set("table_schema", SystemScan.SchemaOf(relation))
                 .Set("table_name", relation.Name)
-                .Set("table_type", IsView(relation) ? "VIEW" : "BASE TABLE")
+                .Set("table_type", scan.Catalog.SchemaOf(relation).IsTemporary ? "LOCAL TEMPORARY" : IsView(relation) ? "VIEW" : "BASE TABLE")
                 .Yes("is_insertable_into", IsWritable(scan, relation))
                 .Yes("is_typed", false)
                 .Done();
@@ -150,7 +150,7 @@ internal static class InformationSchemaRows
                 .Set("table_catalog", scan.Database)
                 .Set("table_schema", relation.Schema)
                 .Set("table_name", relation.Name)
-                .Set("view_definition", relation is ViewDef view ? view.Text : null)
+                .Set("view_definition", relation is ViewDef view ? scan.Catalog.Shown(view.Text) : null)
                 .Set("check_option", (relation as ViewDef)?.Options.CheckOption?.ToUpperInvariant() ?? "NONE")
                 .Yes("is_updatable", IsWritable(scan, relation))
                 .Yes("is_insertable_into", IsWritable(scan, relation))
@@ -163,12 +163,12 @@ internal static class InformationSchemaRows
 
     private static IEnumerable<Datum[]> Schemata(SystemScan scan)
     {
-        foreach (string schema in (string[])["information_schema", "pg_catalog", "public"])
+        foreach (SchemaDef schema in scan.Catalog.Schemas.Where(scan.Catalog.Path.MayUse).OrderBy(schema => schema.Name, StringComparer.Ordinal))
         {
             yield return scan.Row()
                 .Set("catalog_name", scan.Database)
-                .Set("schema_name", schema)
-                .Set("schema_owner", scan.RoleName(1))
+                .Set("schema_name", schema.Name)
+                .Set("schema_owner", scan.RoleName(schema.Owner))
                 .Done();
         }
     }

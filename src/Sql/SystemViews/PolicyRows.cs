@@ -32,8 +32,8 @@ internal static class PolicyRows
                     .Set("polcmd", policy.Command switch { PolicyCommand.Select => "r", PolicyCommand.Insert => "a", PolicyCommand.Update => "w", PolicyCommand.Delete => "d", _ => "*" })
                     .Set("polpermissive", policy.IsPermissive)
                     .SetArray("polroles", policy.Roles.Count == 0 ? [0L] : policy.Roles.Select(role => (long)CatalogOids.Role(role)))
-                    .Set("polqual", Bracketed(policy.Using))
-                    .Set("polwithcheck", Bracketed(policy.Check))
+                    .Set("polqual", Bracketed(scan.Catalog.Shown(policy.Using)))
+                    .Set("polwithcheck", Bracketed(scan.Catalog.Shown(policy.Check)))
                     .Done();
             }
         }
@@ -52,8 +52,8 @@ internal static class PolicyRows
                     .Set("permissive", policy.IsPermissive ? "PERMISSIVE" : "RESTRICTIVE")
                     .SetArray("roles", policy.Roles.Count == 0 ? ["public"] : policy.Roles.Select(scan.RoleName))
                     .Set("cmd", policy.Command.ToString().ToUpperInvariant())
-                    .Set("qual", Bracketed(policy.Using))
-                    .Set("with_check", Bracketed(policy.Check))
+                    .Set("qual", Bracketed(scan.Catalog.Shown(policy.Using)))
+                    .Set("with_check", Bracketed(scan.Catalog.Shown(policy.Check)))
                     .Done();
             }
         }

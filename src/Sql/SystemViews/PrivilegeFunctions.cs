@@ -18,8 +18,11 @@ internal static class PrivilegeFunctions
         AddOverloads("has_sequence_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T]], Table);
         AddOverloads("has_column_privilege", SqlType.Bool, [[T, T, T], [O, T, T], [O, SqlType.Int8, T]], (arguments, context) =>
             Allowed(context, context.System().User, arguments[0], arguments[2].AsText));
-        // every role may connect, and see the schemas, functions, types and languages; CREATE is the right to create tables
-        foreach (string name in (string[])["has_database_privilege", "has_schema_privilege", "has_function_privilege", "has_type_privilege", "has_language_privilege", "has_tablespace_privilege", "has_server_privilege", "has_foreign_data_wrapper_privilege"])
+        AddOverloads("has_schema_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T], [O, T, T], [O, O, T]], (arguments, context) => Ask(NamespaceRows.HasOnSchema, arguments, context));
+        AddOverloads("has_database_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T], [O, T, T], [O, O, T]], (arguments, context) => Ask(NamespaceRows.HasOnDatabase, arguments, context));
+
+        // every role may see the functions, types and languages; CREATE is the right to create tables
+        foreach (string name in (string[])["has_function_privilege", "has_type_privilege", "has_language_privilege", "has_tablespace_privilege", "has_server_privilege", "has_foreign_data_wrapper_privilege"])
         {
             AddOverloads(name, SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T]], Open);
         }
@@ -32,6 +35,12 @@ internal static class PrivilegeFunctions
         bool named = arguments.Length == 3;
         string role = named ? RoleOf(arguments[0], context) : context.System().User;
         return Allowed(context, role, arguments[named ? 1 : 0], arguments[^1].AsText);
+    }
+
+    private static Datum Ask(Func<CatalogSnapshot, UserCatalog, uint, Datum, string, Datum> has, ReadOnlySpan<Datum> arguments, EvaluationContext context)
+    {
+        string role = arguments.Length == 2 ? context.System().User : arguments[0] is { Kind: DatumKind.Text, AsText: "public" } ? "public" : RoleOf(arguments[0], context);
+        return context.System().Users is { } users ? has(context.System().Catalog, users, users.Get(role).Id, arguments[^2], arguments[^1].AsText) : Datum.True;
     }
 
     private static Datum Open(ReadOnlySpan<Datum> arguments, EvaluationContext context)

@@ -2,7 +2,7 @@ using Picodata.Core;
 
 namespace Picodata.Sql.SystemViews;
 
-/// <summary>pg_class, pg_attribute, pg_attrdef, pg_namespace, pg_description, pg_depend, pg_sequence.</summary>
+/// <summary>pg_class, pg_attribute, pg_attrdef, pg_description, pg_depend, pg_sequence.</summary>
 internal static class RelationRows
 {
     private const uint Heap = 2;
@@ -13,7 +13,6 @@ internal static class RelationRows
         rows["pg_class"] = Classes;
         rows["pg_attribute"] = Attributes;
         rows["pg_attrdef"] = Defaults;
-        rows["pg_namespace"] = Namespaces;
         rows["pg_description"] = Descriptions;
         rows["pg_depend"] = scan => Dependencies(scan).Concat(ForeignKeyRows.Dependencies(scan));
         rows["pg_sequence"] = Sequences;
@@ -53,12 +52,14 @@ internal static class RelationRows
         .Set("relowner", CatalogOids.Role(relation.Owner))
         .Set("relam", relation.Kind == RelationKind.Table ? Heap : 0)
         .Set("relfilenode", relation.Kind == RelationKind.View ? 0 : relation.Oid)
-        .Set("relpersistence", "p")
+        .Set("relpersistence", Persistence(scan, relation))
         .Set("relkind", ((char)relation.Kind).ToString())
         .Set("relnatts", SystemScan.ColumnsOf(relation).Count())
         .Set("relacl", relation is VirtualTableDef or TableDef { IsSystem: true } ? Datum.Null : AccessLists.Of(scan, relation))
         .Set("relispopulated", true)
         .Set("relreplident", relation.Kind == RelationKind.Table ? "d" : "n");
+
+    private static string Persistence(SystemScan scan, Relation relation) => scan.Catalog.SchemaOf(relation).IsTemporary ? "t" : relation is TableDef { IsUnlogged: true } ? "u" : "p";
 
     private static Datum[] TableClass(SystemScan scan, TableDef table)
     {
@@ -68,7 +69,6 @@ internal static class RelationRows
             .Set("relpages", count <= 0 ? 0 : (count / 80) + 1)
             .Set("reltuples", (double)count)
             .Set("relhasindex", SystemScan.IndexesOf(table).Any())
-            .Set("relpersistence", table.IsUnlogged ? "u" : "p")
             .Set("relchecks", table.Checks.Count)
             .Set("relhastriggers", table.HasKeys)
             .Set("relrowsecurity", table.RowSecurity.IsEnabled)
@@ -85,7 +85,7 @@ internal static class RelationRows
         .Set("relfilenode", index.Oid)
         .Set("relpages", 1)
         .Set("reltuples", (double)Math.Max(scan.RowsOf(table), 0))
-        .Set("relpersistence", table.IsUnlogged ? "u" : "p")
+        .Set("relpersistence", Persistence(scan, table))
         .Set("relkind", "i")
         .Set("relnatts", index.Ordinals.Count)
         .Set("relispopulated", true)
@@ -160,28 +160,16 @@ internal static class RelationRows
                         .Set("oid", table.Oid + 0x20000000 + (uint)number)
                         .Set("adrelid", table.Oid)
                         .Set("adnum", number)
-                        .Set("adbin", text)
+                        .Set("adbin", scan.Catalog.Shown(text))
                         .Done();
                 }
             }
         }
     }
 
-    private static IEnumerable<Datum[]> Namespaces(SystemScan scan)
-    {
-        foreach (string schema in (string[])["pg_catalog", "public", "information_schema"])
-        {
-            yield return scan.Row()
-                .Set("oid", CatalogOids.Namespace(schema))
-                .Set("nspname", schema)
-                .Set("nspowner", CatalogOids.Role(1))
-                .Done();
-        }
-    }
-
     private static IEnumerable<Datum[]> Descriptions(SystemScan scan)
     {
-        foreach ((uint catalog, uint oid, string? comment) in IndexRows.Comments(scan.Catalog).Where(comment => comment.Text is not null))
+        foreach ((uint catalog, uint oid, string? comment) in IndexRows.Comments(scan.Catalog).Concat<(uint Class, uint Oid, string? Text)>(NamespaceRows.Comments(scan.Catalog)).Where(comment => comment.Text is not null))
         {
             yield return scan.Row().Set("objoid", oid).Set("classoid", catalog).Set("description", comment).Done();
         }

@@ -28,7 +28,10 @@ internal static class RelationSize
 
     /// <summary>All tables together.</summary>
     public static Datum OfAll(ISystemAccess session) =>
-        Datum.Int(session.Catalog.Relations.OfType<TableDef>().Sum(table => OfTable(session, table)));
+        Datum.Int(session.Catalog.AllRelations.OfType<TableDef>().Sum(table => OfTable(session, table)));
+
+    public static Datum OfDatabase(ISystemAccess session, uint database) =>
+        Datum.Int(session.Catalog.OfTextsIn(database).Relations.OfType<TableDef>().Sum(table => OfTable(session, table)));
 
     public static string Pretty(Datum size) => Functions.ByteSizes.Pretty(size.Kind == DatumKind.Numeric ? size.AsNumeric : Numeric.FromInt64(size.AsInt));
 

@@ -5,12 +5,11 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>Databases, tablespaces, roles.</summary>
 internal static class ServerRows
 {
-    private const uint PostgresDatabase = 5;
-    private const uint OtherDatabase = 16000;
     private const int Utf8 = 6;
 
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
     {
+        NamespaceRows.AddTo(rows);
         rows["pg_database"] = Databases;
         rows["pg_tablespace"] = Tablespaces;
         rows["pg_roles"] = scan => Roles(scan, scan.Session.Roles, (row, role) => role.Settings.Count == 0 ? row : row.SetArray("rolconfig", role.Settings));
@@ -23,31 +22,19 @@ internal static class ServerRows
         rows["pg_stat_database"] = DatabaseStatistics;
     }
 
-    /// <summary>All names are the one database; clients are shown the name that they came by, and postgres.</summary>
-    public static IEnumerable<(uint Oid, string Name)> DatabaseNames(string current)
-    {
-        yield return (PostgresDatabase, "postgres");
-        if (current != "postgres")
-        {
-            yield return (OtherDatabase, current);
-        }
-    }
-
-    /// <summary>Oid of the database that the session came by.</summary>
-    public static uint CurrentDatabase(string current) => current == "postgres" ? PostgresDatabase : OtherDatabase;
-
     private static IEnumerable<Datum[]> Databases(SystemScan scan)
     {
-        foreach ((uint oid, string name) in DatabaseNames(scan.Database))
+        foreach ((uint oid, string name, DatabaseDef database) in NamespaceRows.Databases(scan))
         {
             yield return scan.Row()
                 .Set("oid", oid)
                 .Set("datname", name)
-                .Set("datdba", CatalogOids.Role(1))
+                .Set("datdba", CatalogOids.Role(database.Owner))
                 .Set("encoding", Utf8)
                 .Set("datlocprovider", "c")
-                .Set("datallowconn", true)
-                .Set("datconnlimit", -1)
+                .Set("datallowconn", database.AllowsConnections)
+                .Set("datconnlimit", database.ConnectionLimit)
+                .Set("datacl", NamespaceRows.AccessList(scan, database))
                 .Set("dattablespace", 1663)
                 .Set("datcollate", "C")
                 .Set("datctype", "C")
@@ -57,7 +44,7 @@ internal static class ServerRows
 
     private static IEnumerable<Datum[]> DatabaseStatistics(SystemScan scan)
     {
-        foreach ((uint oid, string name) in DatabaseNames(scan.Database))
+        foreach ((uint oid, string name, _) in NamespaceRows.Databases(scan))
         {
             yield return scan.Row()
                 .Set("datid", oid)
@@ -77,7 +64,9 @@ internal static class ServerRows
     private static bool IsDumped(uint role) => role is UserCatalog.Admin or >= UserCatalog.FirstId;
 
     private static IEnumerable<Datum[]> RoleSettings(SystemScan scan) => scan.Session.Roles.Where(role => role.Settings.Count > 0)
-        .Select(role => scan.Row().Set("setrole", CatalogOids.Role(role.Id)).SetArray("setconfig", role.Settings).Done());
+        .Select(role => scan.Row().Set("setrole", CatalogOids.Role(role.Id)).SetArray("setconfig", role.Settings).Done())
+        .Concat(NamespaceRows.Databases(scan).Where(one => one.Database.Settings.Count > 0)
+            .Select(one => scan.Row().Set("setdatabase", one.Oid).SetArray("setconfig", one.Database.Settings.Select(setting => $"{setting.Key}={setting.Value}")).Done()));
 
     private static IEnumerable<Datum[]> Roles(SystemScan scan, IEnumerable<RoleEntry> roles, Func<RowBuilder, RoleEntry, RowBuilder> more)
     {
@@ -89,7 +78,7 @@ internal static class ServerRows
                 .Set("rolsuper", role.IsSuperuser)
                 .Set("rolinherit", role.Inherits)
                 .Set("rolcreaterole", role.CanCreateRole || role.IsSuperuser)
-                .Set("rolcreatedb", role.IsSuperuser)
+                .Set("rolcreatedb", role.IsSuperuser || role.CanCreateDatabase)
                 .Set("rolcanlogin", role.CanLogin)
                 .Set("rolreplication", false)
                 .Set("rolbypassrls", role.IsSuperuser || role.BypassesPolicies)
@@ -107,7 +96,7 @@ internal static class ServerRows
             yield return scan.Row()
                 .Set("usename", role.Name)
                 .Set("usesysid", CatalogOids.Role(role.Id))
-                .Set("usecreatedb", role.IsSuperuser)
+                .Set("usecreatedb", role.IsSuperuser || role.CanCreateDatabase)
                 .Set("usesuper", role.IsSuperuser)
                 .Set("userepl", false)
                 .Set("usebypassrls", role.IsSuperuser || role.BypassesPolicies)

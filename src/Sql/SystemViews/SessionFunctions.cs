@@ -60,15 +60,15 @@ internal static class SessionFunctions
                 AdvisoryLocks.LockScope Scope(EvaluationContext context) => new(shared, ofTransaction, ofTransaction ? context.System().TransactionStamp : 0);
                 AddOverloads("pg_" + end, SqlType.Void, keys, (arguments, context) =>
                 {
-                    context.System().AdvisoryLocks.Lock(Key(arguments), Pid(context), Scope(context), context);
+                    context.System().AdvisoryLocks.Lock(Key(arguments, context), Pid(context), Scope(context), context);
                     return Datum.Null;
                 }, Volatility.Volatile);
                 AddOverloads("pg_try_" + end, SqlType.Bool, keys, (arguments, context) =>
-                    Datum.Bool(context.System().AdvisoryLocks.TryLock(Key(arguments), Pid(context), Scope(context))), Volatility.Volatile);
+                    Datum.Bool(context.System().AdvisoryLocks.TryLock(Key(arguments, context), Pid(context), Scope(context))), Volatility.Volatile);
             }
 
             AddOverloads("pg_advisory_unlock" + mode, SqlType.Bool, keys, (arguments, context) =>
-                Datum.Bool(context.System().AdvisoryLocks.Unlock(Key(arguments), Pid(context), shared)), Volatility.Volatile);
+                Datum.Bool(context.System().AdvisoryLocks.Unlock(Key(arguments, context), Pid(context), shared)), Volatility.Volatile);
         }
 
         Add("pg_advisory_unlock_all", SqlType.Void, [], (_, context) =>
@@ -78,9 +78,9 @@ internal static class SessionFunctions
         }, Volatility.Volatile);
     }
 
-    private static (long, bool) Key(ReadOnlySpan<Datum> arguments) => arguments.Length == 1
-        ? (arguments[0].AsInt, false)
-        : (((long)Half(arguments[0]) << 32) | (uint)Half(arguments[1]), true);
+    private static AdvisoryLocks.AdvisoryKey Key(ReadOnlySpan<Datum> arguments, EvaluationContext context) => arguments.Length == 1
+        ? new(arguments[0].AsInt, false, context.System().Catalog.Path.Database)
+        : new(((long)Half(arguments[0]) << 32) | (uint)Half(arguments[1]), true, context.System().Catalog.Path.Database);
 
     private static int Half(in Datum key) => key.AsInt is >= int.MinValue and <= int.MaxValue
         ? (int)key.AsInt

@@ -45,7 +45,7 @@ internal static class SessionRows
             (string? address, long? port) = Split(session.RemoteAddress);
             RoleEntry? role = scan.Session.Roles.FirstOrDefault(role => role.Name == session.User);
             yield return scan.Row()
-                .Set("datid", ServerRows.CurrentDatabase(session.Database))
+                .Set("datid", NamespaceRows.DatabaseOid(scan.Catalog, session.Database))
                 .Set("datname", session.Database)
                 .Set("pid", session.ProcessId)
                 .Set("usesysid", role is null ? Datum.Null : Datum.Int(CatalogOids.Role(role.Id)))
@@ -72,7 +72,7 @@ internal static class SessionRows
         {
             yield return scan.Row()
                 .Set("locktype", "relation")
-                .Set("database", ServerRows.CurrentDatabase(scan.Database))
+                .Set("database", NamespaceRows.DatabaseOid(scan.Catalog, scan.Database))
                 .Set("relation", held.TableOid)
                 .Set("virtualtransaction", $"{held.ProcessId}/0")
                 .Set("pid", held.ProcessId)
@@ -85,11 +85,11 @@ internal static class SessionRows
 
     private static IEnumerable<Datum[]> Advisory(SystemScan scan)
     {
-        foreach (((long key, bool isPair), int processId, bool isShared, bool isGranted) in scan.Session.AdvisoryLocks.Describe())
+        foreach (((long key, bool isPair, uint database), int processId, bool isShared, bool isGranted) in scan.Session.AdvisoryLocks.Describe())
         {
             yield return scan.Row()
                 .Set("locktype", "advisory")
-                .Set("database", ServerRows.CurrentDatabase(scan.Database))
+                .Set("database", database == scan.Catalog.Path.Database ? NamespaceRows.DatabaseOid(scan.Catalog, scan.Database) : database)
                 .Set("classid", (uint)(key >> 32))
                 .Set("objid", (uint)key)
                 .Set("objsubid", isPair ? 2 : 1)

@@ -58,8 +58,7 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
     }
 
     /// <summary>Oid of the schema that clients see a relation in: system tables stand in pg_catalog, out of the users' lists.</summary>
-    public static uint NamespaceOf(Relation relation) =>
-        relation is TableDef { IsSystem: true } ? CatalogOids.PgCatalog : CatalogOids.Namespace(relation.Schema);
+    public static uint NamespaceOf(Relation relation) => relation.SchemaOid;
 
     public static string SchemaOf(Relation relation) => relation is TableDef { IsSystem: true } ? "pg_catalog" : relation.Schema;
 
@@ -90,7 +89,7 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
 
     /// <summary>A stored expression as pg_get_expr prints it; null for null.</summary>
     public string? Printed(string? text, Relation relation) =>
-        text is not null && Session.Evaluation is { } evaluation ? ExpressionText.Print(text, relation as TableDef, evaluation) : text;
+        text is not null && Session.Evaluation is { } evaluation ? ExpressionText.Print(Catalog.Shown(text), relation as TableDef, evaluation) : text;
 
     /// <summary>The type of a sequence is not stored. It is the one whose limit the sequence has.</summary>
     public static SqlType TypeOf(SequenceDef sequence) => Math.Max(sequence.Maximum, ~sequence.Minimum) switch

@@ -144,7 +144,7 @@ insert into sch_d (k) values (1);
 drop table sch_d, sch_m;
 
 -- databases
-create database sch_db {{encoding 'UTF8' template template0 connection limit 5|owner current_user}};
+create database sch_db {{encoding 'UTF8' template template0 connection limit 5|tablespace default}};
 create database sch_other {{template nowhere|colour blue|connection limit -2}};
 alter database sch_db {{connection limit 7|set search_path = a, "B"|set work_mem to '8MB'|set nothing = 1|reset work_mem|rename to sch_db2}};
 comment on database sch_db2 is 'second';

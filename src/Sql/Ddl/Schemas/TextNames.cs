@@ -15,17 +15,19 @@ namespace Picodata.Sql;
 internal readonly record struct TextName(NameKind Kind, string? Schema, string Name);
 
 /// <summary>
-/// The names of relations, functions and types in the text of an expression or a query, also those in <c>nextval('s')</c> and <c>'t'::regclass</c>.
+/// The names of relations, functions and types in the text of expressions or of a query, also those in <c>nextval('s')</c> and <c>'t'::regclass</c>.
 /// They are found in the syntax tree, whose nodes are asked for their members: a new kind of node needs nothing here.
 /// </summary>
 internal sealed class TextNames
 {
+    private const string ListHead = "ROW(";
+
     private static readonly ConcurrentDictionary<Type, PropertyInfo[]> Members = new();
 
     private readonly List<Place> places = [];
     private readonly HashSet<string> commonTableNames = [];
 
-    /// <param name="Position">Where the name begins, from 1.</param>
+    /// <param name="Position">Where the name begins, from 1, behind <see cref="ListHead"/> or as many spaces.</param>
     /// <param name="Parts">How many of the dotted parts there are the name; 0 for a name in a string.</param>
     /// <param name="IsQualifier">It stands before a column, where the schema may tell two tables of one name apart.</param>
     private sealed record Place(TextName Name, int Position, int Parts, bool IsQualifier = false);
@@ -50,7 +52,7 @@ internal sealed class TextNames
     public static string Exchange(string text, Func<TextName, TextName> change)
     {
         TextNames found = Find(text);
-        foreach (Place place in found.places.Where(place => place.Position > 0).DistinctBy(place => place.Position).OrderByDescending(place => place.Position))
+        foreach (Place place in found.places.Where(place => place.Position > ListHead.Length).DistinctBy(place => place.Position).OrderByDescending(place => place.Position))
         {
             TextName name = change(place.Name);
             bool needsSchema = place.IsQualifier || (name.Kind == NameKind.Relation && found.commonTableNames.Contains(name.Name));
@@ -61,7 +63,7 @@ internal sealed class TextNames
 
             string written = name.Schema is null ? Deparser.Identifier(name.Name) : Deparser.Qualified(name.Schema, name.Name);
             text = WrittenNames.Exchange(
-                text, [place], one => (one.Position, Math.Max(one.Parts, 1)), (one, _, _) => one.Parts == 0 ? $"'{written.Replace("'", "''", StringComparison.Ordinal)}'" : written);
+                text, [place], one => (one.Position - ListHead.Length, Math.Max(one.Parts, 1)), (one, _, _) => one.Parts == 0 ? $"'{written.Replace("'", "''", StringComparison.Ordinal)}'" : written);
         }
 
         return text;
@@ -77,19 +79,22 @@ internal sealed class TextNames
 
     private static TextNames Find(string text)
     {
-        SyntaxNode tree;
+        var names = new TextNames();
+        names.Visit(ParseList(text) ?? (SyntaxNode)SqlParser.ParseQuery(new string(' ', ListHead.Length) + text), []);
+        return names;
+    }
+
+    /// <summary>Expressions that are separated by commas; null for a query.</summary>
+    private static Expr? ParseList(string text)
+    {
         try
         {
-            tree = text.StartsWith("select ", StringComparison.OrdinalIgnoreCase) ? SqlParser.ParseQuery(text) : SqlParser.ParseExpression(text);
+            return text.StartsWith("select ", StringComparison.OrdinalIgnoreCase) ? null : SqlParser.ParseExpression($"{ListHead}{text}\n)");
         }
         catch (DbException error) when (error.SqlState == SqlStates.SyntaxError)
         {
-            tree = SqlParser.ParseQuery(text);
+            return null;
         }
-
-        var names = new TextNames();
-        names.Visit(tree, []);
-        return names;
     }
 
     private void Visit(object? node, ImmutableHashSet<string> commonTables)

@@ -1,0 +1,124 @@
+using Picodata.Core;
+using Picodata.Sql.Functions;
+using static Picodata.Sql.SystemViews.FunctionRegistration;
+
+namespace Picodata.Sql.SystemViews;
+
+/// <summary>What catalogs and functions tell of schemas, databases and the search path.</summary>
+internal static class NamespaceRows
+{
+    public const uint SchemaCatalog = 2615, DatabaseCatalog = 1262;
+
+    /// <summary>The first database is listed as postgres too, where tools look for it.</summary>
+    private const uint PostgresDatabase = 5;
+
+    /// <summary>The first database is shown under the name that the session came by.</summary>
+    public static IEnumerable<(uint Oid, string Name, DatabaseDef Database)> Databases(SystemScan scan)
+    {
+        foreach (DatabaseDef database in scan.Catalog.Namespaces.Databases.OrderBy(database => database.Oid))
+        {
+            string name = database.Oid == scan.Catalog.Path.Database ? scan.Database : database.Name;
+            if (database.Oid == DatabaseDef.FirstOid)
+            {
+                yield return (PostgresDatabase, "postgres", database);
+            }
+
+            if (name != "postgres")
+            {
+                yield return (database.Oid, name, database);
+            }
+        }
+    }
+
+    /// <summary>pg_database.oid for the name that a session came by.</summary>
+    public static uint DatabaseOid(CatalogSnapshot catalog, string name) =>
+        name == "postgres" ? PostgresDatabase : catalog.Namespaces.FindDatabase(name)?.Oid ?? DatabaseDef.FirstOid;
+
+    public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
+    {
+        rows["pg_namespace"] = scan => scan.Catalog.Schemas.OrderBy(schema => schema.Oid).Select(schema => scan.Row()
+            .Set("oid", schema.Oid)
+            .Set("nspname", schema.Name)
+            .Set("nspowner", CatalogOids.Role(schema.Owner))
+            .Set("nspacl", schema.IsSystem ? Datum.Null : AccessList(scan, AccessObject.Of(schema), "UC", schema.IsOpen ? "U" : ""))
+            .Done());
+        rows["pg_shdescription"] = scan => Databases(scan).Where(one => one.Database.Comment is not null)
+            .Select(one => scan.Row().Set("objoid", one.Oid).Set("classoid", DatabaseCatalog).Set("description", one.Database.Comment).Done());
+    }
+
+    /// <summary>Rows of pg_description.</summary>
+    public static IEnumerable<(uint Class, uint Oid, string? Text)> Comments(CatalogSnapshot catalog) => catalog.Schemas.Select(schema => (SchemaCatalog, schema.Oid, schema.Comment));
+
+    /// <summary>pg_database.datacl; NULL while it is as a new database has it.</summary>
+    public static Datum AccessList(SystemScan scan, DatabaseDef database) => database.IsOpen && scan.Session.Users?.GrantsOn(AccessObject.Of(database)).Any() != true
+        ? Datum.Null
+        : AccessList(scan, AccessObject.Of(database), "CTc", database.IsOpen ? "c" : "");
+
+    /// <param name="open">The letter that everybody has without a row.</param>
+    private static Datum AccessList(SystemScan scan, AccessObject target, string all, string open)
+    {
+        ILookup<uint, char> held = (scan.Session.Users?.GrantsOn(target) ?? []).Select(grant => (grant.GranteeId, grant.Privilege == "connect" ? 'c' : char.ToUpperInvariant(grant.Privilege[0])))
+            .Concat(open.Select(letter => (UserCatalog.Public, letter))).ToLookup(grant => grant.Item1, grant => grant.Item2);
+        return AccessLists.Of(scan, target.Owner, all, held.Select(letters => (letters.Key, string.Concat(all.Where(letters.Contains)))));
+    }
+
+    /// <summary>The comment of a schema or a database; null for other objects.</summary>
+    public static string? Comment(CatalogSnapshot catalog, uint classOid, uint oid) => classOid switch
+    {
+        SchemaCatalog => catalog.FindSchema(oid)?.Comment,
+        DatabaseCatalog => FindDatabase(catalog, oid)?.Comment,
+        _ => null,
+    };
+
+    private static DatabaseDef? FindDatabase(CatalogSnapshot catalog, uint oid) => catalog.Namespaces.FindDatabase(oid == PostgresDatabase ? DatabaseDef.FirstOid : oid);
+
+    public static void Register()
+    {
+        (SqlType o, SqlType n) = (SqlType.Oid_, SqlType.NameType);
+        Add("current_schema", n, [], (_, context) =>
+            TextOrNull(PathOf(context) is { Named: [var first, ..] } ? first.Name : PathOf(context).Fallback?.Name));
+        Add("current_schemas", SqlType.ArrayOf(n), [SqlType.Bool], (arguments, context) =>
+        {
+            SearchPath path = PathOf(context);
+            IEnumerable<SchemaDef> schemas = arguments[0].AsBool ? path.Searched : path.Fallback is { } last ? path.Named.Append(last) : path.Named;
+            return Datum.Array(DatumArray.Of(n, [.. schemas.Select(schema => Datum.Text(schema.Name))]));
+        });
+        Add("pg_my_temp_schema", o, [], (_, context) => Datum.Int(PathOf(context).Temporary?.Oid ?? 0));
+        Add("pg_is_other_temp_schema", SqlType.Bool, [o], (arguments, context) => Datum.Bool(context.System().Catalog.IsOfOtherSession(arguments.Oid(0))));
+        AddOverloads("pg_database_size", SqlType.Int8, [[n], [o]], (arguments, context) =>
+            Named(context.System().Catalog, context.System().Users, arguments[0]) is { } database ? RelationSize.OfDatabase(context.System(), database.Oid) : Datum.Null);
+    }
+
+    private static SearchPath PathOf(EvaluationContext context) => context.System().Catalog.Path;
+
+    /// <summary>has_schema_privilege; NULL for an oid that is no schema's.</summary>
+    public static Datum HasOnSchema(CatalogSnapshot catalog, UserCatalog users, uint user, Datum named, string privileges) =>
+        (named.Kind == DatumKind.Int ? catalog.FindSchema((uint)named.AsInt) : catalog.GetSchema(named.AsText)) is not { } schema ? Datum.Null : Any(privileges, word => word switch
+        {
+            "USAGE" => schema == catalog.Path.Temporary || AccessGate.MayUse(users, user, schema),
+            "CREATE" => schema == catalog.Path.Temporary || AccessGate.MayCreateIn(users, user, schema, AccessClass.Table),
+            _ => null,
+        });
+
+    /// <summary>has_database_privilege; NULL for an oid that is no database's.</summary>
+    public static Datum HasOnDatabase(CatalogSnapshot catalog, UserCatalog users, uint user, Datum named, string privileges)
+    {
+        DatabaseDef? database = Named(catalog, users, named);
+        return database is null ? Datum.Null : Any(privileges, word => word switch
+        {
+            "CONNECT" => AccessGate.MayConnect(users, user, database),
+            "CREATE" => AccessGate.MayCreateSchema(users, user, database),
+            "TEMP" or "TEMPORARY" => AccessGate.MayCreateTemporary(users, user, catalog.Namespaces, database, AccessClass.Table),
+            _ => null,
+        });
+    }
+
+    /// <summary>By oid, or by name: then 3D000 when there is none.</summary>
+    private static DatabaseDef? Named(CatalogSnapshot catalog, UserCatalog? users, Datum named) => named.Kind == DatumKind.Int ? FindDatabase(catalog, (uint)named.AsInt)
+        : catalog.Namespaces.Reached(named.AsText, users ?? new UserCatalog([], [])) ?? throw Namespaces.NoDatabase(named.AsText);
+
+    /// <param name="has">Null for a word that is no privilege.</param>
+    private static Datum Any(string privileges, Func<string, bool?> has) => Datum.Bool(privileges.Split(',', StringSplitOptions.TrimEntries).Count(privilege =>
+        has(privilege.ToUpperInvariant().Replace(" WITH GRANT OPTION", "", StringComparison.Ordinal))
+            ?? throw new DbException(SqlStates.InvalidParameterValue, $"unrecognized privilege type: \"{privilege}\"")) > 0);
+}
