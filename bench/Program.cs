@@ -4,7 +4,7 @@ using Npgsql;
 using Picodata.Bench;
 
 // Benchmarks side by side in one run, printed as ratios: this class of machine is too noisy for absolute figures.
-// usage: dev.cs bench [pgbench] [analysis] [latency] [copy] [durable] [restart] [failover] [standby] [catchup] [shards] [backup] [archive] [growth] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N]
+// usage: dev.cs bench [pgbench] [analysis] [latency] [copy] [keys] [durable] [restart] [failover] [standby] [catchup] [shards] [backup] [archive] [growth] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N]
 CultureInfo.DefaultThreadCurrentCulture = CultureInfo.InvariantCulture;
 CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 var chosen = args.TakeWhile(argument => !argument.StartsWith("--", StringComparison.Ordinal)).ToHashSet();
@@ -24,6 +24,7 @@ try
     Section("shards", () => new ShardsRun(root, seconds, scale).Run());
     Section("durable", () => new DurableUpdates(root, seconds).Run());
     Section("copy", () => new CopyRun(root).Run());
+    Section("keys", () => new KeysRun(root, seconds, Number("--rows", 1_000_000)).Run());
     Section("latency", () => new CheckpointLatency(root, seconds).Run());
     Section("restart", () => new RestartRun(root, rows).Run());
     Section("backup", () => new BackupRun(root, rows, seconds).Run());

@@ -218,6 +218,7 @@ internal static class RestoreCommand
             foreach (LoadedTable table in loaded)
             {
                 Console.Out.WriteLine($"{table.Wish.As} holds {table.Wish.Name} as it was at {RecoveryTarget.Format(point.Time)}, LSN {point.Place.Lsn}: {table.Rows} rows, compared by fingerprint {table.Fingerprint}");
+                TellRemarks(table.Remarks);
             }
 
             return TellLeftOut(point.LeftOut);

@@ -42,7 +42,9 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
     {
         using BackedRows rows = BackedRows.Open(files, path, keys);
         string backup = rows.Manifest.Name;
-        await cluster.QueryAsync("SET statement_timeout = 0", cancel);
+
+        // children may come before their parents
+        await cluster.QueryAsync("SET statement_timeout = 0; SET session_replication_role = replica", cancel);
         IReadOnlyList<string> marked = await HiddenTable.FindAsync(cluster, MarkOf(backup), cancel);
         BackedTable[] waiting = [.. rows.Manifest.Tables.Where(table => marked.Contains(HiddenTable.NameOf(table.Name)))];
         if (waiting.Length == 0)
@@ -54,6 +56,12 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         await HiddenTable.LogAsync(cluster, $"rows of backup {backup} are being loaded: {names}", cancel);
         var restoration = new Restoration(environment, Guid.NewGuid, (_, _, _) => { }) { Keys = keys };
         await using PastTables past = await PastTables.OpenAsync(files, Temporary, directory => restoration.OpenDefinitionsAsync(directory, path, cancel), cancel);
+        foreach (PastKey key in await PastKey.AllAsync(past.Session, cancel))
+        {
+            // the local tables are emptied one by one
+            await past.Session.QueryAsync(key.Drop(), cancel);
+        }
+
         var loads = new Dictionary<uint, TableRows>();
         foreach (BackedTable table in waiting)
         {
@@ -199,7 +207,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
 
             if (found != (passed, values.ToString()))
             {
-                throw new ConfigException($"{working} has {found.Rows} rows with fingerprint {found.Fingerprint} instead of {passed} with {values}: somebody has changed them. Say TRUNCATE TABLE {Quoted(working)}, then run this again");
+                throw new ConfigException($"{working} has {found.Rows} rows with fingerprint {found.Fingerprint} instead of {passed} with {values}: somebody has changed them. Say SET session_replication_role = replica; DELETE FROM {Quoted(working)}, then run this again");
             }
         }
     }

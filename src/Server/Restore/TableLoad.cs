@@ -11,7 +11,11 @@ internal sealed record TableWish(string Name, string As)
 }
 
 /// <summary>What came back.</summary>
-internal sealed record LoadedTable(TableWish Wish, long Rows, string Fingerprint);
+internal sealed record LoadedTable(TableWish Wish, long Rows, string Fingerprint)
+{
+    /// <summary>What is not as it was: one line each.</summary>
+    public IReadOnlyList<string> Remarks { get; init; } = [];
+}
 
 /// <summary>
 /// Puts tables of the past into a running cluster, under names that are free there.
@@ -53,8 +57,10 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
                 loaded.Add(await FillAsync(cluster, wish, cancel));
             }
 
-            await ShowAsync(cluster, wishes, $"restore of tables is complete, all rows compared: {names}", cancel);
-            return loaded;
+            RestoredKeys keys = await RestoredKeys.ReadAsync(past, wishes, cancel);
+            await ShowAsync(cluster, wishes, keys, $"restore of tables is complete, all rows compared: {names}", cancel);
+            await keys.ValidateAsync(cluster);
+            return loaded.ConvertAll(table => table with { Remarks = keys.RemarksOn(table.Wish) });
         }
         catch (Exception failed)
         {
@@ -152,7 +158,7 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
     }
 
     /// <param name="word">For the log, when it is done.</param>
-    private async Task ShowAsync(PgClient cluster, IReadOnlyList<TableWish> wishes, string word, CancellationToken cancel)
+    private async Task ShowAsync(PgClient cluster, IReadOnlyList<TableWish> wishes, RestoredKeys keys, string word, CancellationToken cancel)
     {
         var steps = new List<string>();
         foreach (TableWish wish in wishes)
@@ -161,6 +167,7 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
             steps.AddRange(await RightsAsync(cluster, wish, cancel));
         }
 
+        steps.AddRange(keys.Statements());
         cancel.ThrowIfCancellationRequested();
         bool isDone = false;
         try

@@ -31,3 +31,6 @@ public sealed record ForeignKeyTarget(ObjectName Table, IReadOnlyList<Identifier
 
 /// <summary>ALTER CONSTRAINT of a foreign key.</summary>
 public sealed record AlterConstraintAction(string Constraint, Deferral Deferral) : AlterAction;
+
+/// <summary>ENABLE or DISABLE TRIGGER ALL, which concerns foreign keys too.</summary>
+public sealed record SwitchAllTriggersAction(bool IsEnabled) : AlterAction;

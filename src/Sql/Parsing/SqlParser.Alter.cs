@@ -102,6 +102,13 @@ public sealed partial class SqlParser
             return ParseDropAction();
         }
 
+        if ((IsWord("enable") || IsWord("disable")) && IsWord(in Peek(1), "trigger") && Peek(2).Keyword == Keyword.All)
+        {
+            var all = new SwitchAllTriggersAction(IsWord("enable"));
+            _at += 3;
+            return all;
+        }
+
         if (AcceptWords("alter", "constraint"))
         {
             return new AlterConstraintAction(Name(), ParseDeferral());

@@ -152,6 +152,7 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
             ("USAGE", SequenceDef) => AccessCommand.NextValue,
             (_, SequenceDef) => AccessCommand.SetValue,
             (_, ViewDef) => AccessCommand.SelectForUpdate,
+            ("REFERENCES", TableDef) => AccessCommand.Reference,
             _ => AccessCommand.Insert,
         };
         return AccessGate.May(users, entry.Id, command, AccessObject.Of(relation));

@@ -152,6 +152,10 @@ public sealed partial class SqlSession
         {
             AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"parameter \"{setting.Name}\" has no effect here: {reason}");
         }
+        else if (setting.IsOfAdmin && now != setting.Normalize(value))
+        {
+            AddNotice(NoticeSeverity.Warning, SqlStates.Warning, $"parameter \"{setting.Name}\" stays \"{now}\": only admin can change it");
+        }
         else if (setting.Name == "seed")
         {
             evaluation.Random = Functions.MathFunctions.Seeded(double.Parse(now, System.Globalization.CultureInfo.InvariantCulture));

@@ -167,6 +167,12 @@ internal sealed class SessionSettings
         }
 
         SettingDef setting = SettingDef.Find(name);
+        if (setting.IsOfAdmin && Identity?.ActorId != UserCatalog.Admin)
+        {
+            _ = setting.Normalize(value);
+            return (setting.Name, Get(setting.Name));
+        }
+
         value = setting.Name == "DateStyle" ? DateStyles.Normalize(value, Types) ?? value : value;
         return (setting.Name, Identity is not null && SessionIdentity.Keeps(name) ? Identity.Take(name, value) : setting.Normalize(value));
     }

@@ -43,6 +43,9 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
     /// <summary>Why nothing follows from another value; null for settings that do something.</summary>
     public string? WithoutEffect { get; init; }
 
+    /// <summary>What others than admin say leaves it as it is.</summary>
+    public bool IsOfAdmin { get; init; }
+
     /// <summary>Values that can be done; null for all.</summary>
     public string[]? Only { get; init; }
 
@@ -118,7 +121,7 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
         new("server_version", SettingKind.String, "15.0") { IsReported = true, IsReadOnly = true },
         new("server_version_num", SettingKind.Integer, "150000") { IsReadOnly = true },
         new("session_authorization", SettingKind.String, "admin") { IsReported = true },
-        new("session_replication_role", SettingKind.Enum, "origin") { Values = ["origin", "replica", "local"], WithoutEffect = "there are no triggers and rules" },
+        new("session_replication_role", SettingKind.Enum, "origin") { Values = ["origin", "replica", "local"], IsOfAdmin = true },
         new("sql_motion_row_max", SettingKind.Integer, "5000") { Min = 0 },
         new("sql_vdbe_opcode_max", SettingKind.Integer, "45000") { Min = 0 },
         new("ssl_renegotiation_limit", SettingKind.Integer, "0") { Unit = "kB", Min = 0, Max = 0, Only = ["0"] },

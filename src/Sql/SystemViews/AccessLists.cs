@@ -47,7 +47,8 @@ internal static class AccessLists
         {
             'r' => held.Contains("read"),
             'U' => held.Contains("usage"),
-            'x' or 't' => false,
+            'x' => held.Contains("references"),
+            't' => false,
             _ => held.Contains("write"),
         }));
     }

@@ -76,11 +76,10 @@ internal static class ForeignKeyRows
     }
 
     /// <summary>As pg_get_constraintdef gives it.</summary>
-    /// <param name="parentName">SQL text for the parent; null for its own name.</param>
-    public static string Definition(CatalogSnapshot catalog, ForeignKey key, string? parentName = null)
+    public static string Definition(CatalogSnapshot catalog, ForeignKey key)
     {
         TableDef child = catalog.FindTableBySpace(key.Space)!, parent = ParentOf(catalog, key);
-        return $"FOREIGN KEY ({Names(child, key.Columns)}) REFERENCES {parentName ?? catalog.Written(parent)}({Names(parent, key.ParentColumns)})"
+        return $"FOREIGN KEY ({Names(child, key.Columns)}) REFERENCES {catalog.Written(parent)}({Names(parent, key.ParentColumns)})"
             + (key.IsMatchFull ? " MATCH FULL" : "")
             + (key.OnUpdate == KeyAction.NoAction ? "" : $" ON UPDATE {Words(key.OnUpdate)}")
             + (key.OnDelete == KeyAction.NoAction ? "" : $" ON DELETE {Words(key.OnDelete)}")

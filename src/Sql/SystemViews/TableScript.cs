@@ -8,7 +8,7 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>
 /// <c>pico_table_script('accounts', 'accounts_before')</c>: the statements that make a table of the same shape under another name, one a row: columns, keys, checks, indexes, distribution,
 /// comments, sequences that columns own. What has the old name at its beginning has the new one there. Indexes of Tarantool's other kinds are left out,
-/// and so are checks that are NOT VALID, which the table's own rows may break.
+/// and so are checks that are NOT VALID, which the table's own rows may break, and foreign keys, which can be made only when all rows are there.
 /// </summary>
 internal sealed class TableScript
 {

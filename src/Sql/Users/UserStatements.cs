@@ -361,9 +361,12 @@ internal static class UserStatements
             return grant.IsRevoke ? "REVOKE" : "GRANT";
         }
 
+        // ALL gives ALTER, which serves for REFERENCES too, and takes both; older members have no foreign keys, and know no such right
+        IEnumerable<string> words = grant.IsRevoke ? grant.Privileges.Concat(grant.Privileges.Contains("all") ? ["references"] : [])
+            : grant.Privileges.Where(word => word != "references" || MemberVersions.AreCurrent(context.Transaction));
         foreach (UserEntry grantee in grant.Grantees.Select(name => context.Users.Get(name)))
         {
-            foreach (string privilege in grant.Privileges.SelectMany(word => Stored(word, grant.Kind)).Distinct())
+            foreach (string privilege in words.SelectMany(word => Stored(word, grant.Kind)).Distinct())
             {
                 GrantOne(context, grant, grantee, privilege);
             }
@@ -511,6 +514,7 @@ internal static class UserStatements
         "insert" or "update" or "delete" or "truncate" => ["write"],
         "session" or "usage" when kind is null => ["login"],
         "usage" when kind is ObjectKind.Sequence => ["usage"],
+        "references" when kind is ObjectKind.Table => ["references"],
         "usage" or "references" or "trigger" or "connect" or "temporary" or "temp" => [],
         "all" => kind is ObjectKind.Procedure or ObjectKind.Function ? ["execute", "drop"]
             : kind is ObjectKind.Sequence ? ["usage", "read", "write", "alter", "drop"]

@@ -36,6 +36,8 @@ public sealed class LaterRowsTests : IAsyncLifetime
                 INSERT INTO second SELECT i FROM generate_series(1, 100) AS g(i);
                 CREATE TABLE rates (name TEXT PRIMARY KEY, rate INT) DISTRIBUTED GLOBALLY;
                 INSERT INTO rates VALUES ('a', 1);
+                ALTER TABLE "Odd name" ADD COLUMN later INT DEFAULT 100 REFERENCES second;
+                ALTER TABLE rates ADD FOREIGN KEY (rate) REFERENCES second;
                 CREATE TABLE hollow (id INT PRIMARY KEY)
                 """, default);
             wanted = (await client.QueryAsync(Sums + "\"Odd name\"", default))[0].Rows[0];
@@ -104,10 +106,10 @@ public sealed class LaterRowsTests : IAsyncLifetime
         await cluster.Session.QueryAsync("INSERT INTO restoring_second VALUES (7)", default); // as if it were the first of a hundred
         await Assert.ThrowsAnyAsync<Exception>(() => LoadAsync());
         Assert.DoesNotContain("second", await TablesAsync());
-        await cluster.Session.QueryAsync("TRUNCATE TABLE restoring_second; INSERT INTO restoring_second SELECT -i FROM generate_series(1, 100) AS g(i)", default);
+        await cluster.Session.QueryAsync("DELETE FROM restoring_second; INSERT INTO restoring_second SELECT -i FROM generate_series(1, 100) AS g(i)", default);
         ConfigException changed = await Assert.ThrowsAsync<ConfigException>(() => LoadAsync());
-        Assert.Contains("Say TRUNCATE TABLE \"restoring_second\"", changed.Message, StringComparison.Ordinal);
-        await cluster.Session.QueryAsync("TRUNCATE TABLE \"restoring_second\"", default);
+        Assert.Contains("Say SET session_replication_role = replica; DELETE FROM \"restoring_second\"", changed.Message, StringComparison.Ordinal);
+        await cluster.Session.QueryAsync("SET session_replication_role = replica; DELETE FROM \"restoring_second\"", default);
         await LoadAsync();
         Assert.Equal("100", await cluster.Session.ScalarAsync("SELECT count(*) FROM second WHERE id BETWEEN 1 AND 100", default));
     }

@@ -50,6 +50,28 @@ public sealed class TableLoadTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Foreign_keys_come_back_between_the_restored_tables_only()
+    {
+        using PgClient source = await past.ConnectAsync(), cluster = await present.ConnectAsync();
+        await source.QueryAsync(
+            """
+            CREATE TABLE other (id INT PRIMARY KEY);
+            CREATE TABLE child (id INT PRIMARY KEY, up INT REFERENCES child, odd BIGINT REFERENCES "Odd name" ON DELETE CASCADE, other INT REFERENCES other);
+            INSERT INTO child VALUES (1, 2, 1, NULL), (2, NULL, 2, NULL);
+            SET session_replication_role = replica;
+            INSERT INTO child VALUES (3, 9, 3, NULL)
+            """, default);
+        IReadOnlyList<LoadedTable> loaded = await LoadAsync(new TableWish("child", "kid"), Wish);
+        Assert.Equal(
+            "FOREIGN KEY (up) REFERENCES kid(id) NOT VALID; FOREIGN KEY (odd) REFERENCES back(id) ON DELETE CASCADE",
+            await cluster.ScalarAsync("SELECT string_agg(pg_get_constraintdef(oid), '; ' ORDER BY oid) FROM pg_constraint WHERE contype = 'f'", default));
+        Assert.Collection(
+            loaded[0].Remarks,
+            remark => Assert.Contains("child_up_fkey, which is NOT VALID", remark, StringComparison.Ordinal),
+            remark => Assert.Contains("FOREIGN KEY (other) REFERENCES other(id)", remark, StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task What_is_there_is_not_touched()
     {
         using PgClient cluster = await present.ConnectAsync();

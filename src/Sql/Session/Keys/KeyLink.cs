@@ -13,6 +13,7 @@ internal sealed class KeyLink
     private readonly TableIndex index;
     private readonly ColumnCodec[] indexCodecs;
     private readonly ColumnCodec[] childKeyCodecs;
+    private readonly ColumnCodec[] parentKeyCodecs;
 
     /// <summary>For each part of the index, its place among the key's columns.</summary>
     private readonly int[] places;
@@ -31,6 +32,7 @@ internal sealed class KeyLink
         index = key.IndexIn(Parent) ?? throw NoIndex(Parent);
         indexCodecs = TableCodecs.OfKey(Parent, index);
         childKeyCodecs = TableCodecs.OfKey(Child, Child.PrimaryIndex!);
+        parentKeyCodecs = TableCodecs.OfKey(Parent, Parent.PrimaryIndex!);
         places = [.. index.Parts.Select(part => key.ParentColumns.ToList().IndexOf(part.Ordinal))];
         KeyConversion[] all = [.. key.Columns.Zip(key.ParentColumns, (own, other) => KeyConversion.Of(key, Child.Columns[own], Parent.Columns[other]))];
         conversions = Array.TrueForAll(all, conversion => conversion.KeepsValues) ? null : all;
@@ -44,10 +46,15 @@ internal sealed class KeyLink
     public TableDef Parent { get; }
 
     /// <summary>Statements over the children of values that a parent had.</summary>
-    public KeyStatements ByParentValues => field ??= new KeyStatements(Key, Child, [.. Key.ParentColumns.Select(ordinal => Parent.Columns[ordinal].Type)]);
+    public KeyStatements ByParentValues => field ??= new KeyStatements(Key, Child, ParentTypes);
+
+    /// <summary>The same queries over the parent.</summary>
+    public KeyStatements Parents => field ??= new KeyStatements(Key with { Columns = Key.ParentColumns }, Parent, ParentTypes);
 
     /// <summary>Statements over the children that have values of their own types.</summary>
     public KeyStatements ByChildValues => field ??= new KeyStatements(Key, Child, [.. Key.Columns.Select(ordinal => Child.Columns[ordinal].Type)]);
+
+    private SqlType[] ParentTypes => [.. Key.ParentColumns.Select(ordinal => Parent.Columns[ordinal].Type)];
 
     public static DbException NoIndex(TableDef parent) =>
         new(SqlStates.InvalidForeignKey, $"there is no unique constraint matching given keys for referenced table \"{parent.Name}\"");
@@ -87,6 +94,9 @@ internal sealed class KeyLink
         Task? wait = index.IsPrimary ? Lock(Parent, probe.Written, context, out isFound, out _) : LockByIndex(context, out isFound);
         return wait is null && !isFound && keepsView ? throw WriteTarget.SerializationFailure() : wait;
     }
+
+    /// <summary>Locks a row of a query of <see cref="Parents"/> FOR KEY SHARE. Not null: to be called again behind that.</summary>
+    public Task? ShareParent(Datum[] row, Transaction transaction) => transaction.ShareKey(Parent.SpaceId, primary.WriteRow(parentKeyCodecs, row.AsSpan(places.Length)));
 
     /// <summary>Locks a child FOR KEY SHARE. Not null: to be called again behind that.</summary>
     /// <param name="row">As <see cref="KeyStatements.Find"/> gives it.</param>

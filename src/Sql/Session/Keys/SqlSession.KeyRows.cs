@@ -15,6 +15,7 @@ public sealed partial class SqlSession
         if (all.Count > BriefKeys)
         {
             await Reach;
+            all = IsSpread(link.Parent) && !transaction.Storage!.KeepsView ? await LockManyParentsAsync(link, all, areOfChild).ConfigureAwait(false) : all;
         }
 
         ExecutionContext context = await BeginByKeyAsync(link.Parent).ConfigureAwait(false);
@@ -38,6 +39,33 @@ public sealed partial class SqlSession
 
         transaction.EndStatement();
         return missing;
+    }
+
+    /// <summary>
+    /// Spares a question to another replicaset for each parent: one query finds them, and a second one shows which are still there behind their locks.
+    /// Gives the values that this has not proved. Not for a transaction that keeps its view.
+    /// </summary>
+    private async ValueTask<List<Datum[]>> LockManyParentsAsync(KeyLink link, List<Datum[]> all, bool areOfChild)
+    {
+        List<Datum[]> wanted = areOfChild ? all.ConvertAll(values => link.ToParent(values, evaluation)) : all;
+        var proved = new HashSet<Datum[]>(RowEquality.Instance);
+        foreach (KeyCall query in link.Parents.Find(wanted.FindAll(values => !RowEquality.HasNull(values))))
+        {
+            var locked = new HashSet<Datum[]>((await CollectAsync(query.Planned, query.Parameters).ConfigureAwait(false)).Rows, RowEquality.Instance);
+            foreach (Datum[] row in locked)
+            {
+                evaluation.ThrowIfCancelled();
+                while (link.ShareParent(row, transaction.Storage!) is { } wait)
+                {
+                    await work.WaitLockAsync(wait).ConfigureAwait(false);
+                    await Reach;
+                }
+            }
+
+            proved.UnionWith((await CollectAsync(query.Planned, query.Parameters).ConfigureAwait(false)).Rows.Where(locked.Contains).Select(row => row[..link.Key.Columns.Count]));
+        }
+
+        return [.. all.Where((_, i) => !proved.Contains(wanted[i]))];
     }
 
     /// <summary>
