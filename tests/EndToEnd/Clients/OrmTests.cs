@@ -1,0 +1,86 @@
+using Picodata.Peers;
+using Xunit;
+
+namespace Picodata.EndToEnd;
+
+/// <summary>
+/// Runs the programs of tests/Clients, each against a new instance. They assert their own results, and pass on PostgreSQL 15 as well.
+/// .ci/install-clients installs their packages.
+/// </summary>
+public sealed class OrmTests
+{
+    private const string SecondsMax = "600";
+
+    private static readonly string Programs = Path.Combine(InstanceProcess.Root, "tests", "Clients");
+    private static readonly string Packages = Path.Combine(InstanceProcess.Root, "artifacts", "clients");
+
+    [Theory]
+    [Trait("peer", "node")]
+    [InlineData("Drizzle")]
+    [InlineData("Knex")]
+    [InlineData("TypeOrm")]
+    public async Task A_JavaScript_program_runs_unchanged(string orm)
+    {
+        string node = Peer.Require("node"), modules = Installed(Path.Combine(Packages, "node_modules"));
+        using var directory = new TempDirectory();
+        string folder = CopyOf(orm, directory), above = Path.GetDirectoryName(folder)!;
+        Directory.CreateSymbolicLink(Path.Combine(above, "node_modules"), modules);
+        foreach (string shared in (string[])["package.json", "run.js"])
+        {
+            File.Copy(Path.Combine(Programs, shared), Path.Combine(above, shared));
+        }
+
+        await RunAsync(directory, folder, node, "main.js");
+    }
+
+    [Theory]
+    [Trait("peer", "python")]
+    [InlineData("Django")]
+    [InlineData("SqlAlchemy")]
+    public async Task A_Python_program_runs_unchanged(string orm)
+    {
+        string python = Installed(Path.Combine(Packages, "python", "bin", "python"));
+        using var directory = new TempDirectory();
+        await RunAsync(directory, CopyOf(orm, directory), python, "main.py");
+    }
+
+    private static string Installed(string path)
+    {
+        if (!Path.Exists(path))
+        {
+            PeerProgram.Miss($"{path} is missing (.ci/install-clients makes it)");
+        }
+
+        return path;
+    }
+
+    /// <summary>Programs write migrations and schemas beside their sources, so a copy is run.</summary>
+    private static string CopyOf(string orm, TempDirectory directory)
+    {
+        string source = Path.Combine(Programs, orm), copy = Path.Combine(directory.Sub("programs"), orm);
+        foreach (string file in Directory.EnumerateFiles(source, "*", SearchOption.AllDirectories))
+        {
+            string target = Path.Combine(copy, Path.GetRelativePath(source, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(target)!);
+            File.Copy(file, target);
+        }
+
+        return copy;
+    }
+
+    private static async Task RunAsync(TempDirectory directory, string folder, params string[] command)
+    {
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));
+        var environment = new Dictionary<string, string>
+        {
+            ["PGHOST"] = "127.0.0.1",
+            ["PGPORT"] = instance.PgPort.ToString(),
+            ["PGUSER"] = "admin",
+            ["PGPASSWORD"] = InstanceProcess.AdminPassword,
+            ["PGDATABASE"] = "postgres",
+            ["DATABASE_URL"] = $"postgresql://admin:{InstanceProcess.AdminPassword}@127.0.0.1:{instance.PgPort}/postgres",
+        };
+        (int exitCode, string output, string errors) = await Peer.RunAsync("env", ["-C", folder, "timeout", SecondsMax, .. command], environment);
+        Assert.True(exitCode == 0 && output.EndsWith("done\n", StringComparison.Ordinal), $"ended with {exitCode}:\n{output}{errors}\n{instance.LogTail()}");
+    }
+}
