@@ -6,7 +6,7 @@ namespace Picodata.Sql;
 internal sealed partial class AlterTable
 {
     /// <summary>
-    /// The values of a key cannot be rewritten. ORMs say <c>TYPE bigint USING id::bigint</c> also where no value changes,
+    /// New values of a key take a rewrite of the table, or are refused. ORMs say <c>TYPE bigint USING id::bigint</c> also where no value changes,
     /// and for a key that is taken as the same change without USING.
     /// </summary>
     private AlterTypeAction WithoutNeedlessUsing(AlterTypeAction change, ColumnDef column, SqlType type, int modifier)

@@ -165,6 +165,11 @@ internal sealed partial class AlterTable
         // a foreign key may rest on a unique one that the statement makes behind it
         foreach (AlterAction action in actions.OrderBy(action => action is AddConstraintAction { Constraint: TableForeignKey }))
         {
+            if (NeedsNoLostKey(action))
+            {
+                ReplaceLostKey();
+            }
+
             if (!TryRunOnForeignKey(action))
             {
                 Run(action);
@@ -174,6 +179,7 @@ internal sealed partial class AlterTable
             table = (TableDef)context.Catalog.FindRelation(table.Oid)!;
         }
 
+        ReplaceLostKey();
         ProveConvertedKeys(before, actions);
         if (!format.SequenceEqual(Format()))
         {
@@ -358,14 +364,21 @@ internal sealed partial class AlterTable
             return;
         }
 
-        if (table.PrimaryIndex!.Ordinals.Contains(ordinal))
+        if (table.Columns[ordinal].IsHidden || (table.PrimaryIndex!.Ordinals.Contains(ordinal) && table.Distribution.Columns.Contains(ordinal) && !IsDistributedByKey))
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"column \"{drop.Column}\" is part of the primary key and cannot be dropped", position: drop.Position);
+            throw new DbException(SqlStates.FeatureNotSupported, $"column \"{drop.Column}\" cannot be dropped: rows are found and distributed by it", position: drop.Position);
         }
 
         DropGeneratedFrom(drop);
         KeyDependents.DropOfColumn(context, table, ordinal, drop.IsCascade);
         DropDdl.DropDependents(context, table, drop.IsCascade, "table", ordinal);
+        if (table.PrimaryIndex!.Ordinals.Contains(ordinal))
+        {
+            Reload();
+            DropPrimaryKey(drop.IsCascade);
+            ReplaceLostKey();
+        }
+
         foreach (TableIndex index in table.AllIndexes.Where(index => !index.IsPrimary && index.Uses(table.Columns[ordinal])))
         {
             DropDdl.Delete(context, table, index);
@@ -529,6 +542,12 @@ internal sealed partial class AlterTable
         ColumnDef old = table.Columns[ordinal];
         bool isSameForm = change.Using is null && ColumnTypes.KeepsValues(context, table, ordinal, type, modifier);
         TableIndex[] indexes = isSameForm ? [] : [.. table.Indexes.Where(index => index.Parts.Any(part => part.Ordinal == ordinal))];
+        if (indexes.Any(index => index.IsPrimary) && table.PrimaryKeyName is not null && (IsDistributedByKey || !table.Distribution.Columns.Contains(ordinal)))
+        {
+            ConvertKeyColumn(() => ConvertColumn(change, ordinal, type, modifier));
+            return;
+        }
+
         if (indexes.Any(index => index.IsPrimary) || table.Distribution.Columns.Contains(ordinal) && !isSameForm)
         {
             throw new DbException(SqlStates.FeatureNotSupported, $"the type of column \"{old.Name}\" cannot be changed: rows are found and distributed by it", hint: "Make a new table with CREATE TABLE, and fill it with INSERT ... SELECT.");
@@ -652,38 +671,6 @@ internal sealed partial class AlterTable
         }
     }
 
-    /// <summary>
-    /// The hidden row id gives way: index 0 gets the new parts. The row-id column stays in the rows, hidden, and is filled on.
-    /// </summary>
-    private void AddPrimaryKey(TablePrimaryKey key)
-    {
-        if (table.PrimaryKeyName is not null)
-        {
-            throw new DbException(SqlStates.InvalidTableDefinition, $"multiple primary keys for table \"{table.Name}\" are not allowed", position: key.Position);
-        }
-
-        context.Evaluation.PendingChecks?.RequireNone(context.Transaction, table);
-        IReadOnlyList<IndexPart> parts = CreateTable.Parts(key.Columns, table.Columns);
-        context.CheckKey(table, parts, distributes: table.Distribution.Columns.All(ordinal => table.Columns[ordinal].IsHidden));
-        foreach (IndexPart part in parts)
-        {
-            SetNotNull(part.Ordinal, true);
-            Reload();
-        }
-
-        context.NeedRows(table);
-        string index = key.Name ?? context.FreeName($"{table.Name}_pkey", []);
-        context.PutIndex(table.SpaceId, 0, index, true, parts, table.Columns);
-        IndexDdl.PutOptions(context, table, 0, IndexDdl.OptionsOf(context, table.Columns, key.Clauses, canDefer: false));
-        context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { PrimaryKeyName = index });
-        if (table.Distribution is { Kind: DistributionKind.ShardedByColumns } old && old.Columns.All(ordinal => table.Columns[ordinal].IsHidden))
-        {
-            // nobody chose how its rows are distributed: by the primary key, as if it had been there from the beginning
-            context.PutPicoTable(table.SpaceId, table.Name, old with { Columns = [.. parts.Select(part => part.Ordinal)] }, table.Columns, table.Owner, table.IsUnlogged);
-            Reload();
-        }
-    }
-
     private void AddCheck(TableCheck check)
     {
         TableExtras extras = context.State.ExtrasOf(table.SpaceId);
@@ -715,7 +702,8 @@ internal sealed partial class AlterTable
 
         if (table.PrimaryKeyName == drop.Constraint)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, "a primary key cannot be dropped", position: drop.Position);
+            DropPrimaryKey(drop.IsCascade);
+            return;
         }
 
         if (table.Indexes.FirstOrDefault(index => index.IsConstraint && index.Name == drop.Constraint) is { } unique)

@@ -112,7 +112,8 @@ internal static class TableRewrite
 
     private static ColumnCodec CodecOf(ColumnDef column) => column.IsForeign ? ColumnCodec.ForForeign(column.FieldType) : ColumnCodec.For(column.Type);
 
-    private static byte[] WithField(ReadOnlySpan<byte> tuple, int ordinal, ColumnCodec codec, in Datum value)
+    /// <summary>A copy of a tuple with another value in one field, which may be behind its end.</summary>
+    public static byte[] WithField(ReadOnlySpan<byte> tuple, int ordinal, ColumnCodec codec, in Datum value)
     {
         var output = new MsgPackWriter(tuple.Length + 32);
         var reader = new MsgPackReader(tuple);

@@ -54,6 +54,9 @@ public sealed unsafe partial class Transaction
         return rows;
     }
 
+    /// <summary>True when the transaction has written a table that has committed rows: its primary key may then not be replaced.</summary>
+    public bool HasChangedCommitted(uint spaceId) => overlays?.GetValueOrDefault(spaceId) is { IsEmpty: false, Space.Primary.Count: > 0 };
+
     /// <summary>The order of an index, as this statement sees it.</summary>
     public IndexOrder OrderOf(uint spaceId, uint indexId) => new(IndexToRead(SpaceToRead(spaceId, out _), indexId).Index.Key!);
 
