@@ -38,7 +38,7 @@ public sealed partial class Binder
             throw Error(SqlStates.FeatureNotSupported, $"the row type of \"{relation.Name}\" is not supported in views and definitions of tables", name.Position);
         }
 
-        OwnTypeUses?.Names.Add((name.Name, type));
+        OwnTypeUses?.Names.Add(type);
         return (type, modifier);
     }
 

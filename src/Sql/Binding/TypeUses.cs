@@ -1,14 +1,13 @@
 using Picodata.Core;
-using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql;
 
-/// <summary>Where a text names types of users, and where it has literals of them: what has to follow when a type or a label gets another name.</summary>
+/// <summary>The types of users that a text names, and where it has literals of them, which have to follow when a label is renamed.</summary>
 internal sealed class TypeUses
 {
     private readonly Dictionary<BoundConstant, int> untyped = new(ReferenceEqualityComparer.Instance);
 
-    public List<(ObjectName Name, SqlType Type)> Names { get; } = [];
+    public List<SqlType> Names { get; } = [];
 
     /// <summary>Positions count from 1.</summary>
     public List<(int Position, SqlType Type, Datum Value)> Literals { get; } = [];

@@ -108,7 +108,7 @@ internal sealed class CreateTable
         }
 
         context.CheckTableName(name);
-        TypeDdl.CheckRelationName(context.Catalog, CatalogOids.Public, name);
+        TypeDdl.CheckRelationName(context.Catalog, context.Schema.Oid, name);
         StorageParameters.CheckTable(statement.Storage);
         if (statement.OnCommit is not null && !statement.IsTemporary)
         {

@@ -181,7 +181,7 @@ internal sealed partial class DdlContext
     /// <summary>42P07 when the name is taken in <see cref="Schema"/> by a relation or an index.</summary>
     public void CheckFree(string name)
     {
-        TypeDdl.CheckRelationName(Catalog, CatalogOids.Public, name);
+        TypeDdl.CheckRelationName(Catalog, Schema.Oid, name);
         if (IsTaken(name))
         {
             throw new DbException(SqlStates.DuplicateTable, $"relation \"{name}\" already exists");

@@ -19,7 +19,7 @@ internal static class DeparseFunctions
             : Datum.Text(TypeModifier.Format(context.System().Catalog, arguments.Oid(0), arguments[1].IsNull ? null : (int)arguments[1].AsInt)), Volatility.Stable, strict: false);
         AddOverloads("pg_get_expr", T, [[SqlType.PgNodeTree, O], [SqlType.PgNodeTree, O, B], [T, O], [T, O, B]], (arguments, context) =>
             Datum.Text(ExpressionText.Print(arguments[0].AsText, context.System().Catalog.FindRelation(arguments.Oid(1)) as TableDef, context, arguments is [_, _, { AsBool: true }])));
-        AddOverloads("pg_get_constraintdef", T, [[O], [O, B]], (arguments, context) => TextOrNull(Constraint(context, arguments.Oid(0), arguments is [_, { AsBool: true }]) ?? UserTypeRows.ConstraintText(context.System().Catalog, arguments.Oid(0))));
+        AddOverloads("pg_get_constraintdef", T, [[O], [O, B]], (arguments, context) => TextOrNull(Constraint(context, arguments.Oid(0), arguments is [_, { AsBool: true }]) ?? UserTypeRows.ConstraintText(context, arguments.Oid(0), arguments is [_, { AsBool: true }])));
         AddOverloads("pg_get_indexdef", T, [[O], [O, I, B]], (arguments, context) =>
             TextOrNull(Index(context, arguments.Oid(0), arguments.Length > 1 ? (int)arguments[1].AsInt : 0, arguments.Length > 1 && arguments[2].AsBool)));
         AddOverloads("pg_get_viewdef", T, [[O], [O, B], [O, I]], (arguments, context) => TextOrNull(View(context.System().Catalog, arguments.Oid(0))));

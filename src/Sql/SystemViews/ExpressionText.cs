@@ -15,7 +15,7 @@ internal sealed partial class ExpressionText
 {
     private readonly CatalogSnapshot catalog;
     private readonly Binder binder;
-    private readonly BoundRange? range;
+    private BoundRange? range;
     private readonly EvaluationContext context;
     private readonly bool isPretty;
     private bool isWhole = true;
@@ -46,9 +46,15 @@ internal sealed partial class ExpressionText
     /// <param name="table">Whose columns the text names; null for none.</param>
     /// <param name="isPretty">Leaves out the parentheses that PostgreSQL's pretty printing leaves out.</param>
     /// <returns>Null when the text cannot be printed so.</returns>
-    public static string? TryPrint(string text, TableDef? table, EvaluationContext context, bool isPretty = false)
+    public static string? TryPrint(string text, TableDef? table, EvaluationContext context, bool isPretty = false) =>
+        TryPrint(new ExpressionText(context.System().Catalog, table, context, isPretty), text);
+
+    /// <summary>The same for the check of a domain over a type.</summary>
+    public static string? TryPrintOfDomain(string text, SqlType values, EvaluationContext context, bool isPretty) =>
+        TryPrint(new ExpressionText(context.System().Catalog, null, context, isPretty) { range = new BoundRange("", [new RangeColumn("value", values)]) }, text);
+
+    private static string? TryPrint(ExpressionText printer, string text)
     {
-        var printer = new ExpressionText(context.System().Catalog, table, context, isPretty);
         try
         {
             string? printed = SqlParser.ParseExpression($"ROW({text}\n)") is RowExpr list ? string.Join(", ", list.Items.Select(item => printer.Print(item).Text)) : null;
@@ -70,6 +76,7 @@ internal sealed partial class ExpressionText
         return e switch
         {
             LiteralExpr x => Literal(x),
+            ColumnExpr when range is { Alias: "" } => new Part("VALUE"),
             ColumnExpr x => new Part(Deparser.Identifier(x.Parts[^1])),
             CastExpr x => Cast(x),
             FunctionCallExpr { IsStar: false, IsVariadic: false, ArgumentNames: null } x => Call(x),

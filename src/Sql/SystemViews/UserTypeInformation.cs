@@ -43,7 +43,7 @@ internal static class UserTypeInformation
     {
         RowBuilder row = Named(scan, Named(scan, scan.Row(), "domain", domain.Type), "udt", domain.Over)
             .Set("data_type", domain.Over.IsUserDefined ? "USER-DEFINED" : domain.Over.DisplayName)
-            .Set("domain_default", UserTypeRows.Shown(scan.Catalog, domain.Row.DefaultText))
+            .Set("domain_default", UserTypeRows.DefaultOf(scan, domain))
             .Set("dtd_identifier", "1");
         InformationSchemaRows.SetSizes(row, new ColumnDef(domain.Name, domain.Over) { TypeModifier = domain.Row.Modifier });
         return row.Done();

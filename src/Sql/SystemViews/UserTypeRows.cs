@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Types;
 
 namespace Picodata.Sql.SystemViews;
@@ -31,8 +32,16 @@ internal static class UserTypeRows
         Comments(catalog).FirstOrDefault(comment => (comment.Class, comment.Oid, comment.Column) == (classOid, oid, column)).Text;
 
     /// <summary>pg_get_constraintdef of a domain's constraint; null for other oids.</summary>
-    public static string? ConstraintText(CatalogSnapshot catalog, uint oid) =>
-        Checks(catalog).Where(one => one.Oid == oid).Select(one => Deparser.Check(one.Check with { Text = Shown(catalog, one.Check.Text)! })).FirstOrDefault();
+    public static string? ConstraintText(EvaluationContext context, uint oid, bool isPretty)
+    {
+        if (Checks(context.System().Catalog).FirstOrDefault(one => one.Oid == oid) is not { Domain: { } domain, Check: var check })
+        {
+            return null;
+        }
+
+        string text = Shown(context.System().Catalog, check.Text)!;
+        return Deparser.Check(check with { Text = text }, ExpressionText.TryPrintOfDomain(text, DomainType.BaseOf(domain.Type), context, isPretty));
+    }
 
     /// <summary>The composite type that has this oid in pg_class, or null.</summary>
     public static CompositeType? OfClass(CatalogSnapshot catalog, uint oid) =>
@@ -44,6 +53,22 @@ internal static class UserTypeRows
 
     /// <summary>A kept text as the session must write it.</summary>
     public static string? Shown(CatalogSnapshot catalog, string? text) => text is null ? null : TextNames.Translate(text, catalog.OfTexts, catalog);
+
+    /// <summary>The types of users that a kept text names.</summary>
+    public static IEnumerable<UserType> TypesIn(CatalogSnapshot catalog, string text) =>
+        TextNames.In(text).Where(name => name.Kind == NameKind.Type).Select(name => catalog.FindUserType(name.Schema, name.Name)?.Definition).OfType<UserType>().Distinct();
+
+    /// <summary>A domain's default as PostgreSQL prints it, where a bare literal has its type; null when it has none.</summary>
+    public static string? DefaultOf(SystemScan scan, DomainType domain)
+    {
+        string? text = Shown(scan.Catalog, domain.Row.DefaultText);
+        if (text is ['\'', ..] && Parsing.SqlParser.ParseExpression(text) is Parsing.LiteralExpr)
+        {
+            text = $"{text}::{TypeModifier.Format(scan.Catalog, DomainType.BaseOf(domain.Type).Oid, -1)}";
+        }
+
+        return text is not null && scan.Session.Evaluation is { } evaluation ? ExpressionText.Print(text, null, evaluation) : text;
+    }
 
     /// <summary>attbyval, attalign and attstorage of a type of a user or of its array.</summary>
     public static (bool ByValue, string Align, string Storage) Physical(SqlType type) => type.Definition switch
@@ -97,7 +122,7 @@ internal static class UserTypeRows
 
         SqlType values = DomainType.BaseOf(domain.Type);
         (long output, long send) = values.IsArray ? (751, 2401) : values.Definition is EnumType ? (3507, 3533) : values.IsUserDefined ? (2291, 2403) : TypeRows.OutputFunctions(values);
-        string? value = Shown(scan.Catalog, domain.Row.DefaultText);
+        string? value = DefaultOf(scan, domain);
         return Plain(scan, type, type.Type, (2597, output, 2598, send))
             .Set("typnotnull", domain.Row.IsNotNull)
             .Set("typbasetype", domain.Over.Oid)
@@ -166,9 +191,13 @@ internal static class UserTypeRows
             }
         }
 
-        foreach ((UserType domain, uint oid, _) in Checks(scan.Catalog))
+        foreach ((UserType domain, uint oid, CheckDef check) in Checks(scan.Catalog))
         {
             yield return Depends(ConstraintCatalog, oid, 0, domain.Type.Oid, "a");
+            foreach (UserType named in TypesIn(scan.Catalog.OfTexts, check.Text).Where(named => named != domain))
+            {
+                yield return Depends(ConstraintCatalog, oid, 0, named.Type.Oid, "n");
+            }
         }
 
         IEnumerable<(uint Oid, IReadOnlyList<ColumnDef> Columns)> owners =

@@ -71,6 +71,16 @@ create view dm_words as select 'ab'::dm_word::text as word;
 alter type dm_word rename to dm_code;
 select * from dm_words;
 
+alter domain dm_code set default 'none';
+select typname, typdefault, pg_get_constraintdef(c.oid), pg_get_constraintdef(c.oid, true) from pg_type t join pg_constraint c on contypid = t.oid where typname in ('dm_code', 'dm_pair', 'dm_good') order by 1;
+create table dm_parent (id int primary key);
+create table dm_child (parent dm_needed references dm_parent on delete set null, other dm_positive references dm_parent on update cascade, n dm_positive);
+insert into dm_parent values (1), (2);
+insert into dm_child values (1, 2, 3);
+{{delete from dm_parent where id = 1|update dm_parent set id = -2 where id = 2}};
+alter table dm_child alter column n type bigint;
+update dm_child set n = -n returning n, pg_typeof(n)::text;
+drop table dm_child, dm_parent;
 comment on domain dm_code is 'four letters';
 comment on constraint lower on domain dm_code is 'small ones';
 select obj_description('dm_code'::regtype, 'pg_type'), obj_description(oid, 'pg_constraint') from pg_constraint where contypid = 'dm_code'::regtype;

@@ -54,6 +54,7 @@ internal sealed class RelationMembers : ISchemaMembers
             throw new DbException(SqlStates.DuplicateTable, $"relation \"{taken}\" already exists in schema \"{schema.Name}\"");
         }
 
+        TypeDdl.CheckRelationName(context.Catalog, schema.Oid, relation.Name);
         foreach (Relation one in moved)
         {
             context.FollowName(NameKind.Relation, one.SchemaOid, one.Name, schema, one.Name);

@@ -20,7 +20,7 @@ internal sealed partial class AlterTable
     {
         Reload();
         ColumnDef column = table.Columns[ordinal];
-        if (DomainType.IsIn(declared))
+        if (DomainType.IsIn(declared) || (column.Domain is not null && NarrowIntegers.IsNarrow(declared)))
         {
             context.ReadRows(table);
             DomainDdl.CheckValues(context, table, column.Name, declared);
@@ -28,7 +28,7 @@ internal sealed partial class AlterTable
 
         if (column.Domain is not null || UserType.Of(declared) is DomainType)
         {
-            context.PutTable(table, table.Name, Changed(ordinal, old => UserType.Of(declared) is DomainType ? old.WithDeclaredType(declared) : old with { Domain = null }));
+            context.PutTable(table, table.Name, Changed(ordinal, old => old.WithDeclaredType(declared)));
         }
     }
 }

@@ -42,7 +42,7 @@ internal static class EnumDdl
         string text = Checked(rename.NewLabel);
         int at = PlaceOf(labels, rename.Label);
         labels[at] = labels.Exists(label => label.Text == text) ? throw Exists(text) : labels[at] with { Text = text };
-        TypeTexts.Follow(context, type, type.Row with { Labels = labels });
+        TypeTexts.FollowLabel(context, type, type.Row with { Labels = labels });
     }
 
     private static void Add(DdlContext context, EnumType type, AddLabelAction add)

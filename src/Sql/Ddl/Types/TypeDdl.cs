@@ -112,7 +112,20 @@ internal static class TypeDdl
     private static void Move(DdlContext context, UserType type, SchemaDef schema, string name)
     {
         CheckFree(context, schema, name);
-        TypeTexts.Follow(context, type, type.Row with { SchemaOid = schema.Oid, Name = name });
+        uint from = type.Row.SchemaOid;
+        context.FollowName(NameKind.Type, from, type.Name, schema, name);
+        if (context.Catalog.TypeIn(from, "_" + type.Name) is null)
+        {
+            context.FollowName(NameKind.Type, from, "_" + type.Name, schema, "_" + name);
+        }
+
+        // a cast can be written as a call, where no function has the name
+        if (!SchemaMembers.Kinds.Any(members => members is not TypeMembers && members.Has(context.Catalog, NameKind.Function, from, type.Name)))
+        {
+            context.FollowName(NameKind.Function, from, type.Name, schema, name);
+        }
+
+        Put(context, Current(context, type).Row with { SchemaOid = schema.Oid, Name = name });
     }
 
     /// <summary>Writes a type, and loads the catalog anew.</summary>
@@ -174,6 +187,9 @@ internal static class TypeDdl
             context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
         }
     }
+
+    /// <summary>The type that GRANT names; 42704, 42809.</summary>
+    public static AccessObject AccessOf(DdlContext context, ObjectName name, bool isDomain) => AccessOf(Get(context, name, isDomain));
 
     private static AccessObject AccessOf(UserType type) => new(AccessClass.Type, type.Type.Oid, type.DisplayName, type.Row.Owner);
 

@@ -63,7 +63,7 @@ internal static class TypeDependents
         // the domain's own texts go with it
         foreach (StoredText text in StoredText.All(context).Where(text => !text.What.EndsWith($" type {type.DisplayName}", StringComparison.Ordinal)))
         {
-            if (text.Uses(context)?.Names.Exists(use => IsIt(use.Type)) == true)
+            if (text.Uses(context)?.Names.Exists(IsIt) == true)
             {
                 yield return (text.What, () => text.Put(null));
             }

@@ -10,7 +10,12 @@ internal sealed class TypeMembers : ISchemaMembers
 
     public void Drop(DdlContext context, SchemaMember member) => TypeDdl.Drop(context, UserType.Of(context.Catalog.FindType(member.Oid)!)!, isCascade: true);
 
-    public bool Has(CatalogSnapshot catalog, NameKind kind, uint schemaOid, string name) => kind == NameKind.Type && catalog.Types.Find(schemaOid, name) is not null;
+    public bool Has(CatalogSnapshot catalog, NameKind kind, uint schemaOid, string name) => kind switch
+    {
+        NameKind.Type => (catalog.Types.Find(schemaOid, name) ?? (name.StartsWith('_') ? catalog.Types.Find(schemaOid, name[1..]) : null)) is not null,
+        NameKind.Function => catalog.Types.Find(schemaOid, name) is EnumType or DomainType,
+        _ => false,
+    };
 
     public void Reword(DdlContext context, Func<string, string> reword)
     {

@@ -8,18 +8,16 @@ namespace Picodata.Sql;
 /// <summary>Keeps the meaning of defaults, constraints, views and policies when a type changes under them.</summary>
 internal static class TypeTexts
 {
-    /// <summary>Writes a type with another name, schema or label, and the texts that have the old one.</summary>
-    public static void Follow(DdlContext context, UserType type, TypeRow changed)
+    /// <summary>Writes an enum with another label, and the literals that have the old one.</summary>
+    public static void FollowLabel(DdlContext context, UserType type, TypeRow changed)
     {
         (StoredText Text, TypeUses? Uses)[] texts = [.. StoredText.All(context).Select(text => (text, text.Uses(context)))];
         TypeDdl.Put(context, changed);
-        string name = TypeDdl.Current(context, type).DisplayName;
         foreach ((StoredText stored, TypeUses? uses) in texts.Where(text => text.Uses is not null))
         {
-            IEnumerable<(int Position, int Parts, string Text)> edits = changed.Labels != type.Row.Labels
-                ? uses!.Literals.Where(literal => type.IsWithin(literal.Type)).SelectMany(literal => Rewritten(context, literal.Type, literal.Value).Select(text => (literal.Position, 1, text)))
-                : uses!.Names.Where(use => UserType.Of(use.Type) == type).Select(use => (use.Name.Position, use.Name.Parts.Count, use.Name.Name == type.Name ? name : name + "[]"));
-            string text = WrittenNames.Exchange(stored.Text, edits, edit => (edit.Position, edit.Parts), (edit, _, _) => edit.Text);
+            IEnumerable<(int Position, string Text)> edits =
+                uses!.Literals.Where(literal => type.IsWithin(literal.Type)).SelectMany(literal => Rewritten(context, literal.Type, literal.Value).Select(text => (literal.Position, text)));
+            string text = WrittenNames.Exchange(stored.Text, edits, edit => (edit.Position, 1), (edit, _, _) => edit.Text);
             if (text != stored.Text)
             {
                 stored.Put(text);
