@@ -36,6 +36,15 @@ internal static class Messages
         writer.End();
     }
 
+    public static void Notification(this FrameWriter writer, Notification notification)
+    {
+        writer.Begin((byte)'A');
+        writer.Int32(notification.ProcessId);
+        writer.CString(notification.Channel);
+        writer.CString(notification.Payload);
+        writer.End();
+    }
+
     public static void ParameterStatus(this FrameWriter writer, string name, string value)
     {
         writer.Begin((byte)'S');

@@ -17,6 +17,7 @@
 // 4. Whoever completed a wait for durability serves others too: the next message, if it is not a Sync, is handled on a thread of its
 //    own (PoolThread).
 // 5. A malformed but framed message is an error as any other (the session is told by Fail); a broken frame is fatal.
+// 6. Notifications go out between transactions only: in front of ReadyForQuery, and while the client is waited for.
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
@@ -33,6 +34,9 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
     /// <summary>What is made of each byte of a long message while it is carried out, as measured with many short literals.</summary>
     private const int BytesOfText = 12, BytesOfParameter = 3;
+
+    /// <summary>Bytes of notifications that are written before the client has to take them.</summary>
+    private const int NotificationsAtATime = 64 * 1024;
 
     private static readonly short[] TextFormat = [];
 
@@ -91,6 +95,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
             if (type is (byte)'Q' or (byte)'S' or (byte)'F')
             {
+                await (session.NotificationsArrive is { IsCompleted: true } ? NotifyAsync() : default).ConfigureAwait(false);
                 await ReadyAsync().ConfigureAwait(false);
             }
 
@@ -112,7 +117,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
 
         bool clock = connection.StartIdleClock(session);
-        ValueTask filling = connection.FillAsync();
+        ValueTask filling = session.NotificationsArrive is null ? connection.FillAsync() : ListenAsync();
         bool mustLeave = isGuest && filling.IsCompleted;
         await filling.ConfigureAwait(false);
         if (clock)
@@ -124,6 +129,46 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         {
             await PoolThread.Anew;
         }
+    }
+
+    /// <summary>Waits for bytes of the client, and sends it notifications meanwhile. The read is never interrupted for them: not every stream survives that.</summary>
+    private async ValueTask ListenAsync()
+    {
+        Task filling = connection.FillAsync().AsTask();
+        try
+        {
+            while (await Task.WhenAny(filling, session.NotificationsArrive!).ConfigureAwait(false) != filling)
+            {
+                await NotifyAsync().ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            if (!filling.IsCompleted)
+            {
+                // the client is lost, and the reader must be done before it is disposed of
+                connection.Interrupt();
+                await filling.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+
+        await filling.ConfigureAwait(false);
+    }
+
+    private async ValueTask NotifyAsync()
+    {
+        await PoolThread.Reach;
+        foreach (Notification notification in session.TakeNotifications())
+        {
+            writer.Notification(notification);
+            if (writer.Pending > NotificationsAtATime)
+            {
+                await _output.FlushAsync(default).ConfigureAwait(false);
+                connection.ThrowIfEnding();
+            }
+        }
+
+        await _output.FlushAsync(default).ConfigureAwait(false);
     }
 
     private ValueTask ReadyAsync()

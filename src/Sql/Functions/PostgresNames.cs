@@ -40,7 +40,7 @@ internal static class PostgresNames
         pg_last_wal_replay_lsn pg_last_xact_replay_timestamp pg_lock_status pg_log_backend_memory_contexts pg_logical_emit_message
         pg_logical_slot_get_binary_changes pg_logical_slot_get_changes pg_logical_slot_peek_binary_changes pg_logical_slot_peek_changes
         pg_ls_archive_statusdir pg_ls_dir pg_ls_logdir pg_ls_logicalmapdir pg_ls_logicalsnapdir pg_ls_replslotdir pg_ls_tmpdir pg_ls_waldir
-        pg_mcv_list_items pg_nextoid pg_notification_queue_usage pg_partition_tree pg_prepared_statement pg_prepared_xact pg_promote
+        pg_mcv_list_items pg_nextoid pg_partition_tree pg_prepared_statement pg_prepared_xact pg_promote
         pg_read_binary_file pg_read_file pg_read_file_old pg_relation_filenode pg_relation_filepath pg_replication_origin_advance
         pg_replication_origin_create pg_replication_origin_drop pg_replication_origin_oid pg_replication_origin_progress
         pg_replication_origin_session_is_setup pg_replication_origin_session_progress pg_replication_origin_session_reset

@@ -178,6 +178,12 @@ public interface ISqlSession : IAsyncDisposable
     /// </summary>
     TimeSpan IdleTimeLimit => TimeSpan.Zero;
 
+    /// <summary>Completes when <see cref="TakeNotifications"/> may have some. Null in a transaction, and while the session listens on no channel.</summary>
+    Task? NotificationsArrive => null;
+
+    /// <summary>The notifications that wait for the client, oldest first; none in a transaction. Asked between the other calls.</summary>
+    IReadOnlyList<Notification> TakeNotifications() => [];
+
     /// <summary>
     /// Gives the session the means to end its own connection from outside of a call (pg_terminate_backend, DROP USER): the
     /// error goes to the client as FATAL. May be called from any thread.

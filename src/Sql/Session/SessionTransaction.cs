@@ -21,6 +21,8 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         public bool HasUserChanges { get; init; }
 
         public TransactionCharacteristics Modes { get; init; }
+
+        public int Channels { get; init; }
     }
 
     private readonly List<SavepointEntry> savepoints = [];
@@ -28,6 +30,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     private CatalogState? own;
     private bool isStatementOpen;
     private bool hasCheckedMembers;
+    private int channelsAtStatement;
     private TransactionCharacteristics? modes;
     private (int OfSettings, TransactionCharacteristics Modes) defaults = (-1, default);
 
@@ -45,6 +48,9 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
 
     /// <summary>Its parts at other places; null as long as no statement needed any.</summary>
     public IShardedTransaction? Elsewhere { get; private set; }
+
+    /// <summary>What LISTEN and NOTIFY have said in it is taken back with its statements and savepoints.</summary>
+    public required SessionChannels Channels { get; init; }
 
     /// <summary>BEGIN was said.</summary>
     public bool InBlock { get; private set; }
@@ -151,6 +157,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     {
         Transaction current = Ensure();
         current.BeginStatement();
+        channelsAtStatement = Channels.Mark;
         isStatementOpen = true;
         if (engine.IsStandby)
         {
@@ -182,6 +189,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
             isStatementOpen = false;
             Storage!.RollbackStatement();
             Elsewhere?.RollbackStatement();
+            Channels.RollbackTo(channelsAtStatement);
             WaitsForOwners = false;
         }
     }
@@ -266,6 +274,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         {
             HasUserChanges = HasUserChanges,
             Modes = Modes,
+            Channels = Channels.Mark,
         });
 
     public void Release(string name)
@@ -290,6 +299,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         Storage!.RollbackTo(entry.Storage, keepsLocks: Elsewhere is not null && HasOlderMembers());
         Elsewhere?.RollbackTo(entry.Elsewhere);
         settings.RollbackTo(entry.Settings);
+        Channels.RollbackTo(entry.Channels);
         auditedChanges.RemoveRange(entry.AuditedChanges, auditedChanges.Count - entry.AuditedChanges);
         savepoints.RemoveRange(at + 1, savepoints.Count - at - 1);
         IsFailed = false;
@@ -399,6 +409,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         (modes, hasCheckedMembers, FirstStamp) = (null, false, ++Stamp);
         savepoints.Clear();
         auditedChanges.Clear();
+        Channels.RollbackTo(0);
         (InBlock, IsFailed, isStatementOpen, HasDdl, HasUserChanges, HasChangedParameters, WaitsForOwners) = (false, false, false, false, false, false, false);
         own = null;
     }

@@ -63,7 +63,7 @@ public sealed partial class SqlSession
         long stamp = transaction.FirstStamp;
         try
         {
-            await transaction.CommitAsync().ConfigureAwait(false);
+            await CommitWithChannelsAsync().ConfigureAwait(false);
         }
         catch (DbException)
         {

@@ -95,14 +95,12 @@ public sealed partial class SqlSession
                 return UtilityResult.Of(Deallocate(deallocate));
             case CloseCursorStatement close:
                 return UtilityResult.Of(CloseCursor(close));
-            case UnlistenStatement:
-                return UtilityResult.Of("UNLISTEN");
+            case ListenStatement or UnlistenStatement or NotifyStatement:
+                return UtilityResult.Of(RunChannelStatement(statement));
             case BuiltInExtensionStatement:
                 return UtilityResult.Of("CREATE EXTENSION");
             case VacuumStatement vacuum:
                 return UtilityResult.Of(Vacuum(vacuum));
-            case ListenStatement or NotifyStatement:
-                throw Unsupported("LISTEN and NOTIFY", null);
             case UnsupportedStatement other:
                 throw Unsupported(other.What, null);
             default:
@@ -246,6 +244,7 @@ public sealed partial class SqlSession
                 settings.ResetAll();
                 sequences.Forget();
                 engine.AdvisoryLocks.ReleaseSession(ProcessId);
+                RunChannelStatement(new UnlistenStatement(null));
                 return "DISCARD ALL";
             case DiscardTarget.Plans:
                 return "DISCARD PLANS";

@@ -80,7 +80,10 @@ public sealed partial class SqlSession : ISqlSession
             PendingChecks = pendingChecks,
             Session = this,
         };
-        transaction = new SessionTransaction(engine, settings, evaluation, new SessionPath(settings, database, engine.IsStandby ? 0 : OwnSchema.Oid));
+        transaction = new SessionTransaction(engine, settings, evaluation, new SessionPath(settings, database, engine.IsStandby ? 0 : OwnSchema.Oid))
+        {
+            Channels = new SessionChannels(engine.Notifications, Memory, reason => terminate?.Invoke(reason)),
+        };
         settings.Identity = identity = new SessionIdentity(user.Id, settings, () => transaction.Users);
         evaluation.Sequences = sequences = new SessionSequences(transaction, identity);
         work = new SessionWork(engine, settings, evaluation, memory);
@@ -199,6 +202,7 @@ public sealed partial class SqlSession : ISqlSession
         CloseAllPortals(true);
         GiveUpTransaction();
         statements.Clear();
+        Channels.Close();
         memory.End();
         engine.AdvisoryLocks.ReleaseSession(ProcessId);
         work.Dispose();

@@ -22,8 +22,7 @@ internal static class SessionFunctions
         Add("pg_is_in_recovery", SqlType.Bool, [], (_, context) => Datum.Bool(context.Settings?.Get("in_hot_standby") == "on"));
         Add("pg_is_wal_replay_paused", SqlType.Bool, [], (_, _) => Datum.False);
         Add("pg_blocking_pids", SqlType.ArrayOf(SqlType.Int4), [I], (_, _) => Datum.Array(DatumArray.Of(SqlType.Int4)));
-        Add("pg_notify", SqlType.Void, [SqlType.Text, SqlType.Text], (_, _) => Datum.Null, Volatility.Volatile, strict: false);
-        AddSet("pg_listening_channels", [], [("pg_listening_channels", SqlType.Text)], (_, _) => []);
+        NotificationFunctions.Register();
         Addresses();
         AdvisoryLocking();
     }

@@ -4,9 +4,9 @@ create role ms_role;
 -- differs: not-supported
 create table ms_child ({{a point|a money|a macaddr|a xml}}); drop table ms_child;
 -- differs: not-supported
-{{create index on ms ((a + 1))|create index on ms (a) where a > 0|create materialized view ms_kept as table ms|grant select on ms to ms_role with grant option}};
+{{create materialized view ms_kept as table ms|grant select on ms to ms_role with grant option}};
 -- differs: not-supported
-{{notify ms, 'x'|listen ms|create type ms_range as range (subtype = text); drop type ms_range|select sha224('a')|select * from ms tablesample system (50)}};
+{{create type ms_range as range (subtype = text); drop type ms_range|select sha224('a')|select * from ms tablesample system (50)}};
 select {{no_such_function(1)|1::no_such_type}};
 drop table ms cascade;
 drop role ms_role;

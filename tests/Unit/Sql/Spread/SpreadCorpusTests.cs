@@ -44,6 +44,7 @@ public sealed class SpreadCorpusTests
     [InlineData("collections.txt")]
     [InlineData("definitions.txt")]
     [InlineData("integers.txt")]
+    [InlineData("partial-indexes.txt")]
     [InlineData("queries.txt")]
     [InlineData("transactions.txt")]
     [InlineData("user-types.txt")]

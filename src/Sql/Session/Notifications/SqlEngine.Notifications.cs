@@ -1,0 +1,6 @@
+namespace Picodata.Sql;
+
+public sealed partial class SqlEngine
+{
+    internal NotificationHub Notifications { get; } = new();
+}
