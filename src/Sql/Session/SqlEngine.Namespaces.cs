@@ -17,6 +17,9 @@ public sealed partial class SqlEngine
 {
     private readonly CancellationTokenSource closing = new();
     private readonly Lock dropping = new();
+
+    /// <summary>Schemas of sessions that have ended. While there are some, one loop drops them.</summary>
+    private readonly HashSet<uint> abandoned = [];
     private Task drops = Task.CompletedTask;
 
     /// <summary>The database that a name leads to, when the user may connect to it; 3D000, 55000, 42501.</summary>
@@ -55,54 +58,98 @@ public sealed partial class SqlEngine
     /// <summary>Drops the schema of a session that has ended, if it had one: at once, or behind the transactions that hold what that needs.</summary>
     internal void DropTemporary(uint schemaOid)
     {
-        if (IsStandby || closing.IsCancellationRequested || DropTemporaryAsync(schemaOid) is not { IsCompletedSuccessfully: false } waiting)
+        if (IsStandby || closing.IsCancellationRequested || State.Catalog.FindSchema(schemaOid) is null)
         {
             return;
         }
 
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (dropping)
         {
-            drops = drops.IsCompletedSuccessfully ? waiting : Task.WhenAll(drops, waiting);
+            if (!abandoned.Add(schemaOid) || abandoned.Count > 1)
+            {
+                return;
+            }
+
+            drops = done.Task;
         }
+
+        _ = DropAbandonedAsync(done);
     }
 
-    private async Task DropTemporaryAsync(uint schemaOid)
+    /// <summary>All that have come meanwhile go in one transaction: it waits once for the catalog, for which new temporary tables wait too.</summary>
+    private async Task DropAbandonedAsync(TaskCompletionSource done)
     {
-        try
+        for (uint[] schemas = TakeAbandoned([]); schemas.Length > 0; schemas = TakeAbandoned(schemas))
         {
-            while (State.Catalog.FindSchema(schemaOid) is { } schema)
+            try
             {
-                try
+                while (!await TryDropAsync(schemas).ConfigureAwait(false))
                 {
-                    await DropOnceAsync(schema).ConfigureAwait(false);
-                }
-                catch (DbException deadlock) when (deadlock.SqlState == SqlStates.DeadlockDetected)
-                {
-                    // its locks are given up, so the other one goes on
+                    schemas = TakeAbandoned([]);
                 }
             }
+            catch (Exception failure)
+            {
+                Log.Log(closing.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning, failure, "temporary objects of a session that has ended stay until the next start");
+            }
         }
-        catch (Exception failure)
+
+        done.SetResult();
+    }
+
+    private uint[] TakeAbandoned(uint[] finished)
+    {
+        lock (dropping)
         {
-            Log.Log(closing.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning, failure, "temporary objects of a session that has ended stay until the next start");
+            abandoned.ExceptWith(finished);
+            return [.. abandoned];
         }
     }
 
-    /// <summary>Drops the schema, or waits for what is in the way.</summary>
-    private async Task DropOnceAsync(SchemaDef schema)
+    /// <summary>False when it has to be tried again, behind what was in the way.</summary>
+    private async Task<bool> TryDropAsync(uint[] schemas)
     {
         using Transaction transaction = Database.BeginTransaction(IsolationLevel.ReadCommitted, false);
-        transaction.BeginStatement();
-        DdlContext context = ContextWithoutSession(transaction, schema.Database);
         try
         {
-            SchemaDdl.Delete(context, schema);
+            transaction.BeginStatement();
+            while (transaction.LockRow(SystemSpaces.Schema, SystemSpaces.SchemaKey(SpreadTable.TablesLock)).Wait is { } holder)
+            {
+                transaction.RollbackStatement();
+                await holder.WaitAsync(closing.Token).ConfigureAwait(false);
+                transaction.BeginStatement();
+            }
+
+            // the catalog is read behind its lock
+            transaction.EndStatement();
+            transaction.BeginStatement();
+            Drop(transaction, schemas);
+            return true;
         }
         catch (LockWaitException blocked)
         {
             transaction.RollbackStatement();
-            await blocked.Wait.WaitAsync(closing.Token).ConfigureAwait(false);
-            return;
+
+            // a deadlock ends this wait too, and the locks go with the transaction
+            await blocked.Wait.WaitAsync(closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            closing.Token.ThrowIfCancellationRequested();
+            return false;
+        }
+        catch (DbException deadlock) when (deadlock.SqlState == SqlStates.DeadlockDetected)
+        {
+            return false;
+        }
+    }
+
+    private void Drop(Transaction transaction, uint[] schemas)
+    {
+        DdlContext context = ContextWithoutSession(transaction);
+        foreach (SchemaDef schema in schemas.Select(context.Catalog.FindSchema).OfType<SchemaDef>())
+        {
+            context.Visit(schema.Database);
+            context.Evaluation.Types.Names = new CatalogNames(context.Catalog);
+            SchemaDdl.Delete(context, schema);
         }
 
         transaction.EndStatement();
@@ -114,11 +161,10 @@ public sealed partial class SqlEngine
         }
     }
 
-    private DdlContext ContextWithoutSession(Transaction transaction, uint database)
+    private DdlContext ContextWithoutSession(Transaction transaction)
     {
         CatalogState now = Load(transaction);
-        var types = new TypeContext();
-        var context = new DdlContext(transaction, now, now.Users.Find(UserCatalog.Admin)!, new EvaluationContext(types) { Time = Time, Cancel = closing.Token }, () =>
+        return new DdlContext(transaction, now, now.Users.Find(UserCatalog.Admin)!, new EvaluationContext(new TypeContext()) { Time = Time, Cancel = closing.Token }, () =>
         {
             transaction.EndStatement();
             transaction.BeginStatement();
@@ -130,9 +176,6 @@ public sealed partial class SqlEngine
             HomeTier = Options.Tier,
             Notice = (_, _) => { },
         };
-        context.Visit(database);
-        types.Names = new CatalogNames(context.Catalog);
-        return context;
     }
 
     private async ValueTask StopDroppingAsync()
