@@ -10,7 +10,7 @@ internal static class ClusterSession
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>Waits for a primary while the command's time limit lasts: a failover takes less. What goes wrong is a <see cref="ConfigException"/>.</summary>
-    public static async Task<PgClient> OpenAsync(PeerReach reach, CancellationToken cancel)
+    public static async Task<PgClient> OpenAsync(PeerReach reach, CancellationToken cancel, string? database = null)
     {
         for (var watch = Stopwatch.StartNew(); ; await Task.Delay(LookInterval, cancel))
         {
@@ -20,7 +20,7 @@ internal static class ClusterSession
             {
                 try
                 {
-                    return await BeginAsync(reach, address, cancel);
+                    return await BeginAsync(reach, address, database ?? PgClient.FirstDatabase, cancel);
                 }
                 catch (PeerException failed)
                 {
@@ -38,12 +38,12 @@ internal static class ClusterSession
     /// <summary>UUID of the cluster that is reached.</summary>
     public static async Task<Guid> FindUuidAsync(PeerReach reach, CancellationToken cancel) => (await LookAsync(reach, cancel)).Model.ClusterUuid;
 
-    private static async Task<PgClient> BeginAsync(PeerReach reach, string address, CancellationToken cancel)
+    private static async Task<PgClient> BeginAsync(PeerReach reach, string address, string database, CancellationToken cancel)
     {
         PeerLine line = await PeerLine.ConnectAsync(address, reach.Proof, PeerIdentity.Tool, reach.Limit, cancel);
         try
         {
-            return await PgClient.BeginAsync(await line.OpenAsync(SessionRouter.Service, SessionRouter.Opening("admin", null), cancel), cancel);
+            return await PgClient.BeginAsync(await line.OpenAsync(SessionRouter.Service, SessionRouter.Opening("admin", null), cancel), cancel, database);
         }
         catch
         {

@@ -23,6 +23,9 @@ internal sealed record PgResult(IReadOnlyList<(string Name, uint TypeOid)>? Colu
 /// </summary>
 internal sealed class PgClient : IDisposable
 {
+    /// <summary>A name that always leads to the database that a cluster began with.</summary>
+    public const string FirstDatabase = "postgres";
+
     private readonly Stream stream;
     private byte[] buffer = new byte[64 << 10];
     private int start, end;
@@ -61,12 +64,12 @@ internal sealed class PgClient : IDisposable
     }
 
     /// <summary>Begins a session over a stream, which it owns.</summary>
-    public static async Task<PgClient> BeginAsync(Stream stream, CancellationToken cancel)
+    public static async Task<PgClient> BeginAsync(Stream stream, CancellationToken cancel, string database = "admin")
     {
         var client = new PgClient(stream);
         try
         {
-            await client.StartAsync(cancel);
+            await client.StartAsync(database, cancel);
         }
         catch
         {
@@ -156,9 +159,9 @@ internal sealed class PgClient : IDisposable
         return head;
     }
 
-    private async Task StartAsync(CancellationToken cancel)
+    private async Task StartAsync(string database, CancellationToken cancel)
     {
-        byte[] parameters = Encoding.UTF8.GetBytes("user\0admin\0database\0admin\0application_name\0picodata admin\0\0");
+        byte[] parameters = Encoding.UTF8.GetBytes($"user\0admin\0database\0{database}\0application_name\0picodata admin\0\0");
         byte[] startup = new byte[8 + parameters.Length];
         BinaryPrimitives.WriteInt32BigEndian(startup, startup.Length);
         BinaryPrimitives.WriteInt32BigEndian(startup.AsSpan(4), 196608);

@@ -211,7 +211,8 @@ internal static class RestoreCommand
             var restoration = new Restoration(new StorageEnvironment(files), Guid.NewGuid, progress.Report) { Keys = keys };
             await using PastTables past = await PastTables.OpenAsync(files, Path.GetTempPath(), directory => restoration.OpenTablesAsync(directory, point, [.. typed.SelectMany(table => table.Meanings)], stop.Token), stop.Token);
             IReadOnlyList<TableWish> wishes = await TypedTable.FindAsync(past.Session, typed, RecoveryTarget.Format(point.Time), stop.Token);
-            var load = new TableLoad(past.Session, connect => ClusterSession.OpenAsync(reach, connect), progress.Report);
+            await past.EnterAsync(wishes[0].From.Database, stop.Token);
+            var load = new TableLoad(past.Session, connect => ClusterSession.OpenAsync(reach, connect, wishes[0].To.Database), progress.Report);
             IReadOnlyList<LoadedTable> loaded = await load.RunAsync(wishes, stop.Token);
             progress.Dispose();
             TellRemarks(point.Remarks.Except(point.LeftOut));

@@ -5,15 +5,15 @@ namespace Picodata.Server;
 /// <summary>A table whose rows go from one session to another, by the columns that it has at the first one.</summary>
 /// <param name="Name">There.</param>
 /// <param name="Columns">Quoted names, in their order.</param>
-internal sealed record CopiedTable(string Name, IReadOnlyList<string> Columns)
+internal sealed record CopiedTable(TableName Name, IReadOnlyList<string> Columns)
 {
     private const int BytesOfCommit = 8 << 20, BytesOfPiece = 64 << 10;
 
     private string List { get; } = $"({string.Join(", ", Columns)})";
 
-    public static async Task<CopiedTable> OfAsync(PgClient source, string name, CancellationToken cancel)
+    public static async Task<CopiedTable> OfAsync(PgClient source, TableName name, CancellationToken cancel)
     {
-        IReadOnlyList<PgResult> found = await source.QueryAsync($"SELECT attname FROM pg_attribute WHERE attrelid = {Text(Quoted(name))}::regclass AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum", cancel);
+        IReadOnlyList<PgResult> found = await source.QueryAsync($"SELECT attname FROM pg_attribute WHERE attrelid = {Text(name.Sql)}::regclass AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum", cancel);
         return new CopiedTable(name, [.. found[0].Rows.Select(row => Quoted(row[0]!))]);
     }
 
@@ -25,24 +25,24 @@ internal sealed record CopiedTable(string Name, IReadOnlyList<string> Columns)
 
     /// <summary>Count and fingerprint of the rows, which tell whether two tables hold the same.</summary>
     /// <param name="table">Its name in that session.</param>
-    public async Task<(long Rows, string Fingerprint)> SumAsync(PgClient session, string table, CancellationToken cancel)
+    public async Task<(long Rows, string Fingerprint)> SumAsync(PgClient session, TableName table, CancellationToken cancel)
     {
-        string?[] sums = (await session.QueryAsync($"SELECT count(*), pico_fingerprint{List} FROM {Quoted(table)}", cancel))[0].Rows[0];
+        string?[] sums = (await session.QueryAsync($"SELECT count(*), pico_fingerprint{List} FROM {table.Sql}", cancel))[0].Rows[0];
         return (long.Parse(sums[0]!, CultureInfo.InvariantCulture), sums[1]!);
     }
 
     /// <summary>Copies the rows, in the order of the primary key, by commits of some megabytes: larger ones would hold up others.</summary>
     /// <param name="skip">So many of the first ones are there already.</param>
     /// <param name="copied">Gets how many more are committed.</param>
-    public async Task CopyAsync(PgClient source, PgClient target, string table, long skip, Action<long> copied, CancellationToken cancel)
+    public async Task CopyAsync(PgClient source, PgClient target, TableName table, long skip, Action<long> copied, CancellationToken cancel)
     {
-        await source.BeginCopyAsync($"COPY {Quoted(Name)} {List} TO STDOUT", cancel);
+        await source.BeginCopyAsync($"COPY {Name.Sql} {List} TO STDOUT", cancel);
         while (skip > 0 && await source.ReadCopyAsync(cancel) is { IsEmpty: false })
         {
             skip--;
         }
 
-        while (await CopyPartAsync(source, target, $"COPY {Quoted(table)} {List} FROM STDIN", cancel) is > 0 and var rows)
+        while (await CopyPartAsync(source, target, $"COPY {table.Sql} {List} FROM STDIN", cancel) is > 0 and var rows)
         {
             copied(rows);
         }

@@ -11,31 +11,40 @@ namespace Picodata.Server;
 /// </summary>
 internal static class HiddenTable
 {
+    private const string Prefix = "restoring_";
+
     /// <summary>What a table is called until it is complete.</summary>
-    public static string NameOf(string name) => "restoring_" + name;
+    public static TableName NameOf(TableName table) => table with { Name = Prefix + table.Name };
+
+    /// <summary>The way back; null for a table that somebody has given another name.</summary>
+    public static TableName? FinalName(TableName hidden) => hidden.Name.StartsWith(Prefix, StringComparison.Ordinal) ? hidden with { Name = hidden.Name[Prefix.Length..] } : null;
 
     /// <summary>Statements that hide a table.</summary>
     /// <param name="mark">Its comment.</param>
-    public static IEnumerable<string> Hide(string name, string mark) =>
-        [$"ALTER TABLE {Quoted(name)} RENAME TO {Quoted(NameOf(name))}", $"COMMENT ON TABLE {Quoted(NameOf(name))} IS {Text(mark)}"];
+    public static IEnumerable<string> Hide(TableName name, string mark) =>
+        [$"ALTER TABLE {name.Sql} RENAME TO {Quoted(NameOf(name).Name)}", $"COMMENT ON TABLE {NameOf(name).Sql} IS {Text(mark)}"];
 
     /// <summary>Statements that give a table its name, and the comment that it has in the past.</summary>
     /// <param name="former">Its name there.</param>
-    public static async Task<IEnumerable<string>> ShowAsync(PgClient past, string former, string name, CancellationToken cancel)
+    public static async Task<IEnumerable<string>> ShowAsync(PgClient past, TableName former, TableName name, CancellationToken cancel)
     {
-        string? comment = await past.ScalarAsync($"SELECT obj_description({Text(Quoted(former))}::regclass::oid, 'pg_class')", cancel);
-        return [$"ALTER TABLE {Quoted(NameOf(name))} RENAME TO {Quoted(name)}", $"COMMENT ON TABLE {Quoted(name)} IS {Text(comment)}"];
+        string? comment = await past.ScalarAsync($"SELECT obj_description({Text(former.Sql)}::regclass::oid, 'pg_class')", cancel);
+        return [$"ALTER TABLE {NameOf(name).Sql} RENAME TO {Quoted(name.Name)}", $"COMMENT ON TABLE {name.Sql} IS {Text(comment)}"];
     }
 
-    /// <summary>Names of the tables with a mark, as they are now.</summary>
-    public static async Task<IReadOnlyList<string>> FindAsync(PgClient cluster, string mark, CancellationToken cancel) =>
-        [.. (await cluster.QueryAsync($"SELECT relname FROM pg_class WHERE relkind = 'r' AND obj_description(oid, 'pg_class') = {Text(mark)}", cancel))[0].Rows.Select(row => row[0]!)];
+    /// <summary>The tables with a mark in the session's database, as they are called now.</summary>
+    public static async Task<IReadOnlyList<TableName>> FindAsync(PgClient cluster, string mark, CancellationToken cancel)
+    {
+        IReadOnlyList<PgResult> found = await cluster.QueryAsync(
+            $"SELECT relname, nspname FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = relnamespace WHERE relkind = 'r' AND obj_description(c.oid, 'pg_class') = {Text(mark)}", cancel);
+        return [.. found[0].Rows.Select(row => new TableName(row[0]!, row[1]!))];
+    }
 
     /// <summary>Key of the advisory lock of whoever works on a table.</summary>
-    /// <param name="hidden">Its name as <see cref="NameOf"/> gives it.</param>
-    public static long LockOf(string hidden) => BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes(hidden)));
+    /// <param name="hidden">Its name as <see cref="NameOf"/> gives it. Each database has locks of its own.</param>
+    public static long LockOf(TableName hidden) => BitConverter.ToInt64(SHA256.HashData(Encoding.UTF8.GetBytes((hidden with { Database = null }).ToString())));
 
-    public static async Task<bool> TryLockAsync(PgClient cluster, string hidden, CancellationToken cancel) =>
+    public static async Task<bool> TryLockAsync(PgClient cluster, TableName hidden, CancellationToken cancel) =>
         await cluster.ScalarAsync(string.Create(CultureInfo.InvariantCulture, $"SELECT pg_try_advisory_lock({LockOf(hidden)})"), cancel) == "t";
 
     /// <summary>Who reads the instance's log later shall know where tables came from.</summary>

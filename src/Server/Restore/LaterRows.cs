@@ -34,7 +34,13 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
     public async Task SetAsideAsync(string directory, string backup, IEnumerable<BackedTable> tables, CancellationToken cancel)
     {
         await using LocalSql sql = await LocalSql.OpenAsync(await new Restoration(environment, Guid.NewGuid, progress).OpenAsync(directory, cancel), cancel);
-        await sql.Session.QueryAsync(string.Join(";\n", tables.SelectMany(table => HiddenTable.Hide(table.Name, MarkOf(backup)))), cancel);
+        var steps = new List<string>();
+        foreach (BackedTable table in tables)
+        {
+            steps.AddRange(HiddenTable.Hide(await TableName.OfStoredAsync(sql.Session, table.Name, cancel), MarkOf(backup)));
+        }
+
+        await sql.Session.QueryAsync(string.Join(";\n", steps), cancel);
     }
 
     /// <summary>Brings the rows. Throws <see cref="ConfigException"/> when it cannot be done, <see cref="BackupException"/> when the backup is not what it says; run again, it goes on where it was.</summary>
@@ -45,8 +51,8 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
 
         // children may come before their parents
         await cluster.QueryAsync("SET statement_timeout = 0; SET session_replication_role = replica", cancel);
-        IReadOnlyList<string> marked = await HiddenTable.FindAsync(cluster, MarkOf(backup), cancel);
-        BackedTable[] waiting = [.. rows.Manifest.Tables.Where(table => marked.Contains(HiddenTable.NameOf(table.Name)))];
+        HashSet<string> marked = [.. (await HiddenTable.FindAsync(cluster, MarkOf(backup), cancel)).Select(hidden => HiddenTable.FinalName(hidden)?.ToString()).OfType<string>()];
+        BackedTable[] waiting = [.. rows.Manifest.Tables.Where(table => marked.Contains(table.Name))];
         if (waiting.Length == 0)
         {
             throw new ConfigException($"no table of this cluster waits for rows of backup {backup}");
@@ -76,21 +82,21 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
             load.Compare(await load.Table.SumAsync(cluster, load.Working, cancel));
         }
 
-        await ShowAsync(past.Session, cluster, waiting, cancel);
+        await ShowAsync(past.Session, cluster, loads.Values.Select(load => load.Table), cancel);
         await HiddenTable.LogAsync(cluster, $"rows of backup {backup} are complete, all compared: {names}", cancel);
         return waiting;
     }
 
     private static async Task<TableRows> BeginAsync(PgClient past, PgClient cluster, BackedTable table, CancellationToken cancel)
     {
-        string working = HiddenTable.NameOf(table.Name);
+        TableName name = await TableName.OfStoredAsync(past, table.Name, cancel), working = HiddenTable.NameOf(name);
         if (!await HiddenTable.TryLockAsync(cluster, working, cancel))
         {
             throw new ConfigException($"somebody else is loading rows of {table.Name} at this moment");
         }
 
-        string there = (await cluster.ScalarAsync($"SELECT count(*) FROM {Quoted(working)}", cancel))!;
-        return new TableRows(table, working, await OfAsync(past, table.Name, cancel), long.Parse(there, CultureInfo.InvariantCulture));
+        string there = (await cluster.ScalarAsync($"SELECT count(*) FROM {working.Sql}", cancel))!;
+        return new TableRows(table, working, await OfAsync(past, name, cancel), long.Parse(there, CultureInfo.InvariantCulture));
     }
 
     /// <summary>Empty tables belong to the replicasets as soon as their buckets are shared out: before that all rows would go to one.</summary>
@@ -155,10 +161,10 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         }
     }
 
-    private static async Task ShowAsync(PgClient past, PgClient cluster, IEnumerable<BackedTable> tables, CancellationToken cancel)
+    private static async Task ShowAsync(PgClient past, PgClient cluster, IEnumerable<CopiedTable> tables, CancellationToken cancel)
     {
         var steps = new List<string>();
-        foreach (BackedTable table in tables)
+        foreach (CopiedTable table in tables)
         {
             steps.AddRange(await HiddenTable.ShowAsync(past, table.Name, table.Name, cancel));
         }
@@ -169,7 +175,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
 
     /// <summary>The rows of one table on their way.</summary>
     /// <param name="there">So many of the first ones were in the cluster when this began.</param>
-    private sealed class TableRows(BackedTable wanted, string working, CopiedTable table, long there)
+    private sealed class TableRows(BackedTable wanted, TableName working, CopiedTable table, long there)
     {
         /// <summary>As they stand in the backup.</summary>
         public RowSum Read;
@@ -179,7 +185,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
 
         public BackedTable Wanted => wanted;
 
-        public string Working => working;
+        public TableName Working => working;
 
         public CopiedTable Table => table;
 
@@ -194,7 +200,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
             }
 
             passed += rows;
-            await past.QueryAsync($"TRUNCATE TABLE {Quoted(table.Name)}", cancel);
+            await past.QueryAsync($"TRUNCATE TABLE {table.Name.Sql}", cancel);
         }
 
         /// <summary>What was read must be what the backup counts, and what the cluster has must be what was read.</summary>
@@ -207,7 +213,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
 
             if (found != (passed, values.ToString()))
             {
-                throw new ConfigException($"{working} has {found.Rows} rows with fingerprint {found.Fingerprint} instead of {passed} with {values}: somebody has changed them. Say SET session_replication_role = replica; DELETE FROM {Quoted(working)}, then run this again");
+                throw new ConfigException($"{working} has {found.Rows} rows with fingerprint {found.Fingerprint} instead of {passed} with {values}: somebody has changed them. Say SET session_replication_role = replica; DELETE FROM {working.Sql}, then run this again");
             }
         }
     }

@@ -28,6 +28,9 @@ internal sealed class PastTables : IAsyncDisposable
 
     public Database Database => sql!.Database;
 
+    /// <inheritdoc cref="LocalSql.EnterAsync"/>
+    public Task EnterAsync(string? database, CancellationToken cancel) => sql!.EnterAsync(database, cancel);
+
     /// <param name="place">Where the directory is made: that for temporary files.</param>
     /// <param name="open">Makes the database in a directory that is not there yet.</param>
     public static async Task<PastTables> OpenAsync(IFileSystem disk, string place, Func<string, Task<Database>> open, CancellationToken cancel)

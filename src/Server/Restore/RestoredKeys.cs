@@ -17,7 +17,7 @@ internal sealed class RestoredKeys(IReadOnlyList<PastKey> keys, Dictionary<strin
         var byName = new Dictionary<string, TableWish>();
         foreach (TableWish wish in wishes)
         {
-            byName[(await past.ScalarAsync($"SELECT {Text(Quoted(wish.Name))}::regclass::text", cancel))!] = wish;
+            byName[(await past.ScalarAsync($"SELECT {Text(wish.From.Sql)}::regclass::text", cancel))!] = wish;
         }
 
         return new RestoredKeys(await PastKey.AllAsync(past, cancel), byName);
@@ -50,5 +50,5 @@ internal sealed class RestoredKeys(IReadOnlyList<PastKey> keys, Dictionary<strin
             .Select(key => $"foreign key {key.Name}, since {key.Parent} is not restored with it. To have it: {key.Add(NameOf(key.Table), key.Parent)}"),
     ];
 
-    private string NameOf(string former) => Quoted(wishes[former].As);
+    private string NameOf(string former) => wishes[former].To.Sql;
 }

@@ -4,10 +4,15 @@ using static Picodata.Server.CopiedTable;
 namespace Picodata.Server;
 
 /// <summary>A table to restore, and the name that it gets.</summary>
+/// <param name="Name">As the files call it; so is <paramref name="As"/>.</param>
 internal sealed record TableWish(string Name, string As)
 {
+    public TableName From { get; init; } = new(Name);
+
+    public TableName To { get; init; } = new(As);
+
     /// <summary>Its name while it is being loaded.</summary>
-    public string Working => HiddenTable.NameOf(As);
+    public TableName Working => HiddenTable.NameOf(To);
 }
 
 /// <summary>What came back.</summary>
@@ -25,8 +30,8 @@ internal sealed record LoadedTable(TableWish Wish, long Rows, string Fingerprint
 /// T3 While that goes on a table is called <c>restoring_...</c>, and its comment says why. What an interruption leaves of it is removed at once or, when the process was killed, by the next run;
 ///    an advisory lock tells it from one that is being loaded.
 /// </summary>
-/// <param name="past">Session where the tables are.</param>
-/// <param name="connect">Opens a session in the cluster.</param>
+/// <param name="past">Session in the database where the tables are.</param>
+/// <param name="connect">Opens a session in the cluster, in the database that they go to.</param>
 internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgClient>> connect, Action<string, long, long> progress)
 {
     private const string Mark = "unfinished: `picodata restore` is loading this table, or was killed; its next run removes it";
@@ -34,7 +39,7 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
     private static readonly TimeSpan CleaningLimit = TimeSpan.FromSeconds(20);
 
     /// <summary>Working names that this run has locked.</summary>
-    private readonly List<string> own = [];
+    private readonly List<TableName> own = [];
 
     /// <summary>Throws <see cref="ConfigException"/> when it cannot be done; then nothing is left but what the message names.</summary>
     public async Task<IReadOnlyList<LoadedTable>> RunAsync(IReadOnlyList<TableWish> wishes, CancellationToken cancel)
@@ -42,7 +47,7 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
         try
         {
             using PgClient cluster = await connect(cancel);
-            await cluster.QueryAsync("SET statement_timeout = 0", cancel);
+            await cluster.QueryAsync("SET statement_timeout = 0; SET search_path = public", cancel);
             await RemoveLeftoversAsync(cluster, cancel);
             string names = string.Join(", ", wishes.Select(wish => wish.As));
             await HiddenTable.LogAsync(cluster, $"restore of tables begins: {names}", cancel);
@@ -71,11 +76,11 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
 
     private static async Task RemoveLeftoversAsync(PgClient cluster, CancellationToken cancel)
     {
-        foreach (string working in await HiddenTable.FindAsync(cluster, Mark, cancel))
+        foreach (TableName working in await HiddenTable.FindAsync(cluster, Mark, cancel))
         {
             if (await HiddenTable.TryLockAsync(cluster, working, cancel))
             {
-                await cluster.QueryAsync($"DROP TABLE IF EXISTS {Quoted(working)}", cancel);
+                await cluster.QueryAsync($"DROP TABLE IF EXISTS {working.Sql}", cancel);
                 await cluster.QueryAsync(string.Create(CultureInfo.InvariantCulture, $"SELECT pg_advisory_unlock({HiddenTable.LockOf(working)})"), cancel);
             }
         }
@@ -85,7 +90,7 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
     private async Task<List<string>> MissingTypesAsync(PgClient cluster, TableWish wish, CancellationToken cancel)
     {
         var statements = new List<string>();
-        foreach (string?[] type in (await past.QueryAsync($"SELECT name, statement FROM pico_type_script({Text(Quoted(wish.Name))})", cancel))[0].Rows)
+        foreach (string?[] type in (await past.QueryAsync($"SELECT name, statement FROM pico_type_script({Text(wish.From.Sql)})", cancel))[0].Rows)
         {
             if (await cluster.ScalarAsync($"SELECT to_regtype({Text(type[0])})", cancel) is null)
             {
@@ -105,19 +110,24 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
         }
 
         own.Add(wish.Working);
-        if (await cluster.ScalarAsync($"SELECT to_regclass({Text(Quoted(wish.As))})", cancel) is not null)
+        if (await cluster.ScalarAsync($"SELECT to_regclass({Text(wish.To.Sql)})", cancel) is not null)
         {
             throw new ConfigException($"nothing was restored: {wish.As} exists, and nothing is ever overwritten. Give the old table another name with --as");
         }
 
-        IReadOnlyList<PgResult> script = await past.QueryAsync($"SELECT pico_table_script({Text(wish.Name)}, {Text(wish.As)})", cancel);
-        if (await past.ScalarAsync($"SELECT relpersistence FROM pg_class WHERE oid = {Text(Quoted(wish.Name))}::regclass", cancel) == "u")
+        IReadOnlyList<PgResult> script = await past.QueryAsync($"SELECT pico_table_script({Text(wish.Name)}, {Text(wish.To.Name)}, {Text(wish.To.Schema)})", cancel);
+        if (await past.ScalarAsync($"SELECT relpersistence FROM pg_class WHERE oid = {Text(wish.From.Sql)}::regclass", cancel) == "u")
         {
             throw new ConfigException($"nothing was restored: {wish.Name} is UNLOGGED, and backups do not hold rows of such tables");
         }
 
         HashSet<string> tiers = [.. (await cluster.QueryAsync("SELECT name FROM _pico_tier", cancel))[0].Rows.Select(row => row[0]!)];
-        string[] steps = [.. await MissingTypesAsync(cluster, wish, cancel), .. script[0].Rows.Select(row => InTier(row[0]!, tiers)), .. HiddenTable.Hide(wish.As, Mark)];
+        string[] steps = [.. await MissingTypesAsync(cluster, wish, cancel), .. script[0].Rows.Select(row => InTier(row[0]!, tiers)), .. HiddenTable.Hide(wish.To, Mark)];
+        if (await cluster.ScalarAsync($"SELECT to_regnamespace({Text(Quoted(wish.To.Schema))})", cancel) is null)
+        {
+            throw new ConfigException($"nothing was restored: there is no schema {wish.To.Schema} for {wish.As}. Say CREATE SCHEMA, or name another one with --as");
+        }
+
         await cluster.QueryAsync(string.Join(";\n", steps), cancel);
     }
 
@@ -131,8 +141,8 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
 
     private async Task<LoadedTable> FillAsync(PgClient cluster, TableWish wish, CancellationToken cancel)
     {
-        CopiedTable table = await CopiedTable.OfAsync(past, wish.Name, cancel);
-        (long Rows, string Fingerprint) wanted = await table.SumAsync(past, wish.Name, cancel);
+        CopiedTable table = await CopiedTable.OfAsync(past, wish.From, cancel);
+        (long Rows, string Fingerprint) wanted = await table.SumAsync(past, wish.From, cancel);
         long rows = 0;
         await table.CopyAsync(past, cluster, wish.Working, 0, more => progress($"loading {wish.As}", (rows += more) * 100 / Math.Max(1, wanted.Rows), 100), cancel);
         await CopySequencesAsync(cluster, wish, table.Columns, cancel);
@@ -149,10 +159,10 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
         foreach (string column in columns)
         {
             string plain = Text(column[1..^1].Replace("\"\"", "\"", StringComparison.Ordinal));
-            if (await past.ScalarAsync($"SELECT pg_get_serial_sequence({Text(Quoted(wish.Name))}, {plain})", cancel) is { } sequence)
+            if (await past.ScalarAsync($"SELECT pg_get_serial_sequence({Text(wish.From.Sql)}, {plain})", cancel) is { } sequence)
             {
                 string? next = await past.ScalarAsync($"SELECT nextval({Text(sequence)})", cancel);
-                await cluster.QueryAsync($"SELECT setval(pg_get_serial_sequence({Text(Quoted(wish.Working))}, {plain}), {next}, false)", cancel);
+                await cluster.QueryAsync($"SELECT setval(pg_get_serial_sequence({Text(wish.Working.Sql)}, {plain}), {next}, false)", cancel);
             }
         }
     }
@@ -163,7 +173,7 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
         var steps = new List<string>();
         foreach (TableWish wish in wishes)
         {
-            steps.AddRange(await HiddenTable.ShowAsync(past, wish.Name, wish.As, cancel));
+            steps.AddRange(await HiddenTable.ShowAsync(past, wish.From, wish.To, cancel));
             steps.AddRange(await RightsAsync(cluster, wish, cancel));
         }
 
@@ -185,7 +195,7 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
         {
             using PgClient next = await connect(cancel);
             await OutliveAsync(next, cancel);
-            if (await next.ScalarAsync($"SELECT to_regclass({Text(Quoted(wishes[0].Working))})", cancel) is not null)
+            if (await next.ScalarAsync($"SELECT to_regclass({Text(wishes[0].Working.Sql)})", cancel) is not null)
             {
                 throw;
             }
@@ -204,15 +214,15 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
             $"SELECT p.privilege, u.name FROM _pico_privilege AS p JOIN _pico_user AS u ON u.id = p.grantee_id WHERE p.object_type = 'table' AND p.object_id = (SELECT t.id {of})", cancel);
         return
         [
-            .. owner[0].Rows.Where(row => users.Contains(row[0]!)).Select(row => $"ALTER TABLE {Quoted(wish.As)} OWNER TO {Quoted(row[0]!)}"),
-            .. grants[0].Rows.Where(row => users.Contains(row[1]!)).Select(row => $"GRANT {row[0]} ON TABLE {Quoted(wish.As)} TO {Quoted(row[1]!)}"),
+            .. owner[0].Rows.Where(row => users.Contains(row[0]!)).Select(row => $"ALTER TABLE {wish.To.Sql} OWNER TO {Quoted(row[0]!)}"),
+            .. grants[0].Rows.Where(row => users.Contains(row[1]!)).Select(row => $"GRANT {row[0]} ON TABLE {wish.To.Sql} TO {Quoted(row[1]!)}"),
         ];
     }
 
     /// <summary>Waits until the session before this one is over: then nothing changes any more that it has begun.</summary>
     private async Task OutliveAsync(PgClient next, CancellationToken cancel)
     {
-        foreach (string working in own)
+        foreach (TableName working in own)
         {
             await next.QueryAsync(string.Create(CultureInfo.InvariantCulture, $"SELECT pg_advisory_lock({HiddenTable.LockOf(working)})"), cancel);
         }

@@ -79,7 +79,7 @@ internal sealed class CatalogLoader
         var catalog = new CatalogSnapshot(version, relations, ReadRoutines(), namespaces) { Types = Types };
         if (widened.Count > 0)
         {
-            catalog = new CatalogSnapshot(version, relations.ConvertAll(relation => relation is ViewDef view ? WidenedColumns.Follow(view, catalog) : relation), catalog.Routines, namespaces) { Types = Types };
+            catalog = new CatalogSnapshot(version, relations.ConvertAll(relation => relation is ViewDef view ? WidenedColumns.Follow(view, catalog) : relation), catalog.AllRoutines, namespaces) { Types = Types };
         }
 
         loaded.Value = catalog;
@@ -312,7 +312,7 @@ internal sealed class CatalogLoader
     {
         var routines = new List<RoutineDef>();
         ScanTable(PicoSystemTables.Routine, (ref MsgPackReader row) => routines.Add(RoutineRow.Read(ref row, TypesByName)));
-        return routines;
+        return routines.ConvertAll(routine => namespaces.Locate(routine.Oid, routine.Name) is var (place, name) ? routine with { Schema = place, Name = name } : routine);
     }
 
     // ---- scanning

@@ -13,7 +13,7 @@ public sealed partial class CatalogSnapshot
     private readonly Dictionary<uint, TableDef> bySpace = [];
     private readonly Dictionary<(uint Schema, string Name), (TableDef Table, TableIndex Index)> indexes = [];
     private readonly Dictionary<uint, (TableDef Table, TableIndex Index)> indexesByOid = [];
-    private readonly Dictionary<string, RoutineDef> routines;
+    private readonly Dictionary<(uint Schema, string Name), RoutineDef> routines;
 
     /// <param name="version">Grows with every change of anything in it.</param>
     /// <param name="relations">All tables, views, sequences and virtual relations.</param>
@@ -34,7 +34,7 @@ public sealed partial class CatalogSnapshot
             }
         }
 
-        this.routines = (routines ?? []).ToDictionary(routine => routine.Name, StringComparer.Ordinal);
+        this.routines = (routines ?? []).ToDictionary(routine => (routine.Schema.Oid, routine.Name));
     }
 
     public long Version { get; }
@@ -42,7 +42,10 @@ public sealed partial class CatalogSnapshot
     /// <summary>Those of all databases.</summary>
     public IReadOnlyCollection<Relation> AllRelations => byName.Values;
 
-    public IReadOnlyCollection<RoutineDef> Routines => routines.Values;
+    /// <summary>Those of all databases.</summary>
+    public IReadOnlyCollection<RoutineDef> AllRoutines => routines.Values;
+
+    public IEnumerable<RoutineDef> Routines => routines.Values.Where(routine => Holds(routine.Schema.Oid));
 
     private void AddTable(TableDef table)
     {
@@ -92,9 +95,9 @@ public sealed partial class CatalogSnapshot
     public (TableDef Table, TableIndex Index)? FindIndex(uint oid) =>
         indexesByOid.TryGetValue(oid, out var found) ? found : null;
 
-    public RoutineDef? FindRoutine(string name) => routines.GetValueOrDefault(name);
+    public RoutineDef? RoutineIn(uint schemaOid, string name) => routines.GetValueOrDefault((schemaOid, name));
 
-    public RoutineDef? FindRoutine(string? schema, string name) => schema is null or "public" or "pg_temp" ? FindRoutine(name) : null;
+    public RoutineDef? FindRoutine(string? schema, string name) => SchemasFor(schema).Select(one => RoutineIn(one.Oid, name)).FirstOrDefault(found => found is not null);
 
     /// <summary>True for the schemas that exist; objects of users are all in public.</summary>
     public static bool SchemaExists(string name) => CatalogOids.Namespace(name) != 0;

@@ -360,4 +360,8 @@ public sealed class VirtualTableDef : Relation
 /// <param name="Parameters">Types of $1..$n.</param>
 /// <param name="Body">One DML statement as SQL text.</param>
 /// <param name="Owner">Id of the owner in <c>_user</c>.</param>
-public sealed record RoutineDef(uint Oid, uint Id, string Name, IReadOnlyList<SqlType> Parameters, string Body, uint Owner);
+public sealed record RoutineDef(uint Oid, uint Id, string Name, IReadOnlyList<SqlType> Parameters, string Body, uint Owner)
+{
+    /// <summary>Kept as that of a relation is (<see cref="Namespaces"/>).</summary>
+    public SchemaDef Schema { get; init; } = SchemaDef.Public;
+}

@@ -141,9 +141,10 @@ internal sealed partial class DdlContext
     private SchemaDef SchemaOf(uint relation) => Catalog.FindRelation(relation) is { } known ? Catalog.SchemaOf(known) : Schema;
 
     /// <summary>Keeps the name of a relation that is being written; gives the one that it has in the files.</summary>
-    public string PutName(uint relation, string name)
+    /// <param name="schema">Null for that of the relation; a procedure says its own.</param>
+    public string PutName(uint relation, string name, SchemaDef? schema = null)
     {
-        SchemaDef schema = SchemaOf(relation);
+        schema ??= SchemaOf(relation);
         string stored = Catalog.Namespaces.StoredName(schema, name);
         if (schema.Oid != CatalogOids.Public || stored != name)
         {

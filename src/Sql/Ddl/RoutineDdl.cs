@@ -9,10 +9,10 @@ internal static class RoutineDdl
     public static void Create(DdlContext context, CreateProcedureStatement statement)
     {
         string name = DdlContext.NewName(statement.Name);
-        context.Gate.RequireCreate(AccessClass.Routine, name);
+        SchemaDef schema = context.SchemaForNew(statement.Name, AccessClass.Routine);
         context.LockCatalog();
         SqlType[] types = [.. statement.Parameters.Select(parameter => Sql.TypeNames.ResolveWide(parameter.Type))];
-        RoutineDef? existing = context.Catalog.FindRoutine(name);
+        RoutineDef? existing = context.Catalog.RoutineIn(schema.Oid, name);
         if (existing is not null && !statement.OrReplace)
         {
             bool isSame = existing.Body == statement.BodyText && existing.Parameters.SequenceEqual(types);
@@ -36,8 +36,8 @@ internal static class RoutineDdl
         }
 
         new Binder(context.Catalog, Functions.FunctionTable.BuiltIn, context.Evaluation, types).Bind(statement.Body);
-        uint id = existing?.Id ?? context.Catalog.Routines.Select(routine => routine.Id).DefaultIfEmpty(0u).Max() + 1;
-        Put(context, new RoutineDef(CatalogOids.Routine(id), id, name, types, statement.BodyText, existing?.Owner ?? context.User.Id));
+        uint id = existing?.Id ?? context.Catalog.AllRoutines.Select(routine => routine.Id).DefaultIfEmpty(0u).Max() + 1;
+        Put(context, new RoutineDef(CatalogOids.Routine(id), id, name, types, statement.BodyText, existing?.Owner ?? context.User.Id) { Schema = schema });
         context.Audit("create_procedure", "created", name);
     }
 
@@ -46,7 +46,7 @@ internal static class RoutineDdl
         context.LockCatalog();
         RoutineDef routine = Get(context, statement.Name, statement.ArgumentTypes);
         context.Gate.Require(AccessCommand.Rename, AccessObject.Of(routine));
-        if (context.Catalog.FindRoutine(statement.NewName) is not null)
+        if (context.Catalog.RoutineIn(routine.Schema.Oid, statement.NewName) is not null)
         {
             throw new DbException(SqlStates.DuplicateFunction, $"procedure {statement.NewName} already exists");
         }
@@ -65,7 +65,14 @@ internal static class RoutineDdl
 
         RoutineDef routine = Get(context, name, types);
         context.Gate.Require(AccessCommand.Drop, AccessObject.Of(routine));
+        Delete(context, routine);
+    }
+
+    /// <summary>The caller has asked for the right.</summary>
+    public static void Delete(DdlContext context, RoutineDef routine)
+    {
         context.Writer.Delete(context.State.SystemSpace(PicoSystemTables.Routine), RowBuilder.Key(routine.Id));
+        context.DeleteName(routine.Oid);
         context.DeletePrivileges("routine", routine.Id);
         context.Audit("drop_procedure", "dropped", routine.Name);
     }
@@ -80,6 +87,6 @@ internal static class RoutineDdl
         context.Catalog.FindRoutine(name.Schema, name.Name) is { } routine
         && (types is null || types.Select(type => Sql.TypeNames.Resolve(type).Type.Kind).SequenceEqual(routine.Parameters.Select(type => type.Kind))) ? routine : null;
 
-    private static void Put(DdlContext context, RoutineDef routine) =>
-        context.Writer.Put(context.State.SystemSpace(PicoSystemTables.Routine), RowBuilder.Key(routine.Id), RoutineRow.Write(routine));
+    public static void Put(DdlContext context, RoutineDef routine) =>
+        context.Writer.Put(context.State.SystemSpace(PicoSystemTables.Routine), RowBuilder.Key(routine.Id), RoutineRow.Write(routine with { Name = context.PutName(routine.Oid, routine.Name, routine.Schema) }));
 }

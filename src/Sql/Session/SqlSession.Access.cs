@@ -31,6 +31,8 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
 
     CatalogSnapshot ISystemAccess.Catalog => Catalog.Catalog;
 
+    UserCatalog ISystemAccess.Users => transaction.Users;
+
     Transaction? ISystemAccess.Transaction => transaction.Storage;
 
     long ISystemAccess.EstimateRows(TableDef table) =>
@@ -50,6 +52,7 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
             return [.. users.Users.Select(entry => new RoleEntry(
                 entry.Id, entry.Name, !entry.IsRole, entry.Id == UserCatalog.Admin, users.Holds(entry.Id, "create", "user", UserCatalog.AllObjects), [.. users.RolesOf(entry.Id)])
             {
+                CanCreateDatabase = users.Holds(entry.Id, "create", "universe", 0),
                 CanCreateTable = users.Holds(entry.Id, "create", "table", UserCatalog.AllObjects),
                 Verifier = identity.ActorId == UserCatalog.Admin && Passwords.MethodOf(entry.Secret) is not null ? entry.Secret : null,
                 BypassesPolicies = entry.Attributes.BypassesPolicies,
@@ -108,6 +111,11 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
     string? ISystemAccess.Comment(uint classOid, uint objectOid, int column)
     {
         const uint relations = 1259;
+        if (classOid is NamespaceRows.SchemaCatalog or NamespaceRows.DatabaseCatalog)
+        {
+            return NamespaceRows.Comment(Catalog.Catalog, classOid, objectOid);
+        }
+
         Relation? relation = classOid == relations ? Catalog.Catalog.FindRelation(objectOid) : null;
         if (relation is null && UserTypeRows.Comment(Catalog.Catalog, classOid, objectOid, column) is { } ofType)
         {
@@ -196,13 +204,7 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
 
     string? IObjectNames.RelationName(uint oid) => new CatalogNames(Catalog.Catalog).RelationName(oid);
 
-    uint? IObjectNames.FindNamespace(string name) => CatalogOids.Namespace(name.Trim('"')) is > 0 and var oid ? oid : null;
+    uint? IObjectNames.FindNamespace(string name) => new CatalogNames(Catalog.Catalog).FindNamespace(name);
 
-    string? IObjectNames.NamespaceName(uint oid) => oid switch
-    {
-        CatalogOids.PgCatalog => "pg_catalog",
-        CatalogOids.Public => "public",
-        CatalogOids.InformationSchema => "information_schema",
-        _ => null,
-    };
+    string? IObjectNames.NamespaceName(uint oid) => new CatalogNames(Catalog.Catalog).NamespaceName(oid);
 }

@@ -238,7 +238,7 @@ public sealed partial class SqlSession
     }
 
     private static List<AccessObject> AllObjects(CatalogSnapshot catalog, ObjectKind kind, uint schema) =>
-        kind is ObjectKind.Procedure or ObjectKind.Function ? [.. catalog.Routines.Where(_ => schema == CatalogOids.Public).Select(AccessObject.Of)]
+        kind is ObjectKind.Procedure or ObjectKind.Function ? [.. catalog.Routines.Where(routine => routine.Schema.Oid == schema).Select(AccessObject.Of)]
         : [.. catalog.Relations.Where(relation => relation.SchemaOid == schema).Where(relation => kind == ObjectKind.Sequence ? relation is SequenceDef : relation is ViewDef or TableDef { IsSystem: false }).Select(AccessObject.Of)];
 
     private static List<string> OwnedObjects(DdlContext context, uint id)
@@ -248,7 +248,7 @@ public sealed partial class SqlSession
         Add("sequences", context.Catalog.AllRelations.OfType<SequenceDef>().Where(sequence => sequence.Owner == id && sequence.OwnerTableOid == 0).Select(sequence => sequence.StoredName));
         Add("types", context.Catalog.Types.All.Where(type => type.Row.Owner == id).Select(type => type.DisplayName));
         Add("policies", context.Catalog.AllRelations.OfType<TableDef>().SelectMany(table => table.RowSecurity.Policies.Where(policy => policy.Roles.Contains(id)).Select(policy => $"{policy.Name} on {table.StoredName}")));
-        Add("procedures", context.Catalog.Routines.Where(routine => routine.Owner == id).Select(routine => routine.Name));
+        Add("procedures", context.Catalog.AllRoutines.Where(routine => routine.Owner == id).Select(routine => routine.Name));
         Add("schemas", context.Catalog.Namespaces.Schemas.Where(schema => schema.Owner == id).Select(schema => schema.Name));
         Add("databases", context.Catalog.Namespaces.Databases.Where(database => database.Owner == id).Select(database => database.Name));
         Add("users", context.State.Users.Users.Where(other => other.Owner == id && !other.IsRole && other.Id != id).Select(other => other.Name));

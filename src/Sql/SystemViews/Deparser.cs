@@ -49,7 +49,7 @@ internal static class Deparser
 
     /// <summary>CREATE PROCEDURE.</summary>
     public static string Routine(RoutineDef routine) =>
-        $"CREATE OR REPLACE PROCEDURE public.{Identifier(routine.Name)}({Arguments(routine)})\n LANGUAGE sql\nAS $procedure${routine.Body}$procedure$\n";
+        $"CREATE OR REPLACE PROCEDURE {Qualified(routine.Schema.Name, routine.Name)}({Arguments(routine)})\n LANGUAGE sql\nAS $procedure${routine.Body}$procedure$\n";
 
     /// <summary>Types of a procedure's parameters.</summary>
     public static string Arguments(RoutineDef routine) => string.Join(", ", routine.Parameters.Select(type => type.DisplayName));

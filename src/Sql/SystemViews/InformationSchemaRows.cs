@@ -205,10 +205,10 @@ internal static class InformationSchemaRows
         {
             yield return scan.Row()
                 .Set("specific_catalog", scan.Database)
-                .Set("specific_schema", "public")
+                .Set("specific_schema", routine.Schema.Name)
                 .Set("specific_name", $"{routine.Name}_{routine.Oid}")
                 .Set("routine_catalog", scan.Database)
-                .Set("routine_schema", "public")
+                .Set("routine_schema", routine.Schema.Name)
                 .Set("routine_name", routine.Name)
                 .Set("routine_type", "PROCEDURE")
                 .Set("routine_body", "SQL")

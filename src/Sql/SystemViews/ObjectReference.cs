@@ -123,7 +123,7 @@ internal static partial class ObjectReference
         }
 
         IEnumerable<Signature> procedures = (CatalogOf(names)?.Routines ?? []).Where(routine => isMeant(routine.Oid, routine.Name))
-            .Select(routine => new Signature(routine.Oid, routine.Name, [.. routine.Parameters.Select(parameter => parameter.Oid)], "public"));
+            .Select(routine => new Signature(routine.Oid, routine.Name, [.. routine.Parameters.Select(parameter => parameter.Oid)], routine.Schema.Name));
         return FunctionTable.BuiltIn.All.Where(function => isMeant(function.Oid, function.Name)).Select(SignatureOf).Concat(procedures);
     }
 

@@ -9,18 +9,21 @@ namespace Picodata.Sql.SystemViews;
 /// <c>pico_table_script('accounts', 'accounts_before')</c>: the statements that make a table of the same shape under another name, one a row: columns, keys, checks, indexes, distribution,
 /// comments, sequences that columns own. What has the old name at its beginning has the new one there. Indexes of Tarantool's other kinds are left out,
 /// and so are checks that are NOT VALID, which the table's own rows may break, and foreign keys, which can be made only when all rows are there.
+/// The first name is that of <c>_pico_table</c>; a third argument names another schema than the table's.
 /// </summary>
 internal sealed class TableScript
 {
     private readonly TableDef table;
     private readonly string name;
+    private readonly string schema;
     private readonly ISystemAccess session;
     private readonly Dictionary<ColumnDef, SequenceDef> sequences = [];
 
-    private TableScript(TableDef table, string name, ISystemAccess session)
+    private TableScript(TableDef table, string name, string schema, ISystemAccess session)
     {
         this.table = table;
         this.name = name;
+        this.schema = schema;
         this.session = session;
         foreach (SequenceDef sequence in session.Catalog.Relations.OfType<SequenceDef>().Where(sequence => sequence.OwnerTableOid == table.Oid))
         {
@@ -31,31 +34,39 @@ internal sealed class TableScript
         }
     }
 
-    public static void Register() => AddSet("pico_table_script", [SqlType.Text, SqlType.Text], [("pico_table_script", SqlType.Text)], static (arguments, context) =>
+    public static void Register()
     {
-        CatalogSnapshot catalog = context.System().Catalog;
-        string name = arguments[0].AsText;
-        return catalog.FindRelation("public", name) is TableDef { IsSystem: false } table
-            ? new TableScript(table, arguments[1].AsText, context.System()).Statements().Select(statement => new[] { Datum.Text(statement) })
-            : throw new DbException(SqlStates.UndefinedTable, $"there is no table \"{name}\"");
-    });
+        foreach (SqlType[] parameters in (SqlType[][])[[SqlType.Text, SqlType.Text], [SqlType.Text, SqlType.Text, SqlType.Text]])
+        {
+            AddSet("pico_table_script", parameters, [("pico_table_script", SqlType.Text)], static (arguments, context) =>
+            {
+                string name = arguments[0].AsText;
+                TableDef table = context.System().Catalog.Relations.OfType<TableDef>().FirstOrDefault(one => !one.IsSystem && one.StoredName == name)
+                    ?? throw new DbException(SqlStates.UndefinedTable, $"there is no table \"{name}\"");
+                var script = new TableScript(table, arguments[1].AsText, arguments.Length > 2 ? arguments[2].AsText : table.Schema, context.System());
+                return script.Statements().Select(statement => new[] { Datum.Text(statement) });
+            });
+        }
+    }
+
+    private string InSchema(string relation) => schema == "public" ? Deparser.Identifier(relation) : Deparser.Qualified(schema, relation);
 
     private IEnumerable<string> Statements()
     {
         foreach ((ColumnDef column, SequenceDef sequence) in Serials())
         {
-            yield return $"CREATE SEQUENCE {Deparser.Identifier(SequenceOf(column))}{Options(sequence)}";
+            yield return $"CREATE SEQUENCE {InSchema(SequenceOf(column))}{Options(sequence)}";
         }
 
         yield return Create();
         foreach ((ColumnDef column, _) in Serials())
         {
-            yield return $"ALTER SEQUENCE {Deparser.Identifier(SequenceOf(column))} OWNED BY {Deparser.Identifier(name)}.{Deparser.Identifier(column.Name)}";
+            yield return $"ALTER SEQUENCE {InSchema(SequenceOf(column))} OWNED BY {InSchema(name)}.{Deparser.Identifier(column.Name)}";
         }
 
         foreach (TableIndex index in SystemScan.IndexesOf(table).Where(index => index is { IsPrimary: false, IsConstraint: false, IsUsable: true }))
         {
-            yield return $"CREATE {(index.IsUnique ? "UNIQUE " : "")}INDEX {Deparser.Identifier(Renamed(index.Name))} ON {Deparser.Identifier(name)} {Deparser.IndexTail(table, index)}";
+            yield return $"CREATE {(index.IsUnique ? "UNIQUE " : "")}INDEX {Deparser.Identifier(Renamed(index.Name))} ON {InSchema(name)} {Deparser.IndexTail(table, index)}";
         }
 
         foreach (string comment in Comments())
@@ -66,13 +77,13 @@ internal sealed class TableScript
         if (table.RowSecurity.IsEnabled)
         {
             // policies name roles, and other tables: without them nobody sees more than was meant
-            yield return $"ALTER TABLE {Deparser.Identifier(name)} ENABLE ROW LEVEL SECURITY";
+            yield return $"ALTER TABLE {InSchema(name)} ENABLE ROW LEVEL SECURITY";
         }
     }
 
     /// <summary>Columns that a sequence of their own fills by default; those of identity columns are made with them.</summary>
     private IEnumerable<KeyValuePair<ColumnDef, SequenceDef>> Serials() =>
-        sequences.Where(pair => pair.Key.Identity == IdentityKind.None && pair.Key.DefaultText == SequenceDdl.NextValueText(pair.Value.Name));
+        sequences.Where(pair => pair.Key.Identity == IdentityKind.None && SequenceDdl.Fills(pair.Value, pair.Key));
 
     private string SequenceOf(ColumnDef column) => $"{name}_{column.Name}_seq";
 
@@ -85,7 +96,7 @@ internal sealed class TableScript
                 .Select(index => $"CONSTRAINT {Deparser.Identifier(Renamed(index.Name))} {Deparser.Constraint(table, index, Parts(index))}"),
             .. table.Checks.Where(check => !check.IsNotValid).Select(check => $"CONSTRAINT {Deparser.Identifier(check.Name)} CHECK ({check.Text})"),
         ];
-        return $"CREATE {(table.IsUnlogged ? "UNLOGGED " : "")}TABLE {Deparser.Identifier(name)} ({string.Join(", ", parts)}){Distribution()}";
+        return $"CREATE {(table.IsUnlogged ? "UNLOGGED " : "")}TABLE {InSchema(name)} ({string.Join(", ", parts)}){Distribution()}";
     }
 
     private string Column(ColumnDef column)
@@ -93,7 +104,7 @@ internal sealed class TableScript
         string type = column.FieldType == Storage.FieldType.Unsigned ? "unsigned" : TypeModifier.Format(session.Catalog.OfTexts, column.DeclaredType.Oid, column.TypeModifier);
         string value = column.Identity != IdentityKind.None
             ? $" GENERATED {(column.Identity == IdentityKind.Always ? "ALWAYS" : "BY DEFAULT")} AS IDENTITY{(sequences.TryGetValue(column, out SequenceDef? identity) ? $" ({Options(identity).TrimStart()})" : "")}"
-            : sequences.TryGetValue(column, out SequenceDef? serial) && column.DefaultText == SequenceDdl.NextValueText(serial.Name) ? $" DEFAULT {SequenceDdl.NextValueText(SequenceOf(column))}"
+            : sequences.TryGetValue(column, out SequenceDef? serial) && SequenceDdl.Fills(serial, column) ? $" DEFAULT {SequenceDdl.NextValueText(SequenceOf(column), schema)}"
             : column.GeneratedText is { } generated ? $" GENERATED ALWAYS AS ({generated}) STORED"
             : column.DefaultText is { } text ? $" DEFAULT {text}"
             : "";
@@ -124,14 +135,14 @@ internal sealed class TableScript
     {
         if (session.Comment(1259, table.Oid, 0) is { } about)
         {
-            yield return $"COMMENT ON TABLE {Deparser.Identifier(name)} IS {QuotingFunctions.Literal(about)}";
+            yield return $"COMMENT ON TABLE {InSchema(name)} IS {QuotingFunctions.Literal(about)}";
         }
 
         foreach (ColumnDef column in SystemScan.ColumnsOf(table))
         {
             if (session.Comment(1259, table.Oid, SystemScan.NumberOf(table, column)) is { } text)
             {
-                yield return $"COMMENT ON COLUMN {Deparser.Identifier(name)}.{Deparser.Identifier(column.Name)} IS {QuotingFunctions.Literal(text)}";
+                yield return $"COMMENT ON COLUMN {InSchema(name)}.{Deparser.Identifier(column.Name)} IS {QuotingFunctions.Literal(text)}";
             }
         }
     }

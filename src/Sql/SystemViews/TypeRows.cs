@@ -146,7 +146,7 @@ internal static class TypeRows
     private static Datum[] Routine(SystemScan scan, RoutineDef routine) => scan.Row()
         .Set("oid", routine.Oid)
         .Set("proname", routine.Name)
-        .Set("pronamespace", CatalogOids.Public)
+        .Set("pronamespace", routine.Schema.Oid)
         .Set("proowner", CatalogOids.Role(routine.Owner))
         .Set("prolang", 14)
         .Set("procost", 100.0)

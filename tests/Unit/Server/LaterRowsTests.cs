@@ -108,7 +108,7 @@ public sealed class LaterRowsTests : IAsyncLifetime
         Assert.DoesNotContain("second", await TablesAsync());
         await cluster.Session.QueryAsync("DELETE FROM restoring_second; INSERT INTO restoring_second SELECT -i FROM generate_series(1, 100) AS g(i)", default);
         ConfigException changed = await Assert.ThrowsAsync<ConfigException>(() => LoadAsync());
-        Assert.Contains("Say SET session_replication_role = replica; DELETE FROM \"restoring_second\"", changed.Message, StringComparison.Ordinal);
+        Assert.Contains("Say SET session_replication_role = replica; DELETE FROM \"public\".\"restoring_second\"", changed.Message, StringComparison.Ordinal);
         await cluster.Session.QueryAsync("SET session_replication_role = replica; DELETE FROM \"restoring_second\"", default);
         await LoadAsync();
         Assert.Equal("100", await cluster.Session.ScalarAsync("SELECT count(*) FROM second WHERE id BETWEEN 1 AND 100", default));

@@ -83,10 +83,14 @@ public sealed class RestoreRoleTests
     [InlineData("Test", "Test")]
     [InlineData("public.odd", "public.odd")]
     [InlineData("\"say \"\"hi\"\"\"", "say \"hi\"")]
+    [InlineData("App.Test", "app.test")]
+    [InlineData("picodata.app.\"test\"", "app.test")]
+    [InlineData("shop.public.\"User Order\"", "shop.public.\"User Order\"")]
+    [InlineData("other.test", null)]
     [InlineData("missing", null)]
     public void A_table_is_found_as_people_type_it(string typed, string? table)
     {
-        string[] tables = ["User Order", "test", "Test", "odd", "public.odd", "say \"hi\""];
+        string[] tables = ["User Order", "test", "Test", "odd", "public.odd", "app.test", "shop.public.\"User Order\"", "say \"hi\""];
         Assert.Equal(table, new TypedTable(typed, null).Find(tables)?.Name);
         Assert.Equal("as it was", new TypedTable("test", "\"as it was\"").Find(tables)!.As);
     }

@@ -72,6 +72,21 @@ public sealed class TableLoadTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_table_of_a_schema_is_not_taken_for_another_of_its_name()
+    {
+        using PgClient source = await past.ConnectAsync(), cluster = await present.ConnectAsync();
+        await source.QueryAsync("CREATE SCHEMA app; CREATE TABLE app.t (id SERIAL PRIMARY KEY, up INT REFERENCES app.t); INSERT INTO app.t (up) VALUES (1); CREATE TABLE t (a INT)", default);
+        await cluster.QueryAsync("CREATE TABLE t (a INT)", default);
+        TableWish[] wishes = [.. await TypedTable.FindAsync(source, [new TypedTable("app.t", null)], "then", default)];
+        Assert.Contains("no schema app", (await Assert.ThrowsAsync<ConfigException>(() => LoadAsync(wishes))).Message, StringComparison.Ordinal);
+        await cluster.QueryAsync("CREATE SCHEMA app", default);
+        await LoadAsync(wishes);
+        Assert.Equal("2", await cluster.ScalarAsync("INSERT INTO app.t (up) VALUES (1) RETURNING id", default));
+        await LoadAsync([.. await TypedTable.FindAsync(source, [new TypedTable("app.t", "public.u")], "then", default)]);
+        Assert.Equal("1", await cluster.ScalarAsync("SELECT up FROM u", default));
+    }
+
+    [Fact]
     public async Task What_is_there_is_not_touched()
     {
         using PgClient cluster = await present.ConnectAsync();

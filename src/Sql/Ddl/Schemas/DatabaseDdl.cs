@@ -86,6 +86,7 @@ internal static class DatabaseDdl
                 context.PutDatabase(database with { Name = rename.NewName });
                 context.Visit(database.Oid);
                 RelationMembers.WriteNames(context, context.Catalog.Relations.Where(relation => !context.Catalog.SchemaOf(relation).IsSystem));
+                ProcedureMembers.WriteNames(context);
                 context.AuditRename("database", database.Name, rename.NewName);
                 break;
             case OwnerAction owner:

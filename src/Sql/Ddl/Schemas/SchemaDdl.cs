@@ -70,6 +70,7 @@ internal static class SchemaDdl
         context.Reword(schema.Name == "public" ? "" : schema.Name, found => (found.Schema ?? TextNames.Resolve(before, found)?.Name) == schema.Name ? found with { Schema = name } : found);
         context.PutSchema(schema with { Name = name });
         RelationMembers.WriteNames(context, context.Catalog.Relations.Where(relation => relation.SchemaOid == schema.Oid));
+        ProcedureMembers.WriteNames(context);
         context.AuditRename("schema", schema.Name, name);
     }
 

@@ -3,6 +3,7 @@ using Picodata.Harness.Disk;
 using Picodata.Sql;
 using Picodata.Unit.Golden;
 using Picodata.Unit.Sql.Execution;
+using Picodata.Unit.Sql.Spread;
 using Xunit;
 
 namespace Picodata.Unit.Sql.Session;
@@ -22,11 +23,14 @@ public sealed class NamespaceTests
             await RunAsync(bench, "any name", "create table t (a text primary key); insert into t values ('first'); create view v as select * from t");
             await RunAsync(bench, "any name", "create database shop");
             await RunAsync(bench, "shop", "create schema app; create table app.t (id serial primary key, a text); insert into app.t (a) values ('shop'); create view v as select a from app.t");
+            await RunAsync(bench, "shop", "create procedure p(text) language sql as $$ delete from app.t where a = $1 $$");
             await RunAsync(bench, "picodata", "alter database shop set search_path = app, public; alter database shop rename to store");
         }
 
         await using SqlBench again = await SqlBench.OpenAsync(disk);
         Assert.Equal("(store,shop,shop)", await RunAsync(again, "store", "select current_database(), t.a, v.a from t, v"));
+        await RunAsync(again, "store", "call p('none')");
+        Assert.Equal("(0)", await RunAsync(again, "postgres", "select count(*) from pg_proc where proname = 'p'"));
         Assert.Equal("(first)", await RunAsync(again, "admin", "select * from v"));
         Assert.Equal("(0)", await RunAsync(again, "postgres", "select count(*) from pg_namespace where nspname = 'app'"));
         Assert.Equal("(store.app.t) (t)", await RunAsync(again, "store", Spaces));
@@ -34,6 +38,27 @@ public sealed class NamespaceTests
         await RunAsync(again, "postgres", "drop database store");
         Assert.Equal("(t)", await RunAsync(again, "postgres", Spaces));
         Assert.Equal(SqlStates.InvalidCatalogName, Assert.Throws<DbException>(() => Connect(again, "store")).SqlState);
+    }
+
+    [Fact]
+    public async Task Other_replicasets_read_the_table_of_the_right_database()
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
+        await RunAsync(places.Bench, "postgres", "create database shop");
+        foreach (string database in (string[])["postgres", "shop"])
+        {
+            await RunAsync(places.Bench, database, $"create table t (id int primary key, v text); insert into t select i, '{database}' from generate_series(1, 50) i");
+        }
+
+        await places.SpreadAsync();
+        Assert.True(places.RowsElsewhere > 0);
+        const string count = "select v, count(*) from t where lower(v) = v group by v";
+        Assert.Equal("(postgres,50)", await RunAsync(places.Bench, "postgres", count));
+        Assert.Equal("(shop,50)", await RunAsync(places.Bench, "shop", count));
+        await RunAsync(places.Bench, "postgres", "alter database shop rename to store");
+        Assert.Equal("(shop,50)", await RunAsync(places.Bench, "store", count));
+        await RunAsync(places.Bench, "postgres", "drop database store");
+        Assert.Equal("(postgres,50)", await RunAsync(places.Bench, "postgres", count));
     }
 
     [Fact]
