@@ -46,7 +46,8 @@ internal static class SpaceRows
         row.Array(parts.Count);
         foreach (IndexPart part in parts)
         {
-            Part(row, part, columns[part.Ordinal], excludesNull: isPartial && part == parts[0]);
+            // Tarantool 2.6 refuses the option, and only with nulls_equal does it change anything
+            Part(row, part, columns[part.Ordinal], excludesNull: isPartial && nullsAreEqual && part == parts[0]);
         }
 
         return row.Row();
