@@ -112,6 +112,8 @@ public sealed partial class SqlType
     public static readonly SqlType RegNamespace = new(4089, "regnamespace", 4, DatumKind.Int, 'N', 4090);
     public static readonly SqlType Record = new(2249, "record", -1, DatumKind.Record, 'P', 2287);
     public static readonly SqlType Void = new(2278, "void", 4, DatumKind.Null, 'P', 0);
+    public static readonly SqlType Trigger = new(2279, "trigger", 4, DatumKind.Null, 'P', 0);
+    public static readonly SqlType RefCursor = new(1790, "refcursor", -1, DatumKind.Text, 'U', 2201);
     public static readonly SqlType Uuid = new(2950, "uuid", 16, DatumKind.Uuid, 'U', 2951);
     public static readonly SqlType Jsonb = new(3802, "jsonb", -1, DatumKind.Custom, 'U', 3807);
     public static readonly SqlType JsonPath = new(4072, "jsonpath", -1, DatumKind.Custom, 'U', 4073);
@@ -152,7 +154,7 @@ public sealed partial class SqlType
         Void, Uuid, Jsonb, Int2Vector, OidVector, AclItem, PgNodeTree, AnyArray,
         JsonPath, Int4Range, Int8Range, NumRange, DateRange, TsRange, TsTzRange,
         Int4Multirange, Int8Multirange, NumMultirange, DateMultirange, TsMultirange, TsTzMultirange,
-        AnyElement, Any, AnyNonArray, AnyCompatible, AnyCompatibleArray,
+        AnyElement, Any, AnyNonArray, AnyCompatible, AnyCompatibleArray, Trigger, RefCursor,
     ];
 
     private static readonly Dictionary<uint, SqlType> ByOidTable = BuildTable();

@@ -15,22 +15,24 @@ public sealed partial class Binder
             throw Error(SqlStates.InvalidSchemaName, $"schema \"{schema}\" does not exist", x.Position);
         }
 
+        if (catalog.StoredRoutines.Has(name) && BindStoredCall(x, frame) is { } stored)
+        {
+            return stored;
+        }
+
         x = NamedParameters.Arrange(x);
         if ((x is { Name.Schema: null, Over: null, IsVariadic: false } || MakesRowsOfJson(x)) && BindForm(x, name, frame) is { } form)
         {
             return form;
         }
 
-        if (x.IsVariadic)
-        {
-            return BindVariadic(x, frame);
-        }
+        return x.IsVariadic ? BindVariadic(x, frame)
+            : x.IsWithinGroup && HypotheticalRanks.Has(name) ? BindHypothetical(x, frame)
+            : BindBuiltInCall(x, name, frame);
+    }
 
-        if (x.IsWithinGroup && HypotheticalRanks.Has(name))
-        {
-            return BindHypothetical(x, frame);
-        }
-
+    private BoundExpression BindBuiltInCall(FunctionCallExpr x, string name, ExpressionFrame frame)
+    {
         bool hadAggregates = frame.HasAggregates, hadWindows = frame.HasWindows;
         frame.HasAggregates = frame.HasWindows = false;
         BoundExpression[] arguments = BindArguments(x, frame);

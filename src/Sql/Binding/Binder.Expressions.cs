@@ -18,6 +18,7 @@ public sealed partial class Binder
     private BoundExpression BindNode(Expr e, ExpressionFrame frame) => e switch
     {
         LiteralExpr x => BindNotedLiteral(x),
+        _ when IsRoutineNode(e, frame) => BindRoutineNode(e, frame),
         ColumnExpr { Variable: > 0 } x => BindVariable(x, frame),
         SubscriptExpr x when IsOfJsonColumn(x, frame) => BindMember(x, "->", frame),
         CastExpr { Operand: SubscriptExpr member } x when IsOfJsonColumn(member, frame) => BindMemberCast(x, member, frame),

@@ -47,7 +47,7 @@ public sealed partial class Binder
             return new BoundCteSource(cteRange, cte);
         }
 
-        Relation relation = Brought.FirstOrDefault(rows => rows.Schema == source.Name.Schema && rows.Name == name) ?? RelationNamed(source.Name, source.Position);
+        Relation relation = Brought.FirstOrDefault(rows => rows.Schema == source.Name.Schema && rows.Name == name) ?? TransitionTable(source.Name) ?? RelationNamed(source.Name, source.Position);
         Touch(relation, true, false);
         if (openViews.Count == 0)
         {

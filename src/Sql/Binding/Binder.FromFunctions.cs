@@ -69,7 +69,7 @@ public sealed partial class Binder
         // a single column takes the alias of the table
         return (defined ?? ColumnsOf(call)) is { } fields
             ? (SpreadRecords(NameOf(source.Call), call, fields), fields)
-            : (call, [new RangeColumn(source.Alias ?? NameOf(source.Call), call.Type)]);
+            : (call, [new RangeColumn(OutputName(call) ?? source.Alias ?? NameOf(source.Call), call.Type)]);
     }
 
     private RangeColumn[]? DefinedColumns(FunctionSource source)

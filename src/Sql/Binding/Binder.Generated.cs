@@ -32,7 +32,7 @@ public sealed partial class Binder
             BoundSubquery => throw Error(SqlStates.FeatureNotSupported, "cannot use subquery in column generation expression", 0),
             BoundColumn used when table.Columns[used.Column].GeneratedText is not null =>
                 throw Error(SqlStates.InvalidObjectDefinition, $"cannot use generated column \"{used.Name}\" in column generation expression", 0),
-            BoundCall { Function.Volatility: not Volatility.Immutable } or BoundCast { Cast.Volatility: not Volatility.Immutable } =>
+            BoundCall { Function.IsImmutable: false } or BoundCast { Cast.Volatility: not Volatility.Immutable } =>
                 throw Error(SqlStates.InvalidObjectDefinition, $"generation expression of column \"{column.Name}\" is not immutable", 0),
             _ => true,
         });

@@ -105,7 +105,7 @@ public sealed partial class Binder
 
     private BoundBody BindBody(QueryBody body, Scope scope, bool resolveUnknown) => body switch
     {
-        ValuesBody values => BindValues(values, scope, resolveUnknown),
+        ValuesBody values => BindValues(WithVariablesSpread(values, scope), scope, resolveUnknown),
         Parsing.SetBody set => BindSetOperation(set, scope),
         _ => throw Error(SqlStates.SyntaxError, "unexpected query", body.Position),
     };

@@ -124,6 +124,9 @@ public sealed partial class Binder
         {
             switch (item.Expr)
             {
+                case StarExpr variable when IsOfVariable(variable, frame.Scope):
+                    targets.AddRange(FieldsOfVariable(variable).Select(field => MakeTarget(BindExpression(field, frame), NameOf(field))));
+                    break;
                 case StarExpr star:
                     int first = targets.Count;
                     ExpandStar(star, frame.Scope, targets);

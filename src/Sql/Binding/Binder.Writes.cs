@@ -97,7 +97,7 @@ public sealed partial class Binder
             return [Defaults(table)];
         }
 
-        var values = (ValuesBody)statement.Source.Body;
+        ValuesBody values = WithVariablesSpread((ValuesBody)statement.Source.Body, scope);
         var frame = new ExpressionFrame(scope, "VALUES");
         var rows = new BoundExpression[values.Rows.Count][];
         for (int r = 0; r < rows.Length; r++)
@@ -176,7 +176,10 @@ public sealed partial class Binder
 
     private BoundExpression[] Defaults(TableDef table)
     {
-        BoundExpression[] defaults = table.DefaultCache ??= MakeDefaults(table);
+        // each binder has to meet the stored functions itself, and one that is inlined rests on who asks
+        int called = StoredCalls;
+        BoundExpression[] defaults = table.DefaultCache ?? MakeDefaults(table);
+        table.DefaultCache = StoredCalls == called ? defaults : null;
         return [.. defaults];
     }
 

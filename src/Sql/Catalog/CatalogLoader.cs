@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Picodata.Core;
+using Picodata.Sql.Routines;
 using Picodata.Sql.SystemViews;
 using Picodata.Sql.Types;
 using Picodata.Storage;
@@ -59,6 +60,8 @@ internal sealed class CatalogLoader
     /// <summary>First asked for behind the rows of schemas, whose keys come before those of views.</summary>
     private UserTypes Types => types ??= UserTypes.Load(transaction, namespaces, former?.Catalog.Types ?? UserTypes.None);
 
+    private StoredRoutines Stored => field ??= StoredRoutines.Load(transaction, former?.Catalog.StoredRoutines ?? StoredRoutines.None);
+
     private IReadOnlyDictionary<string, SqlType> TypesByName => Types.ByStoredName;
 
     private CatalogState Load(long version)
@@ -76,10 +79,10 @@ internal sealed class CatalogLoader
             }
         }
 
-        var catalog = new CatalogSnapshot(version, relations, ReadRoutines(), namespaces) { Types = Types };
+        var catalog = new CatalogSnapshot(version, relations, ReadRoutines(), namespaces) { Types = Types, StoredRoutines = Stored };
         if (widened.Count > 0)
         {
-            catalog = new CatalogSnapshot(version, relations.ConvertAll(relation => relation is ViewDef view ? WidenedColumns.Follow(view, catalog) : relation), catalog.AllRoutines, namespaces) { Types = Types };
+            catalog = new CatalogSnapshot(version, relations.ConvertAll(relation => relation is ViewDef view ? WidenedColumns.Follow(view, catalog) : relation), catalog.AllRoutines, namespaces) { Types = Types, StoredRoutines = Stored };
         }
 
         loaded.Value = catalog;
@@ -95,7 +98,8 @@ internal sealed class CatalogLoader
         TableExtras extra = extras.GetValueOrDefault(space.Id) ?? TableExtras.None;
         bool isSystem = space.IsSystem;
         (SchemaDef place, string name) = namespaces.Locate(CatalogOids.Table(space.Id), space.Name);
-        if (hasSameTypes && FormerTable(space, extra, place) is { } same)
+        bool hasSameTriggers = former?.Catalog.FindTableBySpace(space.Id)?.Triggers.SequenceEqual(Stored.TriggersOf(CatalogOids.Table(space.Id))) == true;
+        if (hasSameTypes && hasSameTriggers && FormerTable(space, extra, place) is { } same)
         {
             return same;
         }
@@ -136,6 +140,7 @@ internal sealed class CatalogLoader
             ForeignKeys = extra.ForeignKeys,
             ReferringKeys = [.. KeysByParent[space.Id]],
             RowSecurity = extra.Security,
+            Triggers = Stored.TriggersOf(CatalogOids.Table(space.Id)),
             IsSystem = isSystem,
             Owner = owner,
             Distribution = distribution,

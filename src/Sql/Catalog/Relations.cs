@@ -239,6 +239,9 @@ public sealed class TableDef : Relation
 
     public RowSecurity RowSecurity { get; init; } = RowSecurity.None;
 
+    /// <summary>In the order of their names, in which they fire.</summary>
+    internal IReadOnlyList<Routines.StoredTrigger> Triggers { get; init; } = [];
+
     public Distribution Distribution { get; init; } = Distribution.Global;
 
     /// <summary>Tier that a sharded table is in: the one that it was made in, or the default tier in a cluster that has no such tier.</summary>

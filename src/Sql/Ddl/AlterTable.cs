@@ -231,6 +231,9 @@ internal sealed partial class AlterTable
             case AlterIdentityAction identity:
                 ChangeIdentity(identity);
                 break;
+            case SwitchTriggerAction or SwitchAllTriggersAction:
+                TriggerDdl.Switch(context, table, action);
+                break;
             case RowSecurityAction security:
                 PolicyDdl.Switch(context, table, security);
                 break;
@@ -423,6 +426,7 @@ internal sealed partial class AlterTable
             context.PutExtras(table.SpaceId, extras with { Checks = [.. extras.Checks.Select(check => check with { Text = ColumnNames.Renamed(check.Text, rename.Column, rename.NewName) })] });
         }
 
+        TriggerDdl.Follow(context, table, ordinal, rename.NewName);
         PolicyDdl.Follow(context, table, ordinal, rename.NewName);
         ViewDdl.FollowColumn(context, table, ordinal, rename.NewName);
         MoveComment(rename.Column, rename.NewName);
@@ -559,6 +563,7 @@ internal sealed partial class AlterTable
         }
 
         PolicyDdl.CheckType(context, table, ordinal);
+        TriggerDdl.CheckType(context, table, ordinal);
         CheckDefault(old, type);
         if (!isSameForm)
         {

@@ -62,9 +62,6 @@ internal static class CommentDdl
             case "view" or "sequence" or "materialized view":
                 context.Gate.Require(AccessCommand.Comment, context.Find(statement.Name) ?? throw Missing(statement, SqlStates.UndefinedTable));
                 break;
-            case "procedure" or "function" or "routine":
-                context.Gate.Require(AccessCommand.Comment, AccessObject.Of(RoutineDdl.Get(context, statement.Name)));
-                break;
             case "role" or "user":
                 context.Gate.Require(AccessCommand.Comment, AccessObject.Of(context.Gate.Users.Get(statement.Name.Name, statement.Name.Position)));
                 break;

@@ -33,20 +33,15 @@ internal static class DropDdl
         ObjectKind.View => "view",
         ObjectKind.Index => "index",
         ObjectKind.Sequence => "sequence",
-        ObjectKind.Procedure => "procedure",
         _ => throw new DbException(SqlStates.FeatureNotSupported, $"DROP {kind.ToString().ToUpperInvariant()} is not supported"),
     };
 
     private static void One(DdlContext context, DropStatement statement, ObjectName name)
     {
-        switch (statement.Kind)
+        if (statement.Kind == ObjectKind.Index)
         {
-            case ObjectKind.Index:
-                DropIndex(context, statement, name);
-                return;
-            case ObjectKind.Procedure:
-                RoutineDdl.Drop(context, name, statement.ArgumentTypes.GetValueOrDefault(name), statement.IfExists);
-                return;
+            DropIndex(context, statement, name);
+            return;
         }
 
         Relation? relation = context.Find(name);
@@ -173,6 +168,7 @@ internal static class DropDdl
         }
 
         PolicyDdl.DropDependents(context, relation, isCascade, what, ordinal);
+        TriggerDdl.DropDependents(context, relation, isCascade, what, ordinal);
     }
 
     /// <summary>2BP01.</summary>

@@ -1,9 +1,10 @@
 using Picodata.Core;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Routines;
 
 namespace Picodata.Sql;
 
-/// <summary>CREATE, ALTER, DROP PROCEDURE: rows of <c>_pico_routine</c>.</summary>
+/// <summary>Picodata's procedures, which are one write each: rows of <c>_pico_routine</c>.</summary>
 internal static class RoutineDdl
 {
     public static void Create(DdlContext context, CreateProcedureStatement statement)
@@ -41,34 +42,27 @@ internal static class RoutineDdl
         context.Audit("create_procedure", "created", name);
     }
 
-    public static void Rename(DdlContext context, RenameProcedureStatement statement)
+    /// <summary>RENAME TO and OWNER TO; 0A000 for the rest, which its row has no place for.</summary>
+    public static void Alter(DdlContext context, RoutineDef routine, AlterFunctionStatement statement)
     {
-        context.LockCatalog();
-        RoutineDef routine = Get(context, statement.Name, statement.ArgumentTypes);
-        context.Gate.Require(AccessCommand.Rename, AccessObject.Of(routine));
-        if (context.Catalog.RoutineIn(routine.Schema.Oid, statement.NewName) is not null)
+        if (statement.Action is OwnerAction owner)
         {
-            throw new DbException(SqlStates.DuplicateFunction, $"procedure {statement.NewName} already exists");
-        }
-
-        Put(context, routine with { Name = statement.NewName });
-        context.AuditRename("procedure", routine.Name, statement.NewName);
-    }
-
-    public static void Drop(DdlContext context, ObjectName name, IReadOnlyList<TypeName>? types, bool ifExists)
-    {
-        if (Find(context, name, types) is null && ifExists)
-        {
-            context.Notice(SqlStates.SuccessfulCompletion, $"procedure {name.Name}() does not exist, skipping");
+            Put(context, routine with { Owner = context.NewOwner(owner, AccessObject.Of(routine)) });
             return;
         }
 
-        RoutineDef routine = Get(context, name, types);
-        context.Gate.Require(AccessCommand.Drop, AccessObject.Of(routine));
-        Delete(context, routine);
+        string name = (statement.Action as RenameAction)?.NewName ?? throw new DbException(
+            SqlStates.FeatureNotSupported, "this change of a procedure that is one write is not supported", hint: "CREATE OR REPLACE PROCEDURE can say it");
+        context.Gate.Require(AccessCommand.Rename, AccessObject.Of(routine));
+        if (context.Catalog.RoutineIn(routine.Schema.Oid, name) is not null)
+        {
+            throw new DbException(SqlStates.DuplicateFunction, $"procedure {name} already exists");
+        }
+
+        Put(context, routine with { Name = name });
+        context.AuditRename("procedure", routine.Name, name);
     }
 
-    /// <summary>The caller has asked for the right.</summary>
     public static void Delete(DdlContext context, RoutineDef routine)
     {
         context.Writer.Delete(context.State.SystemSpace(PicoSystemTables.Routine), RowBuilder.Key(routine.Id));
@@ -77,15 +71,19 @@ internal static class RoutineDdl
         context.Audit("drop_procedure", "dropped", routine.Name);
     }
 
+    /// <summary>The procedure that a call could not tell from a function of this schema; null when there is none.</summary>
+    public static RoutineDef? Like(DdlContext context, SchemaDef schema, StoredFunction function) =>
+        context.Catalog.RoutineIn(schema.Oid, function.Name) is { } routine && routine.Parameters.Count == function.InputOids.Count() ? routine : null;
+
     /// <summary>The procedure of this name, and of these parameters where they are written; else 42883.</summary>
     public static RoutineDef Get(DdlContext context, ObjectName name, IReadOnlyList<TypeName>? types = null) => Find(context, name, types)
         ?? throw new DbException(
             SqlStates.UndefinedFunction, $"procedure {name}{(types is null ? "" : $"({string.Join(", ", types.Select(type => type.Name))})")} does not exist", position: name.Position);
 
     /// <summary>Types of one kind are alike: int and bigint, or text and varchar, are one type in Picodata.</summary>
-    private static RoutineDef? Find(DdlContext context, ObjectName name, IReadOnlyList<TypeName>? types) =>
+    public static RoutineDef? Find(DdlContext context, ObjectName name, IReadOnlyList<TypeName>? types) =>
         context.Catalog.FindRoutine(name.Schema, name.Name) is { } routine
-        && (types is null || types.Select(type => Sql.TypeNames.Resolve(type).Type.Kind).SequenceEqual(routine.Parameters.Select(type => type.Kind))) ? routine : null;
+        && (types is null || types.Select(type => Sql.TypeNames.Declared(type, context.Catalog).Type.Kind).SequenceEqual(routine.Parameters.Select(type => type.Kind))) ? routine : null;
 
     public static void Put(DdlContext context, RoutineDef routine) =>
         context.Writer.Put(context.State.SystemSpace(PicoSystemTables.Routine), RowBuilder.Key(routine.Id), RoutineRow.Write(routine with { Name = context.PutName(routine.Oid, routine.Name, routine.Schema) }));

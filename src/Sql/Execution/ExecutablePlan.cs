@@ -98,9 +98,16 @@ public sealed class BulkInsert
     /// <param name="plan">A compiled INSERT of one row whose values are parameters (and defaults).</param>
     /// <param name="context">The execution; its parameters are set by <see cref="Add"/>.</param>
     public BulkInsert(ExecutablePlan plan, ExecutionContext context)
+        : this(plan, context, null)
+    {
+    }
+
+    /// <param name="triggers">What the batches before this one have done to triggers.</param>
+    internal BulkInsert(ExecutablePlan plan, ExecutionContext context, PendingTriggers? triggers)
     {
         PlanProgram program = plan.Program;
         context.Start(program.Cells, program.Locals, program.States);
+        context.PendingTriggers = triggers;
         this.context = context;
         run = program.Write?.Invoke(context) as InsertRun ?? throw new InvalidOperationException("the plan is not an INSERT");
     }

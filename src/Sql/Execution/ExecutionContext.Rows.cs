@@ -54,6 +54,7 @@ public sealed partial class ExecutionContext
     /// <summary>Locks a row that the statement found in its view. Gone when its newest version, which <paramref name="latest"/> is, is not that of the view.</summary>
     internal WriteResult LockFound(uint spaceId, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> latest)
     {
+        RequireUnchanged(spaceId, primaryKey);
         if (Spread?.Find(spaceId) is { } table)
         {
             return Spread.Transaction.LockFound(table, primaryKey, out latest);
@@ -108,6 +109,8 @@ public sealed partial class ExecutionContext
     private void NoteChanged(uint spaceId, ReadOnlySpan<byte> primaryKey)
     {
         const int entryBytes = 48;
+        RequireUnchanged(spaceId, primaryKey);
+        TellOuter(spaceId, primaryKey);
         if (ChangedRows is null)
         {
             return;

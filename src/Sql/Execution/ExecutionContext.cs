@@ -63,6 +63,7 @@ public sealed partial class ExecutionContext
         Memory.Reset();
         outgrown = null;
         KeyChanges = null;
+        (PendingTriggers, changedInside) = (null, null);
         steps = 0;
         Cells = cells == 0 ? [] : new Datum[cells];
         Locals = locals == 0 ? [] : new Datum[locals];

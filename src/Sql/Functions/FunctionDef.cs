@@ -88,6 +88,9 @@ public sealed class FunctionDef
 
     /// <summary>True for functions registered as operators only, which no call by name finds.</summary>
     public bool IsOperator { get; init; }
+
+    /// <summary>The stored function that it calls; null for a built-in one.</summary>
+    internal Routines.CalledFunction? Stored { get; init; }
 }
 
 /// <summary>
@@ -110,6 +113,9 @@ public sealed class ResolvedFunction
     public bool IsStrict => Definition.IsStrict;
 
     public Volatility Volatility => Definition.Volatility;
+
+    /// <summary>As it was declared: a stored function is at most stable for the planner.</summary>
+    public bool IsImmutable => (Definition.Stored?.Function.Volatility ?? Volatility) == Volatility.Immutable;
 
     public Intrinsic Intrinsic => Definition.Intrinsic;
 

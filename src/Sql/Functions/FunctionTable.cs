@@ -60,6 +60,8 @@ public sealed class FunctionTable
     /// <summary>All functions, for pg_proc.</summary>
     public IReadOnlyCollection<FunctionDef> All => [.. byName.Values.SelectMany(functions => functions)];
 
+    internal IReadOnlyList<FunctionDef> Named(string name) => byName.GetValueOrDefault(name, []);
+
     /// <summary>True when at least one function has this name (lower case, without schema).</summary>
     public bool Exists(string name) => byName.ContainsKey(name);
 

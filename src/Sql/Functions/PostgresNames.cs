@@ -8,7 +8,7 @@ internal static class PostgresNames
 {
     private const string Types = """
         bit box cid cidr circle inet line lseg macaddr macaddr8
-        money path pg_lsn pg_snapshot point polygon refcursor regcollation regconfig regdictionary regoper regoperator
+        money path pg_lsn pg_snapshot point polygon regcollation regconfig regdictionary regoper regoperator
         regprocedure regrole tid timetz tsquery tsvector txid_snapshot varbit xid8 xml
         """;
 
@@ -48,7 +48,7 @@ internal static class PostgresNames
         pg_rotate_logfile pg_rotate_logfile_old pg_safe_snapshot_blocking_pids pg_sequence_last_value pg_sequence_parameters pg_settings_get_flags
         pg_show_all_file_settings pg_show_all_settings pg_show_replication_origin_status pg_size_bytes pg_sleep_until pg_snapshot_xip pg_snapshot_xmax
         pg_snapshot_xmin pg_stat_file pg_stop_making_pinned_objects pg_switch_wal pg_tablespace_databases pg_timezone_abbrevs pg_timezone_names
-        pg_trigger_depth pg_visible_in_snapshot pg_wal_lsn_diff pg_wal_replay_pause pg_wal_replay_resume pg_walfile_name pg_walfile_name_offset
+        pg_visible_in_snapshot pg_wal_lsn_diff pg_wal_replay_pause pg_wal_replay_resume pg_walfile_name pg_walfile_name_offset
         pg_xact_commit_timestamp pg_xact_commit_timestamp_origin pg_xact_status phraseto_tsquery plainto_tsquery plpgsql_validator point popen
         query_to_xml query_to_xml_and_xmlschema query_to_xmlschema querytree radius range_intersect_agg_transfn
         schema_to_xml schema_to_xml_and_xmlschema schema_to_xmlschema set_bit set_byte set_masklen setweight sha224 slope

@@ -19,6 +19,9 @@ public sealed record ColumnExpr(IReadOnlyList<string> Parts) : Expr
 {
     /// <summary>In a DO block: the <see cref="BlockLet.Number"/> of the visible variable with this bare name; 0 when there is none.</summary>
     internal int Variable { get; init; }
+
+    /// <summary>It stands in the body of a function, and not in a view or a default that the statement comes to.</summary>
+    internal bool MayBeVariable { get; init; }
 }
 
 /// <summary><c>*</c> (no parts) or <c>t.*</c>; in select lists, RETURNING, and as <c>count(t.*)</c>.</summary>

@@ -105,7 +105,7 @@ public sealed record CreateIndexStatement(string? Name, bool IsUnique, bool IfNo
     public bool IsConcurrent { get; init; }
 }
 
-public enum ObjectKind { Table, Index, View, MaterializedView, Sequence, Schema, Procedure, Function, User, Role, Database, Type, Domain, Extension, Trigger, Constraint, Column, Tablespace, Plugin }
+public enum ObjectKind { Table, Index, View, MaterializedView, Sequence, Schema, Procedure, Function, User, Role, Database, Type, Domain, Extension, Trigger, Constraint, Column, Tablespace, Plugin, Routine }
 
 /// <summary>DROP of one or more objects of one kind.</summary>
 public sealed record DropStatement(ObjectKind Kind, IReadOnlyList<ObjectName> Names, bool IfExists, bool IsCascade) : Statement
@@ -150,7 +150,7 @@ public sealed record OwnerAction(string Owner) : AlterAction;
 
 public sealed record SetSchemaAction(string Schema) : AlterAction;
 
-/// <summary>Actions that change nothing here: SET (storage), SET STATISTICS, CLUSTER, REPLICA IDENTITY, ENABLE TRIGGER, ...</summary>
+/// <summary>Actions that change nothing here: SET (storage), SET STATISTICS, CLUSTER, REPLICA IDENTITY, ENABLE RULE, ...</summary>
 public sealed record IgnoredAction(string Text, string? Column = null) : AlterAction;
 
 /// <summary>CREATE VIEW. QueryText is the query's source.</summary>
@@ -209,15 +209,16 @@ public sealed record CreateSequenceStatement(ObjectName Name, bool IfNotExists, 
 public sealed record AlterSequenceStatement(ObjectName Name, bool IfExists, SequenceOptions Options) : Statement;
 
 /// <summary>COMMENT ON. Text null removes it.</summary>
-public sealed record CommentStatement(string Kind, ObjectName Name, string? Text) : Statement;
+public sealed record CommentStatement(string Kind, ObjectName Name, string? Text) : Statement
+{
+    /// <summary>Of a function; null when there is no list.</summary>
+    public IReadOnlyList<TypeName>? ArgumentTypes { get; init; }
+}
 
 /// <summary>CREATE PROCEDURE: Body is the parsed statement, BodyText its source.</summary>
 public sealed record CreateProcedureStatement(ObjectName Name, bool IfNotExists, bool OrReplace, IReadOnlyList<ProcedureParameter> Parameters, Statement Body, string BodyText) : Statement;
 
 public sealed record ProcedureParameter(string? Name, TypeName Type);
-
-/// <summary>ALTER PROCEDURE p [(types)] RENAME TO q.</summary>
-public sealed record RenameProcedureStatement(ObjectName Name, IReadOnlyList<TypeName>? ArgumentTypes, string NewName) : Statement;
 
 /// <summary>Statements that are understood but not done on this product (CREATE EXTENSION, CREATE TYPE, plugins, ...): the session answers 0A000 with What.</summary>
 public sealed record UnsupportedStatement(string What) : Statement;

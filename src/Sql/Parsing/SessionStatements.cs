@@ -79,7 +79,14 @@ public sealed record CheckpointStatement : Statement;
 public sealed record BackupStatement(string? Root, bool IsIncremental) : Statement;
 
 /// <summary>CALL.</summary>
-public sealed record CallStatement(ObjectName Name, IReadOnlyList<Expr> Arguments) : Statement;
+public sealed record CallStatement(ObjectName Name, IReadOnlyList<Expr> Arguments) : Statement
+{
+    /// <inheritdoc cref="FunctionCallExpr.ArgumentNames"/>
+    public IReadOnlyList<string?>? ArgumentNames { get; init; }
+
+    /// <inheritdoc cref="FunctionCallExpr.IsVariadic"/>
+    public bool IsVariadic { get; init; }
+}
 
 /// <summary>Picodata's transactional block: DO $$ BEGIN ... END $$.</summary>
 public sealed record DoStatement(IReadOnlyList<BlockStatement> Body) : Statement

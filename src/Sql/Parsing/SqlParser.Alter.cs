@@ -49,13 +49,9 @@ public sealed partial class SqlParser
             return ParseAlterPolicy(position);
         }
 
-        if (AcceptWord("procedure"))
+        if (IsWord("function") || IsWord("procedure") || IsWord("routine") || IsWord("trigger"))
         {
-            ObjectName name = ParseObjectName();
-            List<TypeName>? types = Kind == TokenKind.LeftParen ? ParseTypeList() : null;
-            ExpectWord("rename");
-            Expect(Keyword.To);
-            return new RenameProcedureStatement(name, types, Name()) { Position = position };
+            return AcceptWord("trigger") ? ParseAlterTrigger(position) : ParseAlterFunction(position);
         }
 
         if (IsWord("schema") || IsWord("database"))
@@ -63,7 +59,7 @@ public sealed partial class SqlParser
             return TakeWord() == "schema" ? ParseAlterSchema(position) : ParseAlterDatabase(position);
         }
 
-        foreach (string kind in (ReadOnlySpan<string>)["function", "extension", "default", "plugin", "publication", "subscription", "materialized", "trigger", "collation", "tablespace", "language", "aggregate", "operator", "foreign", "server", "statistics", "event", "large"])
+        foreach (string kind in (ReadOnlySpan<string>)["extension", "default", "plugin", "publication", "subscription", "materialized", "collation", "tablespace", "language", "aggregate", "operator", "foreign", "server", "statistics", "event", "large"])
         {
             if (IsWord(kind))
             {
@@ -102,13 +98,6 @@ public sealed partial class SqlParser
             return ParseDropAction();
         }
 
-        if ((IsWord("enable") || IsWord("disable")) && IsWord(in Peek(1), "trigger") && Peek(2).Keyword == Keyword.All)
-        {
-            var all = new SwitchAllTriggersAction(IsWord("enable"));
-            _at += 3;
-            return all;
-        }
-
         if (AcceptWords("alter", "constraint"))
         {
             return new AlterConstraintAction(Name(), ParseDeferral());
@@ -138,7 +127,7 @@ public sealed partial class SqlParser
             return new SetSchemaAction(Name());
         }
 
-        return (AlterAction?)ParseRowSecurity() ?? ParseTableSetting() ?? ParseIgnoredAction();
+        return (AlterAction?)ParseRowSecurity() ?? ParseTriggerSwitch() ?? ParseTableSetting() ?? ParseIgnoredAction();
     }
 
     private AlterAction ParseAddAction()
@@ -302,7 +291,7 @@ public sealed partial class SqlParser
 
         if (IsWord("enable") || IsWord("disable"))
         {
-            return UnusedClause.Triggers;
+            return UnusedClause.Rules;
         }
 
         if (Word is not (Keyword.Set or Keyword.Reset))
@@ -379,6 +368,11 @@ public sealed partial class SqlParser
             return ParseDropPolicy(position);
         }
 
+        if (AcceptWord("trigger"))
+        {
+            return ParseDropTrigger(position);
+        }
+
         if (ParseDropAbsent(position) is { } absent)
         {
             return absent;
@@ -387,7 +381,7 @@ public sealed partial class SqlParser
         ObjectKind? kind = ParseDropKind();
         if (kind is null)
         {
-            foreach (string word in (ReadOnlySpan<string>)["trigger", "rule", "cast", "operator", "aggregate", "collation", "server", "publication", "subscription", "language", "statistics", "event", "foreign", "text", "access", "owned", "routine", "conversion", "transform"])
+            foreach (string word in (ReadOnlySpan<string>)["rule", "cast", "operator", "aggregate", "collation", "server", "publication", "subscription", "language", "statistics", "event", "foreign", "text", "access", "owned", "conversion", "transform"])
             {
                 if (IsWord(word))
                 {
@@ -414,9 +408,9 @@ public sealed partial class SqlParser
         do
         {
             names.Add(ParseObjectName());
-            if (kind is ObjectKind.Procedure or ObjectKind.Function && Kind == TokenKind.LeftParen)
+            if (kind is ObjectKind.Procedure or ObjectKind.Function or ObjectKind.Routine && Kind == TokenKind.LeftParen)
             {
-                types[names[^1]] = ParseTypeList();
+                types[names[^1]] = ParseInputTypes();
             }
         }
         while (Accept(TokenKind.Comma));
@@ -466,5 +460,6 @@ public sealed partial class SqlParser
         ("procedure", ObjectKind.Procedure), ("function", ObjectKind.Function), ("role", ObjectKind.Role), ("database", ObjectKind.Database),
         ("type", ObjectKind.Type), ("domain", ObjectKind.Domain), ("extension", ObjectKind.Extension), ("tablespace", ObjectKind.Tablespace),
         ("plugin", ObjectKind.Plugin),
+        ("routine", ObjectKind.Routine),
     ];
 }

@@ -15,7 +15,12 @@ public sealed partial class SqlParser
 
         if (IsWord("procedure"))
         {
-            return ParseCreateProcedure(orReplace, position);
+            return ParseAnyProcedure(orReplace, position);
+        }
+
+        if (IsWord("function") || IsWord("trigger") || Word == Keyword.Constraint)
+        {
+            return IsWord("function") ? ParseCreateFunction(orReplace, position) : ParseCreateTrigger(orReplace, position);
         }
 
         bool isTemporary = AcceptTemporary();
@@ -85,7 +90,7 @@ public sealed partial class SqlParser
             return ParseCreateExtension();
         }
 
-        foreach (string kind in (ReadOnlySpan<string>)[ "function", "trigger", "rule", "cast", "operator", "aggregate", "collation", "tablespace", "server", "publication", "subscription", "plugin", "language", "statistics", "event", "foreign", "text", "access", "conversion", "constraint"])
+        foreach (string kind in (ReadOnlySpan<string>)["rule", "cast", "operator", "aggregate", "collation", "tablespace", "server", "publication", "subscription", "plugin", "language", "statistics", "event", "foreign", "text", "access", "conversion"])
         {
             if (IsWord(kind))
             {

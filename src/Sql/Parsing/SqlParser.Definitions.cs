@@ -10,8 +10,8 @@ public sealed partial class SqlParser
     private static readonly string[] AbsentKinds =
     [
         "access method", "aggregate", "cast", "collation", "conversion", "event trigger", "extension", "foreign data wrapper", "foreign table",
-        "function", "language", "materialized view", "operator", "operator class", "operator family", "publication", "rule", "server", "statistics",
-        "subscription", "tablespace", "text search configuration", "text search dictionary", "text search parser", "text search template", "trigger",
+        "language", "materialized view", "operator", "operator class", "operator family", "publication", "rule", "server", "statistics",
+        "subscription", "tablespace", "text search configuration", "text search dictionary", "text search parser", "text search template",
     ];
 
     private LikeClause ParseLikeClause(int at)

@@ -224,7 +224,8 @@ public sealed partial class SqlParser
     {
         int position = Position;
         Expect(Keyword.Call);
-        ObjectName name = ParseObjectName();
-        return new CallStatement(name, CallArguments()) { Position = position };
+        return ParseCall(ParseObjectName()) is FunctionCallExpr { IsStar: false, IsDistinct: false, OrderBy.Count: 0, Filter: null, Over: null } call
+            ? new CallStatement(call.Name, call.Arguments) { ArgumentNames = call.ArgumentNames, IsVariadic = call.IsVariadic, Position = position }
+            : throw SyntaxError(in _tokens[_at - 1]);
     }
 }

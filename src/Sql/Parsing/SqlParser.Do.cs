@@ -74,7 +74,7 @@ public sealed partial class SqlParser
     }
 
     private DbException NotInBlock() => Array.Find(PlpgsqlWords, word => IsWord(word)) is { } known
-        ? Unsupported(Position, $"PL/pgSQL's {known.ToUpperInvariant()} in a DO block")
+        ? Unsupported(Position, $"PL/pgSQL's {known.ToUpperInvariant()} in a block with LET or RETURN QUERY, or under EXPLAIN,")
         : SyntaxError();
 
     private List<BlockStatement> ParseBlockBody()

@@ -9,7 +9,6 @@ public sealed partial class SqlParser
     private static readonly (string Words, string? Verb, string What)[] MissingClauses =
     [
         ("constraint", "alter", "ALTER CONSTRAINT"),
-        ("routine", "alter", "ALTER ROUTINE"),
         ("rule", "alter", "ALTER RULE"),
         ("conversion", "alter", "ALTER CONVERSION"),
         ("text search", "alter", "ALTER TEXT SEARCH"),

@@ -438,7 +438,7 @@ public sealed partial class SqlParser
             }
 
             return Kind is TokenKind.String or TokenKind.EscapeString ? TypedLiteral(new ObjectName([first]) { Position = position })
-                : mayBeColumn ? new ColumnExpr([first]) { Position = position, Variable = VariableNumber(first) }
+                : mayBeColumn ? new ColumnExpr([first]) { Position = position, Variable = VariableNumber(first), MayBeVariable = _isOfRoutine }
                 : throw SyntaxError();
         }
 
@@ -455,7 +455,7 @@ public sealed partial class SqlParser
 
         return Kind == TokenKind.LeftParen ? ParseCall(new ObjectName(parts) { Position = position })
             : Kind is TokenKind.String or TokenKind.EscapeString ? TypedLiteral(new ObjectName(parts) { Position = position })
-            : new ColumnExpr(parts) { Position = position };
+            : new ColumnExpr(parts) { Position = position, MayBeVariable = _isOfRoutine };
     }
 
     private CastExpr TypedLiteral(ObjectName type)

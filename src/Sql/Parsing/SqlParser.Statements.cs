@@ -148,7 +148,7 @@ public sealed partial class SqlParser
         Keyword.Fetch or Keyword.Move => ParseFetch(),
         Keyword.Close => ParseClose(),
         Keyword.Call => ParseProcedureCall(),
-        Keyword.Do => ParseDo(),
+        Keyword.Do => ParseAnyDo(),
         Keyword.Backup => ParseBackup(),
         Keyword.Grant => ParseGrant(),
         Keyword.Analyze or Keyword.Analyse => ParseVacuum(),
@@ -447,11 +447,7 @@ public sealed partial class SqlParser
         }
 
         ObjectName name = ParseAnyName();
-        if (Kind == TokenKind.LeftParen)
-        {
-            ParseTypeList();
-        }
-
+        List<TypeName>? types = Kind == TokenKind.LeftParen ? ParseInputTypes() : null;
         if (Accept(Keyword.On))
         {
             if (IsWord("domain") && Peek(1).Keyword != Keyword.Is && Peek(1).Kind != TokenKind.Dot)
@@ -464,32 +460,6 @@ public sealed partial class SqlParser
 
         Expect(Keyword.Is);
         string? text = Accept(Keyword.Null) ? null : StringValue();
-        return new CommentStatement(kind, name, text) { Position = position };
-    }
-
-    /// <summary>Types in brackets; the list may be empty. Names of arguments before types are read over.</summary>
-    private List<TypeName> ParseTypeList()
-    {
-        var types = new List<TypeName>();
-        Expect(TokenKind.LeftParen);
-        if (Accept(TokenKind.RightParen))
-        {
-            return types;
-        }
-
-        do
-        {
-            bool hasName = Kind is TokenKind.Word or TokenKind.QuotedWord && Peek(1).Kind is TokenKind.Word or TokenKind.QuotedWord
-                && Peek(1).Keyword is not (Keyword.Precision or Keyword.Varying or Keyword.With or Keyword.Without or Keyword.Array);
-            if (hasName && !IsWord("double") && !IsWord("national"))
-            {
-                _at++;
-            }
-
-            types.Add(ParseTypeName());
-        }
-        while (Accept(TokenKind.Comma));
-        Expect(TokenKind.RightParen);
-        return types;
+        return new CommentStatement(kind, name, text) { Position = position, ArgumentTypes = types };
     }
 }

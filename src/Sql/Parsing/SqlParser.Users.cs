@@ -283,7 +283,7 @@ public sealed partial class SqlParser
             return ObjectKind.User;
         }
 
-        foreach ((string word, ObjectKind kind) in (ReadOnlySpan<(string, ObjectKind)>)[("role", ObjectKind.Role), ("procedure", ObjectKind.Procedure), ("sequence", ObjectKind.Sequence), ("schema", ObjectKind.Schema), ("database", ObjectKind.Database), ("function", ObjectKind.Function), ("type", ObjectKind.Type)])
+        foreach ((string word, ObjectKind kind) in (ReadOnlySpan<(string, ObjectKind)>)[("role", ObjectKind.Role), ("procedure", ObjectKind.Procedure), ("sequence", ObjectKind.Sequence), ("schema", ObjectKind.Schema), ("database", ObjectKind.Database), ("function", ObjectKind.Function), ("routine", ObjectKind.Routine), ("type", ObjectKind.Type)])
         {
             if (IsWord(word) && Peek(1).Keyword is not Keyword.To and not Keyword.From || (IsWord(word) && Peek(1).Kind == TokenKind.Word))
             {
@@ -300,11 +300,8 @@ public sealed partial class SqlParser
         if (Word == Keyword.All)
         {
             _at++;
-            ObjectKind all = AcceptWord("tables") ? ObjectKind.Table : AcceptWord("sequences") ? ObjectKind.Sequence : ObjectKind.Procedure;
-            if (all == ObjectKind.Procedure && !AcceptWord("functions") && !AcceptWord("routines"))
-            {
-                ExpectWord("procedures");
-            }
+            ObjectKind all = AcceptWord("tables") ? ObjectKind.Table : AcceptWord("sequences") ? ObjectKind.Sequence : AcceptWord("functions") ? ObjectKind.Function
+                : AcceptWord("routines") ? ObjectKind.Routine : AcceptWord("procedures") ? ObjectKind.Procedure : throw SyntaxError();
 
             Expect(Keyword.In);
             ExpectWord("schema");
@@ -317,9 +314,9 @@ public sealed partial class SqlParser
         do
         {
             objects.Add(ParseObjectName());
-            if (kind is ObjectKind.Procedure or ObjectKind.Function && Kind == TokenKind.LeftParen)
+            if (kind is ObjectKind.Procedure or ObjectKind.Function or ObjectKind.Routine && Kind == TokenKind.LeftParen)
             {
-                types[objects[^1]] = ParseTypeList();
+                types[objects[^1]] = ParseInputTypes();
             }
         }
         while (Accept(TokenKind.Comma));

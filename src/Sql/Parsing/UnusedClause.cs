@@ -4,7 +4,7 @@ namespace Picodata.Sql.Parsing;
 public enum UnusedClause
 {
     Analyze, Cache, Clustering, Collation, ColumnStorage, Concurrently, Deferrable, Extension, Freeze, NoInherit, NotValid, OperatorClass, Reindex, ReplicaIdentity,
-    SchemaTimeout, Storage, Tablespace, Triggers, Vacuum, Vinyl,
+    Rules, SchemaTimeout, Storage, Tablespace, Vacuum, Vinyl,
 }
 
 /// <summary>What a client is told of a clause that has no effect.</summary>
@@ -29,7 +29,7 @@ public static class UnusedClauses
         [UnusedClause.SchemaTimeout] = "OPTION (TIMEOUT) has no effect here: a change of the schema is a statement like others, see sql_statement_timeout",
         [UnusedClause.Storage] = "storage parameters have no effect here: tables are in memory",
         [UnusedClause.Tablespace] = "TABLESPACE has no effect here: tables are in memory",
-        [UnusedClause.Triggers] = "there are no triggers and rules to enable or disable",
+        [UnusedClause.Rules] = "there are no rules to enable or disable",
         [UnusedClause.Vacuum] = "VACUUM has nothing to do here: rows that nobody sees any more are gone",
         [UnusedClause.Vinyl] = "USING VINYL has no effect here: the table is kept in memory, and counts against memtx.memory",
     };

@@ -50,6 +50,15 @@ internal sealed class CachedPlan
     /// <summary>With constants in place of its parameters an index might serve it.</summary>
     public bool WantsConstants { get; init; }
 
+    /// <summary>It calls stored functions, or writes a table with triggers.</summary>
+    public bool CallsRoutines { get; init; }
+
+    /// <summary>Of all tables that it names.</summary>
+    public uint[] Spaces => field ??= [.. Sizes.Select(table => table.Space)];
+
+    /// <summary>Of the tables whose rows it writes or locks.</summary>
+    public uint[] LockedSpaces => field ??= [.. Bound.Accesses.Where(access => access.Writes || access.Locks).Select(access => access.Relation).OfType<TableDef>().Select(table => table.SpaceId)];
+
     /// <summary>Which tag its completion has.</summary>
     public required string Tag { get; init; }
 

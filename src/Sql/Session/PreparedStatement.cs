@@ -20,6 +20,12 @@ internal sealed class PlannedStatement(Statement statement, SqlType?[] declared,
 
     /// <summary>A foreign key runs it (<see cref="KeyStatements"/>): no rights are asked for, and no policy hides a row.</summary>
     public bool IsOfKey { get; init; }
+
+    /// <summary>Null unless it stands in the body of a function.</summary>
+    public Routines.VariableBindings? Variables { get; init; }
+
+    /// <summary>Of CALL: the query for its arguments, when it has been needed.</summary>
+    public PlannedStatement? Arguments { get; set; }
 }
 
 /// <summary>A prepared statement, by Parse or by PREPARE.</summary>

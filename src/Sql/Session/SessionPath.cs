@@ -12,6 +12,11 @@ internal sealed class SessionPath(SessionSettings settings, uint database, uint 
 
     public const string Setting = "search_path";
 
+    private const int MostViews = 64;
+
+    /// <summary>Functions with a path or a user of their own go to and fro, and their plans are to last.</summary>
+    private readonly Dictionary<(string Text, uint Actor), CatalogState> views = [];
+
     private (CatalogState? All, string Text, uint Actor) known;
     private int knownSettings = -1;
     private CatalogState seen = null!;
@@ -58,17 +63,18 @@ internal sealed class SessionPath(SessionSettings settings, uint database, uint 
     /// <summary>The same object as long as the catalog, the setting and the user are the same.</summary>
     public CatalogState See(CatalogState all)
     {
-        if (ReferenceEquals(all, known.All) && knownSettings == settings.Version)
+        if (ReferenceEquals(all, known.All) && knownSettings == settings.Version && settings.Identity!.ActorId == known.Actor)
         {
             return seen;
         }
 
         (string text, uint actor) = (settings.Get(Setting), settings.Identity!.ActorId);
-        if (!ReferenceEquals(all, known.All) || text != known.Text || actor != known.Actor)
+        if (!ReferenceEquals(all, known.All) || views.Count >= MostViews)
         {
-            seen = all.Along(Resolve(all, text, actor));
+            views.Clear();
         }
 
+        seen = views.GetValueOrDefault((text, actor)) ?? (views[(text, actor)] = all.Along(Resolve(all, text, actor)));
         (known, knownSettings) = ((all, text, actor), settings.Version);
         return seen;
     }

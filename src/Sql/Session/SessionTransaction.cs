@@ -9,7 +9,7 @@ namespace Picodata.Sql;
 ///
 /// Storage's transaction is the part of it that is here. Beside it stand its parts at other places, from the first statement that needs one (docs/internals/sharding.md).
 ///
-/// 1. At most one statement is open, between <see cref="BeginStatement"/> and <see cref="EndStatement"/> or <see cref="RollbackStatement"/>.
+/// 1. At most one statement is open, beside those that are suspended, between <see cref="BeginStatement"/> and <see cref="EndStatement"/> or <see cref="RollbackStatement"/>.
 /// 2. What was shown to the client, and what was committed, is durable before the client is told of it: who answers awaits <see cref="WaitDurableAsync"/> first.
 /// 3. An error in a block leaves it failed, with what its savepoints hold; an error outside of one leaves nothing.
 /// Used by one thread at a time.
@@ -27,6 +27,9 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
 
     private readonly List<SavepointEntry> savepoints = [];
     private readonly List<AuditEvent> auditedChanges = [];
+
+    /// <summary><see cref="WaitsForOwners"/> of each suspended statement.</summary>
+    private readonly Stack<bool> suspended = [];
     private CatalogState? own;
     private bool isStatementOpen;
     private bool hasCheckedMembers;
@@ -51,6 +54,8 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
 
     /// <summary>What LISTEN and NOTIFY have said in it is taken back with its statements and savepoints.</summary>
     public required SessionChannels Channels { get; init; }
+
+    public bool IsStatementOpen => isStatementOpen;
 
     /// <summary>BEGIN was said.</summary>
     public bool InBlock { get; private set; }
@@ -195,7 +200,44 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     }
 
     /// <summary>The parts at other places, begun when there are none.</summary>
-    public IShardedTransaction EnsureElsewhere(IShards shards) => Elsewhere ??= shards.Begin(Ensure(), Isolation);
+    public IShardedTransaction EnsureElsewhere(IShards shards)
+    {
+        if (Elsewhere is null)
+        {
+            Elsewhere = shards.Begin(Ensure(), Isolation);
+            for (int i = 0; i < suspended.Count; i++)
+            {
+                Elsewhere.Suspend();
+            }
+        }
+
+        return Elsewhere;
+    }
+
+    /// <inheritdoc cref="Transaction.Suspend"/>
+    public void Suspend(uint[]? spaces, bool sharesView)
+    {
+        Storage!.Suspend(spaces, sharesView);
+        Elsewhere?.Suspend();
+        suspended.Push(WaitsForOwners);
+        (isStatementOpen, WaitsForOwners) = (false, false);
+    }
+
+    /// <summary>The statement that was suspended last is the open one again.</summary>
+    public void Resume()
+    {
+        try
+        {
+            // it would load a catalog without what has been changed inside of it
+            _ = HasDdl ? Catalog : null;
+        }
+        finally
+        {
+            Storage!.Resume();
+            Elsewhere?.Resume();
+            (isStatementOpen, WaitsForOwners) = (true, suspended.Pop());
+        }
+    }
 
     /// <summary>Before a statement reaches rows at other places: 0A000 when one of them may not know the isolation level.</summary>
     public void CheckMembers()

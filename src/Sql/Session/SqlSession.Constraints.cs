@@ -12,7 +12,9 @@ public sealed partial class SqlSession
     private ValueTask CheckWritesAsync(PlannedStatement planned, Execution.ExecutionContext context)
     {
         bool hasKeys = context.KeyChanges is not null && !planned.IsOfKey;
-        return pendingChecks.HasNewRows(context.Transaction) ? CheckAllAsync(context, hasKeys) : hasKeys ? KeepKeysAsync(context) : default;
+
+        // inside of another statement the new rows may be that one's, which is not done with them
+        return pendingChecks.HasNewRows(context.Transaction) && context.Outer?.WatchedSpaces is not { Length: > 0 } ? CheckAllAsync(context, hasKeys) : hasKeys ? KeepKeysAsync(context) : default;
     }
 
     private async ValueTask CheckAllAsync(Execution.ExecutionContext context, bool hasKeys)
@@ -74,12 +76,13 @@ public sealed partial class SqlSession
 
         await CheckNewRowsAsync().ConfigureAwait(false);
         await CheckDeferredKeysAsync(isCommit: false).ConfigureAwait(false);
+        await FireDeferredAsync(isCommit: false).ConfigureAwait(false);
         return "SET CONSTRAINTS";
 
         TableIndex[] Keys(ObjectName name)
         {
             TableIndex? index = Catalog.Catalog.FindIndex(name.Name)?.Index;
-            if (SetKeysMode(name, set.IsDeferred) || index is { IsDeferrable: true })
+            if (SetKeysMode(name, set.IsDeferred) | SetTriggersMode(name, set.IsDeferred) || index is { IsDeferrable: true })
             {
                 return index is { IsDeferrable: true } ? [index] : [];
             }

@@ -149,6 +149,11 @@ public sealed partial class SqlSession
         string tag = await run.RunAsync(output).ConfigureAwait(false);
         await CheckNewRowsAsync().ConfigureAwait(false);
         await KeepKeysAsync(run.KeyChanges?.Batches ?? []).ConfigureAwait(false);
+        if (run.Triggers is { } triggers)
+        {
+            await FireAfterAsync(triggers).ConfigureAwait(false);
+        }
+
         return tag;
     }
 
@@ -215,6 +220,9 @@ public sealed partial class SqlSession
         /// <summary>Of all batches: a parent may come behind its child.</summary>
         public KeyChanges? KeyChanges => ofBatch?.KeyChanges;
 
+        /// <summary>Of all batches, which are one statement for triggers.</summary>
+        public PendingTriggers? Triggers { get; } = table.Triggers.Count == 0 ? null : new PendingTriggers(session.evaluation, session.memory);
+
         private CopyDecoder Decoder => field ??= new CopyDecoder(form.Encoding ?? session.settings.Types.Encoding, reader);
 
         public async ValueTask<string> RunAsync(ISessionOutput output)
@@ -244,9 +252,14 @@ public sealed partial class SqlSession
 
             // data without rows may still have a header
             CheckHeader();
+            if (ofBatch is null && Triggers is not null)
+            {
+                await BeginBatchAsync().ConfigureAwait(false);
+            }
+
 
             await EndBatchAsync().ConfigureAwait(false);
-            return "COPY " + count.ToString(CultureInfo.InvariantCulture);
+            return "COPY " + (count - (Triggers?.Skipped ?? 0)).ToString(CultureInfo.InvariantCulture);
         }
 
         private void Append(ReadOnlySpan<byte> piece)
@@ -355,9 +368,11 @@ public sealed partial class SqlSession
                 }
             }
 
-            bulk = new BulkInsert(plan.Plan, context);
+            session.PrepareCalls(plan, context);
+            await session.ReachRows;
+            bulk = new BulkInsert(plan.Plan, context, Triggers);
             (context.KeyChanges, ofBatch) = (KeyChanges, context);
-            context.Memory.Charge(KeyChanges?.Bytes ?? 0);
+            context.Memory.Charge((KeyChanges?.Bytes ?? 0) + (Triggers?.Bytes ?? 0));
         }
 
         private Task? Add(BulkInsert batch)

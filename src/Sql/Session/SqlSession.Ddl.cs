@@ -115,9 +115,7 @@ public sealed partial class SqlSession
         CreateViewStatement view => RunDdlAsync(statement, context => Done("CREATE VIEW", () => ViewDdl.Create(context, view))),
         CreateSequenceStatement sequence => RunDdlAsync(statement, context => Done("CREATE SEQUENCE", () => SequenceDdl.Create(context, sequence))),
         AlterSequenceStatement sequence => RunDdlAsync(statement, context => Done("ALTER SEQUENCE", () => SequenceDdl.Alter(context, sequence))),
-        TruncateStatement truncate => RunDdlAsync(statement, context => Done("TRUNCATE TABLE", () => DropDdl.Truncate(context, truncate))),
         CreateProcedureStatement procedure => RunDdlAsync(statement, context => Done("CREATE PROCEDURE", () => RoutineDdl.Create(context, procedure))),
-        RenameProcedureStatement procedure => RunDdlAsync(statement, context => Done("ALTER PROCEDURE", () => RoutineDdl.Rename(context, procedure))),
         CreateUserStatement or AlterUserStatement or GrantStatement => RunUsersAsync(statement),
         AlterSystemStatement alter when SystemParameter.TryFind(alter.Name) is { IsOfCluster: true } => RequireInSyncAsync(alter),
         AlterSystemStatement alter => RunDdlAsync(statement, context => AlterSystem(context, alter)),
@@ -227,9 +225,9 @@ public sealed partial class SqlSession
 
     private static AccessObject FindGrantObject(DdlContext context, ObjectKind kind, ObjectName name, IReadOnlyList<TypeName>? types)
     {
-        if (kind is ObjectKind.Procedure or ObjectKind.Function)
+        if (kind is ObjectKind.Procedure or ObjectKind.Function or ObjectKind.Routine)
         {
-            return AccessObject.Of(RoutineDdl.Get(context, name, types));
+            return FunctionChanges.ToGrant(context, kind, name, types);
         }
 
         Relation relation = context.Find(name)
@@ -238,7 +236,7 @@ public sealed partial class SqlSession
     }
 
     private static List<AccessObject> AllObjects(CatalogSnapshot catalog, ObjectKind kind, uint schema) =>
-        kind is ObjectKind.Procedure or ObjectKind.Function ? [.. catalog.Routines.Where(routine => routine.Schema.Oid == schema).Select(AccessObject.Of)]
+        kind is ObjectKind.Procedure or ObjectKind.Function or ObjectKind.Routine ? [.. FunctionChanges.AllToGrant(catalog, kind, schema)]
         : [.. catalog.Relations.Where(relation => relation.SchemaOid == schema).Where(relation => kind == ObjectKind.Sequence ? relation is SequenceDef : relation is ViewDef or TableDef { IsSystem: false }).Select(AccessObject.Of)];
 
     private static List<string> OwnedObjects(DdlContext context, uint id)
@@ -248,6 +246,7 @@ public sealed partial class SqlSession
         Add("sequences", context.Catalog.AllRelations.OfType<SequenceDef>().Where(sequence => sequence.Owner == id && sequence.OwnerTableOid == 0).Select(sequence => sequence.StoredName));
         Add("types", context.Catalog.Types.All.Where(type => type.Row.Owner == id).Select(type => type.DisplayName));
         Add("policies", context.Catalog.AllRelations.OfType<TableDef>().SelectMany(table => table.RowSecurity.Policies.Where(policy => policy.Roles.Contains(id)).Select(policy => $"{policy.Name} on {table.StoredName}")));
+        Add("functions", context.Catalog.StoredRoutines.Functions.Where(function => function.Owner == id).Select(function => function.Name));
         Add("procedures", context.Catalog.AllRoutines.Where(routine => routine.Owner == id).Select(routine => routine.Name));
         Add("schemas", context.Catalog.Namespaces.Schemas.Where(schema => schema.Owner == id).Select(schema => schema.Name));
         Add("databases", context.Catalog.Namespaces.Databases.Where(database => database.Owner == id).Select(database => database.Name));

@@ -5,6 +5,7 @@ using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Plans;
+using Picodata.Sql.Routines;
 using Picodata.Storage;
 
 namespace Picodata.Sql;
@@ -48,8 +49,8 @@ public sealed partial class SqlSession
             return planned.Plan = found;
         }
 
-        CachedPlan plan = planned.IsOfKey
-            ? MakePlan(planned.Statement, planned.Declared, catalog, isOfKey: true)
+        CachedPlan plan = planned.IsOfKey || planned.Variables is not null
+            ? MakePlan(planned.Statement, planned.Declared, catalog, planned.IsOfKey, planned.Variables)
             : MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog);
         planned.Plan = plan;
         if (isShared)
@@ -62,16 +63,23 @@ public sealed partial class SqlSession
 
     private long RowsOf(uint space) => engine.Database.Statistics(space).Rows + (engine.Options.Shards?.EstimateRows(space) ?? 0);
 
-    private CachedPlan MakePlan(Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog, bool isOfKey = false)
+    private CachedPlan MakePlan(Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog, bool isOfKey = false, VariableBindings? variables = null)
     {
         ReadPreference.Of(statement, []);
         AccessGate.CommandsOf(statement);
-        var binder = new Binder(isOfKey ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn, evaluation, declared) { Policies = isOfKey ? null : Reader };
+        var binder = new Binder(isOfKey || variables?.IsKeptText == true ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn, evaluation, declared)
+        {
+            Policies = isOfKey ? null : Reader,
+            Variables = variables,
+            CatalogOfBodies = catalog.Catalog,
+            MayInline = function => IsPublic(function, catalog.Users),
+        };
         BoundStatement bound = binder.Bind(statement);
         var planner = new Planner(RowsOf, engine.Options.Shards is null ? null : IsSpread) { Statistics = engine.StatisticsOf };
         PlanNode root = engine.Options.Shards is null
             ? planner.Plan(bound)
             : new PushDown(catalog.Catalog, IsSpread, RowsOf, transaction.HasOlderMembers) { KnowTypes = catalog.Catalog.Types.IsSameAs(engine.State.Catalog.Types) }.Rewrite(planner.Plan(bound), bound);
+        bool callsRoutines = binder.Called.Count > 0 || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
         return new CachedPlan
         {
             Bound = bound,
@@ -83,7 +91,8 @@ public sealed partial class SqlSession
             Guarded = binder.Guarded,
             Columns = bound.ResultColumns,
             ClusterTable = bound.Accesses.Where(access => access.Writes).Select(access => access.Relation).OfType<TableDef>().FirstOrDefault(table => table.IsSystem && IsOpenToAdministrators(table)),
-            IsBrief = BriefPlans.IsBrief(root),
+            IsBrief = !callsRoutines && BriefPlans.IsBrief(root),
+            CallsRoutines = callsRoutines,
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
@@ -139,7 +148,9 @@ public sealed partial class SqlSession
                 continue;
             }
 
+            PrepareCalls(plan, context);
             await ReachRows;
+            int told = notices.Count;
             context.Transaction = current;
             context.Parameters = parameters;
             context.StepLimit = StepLimitOf(plan, parameters);
@@ -148,6 +159,7 @@ public sealed partial class SqlSession
             if (outcome.Wait is null)
             {
                 await CheckWritesAsync(planned, context).ConfigureAwait(false);
+                await FireAfterAsync(plan, context).ConfigureAwait(false);
                 if (plan.ClusterTable is not { } table || engine.Options.ClusterRows is not { } cluster || await PassOnAsync(table, cluster, outcome).ConfigureAwait(false))
                 {
                     if ((plan.Plan.IsWrite || plan.Bound.HasWritingCtes) && !planned.IsOfKey)
@@ -161,7 +173,7 @@ public sealed partial class SqlSession
                 continue;
             }
 
-            transaction.RollbackStatement();
+            TakeBackRun(plan, told);
             await work.WaitLockAsync(outcome.Wait).ConfigureAwait(false);
         }
     }

@@ -104,6 +104,12 @@ public sealed partial class SqlSession
             return;
         }
 
+        if (planned.Statement is CallStatement procedure && !IsOfPicodata(procedure))
+        {
+            AnalyzeCall(prepared);
+            return;
+        }
+
         if (BlockPlan.BlockOf(planned.Statement) is not null)
         {
             AnalyzeBlock(prepared);
@@ -285,7 +291,8 @@ public sealed partial class SqlSession
             isLast = true;
             UtilityResult result = portal.Statement.Block is not null
                 ? await RunBlockAsync(portal.Statement, portal.Parameters).ConfigureAwait(false)
-                : await RunUtilityAsync(planned.Statement, portal.Statement.Text, portal.Parameters, output).ConfigureAwait(false);
+                : planned.Arguments is not null ? await CallStoredAsync(planned, portal.Parameters, portal.Statement).ConfigureAwait(false)
+                : await RunUtilityAsync(planned.Statement, portal.Statement.Text, portal.Parameters).ConfigureAwait(false);
             portal.Tag = result.Tag;
             portal.Kept = result.Columns is null ? null : result.Rows;
             return;

@@ -90,6 +90,7 @@ public sealed partial class SqlSession
     {
         engine.AdvisoryLocks.ReleaseTransaction(ProcessId, stamp);
         DeferredKeys.RollBack(stamp);
+        ForgetDeferredTriggers(stamp);
         while (!namedLocks.IsEmpty && namedLocks[^1].Stamp >= stamp)
         {
             namedLocks = namedLocks.RemoveAt(namedLocks.Count - 1);

@@ -4,6 +4,7 @@ using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Plans;
+using Picodata.Sql.Routines;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 
@@ -85,7 +86,7 @@ public sealed partial class SqlSession
         return values;
     }
 
-    private Datum Evaluate(BoundExpression expression)
+    private Datum Evaluate(BoundExpression expression, Datum[]? parameters = null)
     {
         if (expression is BoundConstant constant)
         {
@@ -99,7 +100,7 @@ public sealed partial class SqlSession
 
         Transaction current = BeginStatement();
         ExecutablePlan plan = ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [new PlanOutput("value", expression)]));
-        var context = new ExecutionContext(current, evaluation, memory);
+        var context = new ExecutionContext(current, evaluation, memory) { Parameters = parameters ?? [] };
         using RowSource rows = plan.Execute(context).Rows!;
         rows.MoveNext();
         Datum value = rows.Current[0];
@@ -108,31 +109,37 @@ public sealed partial class SqlSession
     }
 
     /// <summary>Runs a planned statement and takes its rows into memory.</summary>
-    private async ValueTask<UtilityResult> CollectAsync(PlannedStatement planned, Datum[] parameters)
+    /// <param name="mostRows">It stops behind so many; 0 makes all and keeps none.</param>
+    private async ValueTask<UtilityResult> CollectAsync(PlannedStatement planned, Datum[] parameters, long mostRows = long.MaxValue)
     {
         transaction.Ensure();
         ExecutionContext context = TakeContext();
         (CachedPlan plan, StatementOutcome outcome) = await StartAsync(planned, parameters, context).ConfigureAwait(false);
         await ReachRows;
         var kept = new List<Datum[]>();
+        long count = 0;
         using (RowSource? rows = outcome.Rows)
         {
-            while (rows?.MoveNext() == true)
+            for (; (count < mostRows || mostRows == 0) && rows?.MoveNext() == true; count++)
             {
-                Datum[] row = rows.Current.ToArray();
-                memory.Charge(StatementMemory.SizeOf(row));
-                kept.Add(row);
+                if (mostRows > 0)
+                {
+                    Datum[] row = rows.Current.ToArray();
+                    memory.Charge(StatementMemory.SizeOf(row));
+                    kept.Add(row);
+                }
             }
         }
 
         transaction.EndStatement();
         Release(context);
-        return new UtilityResult(Tag(plan.Tag, plan.Plan.IsWrite ? outcome.AffectedRows : kept.Count), plan.Columns, kept);
+        return new UtilityResult(Tag(plan.Tag, plan.Plan.IsWrite ? outcome.AffectedRows : count), plan.Columns, kept);
     }
 
     // ---- cursors
 
-    private async ValueTask<string> DeclareAsync(DeclareCursorStatement declare, string sql, SqlType?[] types, Datum[] parameters)
+    /// <param name="inBody">The statement as a function keeps it; null for a client's.</param>
+    private async ValueTask<string> DeclareAsync(DeclareCursorStatement declare, string sql, SqlType?[] types, Datum[] parameters, PlannedStatement? inBody = null)
     {
         if (!declare.IsHold && !IsInAnyBlock)
         {
@@ -154,7 +161,7 @@ public sealed partial class SqlSession
             CheckNoParameters(declare.Query);
         }
 
-        var planned = new PlannedStatement(declare, types, null);
+        PlannedStatement planned = inBody ?? new PlannedStatement(declare, types, null);
         if (PlanOf(planned).Bound.HasWritingCtes)
         {
             throw new DbException(SqlStates.FeatureNotSupported, "DECLARE CURSOR must not contain data-modifying statements in WITH");
@@ -226,7 +233,7 @@ public sealed partial class SqlSession
 
     // ---- CALL, CREATE TABLE AS
 
-    private async ValueTask<string> CallAsync(CallStatement call, Datum[] parameters)
+    private async ValueTask<string> CallAsync(CallStatement call, Datum[] parameters, VariableBindings? variables = null)
     {
         await FixMomentAsync().ConfigureAwait(false);
         RoutineDef routine = Catalog.Catalog.FindRoutine(call.Name.Schema, call.Name.Name)
@@ -240,9 +247,9 @@ public sealed partial class SqlSession
         var values = new Datum[routine.Parameters.Count];
         for (int i = 0; i < values.Length; i++)
         {
-            values[i] = call.Arguments[i] is ParameterExpr parameter
+            values[i] = variables is null && call.Arguments[i] is ParameterExpr parameter
                 ? ConvertParameter(parameters[parameter.Number - 1], routine.Parameters[i])
-                : Evaluate(new Binder(Catalog.Catalog, FunctionTable.BuiltIn, evaluation).BindConstantExpression(call.Arguments[i], routine.Parameters[i]));
+                : Evaluate(new Binder(Catalog.Catalog, FunctionTable.BuiltIn, evaluation) { Variables = variables }.BindConstantExpression(call.Arguments[i], routine.Parameters[i]), parameters);
         }
 
         var planned = new PlannedStatement(SqlParser.ParseStatement(routine.Body), [.. routine.Parameters], $"{routine.Body}\u0003{string.Join(',', routine.Parameters)}");
@@ -259,9 +266,9 @@ public sealed partial class SqlSession
     private Datum ConvertParameter(in Datum value, SqlType type) =>
         value.Kind == DatumKind.Text && type != SqlType.Text && type != SqlType.Varchar ? TypeCodec.For(type).ParseText(value.AsText, settings.Types) : value;
 
-    private async ValueTask<string> CreateTableAsAsync(CreateTableStatement create, Query query)
+    private async ValueTask<string> CreateTableAsAsync(CreateTableStatement create, Query query, VariableBindings? variables = null, Datum[]? values = null)
     {
-        IReadOnlyList<ResultColumn> columns = new Binder(Catalog.Catalog, FunctionTable.BuiltIn, evaluation).Bind(new QueryStatement(query)).ResultColumns!;
+        IReadOnlyList<ResultColumn> columns = new Binder(Catalog.Catalog, FunctionTable.BuiltIn, evaluation) { Variables = variables }.Bind(new QueryStatement(query)).ResultColumns!;
         if (create.Columns.Count > columns.Count)
         {
             throw new DbException(SqlStates.SyntaxError, "too many column names were specified", position: create.Columns[columns.Count].Position);
@@ -282,7 +289,7 @@ public sealed partial class SqlSession
         }
 
         var fill = new InsertStatement(new ObjectName([made.Schema, made.Name]), null, [], query) { NewTable = made.Oid };
-        UtilityResult inserted = await CollectAsync(new PlannedStatement(fill, [], null), []).ConfigureAwait(false);
+        UtilityResult inserted = await CollectAsync(new PlannedStatement(fill, [], null) { Variables = variables }, values ?? []).ConfigureAwait(false);
         return "SELECT " + inserted.Tag["INSERT 0 ".Length..];
     }
 }

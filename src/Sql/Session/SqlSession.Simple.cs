@@ -128,7 +128,7 @@ public sealed partial class SqlSession
             return await RunCopyAsync(copy, output).ConfigureAwait(false);
         }
 
-        UtilityResult result = await RunUtilityAsync(statement, sql, [], output).ConfigureAwait(false);
+        UtilityResult result = await RunUtilityAsync(statement, sql, []).ConfigureAwait(false);
         WriteRows(result, output);
         return result.Tag;
     }

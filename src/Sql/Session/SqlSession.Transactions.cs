@@ -39,6 +39,11 @@ public sealed partial class SqlSession
         }
 
         SettleRunning();
+        if (deferredTriggers.Count > 0)
+        {
+            await FireDeferredAsync(isCommit: true).ConfigureAwait(false);
+        }
+
         if (DeferredKeys.HasWaiting)
         {
             await CheckDeferredKeysAsync(isCommit: true).ConfigureAwait(false);
@@ -139,7 +144,7 @@ public sealed partial class SqlSession
     {
         foreach (Portal portal in portals.Values.ToArray())
         {
-            if (portal.Stamp >= stamp || portal is { State: PortalState.Running, Kept: null })
+            if (portal.Stamp >= stamp || (call is null && portal is { State: PortalState.Running, Kept: null }))
             {
                 ClosePortal(portal.Name);
             }
@@ -158,6 +163,7 @@ public sealed partial class SqlSession
     private Transaction BeginStatement()
     {
         SettleRunning();
+        calling = null;
         return transaction.BeginStatement();
     }
 

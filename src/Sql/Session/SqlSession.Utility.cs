@@ -7,12 +7,15 @@ namespace Picodata.Sql;
 internal sealed record UtilityResult(string Tag, IReadOnlyList<ResultColumn>? Columns, List<Datum[]> Rows)
 {
     public static UtilityResult Of(string tag) => new(tag, null, []);
+
+    /// <inheritdoc cref="Routines.CalledFunction.OutputArguments"/>
+    public IReadOnlyList<int>? OutputArguments { get; init; }
 }
 
 /// <summary>All statements that are not planned.</summary>
 public sealed partial class SqlSession
 {
-    private async ValueTask<UtilityResult> RunUtilityAsync(Statement statement, string sql, Datum[] parameters, ISessionOutput output)
+    private async ValueTask<UtilityResult> RunUtilityAsync(Statement statement, string sql, Datum[] parameters)
     {
         AccessGate.CommandsOf(statement);
         TellUnused(statement);
@@ -21,7 +24,7 @@ public sealed partial class SqlSession
             return UtilityResult.Of(await RunTransactionAsync(command).ConfigureAwait(false));
         }
 
-        if (TryRunDdl(statement) is { } ddl)
+        if ((TryRunRoutineDdl(statement) ?? TryRunDdl(statement)) is { } ddl)
         {
             return UtilityResult.Of(await ddl.ConfigureAwait(false));
         }
@@ -40,6 +43,11 @@ public sealed partial class SqlSession
                 return Fetch(fetch);
             case LockTableStatement locks:
                 return UtilityResult.Of(await LockTablesAsync(locks).ConfigureAwait(false));
+            case PlpgsqlBlockStatement block:
+                return await RunPlpgsqlAsync(block).ConfigureAwait(false);
+            case CallStatement stored when !IsOfPicodata(stored):
+                CheckNoParameters(stored);
+                return await CallStoredAsync(new PlannedStatement(stored, [], null), []).ConfigureAwait(false);
             case CallStatement call:
                 return UtilityResult.Of(await CallAsync(call, parameters).ConfigureAwait(false));
             case CreateTableStatement { AsQuery: { } query } create:

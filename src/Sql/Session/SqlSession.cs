@@ -3,6 +3,7 @@ using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Routines;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 
@@ -27,7 +28,7 @@ public sealed partial class SqlSession : ISqlSession
     private readonly SessionOptions options;
     private readonly SessionSettings settings = new();
     private readonly EvaluationContext evaluation;
-    private readonly StatementMemory memory;
+    private StatementMemory memory;
     private readonly StatementNormalizer normalizer = new();
     private readonly KeptStatements statements;
     private readonly Dictionary<string, Portal> portals = new(StringComparer.Ordinal);
@@ -92,6 +93,7 @@ public sealed partial class SqlSession : ISqlSession
             evaluation.SetFeature(cluster);
         }
 
+        evaluation.SetFeature(new RoutineCalls(this, new StatementMemory(0, Memory)));
         evaluation.SetFeature<SystemViews.ISystemAccess>(this);
         settings.Types.Names = this;
         StartedAt = evaluation.ClockTimestamp();

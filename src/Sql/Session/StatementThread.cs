@@ -18,9 +18,42 @@ internal sealed class WaitingThreads(int most)
     private readonly Queue<Action> work = new();
     private int threads;
     private int idle;
+    private Thread? only;
 
-    /// <summary>True on any such thread.</summary>
-    public static bool IsOne => isOne;
+    /// <summary>True on any such thread; on the one alone for <see cref="OfThisThread"/>.</summary>
+    public bool IsCurrent => only is null ? isOne : only == Thread.CurrentThread;
+
+    /// <summary>Has no threads but the calling one, which does the work while it is in <see cref="Wait"/>.</summary>
+    public static WaitingThreads OfThisThread() => new(0) { only = Thread.CurrentThread };
+
+    /// <summary>Blocks until a task has ended, and meanwhile runs what that hands over.</summary>
+    public T Wait<T>(ValueTask<T> running)
+    {
+        if (running.IsCompleted)
+        {
+            return running.GetAwaiter().GetResult();
+        }
+
+        Task<T> task = running.AsTask();
+        task.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(() => Run(() => { }));
+        while (!task.IsCompleted)
+        {
+            Action? next;
+            lock (gate)
+            {
+                while (!work.TryDequeue(out next))
+                {
+                    idle++;
+                    Monitor.Wait(gate);
+                    idle--;
+                }
+            }
+
+            next();
+        }
+
+        return task.GetAwaiter().GetResult();
+    }
 
     public void Run(Action action)
     {
@@ -103,7 +136,7 @@ internal sealed class PoolSeats(int most)
 internal readonly struct StatementThread(WaitingThreads? waiting, bool mayStay, bool mustLeave = false) : ICriticalNotifyCompletion
 {
     /// <summary>For the compiler.</summary>
-    public bool IsCompleted => waiting is null ? mayStay || (!mustLeave && PoolThread.Reach.IsCompleted) : WaitingThreads.IsOne;
+    public bool IsCompleted => waiting is null ? mayStay || (!mustLeave && PoolThread.Reach.IsCompleted) : waiting.IsCurrent;
 
     /// <summary>For the compiler.</summary>
     public StatementThread GetAwaiter() => this;

@@ -65,6 +65,11 @@ internal sealed class SessionSettings
     /// <param name="isLocal">Until the end of the transaction.</param>
     public void Set(string name, string? value, bool isLocal)
     {
+        if (Identity?.Definer is not null && SessionIdentity.Keeps(name))
+        {
+            throw new DbException(SqlStates.InsufficientPrivilege, $"cannot set parameter \"{name}\" within security-definer function");
+        }
+
         if (SettingDef.TryFind(name) is { IsOfStart: true } fixedAtStart)
         {
             throw new DbException(SqlStates.CantChangeRuntimeParameter, $"parameter \"{fixedAtStart.Name}\" cannot be set after connection start", hint: "PGOPTIONS=\"-c name=value\" sets it for a new connection");
@@ -110,6 +115,19 @@ internal sealed class SessionSettings
         }
 
         changes.Clear();
+    }
+
+    /// <summary>A function with SET returns: takes back what was set locally under these names since a <see cref="Mark"/>.</summary>
+    public void EndLocal(int mark, IEnumerable<string> names)
+    {
+        for (int i = changes.Count - 1; i >= mark; i--)
+        {
+            if (changes[i].IsLocal && names.Contains(changes[i].Name, StringComparer.OrdinalIgnoreCase) && !SetAgainLater(i))
+            {
+                Restore(changes[i]);
+                changes.RemoveAt(i);
+            }
+        }
     }
 
     /// <summary>The transaction was rolled back: T1, T2.</summary>

@@ -57,7 +57,7 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
         new("application_name", SettingKind.String, "") { IsReported = true },
         new("backend_flush_after", SettingKind.Integer, "0") { Min = 0, WithoutEffect = NoDisk },
         new("bytea_output", SettingKind.Enum, "hex") { Values = ["escape", "hex"] },
-        new("check_function_bodies", SettingKind.Bool, "on") { WithoutEffect = "the body of a procedure is checked when it is made" },
+        new("check_function_bodies", SettingKind.Bool, "on"),
         new("client_encoding", SettingKind.String, "UTF8") { IsReported = true },
         new("client_min_messages", SettingKind.Enum, "notice")
         {

@@ -115,7 +115,7 @@ internal sealed class SpreadAccesses
         foreach (TableScanNode scan in scans)
         {
             IReadOnlyList<BoundExpression>[]? key = Key(scan);
-            if (key?.Any(values => values.Any(value => value is BoundParameter parameter && parameter.Index >= parameters.Length)) == true)
+            if (key?.Any(values => values.Any(value => ((value as BoundField)?.Record ?? value) is BoundParameter parameter && parameter.Index >= parameters.Length)) == true)
             {
                 return null;
             }
@@ -182,7 +182,7 @@ internal sealed class SpreadAccesses
             count = Math.Min(count * key[i].Count, MostKeys + 1);
         }
 
-        return count <= MostKeys && key.All(values => values.All(value => value is BoundConstant or BoundParameter)) ? key : null;
+        return count <= MostKeys && key.All(values => values.All(value => value is BoundConstant or BoundParameter or BoundField { Record: BoundParameter })) ? key : null;
     }
 
     private static IReadOnlyList<BoundExpression>? OfRange(TableScanNode scan, int ordinal)
@@ -219,7 +219,7 @@ internal sealed class SpreadAccesses
                 BoundQuantified { Comparison: ComparisonOperator.Equal, IsAll: false } any when IsColumn(any.Left) => [any.Array],
                 _ => null,
             };
-            if (values?.All(value => Conditions.Bare(value) is BoundConstant or BoundParameter && (value.Type.Element ?? value.Type).Kind == scan.Table.Columns[ordinal].Type.Kind) == true)
+            if (values?.All(value => Conditions.Bare(value) is BoundConstant or BoundParameter or BoundField { Record: BoundParameter } && (value.Type.Element ?? value.Type).Kind == scan.Table.Columns[ordinal].Type.Kind) == true)
             {
                 return values;
             }
@@ -234,13 +234,20 @@ internal sealed class SpreadAccesses
         List<Datum[]> keys = [[]];
         foreach (IReadOnlyList<BoundExpression> values in key)
         {
-            IEnumerable<Datum> known = values.Select(value => value is BoundParameter parameter ? parameters[parameter.Index] : ((BoundConstant)value).Value);
+            IEnumerable<Datum> known = values.Select(value => ValueOf(value, parameters));
             Datum[] distinct = [.. known.SelectMany(value => value.Kind == DatumKind.Array ? value.AsArray.Elements : [value]).Where(value => !value.IsNull).Distinct().Take(MostKeys + 1)];
             keys = [.. keys.SelectMany(start => distinct.Select(value => (Datum[])[.. start, value])).Take(MostKeys + 1)];
         }
 
         return keys;
     }
+
+    private static Datum ValueOf(BoundExpression value, Datum[] parameters) => value switch
+    {
+        BoundParameter parameter => parameters[parameter.Index],
+        BoundField field => ValueOf(field.Record, parameters) is { IsNull: false } row ? row.AsRecord[field.Field] : Datum.Null,
+        _ => ((BoundConstant)value).Value,
+    };
 
     private static ReadOnlyMemory<byte> Write(TableDef table, Datum[] key)
     {

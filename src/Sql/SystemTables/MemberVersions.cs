@@ -23,7 +23,7 @@ internal static class MemberVersions
     }
 
     private static bool IsAdded(SqlType type) =>
-        !type.IsUserDefined && (type.Kind == DatumKind.Custom || type.IsObjectReference) && type.Name is not ("jsonb" or "regclass" or "regtype" or "regproc" or "regnamespace");
+        !type.IsUserDefined && (type.Kind == DatumKind.Custom || type == SqlType.RefCursor || type.IsObjectReference) && type.Name is not ("jsonb" or "regclass" or "regtype" or "regproc" or "regnamespace");
 
     /// <summary>0A000 while a member could not read the value as the codec stores it.</summary>
     public static void RequireForm(Transaction transaction, Types.ColumnCodec codec, in Datum value)

@@ -53,6 +53,15 @@ internal static class AccessLists
         }));
     }
 
+    /// <summary>pg_proc.proacl: NULL while it is as the function was made, for everybody to execute.</summary>
+    public static Datum Of(SystemScan scan, Routines.StoredFunction function)
+    {
+        uint[] roles = [.. scan.Session.Executors(function.Id).Except([function.Owner])];
+        return roles is [UserCatalog.Public] ? Datum.Null
+            : roles is [] ? AsArray([Item(scan.RoleName(function.Owner), "X", scan.RoleName(function.Owner))])
+            : Of(scan, function.Owner, "X", roles.Select(role => (role, "X")));
+    }
+
     /// <summary>The list of an object whose owner holds <paramref name="all"/>; NULL when nobody else holds a letter.</summary>
     /// <param name="grants">Ids of users and roles with their letters.</param>
     public static Datum Of(SystemScan scan, uint owner, string all, IEnumerable<(uint Role, string Letters)> grants)

@@ -29,7 +29,7 @@ internal static class ConvenienceRows
                 .Set("tableowner", scan.RoleName(table.Owner))
                 .Set("hasindexes", SystemScan.IndexesOf(table).Any())
                 .Set("hasrules", false)
-                .Set("hastriggers", false)
+                .Set("hastriggers", table.HasKeys || table.Triggers.Count > 0)
                 .Set("rowsecurity", table.RowSecurity.IsEnabled)
                 .Done();
         }

@@ -30,20 +30,18 @@ internal static class DeparseFunctions
         });
         Routines();
         AddOverloads("pg_get_ruledef", T, [[O], [O, B]], (_, _) => Datum.Null);
-        AddOverloads("pg_get_triggerdef", T, [[O], [O, B]], (_, _) => Datum.Null);
         Add("pg_get_partkeydef", T, [O], (_, _) => Datum.Null);
         Add("pg_get_statisticsobjdef", T, [O], (_, _) => Datum.Null);
         Add("pg_get_statisticsobjdef_columns", T, [O], (_, _) => Datum.Null);
-        Add("pg_get_function_sqlbody", T, [O], (_, _) => Datum.Null);
     }
 
     private static void Routines()
     {
-        Add("pg_get_functiondef", T, [O], (arguments, context) =>
-            TextOrNull(FindRoutine(context, arguments.Oid(0)) is RoutineDef routine ? Deparser.Routine(routine) : null));
+        Add("pg_get_functiondef", T, [O], RoutineRows.OrStored(RoutineTexts.Definition, (arguments, context) =>
+            TextOrNull(FindRoutine(context, arguments.Oid(0)) is RoutineDef routine ? Deparser.Routine(routine) : null)));
         foreach (string name in (string[])["pg_get_function_arguments", "pg_get_function_identity_arguments"])
         {
-            Add(name, T, [O], (arguments, context) =>
+            Add(name, T, [O], RoutineRows.OrStored((catalog, stored) => RoutineTexts.Arguments(catalog, stored, name == "pg_get_function_arguments"), (arguments, context) =>
             {
                 uint oid = arguments.Oid(0);
                 if (FindRoutine(context, oid) is RoutineDef routine)
@@ -52,12 +50,12 @@ internal static class DeparseFunctions
                 }
 
                 return TextOrNull(FindFunction(oid) is FunctionDef function ? Arguments(function) : null);
-            });
+            }));
         }
 
-        Add("pg_get_function_result", T, [O], (arguments, _) => TextOrNull(FindFunction(arguments.Oid(0)) is FunctionDef function
+        Add("pg_get_function_result", T, [O], RoutineRows.OrStored(RoutineTexts.Result, (arguments, _) => TextOrNull(FindFunction(arguments.Oid(0)) is FunctionDef function
             ? (function.Kind == FunctionKind.Set ? "SETOF " : "") + function.Result.DisplayName
-            : null));
+            : null)));
     }
 
     private static string Arguments(FunctionDef function)

@@ -171,6 +171,12 @@ public interface ISystemAccess
     /// <summary>Who was granted what on a relation, or on all of its kind, in the words of <c>_pico_privilege</c>.</summary>
     IEnumerable<(uint Role, string Privilege)> GrantsOn(Relation relation) => [];
 
+    /// <summary>Ids of the users and roles that were granted the right to execute a function.</summary>
+    IEnumerable<uint> Executors(uint functionId) => [];
+
+    /// <summary>True when the role may execute the function or procedure with this oid.</summary>
+    bool MayExecute(string role, uint oid) => true;
+
     /// <summary>True when policies of the table count for the user.</summary>
     bool HasPolicies(TableDef table) => false;
 

@@ -21,6 +21,11 @@ internal static class IndexRows
     public static IEnumerable<(uint Class, uint Oid, string? Text)> Comments(CatalogSnapshot catalog)
     {
         const uint relations = 1259, constraints = 2606;
+        foreach ((uint, uint, string?) comment in RoutineRows.Comments(catalog))
+        {
+            yield return comment;
+        }
+
         foreach (TableDef table in catalog.Relations.OfType<TableDef>())
         {
             foreach (TableIndex index in table.AllIndexes)

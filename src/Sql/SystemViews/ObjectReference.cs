@@ -124,7 +124,9 @@ internal static partial class ObjectReference
 
         IEnumerable<Signature> procedures = (CatalogOf(names)?.Routines ?? []).Where(routine => isMeant(routine.Oid, routine.Name))
             .Select(routine => new Signature(routine.Oid, routine.Name, [.. routine.Parameters.Select(parameter => parameter.Oid)], routine.Schema.Name));
-        return FunctionTable.BuiltIn.All.Where(function => isMeant(function.Oid, function.Name)).Select(SignatureOf).Concat(procedures);
+        IEnumerable<Signature> stored = CatalogOf(names) is not { } catalog ? [] : catalog.StoredFunctions.Where(function => isMeant(function.Oid, function.Name))
+            .Select(function => new Signature(function.Oid, function.Name, [.. function.InputOids], catalog.SchemaName(function.SchemaOid), catalog.IsVisible(function)));
+        return FunctionTable.BuiltIn.All.Where(function => isMeant(function.Oid, function.Name)).Select(SignatureOf).Concat(procedures).Concat(stored);
     }
 
     private static Signature SignatureOf(FunctionDef function) => new(
@@ -137,7 +139,7 @@ internal static partial class ObjectReference
     {
         (string name, uint[]? arguments) = HasArguments(type) ? SplitCall(type, text, names) : (text, null);
         List<string> parts = CatalogNames.Split(name);
-        IEnumerable<Signature> named = Signatures(type, (_, other) => other == parts[^1], names).Where(found => parts.Count == 1 || parts[^2] == found.Schema);
+        IEnumerable<Signature> named = Signatures(type, (_, other) => other == parts[^1], names).Where(found => parts.Count == 1 ? found.IsVisible : parts[^2] == found.Schema);
         return [.. named.Where(found => arguments?.SequenceEqual(found.Arguments) != false)];
     }
 
@@ -166,9 +168,9 @@ internal static partial class ObjectReference
             return null;
         }
 
-        string name = IsOperator(type) ? found.Name : Deparser.Identifier(found.Name);
+        string name = IsOperator(type) ? found.Name : found.IsVisible ? Deparser.Identifier(found.Name) : Deparser.Qualified(found.Schema, found.Name);
         return HasArguments(type) ? $"{name}({string.Join(',', found.Arguments.Select(argument => TypeName(argument, names) ?? "NONE"))})"
-            : Signatures(type, (_, other) => other == found.Name, names).Skip(1).Any() ? $"{found.Schema}.{name}"
+            : found.IsVisible && Signatures(type, (_, other) => other == found.Name, names).Count(other => other.IsVisible) > 1 ? $"{found.Schema}.{name}"
             : name;
     }
 
@@ -179,5 +181,5 @@ internal static partial class ObjectReference
     private static partial Regex Qualifier();
 
     /// <param name="Arguments">Oids of types; 0 for the left one of a prefix operator.</param>
-    private sealed record Signature(uint Oid, string Name, uint[] Arguments, string Schema = "pg_catalog");
+    private sealed record Signature(uint Oid, string Name, uint[] Arguments, string Schema = "pg_catalog", bool IsVisible = true);
 }

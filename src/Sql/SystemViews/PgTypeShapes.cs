@@ -67,6 +67,8 @@ internal static class PgTypeShapes
         1562 varbit -1 f b V t 0 1563 1579 1580 2458 2459 2902 2921 0 i x 0
         1563 _varbit -1 f b A f 1562 0 750 751 2400 2401 2902 2921 6179 i x 0
         1700 numeric -1 f b N f 0 1231 1701 1702 2460 2461 2917 2918 0 i m 0
+        1790 refcursor -1 f b U f 0 2201 46 47 2414 2415 0 0 0 i x 0
+        2201 _refcursor -1 f b A f 1790 0 750 751 2400 2401 0 0 6179 i x 0
         2202 regprocedure 4 t b N f 0 2207 2212 2213 2446 2447 0 0 0 i p 0
         2203 regoper 4 t b N f 0 2208 2214 2215 2448 2449 0 0 0 i p 0
         2204 regoperator 4 t b N f 0 2209 2216 2217 2450 2451 0 0 0 i p 0
@@ -81,6 +83,7 @@ internal static class PgTypeShapes
         2276 any 4 t p P f 0 0 2294 2295 0 0 0 0 0 i p 0
         2277 anyarray -1 f p P f 0 0 2296 2297 2502 2503 0 0 0 d x 0
         2278 void 4 t p P f 0 0 2298 2299 3120 3121 0 0 0 i p 0
+        2279 trigger 4 t p P f 0 0 2300 2301 0 0 0 0 0 i p 0
         2283 anyelement 4 t p P f 0 0 2312 2313 0 0 0 0 0 i p 0
         2287 _record -1 f p P f 2249 0 750 751 2400 2401 0 0 6179 d x 0
         2776 anynonarray 4 t p P f 0 0 2777 2778 0 0 0 0 0 i p 0
@@ -222,6 +225,8 @@ internal static class PgTypeShapes
         2297 anyarray_out 2275 2277
         2298 void_in 2278 2275
         2299 void_out 2275 2278
+        2300 trigger_in 2279 2275
+        2301 trigger_out 2275 2279
         2312 anyelement_in 2283 2275
         2313 anyelement_out 2275 2283
         2400 array_recv 2277 2281 26 23

@@ -21,12 +21,13 @@ internal static class PrivilegeFunctions
         AddOverloads("has_schema_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T], [O, T, T], [O, O, T]], (arguments, context) => Ask(NamespaceRows.HasOnSchema, arguments, context));
         AddOverloads("has_database_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T], [O, T, T], [O, O, T]], (arguments, context) => Ask(NamespaceRows.HasOnDatabase, arguments, context));
 
-        // every role may see the functions, types and languages; CREATE is the right to create tables
-        foreach (string name in (string[])["has_function_privilege", "has_type_privilege", "has_language_privilege", "has_tablespace_privilege", "has_server_privilege", "has_foreign_data_wrapper_privilege"])
+        // every role may see the types and languages; CREATE is the right to create tables
+        foreach (string name in (string[])["has_type_privilege", "has_language_privilege", "has_tablespace_privilege", "has_server_privilege", "has_foreign_data_wrapper_privilege"])
         {
             AddOverloads(name, SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T]], Open);
         }
 
+        AddOverloads("has_function_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T], [O, T, T], [O, O, T]], Function);
         AddOverloads("pg_has_role", SqlType.Bool, [[N, T], [O, T], [N, N, T], [N, O, T], [O, O, T]], HasRole);
     }
 
@@ -41,6 +42,12 @@ internal static class PrivilegeFunctions
     {
         string role = arguments.Length == 2 ? context.System().User : arguments[0] is { Kind: DatumKind.Text, AsText: "public" } ? "public" : RoleOf(arguments[0], context);
         return context.System().Users is { } users ? has(context.System().Catalog, users, users.Get(role).Id, arguments[^2], arguments[^1].AsText) : Datum.True;
+    }
+
+    private static Datum Function(ReadOnlySpan<Datum> arguments, EvaluationContext context)
+    {
+        Datum function = arguments[^2].Kind == DatumKind.Int ? arguments[^2] : Types.TypeCodec.For(SqlType.RegProcedure).ParseText(arguments[^2].AsText, context.Types);
+        return Datum.Bool(context.System().MayExecute(arguments.Length == 3 ? RoleOf(arguments[0], context) : context.System().User, (uint)function.AsInt));
     }
 
     private static Datum Open(ReadOnlySpan<Datum> arguments, EvaluationContext context)

@@ -70,7 +70,7 @@ internal static class RelationRows
             .Set("reltuples", (double)count)
             .Set("relhasindex", SystemScan.IndexesOf(table).Any())
             .Set("relchecks", table.Checks.Count)
-            .Set("relhastriggers", table.HasKeys)
+            .Set("relhastriggers", table.HasKeys || table.Triggers.Count > 0)
             .Set("relrowsecurity", table.RowSecurity.IsEnabled)
             .Set("relforcerowsecurity", table.RowSecurity.IsForced)
             .Done();

@@ -20,6 +20,7 @@ public static class SystemCatalog
         TableScript.Register();
         TypeScript.Register();
         PolicyRows.Register();
+        RoutineRows.Register();
         AccessLists.Register();
         DumpFunctions.Register();
         FunctionRegistration.Finish();
@@ -46,6 +47,7 @@ public static class SystemCatalog
         InformationSchemaRows.AddTo(rows);
         InformationSchemaConstraints.AddTo(rows);
         UserTypeRows.AddTo(rows);
+        RoutineRows.AddTo(rows);
         var relations = new List<VirtualTableDef>();
         Add("pg_catalog", PgCatalogShapes.Text, "", rows, relations);
         Add("pg_catalog", RecoveryRows.Shape, "", rows, relations);

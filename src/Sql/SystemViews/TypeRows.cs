@@ -188,9 +188,9 @@ internal static class TypeRows
 
     private static IEnumerable<Datum[]> Languages(SystemScan scan)
     {
-        foreach ((int oid, string name) in new[] { (12, "internal"), (14, "sql") })
+        foreach ((int oid, string name) in new[] { (12, "internal"), (14, "sql"), ((int)RoutineRows.Plpgsql, "plpgsql") })
         {
-            yield return scan.Row().Set("oid", oid).Set("lanname", name).Set("lanowner", CatalogOids.Role(1)).Set("lanpltrusted", oid == 14).Done();
+            yield return scan.Row().Set("oid", oid).Set("lanname", name).Set("lanowner", CatalogOids.Role(1)).Set("lanispl", name == "plpgsql").Set("lanpltrusted", name != "internal").Done();
         }
     }
 }

@@ -141,7 +141,7 @@ public abstract class TypeCodec
         "void" => new VoidCodec(),
         "name" => new NameCodec(),
         "char" => new InternalCharCodec(),
-        "text" or "varchar" or "bpchar" or "unknown" or "aclitem" or "pg_node_tree" => new StringCodec(type),
+        "text" or "varchar" or "bpchar" or "unknown" or "aclitem" or "pg_node_tree" or "refcursor" => new StringCodec(type),
         _ => new PseudoCodec(type),
     };
 }

@@ -8,7 +8,7 @@ internal enum AccessCommand
 {
     Select, SelectForUpdate, Insert, Update, Delete, Truncate, LockForReading, LockForWriting,
     NextValue, CurrentValue, SetValue,
-    Create, Replace, Alter, AlterOwn, Rename, Comment, ChangeOwner, Drop, CreateIndex, RenameIndex, DropIndex, ChangePolicies, Reference,
+    Create, Replace, Alter, AlterOwn, Rename, Comment, ChangeOwner, Drop, CreateIndex, RenameIndex, DropIndex, ChangePolicies, ChangeTriggers, Reference,
     Call, Grant,
     CreateDatabase, ConfigureCluster, Checkpoint, Backup, AuditPolicy, RestorePoint, WriteLog, ReloadFiles, GrantOnAll,
 }
@@ -120,6 +120,10 @@ internal static class AccessRules
         new(AccessCommand.Comment, AccessClass.Type, AccessRight.Own),
         new(AccessCommand.Drop, AccessClass.Type, AccessRight.Own),
 
+
+        // a trigger runs with the rights of whoever writes the table
+        new(AccessCommand.ChangeTriggers, AccessClass.Table, AccessRight.Own),
+        new(AccessCommand.ChangeOwner, AccessClass.Routine, AccessRight.Own),
         new(AccessCommand.Call, AccessClass.Routine, AccessRight.Execute),
         new(AccessCommand.Grant, AccessClass.Table, AccessRight.Own),
         new(AccessCommand.Grant, AccessClass.View, AccessRight.Own),
@@ -168,16 +172,20 @@ internal static class AccessRules
         [typeof(CreateSequenceStatement)] = [AccessCommand.Create, AccessCommand.Alter],
         [typeof(CreateProcedureStatement)] = [AccessCommand.Create, AccessCommand.Replace],
         [typeof(CreateUserStatement)] = [AccessCommand.Create, AccessCommand.Grant],
-        [typeof(AlterTableStatement)] = [AccessCommand.Alter, AccessCommand.Reference, AccessCommand.Rename, AccessCommand.ChangeOwner, AccessCommand.RenameIndex, AccessCommand.ChangePolicies, AccessCommand.Replace],
+        [typeof(AlterTableStatement)] = [AccessCommand.Alter, AccessCommand.Reference, AccessCommand.Rename, AccessCommand.ChangeOwner, AccessCommand.RenameIndex, AccessCommand.ChangePolicies, AccessCommand.ChangeTriggers, AccessCommand.Replace],
         [typeof(CreateTypeStatement)] = [AccessCommand.Create],
         [typeof(AlterTypeStatement)] = [AccessCommand.Alter, AccessCommand.ChangeOwner],
         [typeof(CreatePolicyStatement)] = [AccessCommand.ChangePolicies],
         [typeof(AlterPolicyStatement)] = [AccessCommand.ChangePolicies],
         [typeof(DropPolicyStatement)] = [AccessCommand.ChangePolicies],
         [typeof(AlterSequenceStatement)] = [AccessCommand.Alter],
-        [typeof(RenameProcedureStatement)] = [AccessCommand.Rename],
+        [typeof(CreateFunctionStatement)] = [AccessCommand.Create, AccessCommand.Replace],
+        [typeof(AlterFunctionStatement)] = [AccessCommand.Rename, AccessCommand.Replace, AccessCommand.ChangeOwner, AccessCommand.Create],
+        [typeof(CreateTriggerStatement)] = [AccessCommand.ChangeTriggers, AccessCommand.Call],
+        [typeof(RenameTriggerStatement)] = [AccessCommand.ChangeTriggers],
+        [typeof(DropTriggerStatement)] = [AccessCommand.ChangeTriggers],
         [typeof(AlterUserStatement)] = [AccessCommand.Alter, AccessCommand.AlterOwn, AccessCommand.Create],
-        [typeof(CommentStatement)] = [AccessCommand.Comment],
+        [typeof(CommentStatement)] = [AccessCommand.Comment, AccessCommand.ChangeTriggers],
         [typeof(DropStatement)] = [AccessCommand.Drop, AccessCommand.DropIndex],
         [typeof(TruncateStatement)] = [AccessCommand.Truncate],
         [typeof(GrantStatement)] = [AccessCommand.Grant, AccessCommand.GrantOnAll, AccessCommand.Alter],
@@ -197,6 +205,7 @@ internal static class AccessRules
         [typeof(ExecuteStatement)] = [],
         [typeof(DeclareCursorStatement)] = [],
         [typeof(DoStatement)] = [],
+        [typeof(PlpgsqlBlockStatement)] = [],
 
         // the session's own
         [typeof(EmptyStatement)] = [],

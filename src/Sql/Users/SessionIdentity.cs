@@ -21,6 +21,13 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
     /// <summary>Who has logged in.</summary>
     public uint LoginId => login;
 
+    /// <summary>The owner of the SECURITY DEFINER function that runs, whose rights count meanwhile; else null.</summary>
+    public uint? Definer
+    {
+        get;
+        set => (field, settingsOfIds) = (value, value == field ? settingsOfIds : -1);
+    }
+
     /// <summary>Id of whose rights count, whether or not it was dropped.</summary>
     public uint ActorId
     {
@@ -92,7 +99,7 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
         ReadSettings();
         return setting switch
         {
-            Role => settings.Get(Role) == NoRole ? NoRole : now().Find(acting)?.Name ?? NoRole,
+            Role => settings.Get(Role) == NoRole ? NoRole : now().Find(Id(Role)!.Value)?.Name ?? NoRole,
             Authorization => now().Find(authorized)?.Name ?? "",
             "is_superuser" => acting == UserCatalog.Admin ? "on" : "off",
             _ => null,
@@ -108,7 +115,7 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
 
         settingsOfIds = settings.Version;
         authorized = Id(Authorization) ?? login;
-        uint role = Id(Role) ?? authorized;
+        uint role = Definer ?? Id(Role) ?? authorized;
         if (role != acting)
         {
             (acting, known) = (role, null);

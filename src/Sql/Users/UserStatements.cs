@@ -501,7 +501,7 @@ internal static class UserStatements
 
     private static string TypeOf(ObjectKind kind) => kind switch
     {
-        ObjectKind.Procedure or ObjectKind.Function => "routine",
+        ObjectKind.Procedure or ObjectKind.Function or ObjectKind.Routine => "routine",
         ObjectKind.User => "user",
         ObjectKind.Role => "role",
         _ => "table",
@@ -516,7 +516,7 @@ internal static class UserStatements
         "usage" when kind is ObjectKind.Sequence => ["usage"],
         "references" when kind is ObjectKind.Table => ["references"],
         "usage" or "references" or "trigger" or "connect" or "temporary" or "temp" => [],
-        "all" => kind is ObjectKind.Procedure or ObjectKind.Function ? ["execute", "drop"]
+        "all" => kind is ObjectKind.Procedure or ObjectKind.Function or ObjectKind.Routine ? ["execute", "drop"]
             : kind is ObjectKind.Sequence ? ["usage", "read", "write", "alter", "drop"]
             : kind is ObjectKind.Table or null ? ["read", "write", "create", "alter", "drop"]
             : [],

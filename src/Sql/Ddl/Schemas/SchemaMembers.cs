@@ -7,6 +7,7 @@ internal static class SchemaMembers
     public static readonly IReadOnlyList<ISchemaMembers> Kinds =
     [
         new RelationMembers(),
+        new FunctionMembers(),
         new ProcedureMembers(),
         new TypeMembers(),
     ];

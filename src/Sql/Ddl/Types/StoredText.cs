@@ -16,6 +16,7 @@ internal sealed record StoredText(string What, string Text, Action<Binder> Bind,
         .. context.Catalog.Relations.OfType<TableDef>().OrderBy(table => table.Oid).SelectMany(table => OfColumns(context, table).Concat(OfRules(context, table)).Concat(OfIndexes(context, table))),
         .. context.Catalog.Relations.OfType<ViewDef>().OrderBy(view => view.Oid).Select(view => OfView(context, view)),
         .. context.Catalog.UserTypes.OfType<DomainType>().SelectMany(domain => OfDomain(context, domain)),
+        .. FunctionMembers.Texts(context),
     ];
 
     /// <summary>What it says of types; null when it cannot be bound.</summary>

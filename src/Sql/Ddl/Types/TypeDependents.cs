@@ -60,6 +60,11 @@ internal static class TypeDependents
             yield return ($"view {view.Name}", () => DropDdl.DropView(context, view, isCascade: true));
         }
 
+        foreach ((string What, Action Drop) function in FunctionChanges.OfType(context, type.Type))
+        {
+            yield return function;
+        }
+
         // the domain's own texts go with it
         foreach (StoredText text in StoredText.All(context).Where(text => !text.What.EndsWith($" type {type.DisplayName}", StringComparison.Ordinal)))
         {

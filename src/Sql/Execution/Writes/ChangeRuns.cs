@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 
@@ -35,6 +36,7 @@ internal sealed class ChangeRun : WriteRun
         this.isDelete = isDelete;
         values = new Datum[shape.Assignments.Length];
         whole = new Datum[shape.Target.Width + (shape.Returning.Length > 0 ? shape.Source.Width : 0)];
+        shape.Target.Triggers?.Begin(isDelete ? TriggerKind.Delete : TriggerKind.Update, shape.Assignments, context.Triggers);
     }
 
     public override Task? Run()
@@ -109,6 +111,7 @@ internal sealed class ChangeRun : WriteRun
 
     private Task? Change(SpreadTable table, List<Datum[]> rows, List<ReadOnlyMemory<byte>> keys)
     {
+        keys.ForEach(found => Context.RequireUnchanged(table.SpaceId, found.Span));
         WriteResult locked = Context.Spread!.Transaction.LockAllFound(table, keys, out IReadOnlyList<ReadOnlyMemory<byte>> latest);
         Task? wait = Unless(locked, shape.Target, null);
         for (int i = 0; i < rows.Count && wait is null; i++)
@@ -126,6 +129,11 @@ internal sealed class ChangeRun : WriteRun
 
     private Task? Update(Datum[] row, ReadOnlySpan<byte> latest)
     {
+        if (shape.Target.Triggers is not null)
+        {
+            return UpdateWithTriggers(shape.Target, key.Written, latest, (shape.Assignments, row), CheckKind.NewRow, out Datum[]? changed) ?? Done(row, changed);
+        }
+
         for (int i = 0; i < values.Length; i++)
         {
             values[i] = shape.Assignments[i].Value.Evaluate(row, Context);
@@ -166,9 +174,21 @@ internal sealed class ChangeRun : WriteRun
 
     private Task? Delete(Datum[] row, ReadOnlySpan<byte> latest)
     {
+        if (shape.Target.Triggers is not null)
+        {
+            return DeleteWithTriggers(shape.Target, key.Written, latest, out Datum[]? deleted) ?? Done(row, deleted);
+        }
+
         shape.WholeRow?.Decode(latest, whole);
         shape.Target.NoteDeleted(latest, Context);
         return Unless(Context.Delete(shape.Target.SpaceId, key.Written), shape.Target, whole) ?? Done(row);
+    }
+
+    /// <param name="written">Null when a trigger has left the row out.</param>
+    private Task? Done(Datum[] row, Datum[]? written)
+    {
+        written?.CopyTo(whole, 0);
+        return written is null ? null : Done(row);
     }
 
     private Task? Done(Datum[] row)
@@ -202,6 +222,7 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
 {
     public override Task? Run()
     {
+        shape.Target.Triggers?.Begin(shape.Assignments is null ? TriggerKind.Delete : TriggerKind.Update, shape.Assignments ?? [], Context.Triggers);
         TupleWriter key = Context.Writer;
         if (!shape.Key.TryWrite([], key, Context) || Context.LeavesAlone(shape.Target.SpaceId, key.Written))
         {
@@ -221,7 +242,22 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
             return null;
         }
 
-        return shape.Assignments is null ? Delete(key, latest, row) : Update(key, latest, row, shape.Assignments);
+        return shape.Target.Triggers is not null ? WithTriggers(key, latest, row)
+            : shape.Assignments is null ? Delete(key, latest, row) : Update(key, latest, row, shape.Assignments);
+    }
+
+    private Task? WithTriggers(TupleWriter key, ReadOnlySpan<byte> latest, Datum[] row)
+    {
+        Task? wait = shape.Assignments is null
+            ? DeleteWithTriggers(shape.Target, key.Written, latest, out Datum[]? written)
+            : UpdateWithTriggers(shape.Target, key.Written, latest, (shape.Assignments, row), CheckKind.NewRow, out written);
+        if (written is not null)
+        {
+            AffectedRows++;
+            Return(written);
+        }
+
+        return wait;
     }
 
     private Task? Delete(TupleWriter key, ReadOnlySpan<byte> latest, Datum[] row)
@@ -337,7 +373,7 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
 
             ReadOnlySpan<byte> key = writer.Written;
             uint space = target.Target.SpaceId;
-            if (Context.LeavesAlone(space, key))
+            if (Context.LeavesAlone(space, key) || Context.WasChangedInside(space, key))
             {
                 skip = true;
                 return null;

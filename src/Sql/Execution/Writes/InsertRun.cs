@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 
@@ -20,12 +21,16 @@ internal sealed class InsertRun : WriteRun
     private readonly PendingInserts? pending;
     private FoundKeys? touched;
 
+    /// <summary>The row has met a lock behind its BEFORE triggers. COPY gives it again, and they must not fire twice.</summary>
+    private bool isWaiting;
+
     public InsertRun(InsertShape shape, ExecutionContext context)
         : base(context, shape.Returning, shape.Returning.Length)
     {
         this.shape = shape;
         row = new Datum[shape.Target.Width];
-        pending = shape.Action == ConflictAction.Fail && context.Spread?.Find(shape.Target.SpaceId) is { } table ? new PendingInserts(table, shape.Target, context) : null;
+        pending = shape.Action == ConflictAction.Fail && !context.CallsRoutines && context.Spread?.Find(shape.Target.SpaceId) is { } table ? new PendingInserts(table, shape.Target, context) : null;
+        BeginTriggers(shape.Target.Triggers);
     }
 
     /// <summary>Place of the row that an error was about, counted over all calls of <see cref="Add"/>.</summary>
@@ -73,11 +78,55 @@ internal sealed class InsertRun : WriteRun
     /// <summary>Inserts one row of the source.</summary>
     public Task? Insert(Datum[] from)
     {
+        if (!isWaiting && !Prepare(from))
+        {
+            return null;
+        }
+
+        Task? wait = Write();
+        isWaiting = wait is not null && shape.Target.Triggers is not null;
+        return wait;
+    }
+
+    private void BeginTriggers(TableTriggers? triggers)
+    {
+        if (shape.Action == ConflictAction.Replace && triggers?.Has(TriggerKind.Update | TriggerKind.Delete) == true)
+        {
+            throw new DbException(
+                SqlStates.FeatureNotSupported, $"ON CONFLICT DO REPLACE is not supported for table \"{shape.Target.Table.Name}\", which has triggers for UPDATE or DELETE",
+                hint: "use ON CONFLICT DO UPDATE");
+        }
+
+        triggers?.Begin(TriggerKind.Insert, [], Context.Triggers);
+        if (triggers is not null && shape.Action == ConflictAction.Update)
+        {
+            // behind the rows those of UPDATE fire first
+            triggers.Begin(TriggerKind.Update, shape.Assignments, Context.Triggers);
+            List<Routines.TriggerEvent> ofInsert = Context.Triggers.OfStatement.FindAll(cause => cause.Event == TriggerKind.Insert);
+            Context.Triggers.OfStatement.RemoveAll(ofInsert.Contains);
+            Context.Triggers.OfStatement.AddRange(ofInsert);
+        }
+    }
+
+    /// <summary>Computes the new row. False when a trigger leaves it out.</summary>
+    private bool Prepare(Datum[] from)
+    {
         for (int i = 0; i < row.Length; i++)
         {
             row[i] = shape.Values[i].Evaluate(from, Context);
         }
 
+        if (shape.Target.Triggers?.Before(TriggerKind.Insert, null, row, [], Context.Triggers) == false)
+        {
+            Context.Triggers.Skipped++;
+            return false;
+        }
+
+        return true;
+    }
+
+    private Task? Write()
+    {
         shape.Target.Generate(row, [], [], Context);
         shape.Target.Check(row, Context);
         shape.Target.WriteTuple(row, tuple, Context.Transaction);
@@ -237,6 +286,11 @@ internal sealed class InsertRun : WriteRun
             return null;
         }
 
+        if (shape.Target.Triggers is not null)
+        {
+            return UpdateWithTriggers(shape.Target, takenKey, old, (shape.Assignments, both), CheckKind.ChangedRow, out Datum[]? written) ?? Updated(takenKey, written);
+        }
+
         Datum[] changed = both.AsSpan(0, width).ToArray();
         var values = new Datum[shape.Assignments.Length];
         for (int i = 0; i < values.Length; i++)
@@ -249,14 +303,19 @@ internal sealed class InsertRun : WriteRun
         shape.Target.Check(changed, Context, CheckKind.ChangedRow);
         shape.Target.WriteChanged(old, shape.Assignments, values, tuple, Context);
         WriteResult result = Context.Update(shape.Target.SpaceId, takenKey, tuple.Written);
-        Task? wait = Unless(result, shape.Target, changed);
-        if (wait is null)
+        return Unless(result, shape.Target, changed) ?? Updated(takenKey, changed);
+    }
+
+    /// <param name="changed">Null when a trigger has left the row as it is.</param>
+    private Task? Updated(byte[] takenKey, Datum[]? changed)
+    {
+        if (changed is not null)
         {
             AffectedRows++;
             (touched ??= new FoundKeys(true)).Add(takenKey);
             Return(changed);
         }
 
-        return wait;
+        return null;
     }
 }

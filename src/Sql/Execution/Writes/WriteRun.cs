@@ -8,7 +8,7 @@ namespace Picodata.Sql.Execution;
 /// One execution of a writing node. Runs to its end or to the first lock that somebody else holds; then the statement is
 /// taken back and run again from the beginning, so nothing that was done before needs remembering.
 /// </summary>
-internal abstract class WriteRun(ExecutionContext context, Evaluator[] returning, int returnWidth)
+internal abstract partial class WriteRun(ExecutionContext context, Evaluator[] returning, int returnWidth)
 {
     private readonly Evaluator[] returning = returning;
 

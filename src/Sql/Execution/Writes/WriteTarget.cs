@@ -40,6 +40,7 @@ internal sealed class WriteTarget
     {
         Table = table;
         keys = KeyWatch.Of(table);
+        Triggers = TableTriggers.Of(table);
         this.checks = [.. checks.Where(check => check.Kind is CheckKind.Constraint or CheckKind.View)];
         guards = [.. checks.Where(check => check.Kind is CheckKind.NewRow or CheckKind.TakenRow or CheckKind.ChangedRow or CheckKind.TakenThroughView)];
         generated = [.. checks.Where(check => check.Kind == CheckKind.Generated).Select(check => (table.Columns.First(column => column.Name == check.Name).Ordinal, check.Condition))];
@@ -59,6 +60,9 @@ internal sealed class WriteTarget
     }
 
     public TableDef Table { get; }
+
+    /// <summary>Null for a table without triggers.</summary>
+    public TableTriggers? Triggers { get; }
 
     public uint SpaceId => Table.SpaceId;
 
@@ -92,6 +96,7 @@ internal sealed class WriteTarget
 
         Watch(tuple, context);
         keys?.Inserted(row, context);
+        Triggers?.After(Parsing.TriggerKind.Insert, null, row, [], context.Triggers);
     }
 
     /// <summary>Notes a row that is about to be deleted, for the foreign keys that refer to it.</summary>

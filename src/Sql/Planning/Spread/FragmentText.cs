@@ -117,7 +117,7 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
 
     /// <summary>The same for all rows, and known at home alone: what the session says of itself, too.</summary>
     private static bool IsValue(BoundExpression part) =>
-        part is BoundConstant or BoundParameter or BoundExecParameter
+        part is BoundConstant or BoundParameter or BoundExecParameter or BoundField { Record: BoundParameter }
         || (part is BoundCall { Function.Volatility: Volatility.Stable } && !ExpressionRewriter.Any(part, node => node is BoundColumn or BoundSlot or BoundSubquery or BoundCall { Function.Volatility: Volatility.Volatile }));
 
     private bool Write(BoundExpression expression, StringBuilder text)

@@ -19,17 +19,20 @@ internal sealed class DeferredKeys(MemoryShare share)
 
     public bool HasWaiting => waiting.Count > 0;
 
-    public bool IsDeferred(ForeignKey key)
+    public bool IsDeferred(ForeignKey key) => IsDeferred(key.Oid, key.Deferral);
+
+    /// <summary>Of a foreign key or a constraint trigger.</summary>
+    public bool IsDeferred(uint oid, Deferral deferral)
     {
-        for (int i = modes.Count - 1; i >= 0 && key.Deferral != Deferral.None; i--)
+        for (int i = modes.Count - 1; i >= 0 && deferral != Deferral.None; i--)
         {
-            if ((modes[i].Oid ?? key.Oid) == key.Oid)
+            if ((modes[i].Oid ?? oid) == oid)
             {
                 return modes[i].IsDeferred;
             }
         }
 
-        return key.Deferral == Deferral.Deferred;
+        return deferral == Deferral.Deferred;
     }
 
     /// <summary>SET CONSTRAINTS; null stands for all.</summary>

@@ -1,0 +1,72 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql.Execution;
+
+// UPDATE and DELETE of a locked row of a table with triggers: these see whole rows, and may change any column.
+internal abstract partial class WriteRun
+{
+    /// <summary>Null when done; else what to wait for before the statement is run again.</summary>
+    /// <param name="set">The assignments, and the row that they are computed over.</param>
+    /// <param name="kind">Of the policies that the new row must pass.</param>
+    /// <param name="changed">The new row; null when a trigger has left the row as it is.</param>
+    protected Task? UpdateWithTriggers(
+        WriteTarget target, ReadOnlySpan<byte> key, ReadOnlySpan<byte> latest, (AssignmentShape[] Assignments, Datum[] Over) set, CheckKind kind, out Datum[]? changed)
+    {
+        var old = new Datum[target.Width];
+        target.Triggers!.Decoder.Decode(latest, old);
+        Datum[] row = [.. old];
+        foreach (AssignmentShape assignment in set.Assignments)
+        {
+            row[assignment.Ordinal] = assignment.Value.Evaluate(set.Over, Context);
+        }
+
+        changed = null;
+        if (!target.Triggers.Before(TriggerKind.Update, old, row, set.Assignments, Context.Triggers))
+        {
+            return null;
+        }
+
+        target.Generate(row, [], [], Context);
+        target.Check(row, Context, kind);
+
+        // a field that nobody has touched keeps its bytes
+        AssignmentShape[] written =
+        [
+            .. Enumerable.Range(0, row.Length).Where(i => !RowIdentity.Same(old[i], row[i]) || Array.Exists(set.Assignments, assignment => assignment.Ordinal == i))
+                .Select(ordinal => new AssignmentShape(ordinal, null!)),
+        ];
+        TupleWriter tuple = Context.TupleWriter;
+        target.WriteChanged(latest, written, Array.ConvertAll(written, one => row[one.Ordinal]), tuple, Context);
+        if (Unless(Context.Update(target.SpaceId, key, tuple.Written), target, row) is { } wait)
+        {
+            return wait;
+        }
+
+        target.Triggers.After(TriggerKind.Update, old, changed = row, set.Assignments, Context.Triggers);
+        return null;
+    }
+
+    /// <summary>Null when done; else what to wait for before the statement is run again.</summary>
+    /// <param name="deleted">The old row; null when a trigger has kept it.</param>
+    protected Task? DeleteWithTriggers(WriteTarget target, ReadOnlySpan<byte> key, ReadOnlySpan<byte> latest, out Datum[]? deleted)
+    {
+        var old = new Datum[target.Width];
+        target.Triggers!.Decoder.Decode(latest, old);
+        deleted = null;
+        if (!target.Triggers.Before(TriggerKind.Delete, old, null, [], Context.Triggers))
+        {
+            return null;
+        }
+
+        target.NoteDeleted(latest, Context);
+        if (Unless(Context.Delete(target.SpaceId, key), target, old) is { } wait)
+        {
+            return wait;
+        }
+
+        target.Triggers.After(TriggerKind.Delete, deleted = old, null, [], Context.Triggers);
+        return null;
+    }
+}

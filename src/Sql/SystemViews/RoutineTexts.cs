@@ -1,0 +1,73 @@
+using System.Globalization;
+using System.Text;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Routines;
+
+namespace Picodata.Sql.SystemViews;
+
+/// <summary>Stored functions and triggers as SQL text, in PostgreSQL's layout. Bodies and expressions are as they were written.</summary>
+internal static class RoutineTexts
+{
+    public static string Definition(CatalogSnapshot catalog, StoredFunction function)
+    {
+        var text = new StringBuilder($"CREATE OR REPLACE {function.Kind.ToUpperInvariant()} {Deparser.Qualified(catalog.SchemaName(function.SchemaOid), function.Name)}");
+        text.Append(CultureInfo.InvariantCulture, $"({Arguments(catalog, function, hasDefaults: true)})\n");
+        text.Append(function.IsProcedure ? "" : $" RETURNS {Result(catalog, function)}\n").Append(" LANGUAGE ").Append(function.Language).Append('\n');
+        string options = (function.Volatility == Volatility.Volatile ? "" : " " + function.Volatility.ToString().ToUpperInvariant())
+            + (function.Parallel == "unsafe" ? "" : " PARALLEL " + function.Parallel.ToUpperInvariant())
+            + (function.IsStrict ? " STRICT" : "") + (function.IsSecurityDefiner ? " SECURITY DEFINER" : "") + (function.IsLeakproof ? " LEAKPROOF" : "")
+            + (function.Cost == 100 ? "" : string.Create(CultureInfo.InvariantCulture, $" COST {function.Cost}"))
+            + (function.Rows is 0 or 1000 ? "" : string.Create(CultureInfo.InvariantCulture, $" ROWS {function.Rows}"));
+        text.Append(options).Append(options.Length > 0 ? "\n" : "");
+        foreach ((string name, string value) in function.Settings)
+        {
+            IEnumerable<string> values = name == "search_path" ? value.Split(", ").Select(schema => schema.Trim('"')) : [value];
+            text.Append(" SET ").Append(Deparser.Identifier(name)).Append(" TO ").AppendJoin(", ", values.Select(Literal)).Append('\n');
+        }
+
+        string quote = "$" + function.Kind;
+        while (function.Body.Contains(quote, StringComparison.Ordinal))
+        {
+            quote += "x";
+        }
+
+        return text.Append(function.HasStandardBody ? function.Body : $"AS {quote}${function.Body}{quote}$").Append('\n').ToString();
+    }
+
+    public static string Arguments(CatalogSnapshot catalog, StoredFunction function, bool hasDefaults) =>
+        string.Join(", ", function.Parameters.Where(parameter => parameter.Mode != 't').Select(parameter =>
+            parameter.Mode switch { 'o' => "OUT ", 'b' => "INOUT ", 'v' => "VARIADIC ", _ => function.IsProcedure ? "IN " : "" } + Parameter(catalog, parameter)
+            + (hasDefaults && parameter.Default is { } value ? " DEFAULT " + TextNames.Translate(value, catalog.OfTexts, catalog) : "")));
+
+    /// <summary>Null for a procedure.</summary>
+    public static string? Result(CatalogSnapshot catalog, StoredFunction function) => function.IsProcedure ? null
+        : function.Parameters.Any(parameter => parameter.Mode == 't')
+            ? $"TABLE({string.Join(", ", function.Parameters.Where(parameter => parameter.Mode == 't').Select(column => Parameter(catalog, column)))})"
+        : (function.ReturnsSet ? "SETOF " : "") + catalog.Written(StoredFunction.TypeOf(catalog, function.ResultOid));
+
+    /// <param name="isPretty">The table is written without its schema where the path finds it.</param>
+    public static string Definition(CatalogSnapshot catalog, StoredTrigger trigger, bool isPretty)
+    {
+        Relation table = catalog.FindRelation(trigger.RelationOid)!;
+        IEnumerable<string> events = trigger.Events.Select(kind =>
+            RoutineCalls.EventName(kind) + (kind == TriggerKind.Update && trigger.Columns.Count > 0 ? " OF " + string.Join(", ", trigger.Columns.Select(Deparser.Identifier)) : ""));
+        return $"CREATE {(trigger.Deferral is null ? "" : "CONSTRAINT ")}TRIGGER {Deparser.Identifier(trigger.Name)} {trigger.Timing} {string.Join(" OR ", events)} "
+            + $"ON {(isPretty ? catalog.Written(table) : Deparser.Qualified(table.Schema, table.Name))} "
+            + (trigger.Deferral is { } deferral ? $"{(deferral == Deferral.None ? "NOT " : "")}DEFERRABLE INITIALLY {(deferral == Deferral.Deferred ? "DEFERRED" : "IMMEDIATE")} " : "")
+            + ((trigger.OldRows ?? trigger.NewRows) is null ? "" : "REFERENCING ")
+            + (trigger.OldRows is { } old ? $"OLD TABLE AS {Deparser.Identifier(old)} " : "") + (trigger.NewRows is { } now ? $"NEW TABLE AS {Deparser.Identifier(now)} " : "")
+            + $"FOR EACH {trigger.Level} " + (Condition(catalog, trigger) is { } when ? $"WHEN {(isPretty ? when : $"({when})")} " : "") + Action(catalog, trigger);
+    }
+
+    /// <summary>In brackets; null for none.</summary>
+    public static string? Condition(CatalogSnapshot catalog, StoredTrigger trigger) => trigger.When is null ? null : $"({TextNames.Translate(trigger.When, catalog.OfTexts, catalog)})";
+
+    public static string Action(CatalogSnapshot catalog, StoredTrigger trigger) =>
+        $"EXECUTE FUNCTION {trigger.Function.Signature(catalog)[..^1]}{string.Join(", ", trigger.Arguments.Select(Literal))})";
+
+    private static string Parameter(CatalogSnapshot catalog, StoredParameter parameter) =>
+        (parameter.Name.Length == 0 ? "" : Deparser.Identifier(parameter.Name) + " ") + catalog.Written(StoredFunction.TypeOf(catalog, parameter.TypeOid));
+
+    private static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
+}
