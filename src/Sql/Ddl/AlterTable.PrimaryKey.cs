@@ -112,7 +112,7 @@ internal sealed partial class AlterTable
             throw Refusal(SqlStates.DuplicateColumn, CreateTable.RowIdColumn, "has the name that a table without a primary key needs for its row id", "rename the column first");
         }
 
-        var column = new ColumnDef(CreateTable.RowIdColumn, SqlType.Int8) { Ordinal = KeyFields.EndOfColumns(table), FieldType = FieldType.Unsigned, IsHidden = true };
+        ColumnDef column = CreateTable.RowId(KeyFields.EndOfColumns(table)) with { IsNullable = true };
         KeyFields.PutColumn(context, table, WithSequence(column, SequenceOptions.None));
         Reload();
         ColumnCodec codec = ColumnCodec.For(column.Type);

@@ -331,9 +331,12 @@ internal sealed class CreateTable
         return parts;
     }
 
+    /// <summary>The column <see cref="RowIdColumn"/>, without its sequence.</summary>
+    public static ColumnDef RowId(int ordinal) => new(RowIdColumn, SqlType.Int8) { Ordinal = ordinal, FieldType = FieldType.Unsigned, IsHidden = true, IsNullable = false };
+
     private void AddRowId()
     {
-        var column = new ColumnDef(RowIdColumn, SqlType.Int8) { Ordinal = columns.Count, FieldType = FieldType.Unsigned, IsHidden = true, IsNullable = false };
+        ColumnDef column = RowId(columns.Count);
         columns.Add(WithSequence(column, SequenceOptions.None));
         key = [new IndexPart(column.Ordinal, false)];
     }

@@ -138,10 +138,18 @@ create table fp (k {{text|varchar(4)|char(4)}} primary key); create table fc (k 
 create table fp (k {{date|timestamp|timestamptz}} primary key); create table fc (k {{date|timestamp|timestamptz}} references fp on delete cascade); insert into fp values ('2020-01-01'), ('2020-01-02'); insert into fc values ('2020-01-01'), ('2020-01-02 {{00|10}}:00'); delete from fp; table fc; rollback;
 create table fp (k numeric primary key); create table fc (k numeric references fp on update cascade); insert into fp values (1.0); insert into fc values (1); update fp set k = 1.00; table fc; rollback;
 
+-- Types of users, other schemas and temporary tables.
+create type fk_mood as enum ('sad', 'ok', 'glad'); create table fp (k fk_mood primary key); create table fc (k fk_mood references fp on delete cascade on update cascade); insert into fp values ('sad'), ('ok'); insert into fc values ('sad'), ({{'ok'|'glad'}}); update fp set k = 'glad' where k = 'ok'; delete from fp {{where k = 'sad'|}}; select k::text from fc; rollback;
+create domain fk_id as int check (value > 0); create table fp (k {{int|fk_id}} primary key); create table fc (k {{int|fk_id}} references fp on update cascade); insert into fp values (1), (2); insert into fc values (1), (2); update fp set k = k {{+ 5|- 5}}; table fc; rollback;
+create schema fk_other; create table fk_other.fp (k int primary key); create table fp (k int references fk_other.fp on delete cascade); insert into fk_other.fp values (1); insert into fp values (1); {{select 1|set local search_path = fk_other|alter schema fk_other rename to fk_new|drop schema fk_other cascade}}; select pg_get_constraintdef(oid) from pg_constraint where conname = 'fp_k_fkey'; delete from fp; table public.fp; rollback;
+create {{temp|}} table fp (k int primary key); create {{temp|}} table fc (k int references fp on delete cascade); insert into fp values (1); insert into fc values (1); delete from fp; table fc; rollback;
+create table fp (k int not null); create unique index on fp {{(k) where k > 0|((k + 0))|(k desc)}}; create table fc (k int references fp (k)); insert into fp values (1); insert into fc values (1); rollback;
+
 -- Switched off.
 create table fp (id int primary key);
 create table fc (p int references fp on delete cascade);
 insert into fp values (1);
 insert into fc values (1);
 set local session_replication_role = {{replica|local}}; delete from fp; table fc; insert into fc values (9); rollback;
+alter table {{fp|fc}} disable trigger all; {{select 1|alter table fc enable trigger all}}; {{delete from fp|insert into fc values (9)}}; table fc; rollback;
 drop table fp, fc;

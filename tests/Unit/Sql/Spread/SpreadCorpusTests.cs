@@ -43,6 +43,7 @@ public sealed class SpreadCorpusTests
     [Theory]
     [InlineData("collections.txt")]
     [InlineData("definitions.txt")]
+    [InlineData("foreign-keys.txt")]
     [InlineData("integers.txt")]
     [InlineData("partial-indexes.txt")]
     [InlineData("queries.txt")]
