@@ -22,6 +22,8 @@ public sealed partial class Binder
             BoundRow { Names: not null } => throw Error(SqlStates.FeatureNotSupported, $"a whole row in an {place} is not supported", expression.Position),
             BoundColumn used when range.Columns[used.Column].IsHidden =>
                 throw Error(SqlStates.FeatureNotSupported, "index creation on system columns is not supported", used.Position),
+            BoundCall { Function: { Definition.Stored: not null, IsImmutable: true } } =>
+                throw new DbException(SqlStates.FeatureNotSupported, $"a function of a user in an {place} is not supported", hint: "index a generated column that calls it"),
             BoundCall { Function.Volatility: not Volatility.Immutable } or BoundCast { Cast.Volatility: not Volatility.Immutable } =>
                 throw Error(SqlStates.InvalidObjectDefinition, $"functions in {place} must be marked IMMUTABLE", 0),
             _ => true,

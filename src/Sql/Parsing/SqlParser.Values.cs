@@ -46,9 +46,10 @@ public sealed partial class SqlParser
     {
         int position = Position;
         ExpectWord("extension");
-        AcceptIfNotExists();
+        bool ifNotExists = AcceptIfNotExists();
         string name = Label();
-        if (name is not ("uuid-ossp" or "pgcrypto"))
+        bool isInstalled = ifNotExists && name == "plpgsql";
+        if (!isInstalled && name is not ("uuid-ossp" or "pgcrypto"))
         {
             return Unsupported($"CREATE EXTENSION {name}");
         }
@@ -60,7 +61,11 @@ public sealed partial class SqlParser
         }
 
         AcceptWord("cascade");
-        Unused(UnusedClause.Extension);
+        if (!isInstalled)
+        {
+            Unused(UnusedClause.Extension);
+        }
+
         return new BuiltInExtensionStatement { Position = position };
     }
 }

@@ -88,9 +88,9 @@ internal static class TriggerDdl
     public static void Switch(DdlContext context, TableDef table, AlterAction action)
     {
         (string? name, char firing) = action is SwitchTriggerAction one ? (one.Name, one.Firing) : (null, ((SwitchAllTriggersAction)action).IsEnabled ? 'O' : 'D');
+        context.Gate.Require(AccessCommand.ChangeTriggers, table);
         foreach (StoredTrigger trigger in name is null ? table.Triggers : [Get(table, name)])
         {
-            context.Gate.Require(AccessCommand.ChangeTriggers, table);
             Put(context, trigger with { Firing = firing });
             Audit(context, "change", firing == 'D' ? "disabled" : "enabled", table, trigger);
         }

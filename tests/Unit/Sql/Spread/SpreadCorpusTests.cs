@@ -47,6 +47,7 @@ public sealed class SpreadCorpusTests
     [InlineData("integers.txt")]
     [InlineData("partial-indexes.txt")]
     [InlineData("queries.txt")]
+    [InlineData("routines.txt")]
     [InlineData("transactions.txt")]
     [InlineData("user-types.txt")]
     [InlineData("values.txt")]
