@@ -105,7 +105,7 @@ internal static class IndexRows
                 yield return Constraint(scan, table, CatalogOids.CheckConstraint(table.Oid, i), table.Checks[i].Name, "c")
                     .Set("convalidated", !table.Checks[i].IsNotValid)
                     .Set("conbin", scan.Catalog.Shown(table.Checks[i].Text))
-                    .SetArray("conkey", ColumnsIn(table, table.Checks[i].Text))
+                    .SetArray("conkey", ColumnsIn(table, table.Checks[i]).Select(ordinal => (long)ordinal + 1))
                     .Done();
             }
 
@@ -129,16 +129,7 @@ internal static class IndexRows
         .Set("conislocal", true)
         .Set("connoinherit", type is "p" or "u");
 
-    /// <summary>Numbers of the columns that an expression's text names.</summary>
-    private static IEnumerable<long> ColumnsIn(TableDef table, string text)
-    {
-        var words = new HashSet<string>(text.Split([.. " \t\r\n()+-*/<>=,;:|&!%^~'\""], StringSplitOptions.RemoveEmptyEntries), StringComparer.OrdinalIgnoreCase);
-        for (int i = 0; i < table.Columns.Count; i++)
-        {
-            if (words.Contains(table.Columns[i].Name))
-            {
-                yield return i + 1;
-            }
-        }
-    }
+    /// <summary>Ordinals of the columns that a check names.</summary>
+    public static IEnumerable<int> ColumnsIn(TableDef table, CheckDef check) =>
+        ColumnNames.In(Parsing.SqlParser.ParseExpression(check.Text)).Select(table.FindColumn).Where(ordinal => ordinal >= 0).Order();
 }

@@ -7,6 +7,9 @@ internal static class InformationSchemaConstraints
 {
     private sealed record Entry(TableDef Table, string Name, string Type, IReadOnlyList<int> Ordinals, string? Clause, TableIndex? Index = null, ForeignKey? Key = null)
     {
+        /// <summary>Null for NOT NULL and for keys.</summary>
+        public CheckDef? Check { get; init; }
+
         public Parsing.Deferral Deferral => Key?.Deferral ?? Index?.Options.Deferral ?? Parsing.Deferral.None;
     }
 
@@ -37,7 +40,7 @@ internal static class InformationSchemaConstraints
 
             foreach (CheckDef check in table.Checks)
             {
-                yield return new Entry(table, check.Name, "CHECK", [], $"({scan.Printed($"({check.Text})", table)})");
+                yield return new Entry(table, check.Name, "CHECK", [], null) { Check = check };
             }
 
             foreach (ColumnDef column in SystemScan.ColumnsOf(table).Where(column => !column.IsNullable))
@@ -94,7 +97,7 @@ internal static class InformationSchemaConstraints
         foreach (Entry entry in All(scan))
         {
             TableDef used = Used(scan, entry);
-            foreach (int ordinal in entry.Key?.ParentColumns ?? entry.Ordinals)
+            foreach (int ordinal in entry.Check is { } check ? IndexRows.ColumnsIn(used, check) : entry.Key?.ParentColumns ?? entry.Ordinals)
             {
                 yield return OfTable(scan, entry, used).Set("column_name", used.Columns[ordinal].Name).Done();
             }
@@ -105,5 +108,7 @@ internal static class InformationSchemaConstraints
         All(scan).Where(entry => entry.Type != "CHECK").Select(entry => OfTable(scan, entry, Used(scan, entry)).Done());
 
     private static IEnumerable<Datum[]> Checks(SystemScan scan) =>
-        All(scan).Where(entry => entry.Clause is not null).Select(entry => Named(scan, entry).Set("check_clause", entry.Clause).Done());
+        All(scan).Where(entry => entry.Type == "CHECK").Select(entry => Named(scan, entry)
+            .Set("check_clause", entry.Clause ?? $"({scan.Printed($"({entry.Check!.Text})", entry.Table)})")
+            .Done());
 }

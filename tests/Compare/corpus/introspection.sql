@@ -23,6 +23,8 @@ alter table shown
 select conname, pg_get_constraintdef(oid), pg_get_expr(conbin, conrelid) from pg_constraint where conrelid = 'shown'::regclass and contype = 'c' order by 1;
 select conname, pg_get_constraintdef(oid, true) from pg_constraint where conrelid = 'shown'::regclass and contype = 'c' order by 1;
 select check_clause::text from information_schema.check_constraints where constraint_name in ('c01', 'c13') order by constraint_name;
+select constraint_name::text, column_name::text from information_schema.constraint_column_usage where table_name = 'shown' order by constraint_name, column_name;
+select conname, conkey from pg_constraint where conrelid = 'shown'::regclass and conname in ('c03', 'c12') order by 1;
 
 create index shown_parts on shown (small, n desc, b, d, s, c, o, u, day, tz, p) include (t);
 select opcname, opcdefault, opfname from pg_index, unnest(indclass::oid[]) with ordinality part(class, place), pg_opclass c, pg_opfamily f
