@@ -1,5 +1,5 @@
 // Prisma's native schema engine is in no package registry. Version 6 is the last whose command line can use the engine's WebAssembly build,
-// through a driver adapter. That path has two faults, with PostgreSQL as well, which are worked around here.
+// through a driver adapter. That path has three faults, with PostgreSQL as well, which are worked around here.
 import { PrismaPg } from '@prisma/adapter-pg';
 import pg from 'pg';
 
@@ -14,6 +14,13 @@ class Client extends pg.Client {
     }));
   }
 }
+
+// The engine never cancels its timeouts, which keep a finished command alive for up to a minute.
+const startTimer = globalThis.setTimeout;
+globalThis.setTimeout = (action, milliseconds, ...rest) => {
+  const timer = startTimer(action, milliseconds, ...rest);
+  return milliseconds >= 10_000 ? timer.unref() : timer;
+};
 
 const options = { Client, allowExitOnIdle: true };
 

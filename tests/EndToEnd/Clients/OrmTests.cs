@@ -13,11 +13,13 @@ public sealed class OrmTests
 
     private static readonly string Programs = Path.Combine(InstanceProcess.Root, "tests", "Clients");
     private static readonly string Packages = Path.Combine(InstanceProcess.Root, "artifacts", "clients");
+    private static readonly Lazy<Task<string>> DotNetProgram = new(BuildAsync);
 
     [Theory]
     [Trait("peer", "node")]
     [InlineData("Drizzle")]
     [InlineData("Knex")]
+    [InlineData("Prisma")]
     [InlineData("TypeOrm")]
     public async Task A_JavaScript_program_runs_unchanged(string orm)
     {
@@ -44,6 +46,32 @@ public sealed class OrmTests
         await RunAsync(directory, CopyOf(orm, directory), python, "main.py");
     }
 
+    [Theory]
+    [Trait("peer", "ruby")]
+    [InlineData("ActiveRecord")]
+    public async Task A_Ruby_program_runs_unchanged(string orm)
+    {
+        string ruby = Peer.Require("ruby");
+        if ((await Peer.RunAsync(ruby, ["-e", "gem 'activerecord'; gem 'pg'"])).ExitCode != 0)
+        {
+            PeerProgram.Miss("ruby-activerecord or ruby-pg is not installed");
+        }
+
+        using var directory = new TempDirectory();
+        await RunAsync(directory, CopyOf(orm, directory), ruby, "main.rb");
+    }
+
+    [Theory]
+    [Trait("peer", "nuget")]
+    [InlineData("Dapper")]
+    [InlineData("EfCore")]
+    public async Task A_DotNet_program_runs_unchanged(string orm)
+    {
+        Installed(Path.Combine(Programs, "DotNet", "obj", "project.assets.json"));
+        using var directory = new TempDirectory();
+        await RunAsync(directory, Programs, "dotnet", await DotNetProgram.Value, orm);
+    }
+
     private static string Installed(string path)
     {
         if (!Path.Exists(path))
@@ -66,6 +94,14 @@ public sealed class OrmTests
         }
 
         return copy;
+    }
+
+    private static async Task<string> BuildAsync()
+    {
+        string project = Path.Combine(Programs, "DotNet");
+        (int exitCode, string output, string errors) = await Peer.RunAsync("dotnet", ["build", project, "-c", "Debug", "--no-restore", "--disable-build-servers", "-v", "quiet"]);
+        Assert.True(exitCode == 0, output + errors);
+        return Path.Combine(project, "bin", "Debug", "net10.0", "Picodata.DotNet.dll");
     }
 
     private static async Task RunAsync(TempDirectory directory, string folder, params string[] command)
