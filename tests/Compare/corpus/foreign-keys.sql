@@ -153,3 +153,25 @@ insert into fc values (1);
 set local session_replication_role = {{replica|local}}; delete from fp; table fc; insert into fc values (9); rollback;
 alter table {{fp|fc}} disable trigger all; {{select 1|alter table fc enable trigger all}}; {{delete from fp|insert into fc values (9)}}; table fc; rollback;
 drop table fp, fc;
+
+-- Triggers and functions.
+create table fp (id int primary key, n int default 0);
+create table fc (id int primary key, p int references fp on delete cascade on update cascade deferrable);
+create table fl (what text);
+insert into fp values (1), (2), (3);
+insert into fc values (1, 1), (2, 1), (3, 2);
+create function fk_log() returns trigger language plpgsql as $$ begin insert into fl values (tg_op || old.id); return coalesce(new, old); end $$;
+create function fk_shift() returns trigger language plpgsql as $$ begin if tg_table_name = 'fc' then new.p = new.p + 2; else new.id = new.id + 10; end if; return new; end $$;
+create function fk_count() returns trigger language plpgsql as $$ begin update fp set n = n + 1 where id = coalesce(new.p, old.p); return null; end $$;
+create function fk_parent() returns trigger language plpgsql as $$ begin insert into fp values (new.p) on conflict do nothing; return new; end $$;
+create trigger t {{before|after}} update or delete on {{fc|fp}} for each row execute function fk_log(); {{delete from fp|delete from fp where id = 1|update fp set id = id + 5}}; table fl; table fc; rollback;
+create trigger t before insert or update on fc for each row execute function fk_shift(); {{insert into fc values (9, 1)|insert into fc values (9, 2)|update fc set id = id|update fc set id = id where id = 1}}; table fc; rollback;
+create trigger t before update on fp for each row execute function fk_shift(); update fp set n = 1; table fc; rollback;
+create trigger t after insert or delete on fc for each row execute function fk_count(); {{insert into fc values (8, 3), (9, 3)|delete from fp where id < 3}}; table fp; rollback;
+create trigger t {{before|after}} insert on fc for each row execute function fk_parent(); {{select 1|set constraints all deferred}}; insert into fc values (9, 9); set constraints all immediate; rollback;
+create trigger t after delete on fc for each row execute function fk_log(); alter table fc disable trigger {{all|user}}; delete from fp where id = 1; table fl; insert into fc values (9, 9); rollback;
+do $$ begin insert into fc values (9, 9); exception when foreign_key_violation then insert into fl values ('caught'); end $$; table fl; table fc; rollback;
+set constraints all deferred; do $$ begin insert into fc values (9, 9); raise exception 'no'; exception when others then null; end $$; alter table fc add x int; rollback;
+create function fk_drop(k int) returns int language sql as $$ delete from fp where id = k returning id $$; {{select fk_drop(id) from fp|insert into fc select 10 + id, fk_drop(id) from fp where id = 1}}; table fc; rollback;
+drop table fp, fc, fl;
+drop function fk_log, fk_shift, fk_count, fk_parent;
