@@ -11,6 +11,7 @@ internal static class NormalForm
         BoundSubquery => node,
         BoundRelabel relabel when Widest(relabel.Type) == Widest(relabel.Operand.Type) => Of(relabel.Operand),
         BoundConstant constant => constant with { Type = Widest(constant.Type) },
+        BoundCall { Function.Cast: { } cast, Arguments: [var operand] } => Of(cast.Apply is null ? new BoundRelabel(operand, node.Type) : new BoundCast(operand, node.Type, cast)),
         BoundCast { IsExplicit: true, TypeModifier: < 0 } cast => Of(cast with { IsExplicit = false }),
         BoundInList { Items: [var only] } list => Of(new BoundComparison(list.Negated ? ComparisonOperator.NotEqual : ComparisonOperator.Equal, list.Operand, only)),
         BoundQuantified { IsAll: false, Comparison: ComparisonOperator.Equal } or BoundQuantified { IsAll: true, Comparison: ComparisonOperator.NotEqual }

@@ -71,8 +71,8 @@ internal static class IndexDdl
         context.Reload();
     }
 
-    /// <summary>REINDEX only looks whether the object is there; 42P01, 3F000.</summary>
-    public static string Reindex(CatalogSnapshot catalog, ReindexStatement statement)
+    /// <summary>The indexes that REINDEX has work with: those whose keys are stored in the rows. 42P01, 3F000.</summary>
+    public static (TableDef Table, TableIndex Index)[] ToReindex(CatalogSnapshot catalog, ReindexStatement statement)
     {
         ObjectName name = statement.Name;
         if (statement.Kind == ObjectKind.Schema && catalog.FindSchema(name.Name) is null)
@@ -82,7 +82,27 @@ internal static class IndexDdl
 
         bool isMissing = statement.Kind == ObjectKind.Index ? catalog.FindIndex(name.Schema, name.Name) is null
             : statement.Kind == ObjectKind.Table && catalog.FindRelation(name.Schema, name.Name) is not { Kind: RelationKind.Table };
-        return isMissing ? throw new DbException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist", position: name.Position) : "REINDEX";
+        return isMissing ? throw new DbException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist", position: name.Position)
+            : [.. from table in catalog.Relations.OfType<TableDef>() from index in table.ComputedIndexes where IsMeant(table, index) select (table, index)];
+
+        bool IsMeant(TableDef table, TableIndex index) => statement.Kind switch
+        {
+            ObjectKind.Index => index == catalog.FindIndex(name.Schema, name.Name)!.Value.Index,
+            ObjectKind.Table => table == catalog.FindRelation(name.Schema, name.Name),
+            ObjectKind.Schema => table.SchemaOid == catalog.FindSchema(name.Name)!.Oid,
+            _ => !catalog.SchemaOf(table).IsTemporary,
+        };
+    }
+
+    /// <summary>Computes the stored keys anew; 42501 unless the user may make indexes on their tables, 23505.</summary>
+    public static void Reindex(DdlContext context, ReindexStatement statement)
+    {
+        context.LockCatalog();
+        foreach ((TableDef table, TableIndex index) in ToReindex(context.Catalog, statement))
+        {
+            context.Gate.Require(AccessCommand.CreateIndex, table);
+            KeyFields.Refill(context, table, index);
+        }
     }
 
     /// <summary>Makes the index; gives its id.</summary>

@@ -110,6 +110,9 @@ public sealed class ResolvedFunction
 
     public required SqlType ResultType { get; init; }
 
+    /// <summary>The cast that a call by the name of a type stands for; null for other calls.</summary>
+    public Cast? Cast { get; init; }
+
     public bool IsStrict => Definition.IsStrict;
 
     public Volatility Volatility => Definition.Volatility;

@@ -117,6 +117,7 @@ public sealed class FunctionTable
             ArgumentTypes = [source],
             ResultType = target,
             Body = (arguments, context) => cast.Convert(arguments[0], context),
+            Cast = cast,
         };
     }
 

@@ -306,7 +306,7 @@ public sealed partial class SqlParser
         do
         {
             int position = Position, first = _at;
-            Expr expr = Kind == TokenKind.LeftParen ? FromParenthesized(ParseParenthesized(), position) : ParseNamed();
+            Expr expr = Kind == TokenKind.LeftParen || (Kind == TokenKind.Word && Peek(1).Kind == TokenKind.LeftParen) ? ParsePrimary() : ParseNamed();
             int parentheses = _tokens[first].Kind == TokenKind.LeftParen ? 1 : 0;
             Token last = _tokens[_at - 1 - parentheses];
             string text = _sql[_tokens[first + parentheses].Start..(last.Start + last.Length)];

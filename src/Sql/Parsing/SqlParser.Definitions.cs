@@ -163,7 +163,6 @@ public sealed partial class SqlParser
         }
 
         Accept(Keyword.Concurrently);
-        Unused(UnusedClause.Reindex);
         return new ReindexStatement(kind.Value, ParseObjectName()) { Position = position };
     }
 

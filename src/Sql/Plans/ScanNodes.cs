@@ -189,5 +189,5 @@ internal static class ScanText
     }
 
     private static string Column(TableDef table, TableIndex index, int part) =>
-        index.IsPartial && part == 0 ? index.Definition.Predicate! : index.Keys[index.IsPartial ? part - 1 : part].Text ?? table.Columns[index.Parts[part].Ordinal].Name;
+        index.IsPartial && part == 0 ? $"({index.Definition.Predicate})" : index.Keys[index.IsPartial ? part - 1 : part].Text ?? table.Columns[index.Parts[part].Ordinal].Name;
 }

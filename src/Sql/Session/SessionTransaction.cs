@@ -28,8 +28,8 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     private readonly List<SavepointEntry> savepoints = [];
     private readonly List<AuditEvent> auditedChanges = [];
 
-    /// <summary><see cref="WaitsForOwners"/> of each suspended statement.</summary>
-    private readonly Stack<bool> suspended = [];
+    /// <summary><see cref="WaitsForOwners"/> of each suspended statement, and the mark of <see cref="Channels"/> at its beginning.</summary>
+    private readonly Stack<(bool WaitsForOwners, int Channels)> suspended = [];
     private CatalogState? own;
     private bool isStatementOpen;
     private bool hasCheckedMembers;
@@ -219,7 +219,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     {
         Storage!.Suspend(spaces, sharesView);
         Elsewhere?.Suspend();
-        suspended.Push(WaitsForOwners);
+        suspended.Push((WaitsForOwners, channelsAtStatement));
         (isStatementOpen, WaitsForOwners) = (false, false);
     }
 
@@ -235,7 +235,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         {
             Storage!.Resume();
             Elsewhere?.Resume();
-            (isStatementOpen, WaitsForOwners) = (true, suspended.Pop());
+            (isStatementOpen, (WaitsForOwners, channelsAtStatement)) = (true, suspended.Pop());
         }
     }
 

@@ -121,7 +121,8 @@ public sealed partial class SqlSession
         AlterSystemStatement alter => RunDdlAsync(statement, context => AlterSystem(context, alter)),
         AuditPolicyStatement policy => RunDdlAsync(statement, context => SetAuditPolicy(context, policy)),
         CommentStatement comment => RunDdlAsync(statement, context => Done("COMMENT", () => CommentDdl.Run(context, comment))),
-        ReindexStatement reindex => new ValueTask<string>(IndexDdl.Reindex(Catalog.Catalog, reindex)),
+        ReindexStatement reindex when IndexDdl.ToReindex(Catalog.Catalog, reindex).Length > 0 => RunDdlAsync(statement, context => Done("REINDEX", () => IndexDdl.Reindex(context, reindex))),
+        ReindexStatement => new ValueTask<string>(Done("REINDEX", () => AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, UnusedClauses.Notices[UnusedClause.Reindex]))),
         DropAbsentStatement drop => new ValueTask<string>(Done("DROP " + drop.Kind, () =>
             AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"no {drop.Kind.ToLowerInvariant()} can be made here, skipping"))),
         SetConstraintsStatement set => SetConstraintsAsync(set),

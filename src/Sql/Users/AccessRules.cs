@@ -223,7 +223,7 @@ internal static class AccessRules
 
         // there is nothing to be done
         [typeof(BuiltInExtensionStatement)] = [],
-        [typeof(ReindexStatement)] = [],
+        [typeof(ReindexStatement)] = [AccessCommand.CreateIndex],
         [typeof(DropAbsentStatement)] = [],
         [typeof(VacuumStatement)] = [],
 

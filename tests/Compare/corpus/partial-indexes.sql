@@ -94,6 +94,22 @@ select pg_get_indexdef('pi_late'::regclass);
 reset timezone;
 drop table pi_times;
 
+-- calls with a syntax of their own, and types of users
+create type pi_state as enum ('new', 'old');
+create table pi_forms (id int primary key, at timestamp, s text, state pi_state);
+create unique index on pi_forms (date(at), extract(hour from at), substring(s from 1 for 2), trim(s), cast(id / 10 as text)) where state = 'new';
+create index on pi_forms (coalesce(state, 'old'));
+insert into pi_forms values (1, '2020-01-01 10:00', 'abc', 'new');
+alter type pi_state rename value 'new' to 'fresh';
+insert into pi_forms values (2, '2020-01-01 10:30', ' abc', 'fresh'), (3, '2020-01-01 10:30', 'abc', 'old');
+insert into pi_forms values (4, '2020-01-01 10:30', 'abc', 'fresh');
+select id from pi_forms where date(at) = '2020-01-01' and state = 'fresh' order by id;
+drop type pi_state cascade;
+update pi_forms set s = 'x';
+select indexname from pg_indexes where tablename = 'pi_forms';
+reindex table pi_forms;
+drop table pi_forms;
+
 -- answers are the same whether an index serves or not
 create table pi_rows (id int primary key, a int, b int, s text);
 insert into pi_rows select i, nullif(i % 20, 0), nullif(i % 7, 0), 'V' || i % 50 from generate_series(1, 600) i;
