@@ -41,6 +41,9 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
     /// <summary>Working names that this run has locked.</summary>
     private readonly List<TableName> own = [];
 
+    /// <summary>Types that this run has made, in that order.</summary>
+    private readonly List<string> ownTypes = [];
+
     /// <summary>Throws <see cref="ConfigException"/> when it cannot be done; then nothing is left but what the message names.</summary>
     public async Task<IReadOnlyList<LoadedTable>> RunAsync(IReadOnlyList<TableWish> wishes, CancellationToken cancel)
     {
@@ -86,19 +89,19 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
         }
     }
 
-    /// <summary>Statements for the types of the table that the cluster has not. One that it has is used as it is now: rows that do not fit it fail the load.</summary>
-    private async Task<List<string>> MissingTypesAsync(PgClient cluster, TableWish wish, CancellationToken cancel)
+    /// <summary>The types of the table that the cluster has not, with their statements. One that it has is used as it is now: rows that do not fit it fail the load.</summary>
+    private async Task<List<(string Name, string Statement)>> MissingTypesAsync(PgClient cluster, TableWish wish, CancellationToken cancel)
     {
-        var statements = new List<string>();
+        var missing = new List<(string, string)>();
         foreach (string?[] type in (await past.QueryAsync($"SELECT name, statement FROM pico_type_script({Text(wish.From.Sql)})", cancel))[0].Rows)
         {
             if (await cluster.ScalarAsync($"SELECT to_regtype({Text(type[0])})", cancel) is null)
             {
-                statements.Add(type[1]!);
+                missing.Add((type[0]!, type[1]!));
             }
         }
 
-        return statements;
+        return missing;
     }
 
     /// <summary>The empty table, under its working name; names of indexes and sequences are the final ones.</summary>
@@ -122,13 +125,15 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
         }
 
         HashSet<string> tiers = [.. (await cluster.QueryAsync("SELECT name FROM _pico_tier", cancel))[0].Rows.Select(row => row[0]!)];
-        string[] steps = [.. await MissingTypesAsync(cluster, wish, cancel), .. script[0].Rows.Select(row => InTier(row[0]!, tiers)), .. HiddenTable.Hide(wish.To, Mark)];
+        List<(string Name, string Statement)> types = await MissingTypesAsync(cluster, wish, cancel);
+        string[] steps = [.. types.Select(type => type.Statement), .. script[0].Rows.Select(row => InTier(row[0]!, tiers)), .. HiddenTable.Hide(wish.To, Mark)];
         if (await cluster.ScalarAsync($"SELECT to_regnamespace({Text(Quoted(wish.To.Schema))})", cancel) is null)
         {
             throw new ConfigException($"nothing was restored: there is no schema {wish.To.Schema} for {wish.As}. Say CREATE SCHEMA, or name another one with --as");
         }
 
         await cluster.QueryAsync(string.Join(";\n", steps), cancel);
+        ownTypes.AddRange(types.Select(type => type.Name));
     }
 
     /// <summary>A table of a tier that the cluster does not have goes to its default tier.</summary>
@@ -237,12 +242,17 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
             using PgClient next = await connect(limit.Token);
             await OutliveAsync(next, limit.Token);
             await RemoveLeftoversAsync(next, limit.Token);
+            foreach (string type in Enumerable.Reverse(ownTypes))
+            {
+                await next.QueryAsync($"DROP TYPE IF EXISTS {type}", limit.Token);
+            }
+
             await HiddenTable.LogAsync(next, $"restore of tables FAILED, and nothing is left of it: {reason.Message}", limit.Token);
             return "";
         }
         catch (Exception failed) when (failed is PgServerException or IOException or ConfigException or OperationCanceledException)
         {
-            return $"\nThe next run removes what may be left: {string.Join(", ", own)}";
+            return $"\nThe next run removes what may be left: {string.Join(", ", own)}" + (ownTypes.Count == 0 ? "" : $"\nThese types were made for it, and may have to be dropped: {string.Join(", ", ownTypes)}");
         }
     }
 }
