@@ -91,7 +91,10 @@ internal sealed class CatalogLoader
 
     // ---- tables
 
-    private ILookup<uint, ForeignKey> KeysByParent => field ??= extras.Values.SelectMany(extra => extra.ForeignKeys).OrderBy(key => key.Oid).ToLookup(key => key.ParentSpace);
+    /// <summary>Tarantool drops a space without a look at our rows.</summary>
+    private IEnumerable<ForeignKey> LiveKeys(TableExtras extra) => extra.ForeignKeys.Where(key => schema.Space(key.Space) is not null && schema.Space(key.ParentSpace) is not null);
+
+    private ILookup<uint, ForeignKey> KeysByParent => field ??= extras.Values.SelectMany(LiveKeys).OrderBy(key => key.Oid).ToLookup(key => key.ParentSpace);
 
     private TableDef Table(SpaceDef space)
     {
@@ -137,7 +140,7 @@ internal sealed class CatalogLoader
             Indexes = [.. space.Indexes.Select(index => Index(space, place, index, extra, columns.Count))],
             UnbuiltIndexes = [.. Unbuilt(space, extra).Select(index => Index(space, place, index, extra, columns.Count))],
             Checks = extra.Checks,
-            ForeignKeys = extra.ForeignKeys,
+            ForeignKeys = [.. LiveKeys(extra)],
             ReferringKeys = [.. KeysByParent[space.Id]],
             RowSecurity = extra.Security,
             Triggers = Stored.TriggersOf(CatalogOids.Table(space.Id)),
