@@ -2,7 +2,11 @@ namespace Picodata.Sql.Parsing;
 
 /// <param name="Name">Null when the schema is called as its owner.</param>
 /// <param name="Owner">Of AUTHORIZATION, or null.</param>
-public sealed record CreateSchemaStatement(string? Name, bool IfNotExists, string? Owner = null) : Statement;
+public sealed record CreateSchemaStatement(string? Name, bool IfNotExists, string? Owner = null) : Statement
+{
+    /// <summary>The CREATE and GRANT statements that stand in it.</summary>
+    public IReadOnlyList<Statement> Elements { get; init; } = [];
+}
 
 /// <param name="Action">A <see cref="RenameAction"/> or an <see cref="OwnerAction"/>.</param>
 public sealed record AlterSchemaStatement(string Name, AlterAction Action) : Statement;

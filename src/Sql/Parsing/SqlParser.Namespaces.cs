@@ -10,9 +10,18 @@ public sealed partial class SqlParser
         bool ifNotExists = AcceptIfNotExists();
         string? name = Word == Keyword.Authorization ? null : Name();
         string? owner = Accept(Keyword.Authorization) ? ParseGrantee() : null;
-        return Word is Keyword.Create or Keyword.Grant
-            ? throw Unsupported(Position, "CREATE SCHEMA with statements in it")
-            : new CreateSchemaStatement(name, ifNotExists, owner) { Position = position };
+        var elements = new List<Statement>();
+        while (Word is Keyword.Create or Keyword.Grant)
+        {
+            if (ifNotExists || IsWord(in Peek(1), "schema"))
+            {
+                throw ifNotExists ? ErrorAt(Position, "CREATE SCHEMA IF NOT EXISTS cannot include schema elements", SqlStates.FeatureNotSupported) : SyntaxError();
+            }
+
+            elements.Add(Word == Keyword.Grant ? ParseGrant() : ParseCreate());
+        }
+
+        return new CreateSchemaStatement(name, ifNotExists, owner) { Position = position, Elements = elements };
     }
 
     private AlterSchemaStatement ParseAlterSchema(int position) => new(Name(), ParseNameOrOwner() ?? throw SyntaxError()) { Position = position };

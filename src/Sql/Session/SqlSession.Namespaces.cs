@@ -6,6 +6,8 @@ namespace Picodata.Sql;
 /// <summary>The session's database and its own schema; statements about databases, which concern other sessions.</summary>
 public sealed partial class SqlSession
 {
+    private const string InvalidSchemaDefinition = "42P15";
+
     /// <summary>How long others are given to leave a database: a client that has just closed its connection does not wait until that is known here.</summary>
     private static readonly TimeSpan TimeToLeave = TimeSpan.FromSeconds(5);
 
@@ -18,7 +20,7 @@ public sealed partial class SqlSession
 
     private ValueTask<string>? TryRunOnNamespaces(Statement statement) => statement switch
     {
-        CreateSchemaStatement create => RunDdlAsync(statement, context => Done("CREATE SCHEMA", () => SchemaDdl.Create(context, create))),
+        CreateSchemaStatement create => CreateSchemaAsync(create),
         AlterSchemaStatement alter => RunDdlAsync(statement, context => Done("ALTER SCHEMA", () => SchemaDdl.Alter(context, alter))),
         DropStatement { Kind: ObjectKind.Schema } drop => RunDdlAsync(statement, context => Done("DROP SCHEMA", () => SchemaDdl.Drop(context, drop))),
         CreateDatabaseStatement create => CreateDatabaseAsync(create),
@@ -27,6 +29,51 @@ public sealed partial class SqlSession
         DiscardStatement { Target: DiscardTarget.All or DiscardTarget.Temp } discard when Catalog.Catalog.Path.Temporary is not null => DiscardTemporaryAsync(discard),
         _ => null,
     };
+
+    /// <summary>The statements in it run as its owner, with it at the head of the path, and in an order in which they can name each other.</summary>
+    private async ValueTask<string> CreateSchemaAsync(CreateSchemaStatement create)
+    {
+        string owner = create.Owner is null or "current_user" or "current_role" or "session_user" ? Actor.Name : create.Owner, name = create.Name ?? owner;
+        Statement[] elements = [.. create.Elements.OrderBy(element => RankOf(element, name))];
+        string tag = await RunDdlAsync(create, context => Done("CREATE SCHEMA", () => SchemaDdl.Create(context, create))).ConfigureAwait(false);
+        if (elements.Length == 0)
+        {
+            return tag;
+        }
+
+        // an error takes these back with the transaction
+        int mark = settings.Mark;
+        string path = settings.Get(SessionPath.Setting);
+        settings.Set(SessionPath.Setting, SessionPath.Join(SessionPath.Setting, [name, .. SessionPath.Split(path) ?? []]), isLocal: true);
+        if (owner != Actor.Name)
+        {
+            settings.Set(SessionIdentity.Role, owner, isLocal: true);
+        }
+
+        foreach (Statement element in elements)
+        {
+            await TryRunDdl(element)!.Value.ConfigureAwait(false);
+        }
+
+        settings.RollbackTo(mark);
+        return tag;
+    }
+
+    /// <summary>42P15 for an object of another schema, 42601 for a statement that cannot stand in CREATE SCHEMA.</summary>
+    private static int RankOf(Statement element, string schema)
+    {
+        (int rank, ObjectName? made) = element switch
+        {
+            CreateSequenceStatement { IsTemporary: false } sequence => (0, sequence.Name),
+            CreateTableStatement { IsTemporary: false, AsQuery: null } table => (1, table.Name),
+            CreateViewStatement { IsTemporary: false } view => (2, view.Name),
+            CreateIndexStatement index => (3, index.Table),
+            GrantStatement => (4, null),
+            _ => throw new DbException(SqlStates.SyntaxError, "CREATE SCHEMA can hold lasting tables, views, sequences, indexes and GRANT", position: element.Position),
+        };
+        return (made?.Schema ?? schema) == schema ? rank
+            : throw new DbException(InvalidSchemaDefinition, $"CREATE specifies a schema ({made!.Schema}) different from the one being created ({schema})");
+    }
 
     private async ValueTask<string> DiscardTemporaryAsync(DiscardStatement discard)
     {

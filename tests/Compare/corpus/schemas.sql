@@ -143,6 +143,25 @@ select * from {{sch_v|sch_m}};
 insert into sch_d (k) values (1);
 drop table sch_d, sch_m;
 
+create schema se create view v as select a from t create index on t (a) create table t (a int default nextval('s')) create sequence s grant select on t to public;
+insert into se.t default values;
+select a, current_schema()::text from se.v;
+create schema {{sf create table se.u (a int)|sf create table u (a nothing)|if not exists sf create table u (a int)|sf create user u}};
+select to_regnamespace('sf')::text, current_schema()::text;
+create function se.f(a int) returns int language sql as 'select a + 1';
+create function pg_temp.lower(a int) returns int language sql as 'select 0';
+select {{lower|pg_temp.lower|f|se.f|se.nothing|nowhere.f}}(1);
+set search_path = se;
+create table public.sch_f (a int default f(1) check (f(a) > 0));
+create view public.sch_fv as select f(a) from t;
+reset search_path;
+alter schema se rename to sg;
+insert into sch_f default values returning a;
+select * from sch_fv;
+drop schema sg cascade;
+insert into sch_f default values returning a;
+drop table sch_f;
+
 -- databases
 create database sch_db {{encoding 'UTF8' template template0 connection limit 5|tablespace default}};
 create database sch_other {{template nowhere|colour blue|connection limit -2}};
