@@ -10,7 +10,7 @@ public sealed partial class Binder
     private BoundExpression BindCall(FunctionCallExpr x, ExpressionFrame frame)
     {
         string name = x.Name.Name;
-        if (x.Name.Schema is { } schema && !CatalogSnapshot.SchemaExists(schema) && TypeNames.FindUserType(x.Name, catalog) is null)
+        if (x.Name.Schema is { } schema && catalog.SchemasFor(schema).Count == 0 && schema != "public")
         {
             throw Error(SqlStates.InvalidSchemaName, $"schema \"{schema}\" does not exist", x.Position);
         }

@@ -97,10 +97,7 @@ public sealed partial class CatalogSnapshot
 
     public RoutineDef? RoutineIn(uint schemaOid, string name) => routines.GetValueOrDefault((schemaOid, name));
 
-    public RoutineDef? FindRoutine(string? schema, string name) => SchemasFor(schema).Select(one => RoutineIn(one.Oid, name)).FirstOrDefault(found => found is not null);
-
-    /// <summary>True for the schemas that exist; objects of users are all in public.</summary>
-    public static bool SchemaExists(string name) => CatalogOids.Namespace(name) != 0;
+    public RoutineDef? FindRoutine(string? schema, string name) => SchemasOfFunctions(schema).Select(one => RoutineIn(one.Oid, name)).FirstOrDefault(found => found is not null);
 
     /// <summary>The relation, or 42P01 (3F000 where the schema itself is unknown).</summary>
     public Relation GetRelation(string? schema, string name, int position = 0) =>

@@ -32,6 +32,12 @@ internal static class ViewDdl
 
         List<ColumnDef> columns = Columns(context, statement);
         string text = context.Keep(WithoutStars(context, statement.QueryText));
+        if (context.Catalog.Path.Named.Any(schema => schema.Name != "public"))
+        {
+            // a function is kept with the first schema that has its name, whatever its arguments are: what then means nothing is refused now
+            context.BinderOfTexts().Bind(new QueryStatement(SqlParser.ParseQuery(text)));
+        }
+
         if (existing is ViewDef old)
         {
             context.Gate.Require(AccessCommand.Replace, old);

@@ -34,7 +34,7 @@ public sealed partial class SqlSession
     private async ValueTask<string> CreateSchemaAsync(CreateSchemaStatement create)
     {
         string owner = create.Owner is null or "current_user" or "current_role" or "session_user" ? Actor.Name : create.Owner, name = create.Name ?? owner;
-        Statement[] elements = [.. create.Elements.OrderBy(element => RankOf(element, name))];
+        Statement[] elements = [.. create.Elements.Select(element => (Element: element, Rank: RankOf(element, name))).OrderBy(one => one.Rank).Select(one => one.Element)];
         string tag = await RunDdlAsync(create, context => Done("CREATE SCHEMA", () => SchemaDdl.Create(context, create))).ConfigureAwait(false);
         if (elements.Length == 0)
         {
@@ -52,7 +52,7 @@ public sealed partial class SqlSession
 
         foreach (Statement element in elements)
         {
-            await TryRunDdl(element)!.Value.ConfigureAwait(false);
+            await (TryRunDdl(element) ?? TryRunRoutineDdl(element))!.Value.ConfigureAwait(false);
         }
 
         settings.RollbackTo(mark);
@@ -68,8 +68,9 @@ public sealed partial class SqlSession
             CreateTableStatement { IsTemporary: false, AsQuery: null } table => (1, table.Name),
             CreateViewStatement { IsTemporary: false } view => (2, view.Name),
             CreateIndexStatement index => (3, index.Table),
-            GrantStatement => (4, null),
-            _ => throw new DbException(SqlStates.SyntaxError, "CREATE SCHEMA can hold lasting tables, views, sequences, indexes and GRANT", position: element.Position),
+            CreateTriggerStatement trigger => (4, trigger.Table),
+            GrantStatement => (5, null),
+            _ => throw new DbException(SqlStates.SyntaxError, "CREATE SCHEMA can hold lasting tables, views, sequences, indexes, triggers and GRANT", position: element.Position),
         };
         return (made?.Schema ?? schema) == schema ? rank
             : throw new DbException(InvalidSchemaDefinition, $"CREATE specifies a schema ({made!.Schema}) different from the one being created ({schema})");

@@ -151,6 +151,9 @@ select to_regnamespace('sf')::text, current_schema()::text;
 create function se.f(a int) returns int language sql as 'select a + 1';
 create function pg_temp.lower(a int) returns int language sql as 'select 0';
 select {{lower|pg_temp.lower|f|se.f|se.nothing|nowhere.f}}(1);
+create function se.doubles() returns trigger language plpgsql as $$ begin new.a := new.a * 2; return new; end $$;
+create schema sh create trigger g before insert on t for each row execute function se.doubles() create table t (a int);
+insert into sh.t values (2) returning a;
 set search_path = se;
 create table public.sch_f (a int default f(1) check (f(a) > 0));
 create view public.sch_fv as select f(a) from t;
@@ -161,6 +164,8 @@ select * from sch_fv;
 drop schema sg cascade;
 insert into sch_f default values returning a;
 drop table sch_f;
+insert into sh.t values (2) returning a;
+drop schema sh cascade;
 
 -- databases
 create database sch_db {{encoding 'UTF8' template template0 connection limit 5|tablespace default}};

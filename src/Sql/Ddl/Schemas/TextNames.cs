@@ -37,13 +37,14 @@ internal sealed class TextNames
         from.Path.Searched.SequenceEqual(to.Path.Searched) && !text.Contains('.', StringComparison.Ordinal) ? text : Exchange(text, name => Resolve(from, name) switch
         {
             null => name,
-            { } schema when !to.IsVisible(schema.Oid, other => Has(to, name, other)) => name with { Schema = schema.Name },
+            { } schema when Resolve(to, name with { Schema = null })?.Oid != schema.Oid => name with { Schema = schema.Name },
             { IsSystem: true } => name,
             _ => name with { Schema = null },
         });
 
     /// <summary>The schema of what a name stands for; null when there is no such thing.</summary>
-    public static SchemaDef? Resolve(CatalogSnapshot catalog, TextName name) => catalog.SchemasFor(name.Schema).FirstOrDefault(schema => Has(catalog, name, schema.Oid));
+    public static SchemaDef? Resolve(CatalogSnapshot catalog, TextName name) =>
+        (name.Kind == NameKind.Function ? catalog.SchemasOfFunctions(name.Schema) : catalog.SchemasFor(name.Schema)).FirstOrDefault(schema => Has(catalog, name, schema.Oid));
 
     /// <summary>All names, but those of common tables.</summary>
     public static IEnumerable<TextName> In(string text) => Find(text).places.Select(place => place.Name);
