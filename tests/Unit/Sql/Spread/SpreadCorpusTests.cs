@@ -48,6 +48,7 @@ public sealed class SpreadCorpusTests
     [InlineData("partial-indexes.txt")]
     [InlineData("queries.txt")]
     [InlineData("routines.txt")]
+    [InlineData("schemas.txt")]
     [InlineData("transactions.txt")]
     [InlineData("user-types.txt")]
     [InlineData("values.txt")]
