@@ -20,6 +20,7 @@ public sealed class OrmTests
     [InlineData("Drizzle")]
     [InlineData("Knex")]
     [InlineData("Prisma")]
+    [InlineData("Sequelize")]
     [InlineData("TypeOrm")]
     public async Task A_JavaScript_program_runs_unchanged(string orm)
     {
