@@ -1,6 +1,7 @@
 using Picodata.Core;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Routines;
 
 namespace Picodata.Sql;
 
@@ -22,9 +23,10 @@ public sealed partial class Binder
             BoundRow { Names: not null } => throw Error(SqlStates.FeatureNotSupported, $"a whole row in an {place} is not supported", expression.Position),
             BoundColumn used when range.Columns[used.Column].IsHidden =>
                 throw Error(SqlStates.FeatureNotSupported, "index creation on system columns is not supported", used.Position),
-            BoundCall { Function: { Definition.Stored: not null, IsImmutable: true } } =>
-                throw new DbException(SqlStates.FeatureNotSupported, $"a function of a user in an {place} is not supported", hint: "index a generated column that calls it"),
-            BoundCall { Function.Volatility: not Volatility.Immutable } or BoundCast { Cast.Volatility: not Volatility.Immutable } =>
+
+            // the table stays usable when ALTER FUNCTION has taken IMMUTABLE away since
+            BoundCall { Function.Definition.Stored: not null } when catalog.Path.IsOfTexts => true,
+            BoundCall { Function.IsImmutable: false } or BoundCast { Cast.Volatility: not Volatility.Immutable } =>
                 throw Error(SqlStates.InvalidObjectDefinition, $"functions in {place} must be marked IMMUTABLE", 0),
             _ => true,
         });
@@ -35,10 +37,34 @@ public sealed partial class Binder
     internal static string IndexColumnName(Expr expression) => Named(expression) ?? "expr";
 
     /// <summary>The values of a table's key fields. They come behind its generated columns, which they may read.</summary>
-    private static IEnumerable<BoundCheck> BindKeyFields(TableDef table, BoundRange range) =>
-        from index in table.ComputedIndexes
-        from field in index.Expressions!.Value.Over(range).Fields(table, index.Parts)
-        select new BoundCheck(table.Columns[field.Ordinal].Name, field.Value) { Kind = CheckKind.Generated };
+    private BoundCheck[] BindKeyFields(TableDef table, BoundRange range)
+    {
+        BoundCheck[] fields =
+        [
+            .. from index in table.ComputedIndexes
+               from field in index.Expressions!.Value.Over(range).Fields(table, index.Parts)
+               select new BoundCheck(table.Columns[field.Ordinal].Name, field.Value) { Kind = CheckKind.Generated },
+        ];
+        foreach (BoundCheck field in fields)
+        {
+            // another binder has bound the calls, and this statement makes them
+            ExpressionRewriter.Visit(field.Condition, node =>
+            {
+                if (node is BoundCall { Function.Definition.Stored: { } stored })
+                {
+                    Called.Add(stored.Function);
+                }
+
+                return true;
+            });
+        }
+
+        return fields;
+    }
+
+    /// <summary>True when an index of one of the statement's tables may call the function. It would not match a call that was inlined.</summary>
+    private bool MayBeIndexed(StoredFunction function) => accesses.Exists(access => access.Relation is TableDef table
+        && table.ComputedIndexes.Any(index => index.Definition.Texts.Any(text => text.Contains(function.Name.Split('"')[0], StringComparison.OrdinalIgnoreCase))));
 
     /// <summary>The unique index with just the keys of the target, whose predicate follows from the target's WHERE; 42P10.</summary>
     private TableIndex FindArbiter(Parsing.ConflictClause clause, WrittenRelation written, Scope scope, BoundExpression? where)

@@ -51,7 +51,7 @@ public sealed partial class Binder
         }
 
         StoredCalls++;
-        if (Inlined(called, arguments) is { } expression)
+        if (!MayBeIndexed(called.Function) && Inlined(called, arguments) is { } expression)
         {
             return expression;
         }

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
@@ -6,11 +7,21 @@ namespace Picodata.Sql;
 /// <summary>One form for the spellings of an expression that have the same value in every row. It is for comparing, and is never run.</summary>
 internal static class NormalForm
 {
+    /// <summary>Stands for every stored function, whose definition each binder makes anew. Its first argument tells which one is meant.</summary>
+    private static readonly ResolvedFunction AnyStored = new()
+    {
+        Definition = new FunctionDef { Name = "stored", Parameters = [], Result = SqlType.Any, IsStrict = false },
+        ArgumentTypes = [],
+        ResultType = SqlType.Any,
+    };
+
     public static BoundExpression Of(BoundExpression expression) => ExpressionRewriter.Rewrite(expression, node => node switch
     {
         BoundSubquery => node,
         BoundRelabel relabel when Widest(relabel.Type) == Widest(relabel.Operand.Type) => Of(relabel.Operand),
         BoundConstant constant => constant with { Type = Widest(constant.Type) },
+        BoundCall { Function: { Definition.Stored: { } stored, IsImmutable: true } } call =>
+            new BoundCall(AnyStored, [new BoundConstant(Datum.Text($"{stored.Function.Id} {stored.Variant}"), SqlType.Text), .. call.Arguments.Select(Of)], call.Type),
         BoundCall { Function.Cast: { } cast, Arguments: [var operand] } => Of(cast.Apply is null ? new BoundRelabel(operand, node.Type) : new BoundCast(operand, node.Type, cast)),
         BoundCast { IsExplicit: true, TypeModifier: < 0 } cast => Of(cast with { IsExplicit = false }),
         BoundInList { Items: [var only] } list => Of(new BoundComparison(list.Negated ? ComparisonOperator.NotEqual : ComparisonOperator.Equal, list.Operand, only)),

@@ -107,7 +107,24 @@ select id from pi_forms where date(at) = '2020-01-01' and state = 'fresh' order 
 drop type pi_state cascade;
 update pi_forms set s = 'x';
 select indexname from pg_indexes where tablename = 'pi_forms';
+
+-- functions of users
+create function pi_key(t text) returns text language sql immutable as 'select lower(t)';
+create function pi_moving(t text) returns text language plpgsql stable as 'begin return t; end';
+update pi_forms set s = 'K' || id;
+create index on pi_forms (pi_moving(s));
+create unique index pi_keyed on pi_forms (pi_key(s));
+insert into pi_forms (id, s) values (4, 'k1');
+insert into pi_forms (id, s) values (4, 'k1') on conflict (pi_key(s)) do update set at = null returning id;
+alter function pi_key rename to pi_named;
+select pg_get_indexdef('pi_keyed'::regclass);
+create or replace function pi_named(t text) returns text language sql immutable as 'select upper(t)';
 reindex table pi_forms;
+select id from pi_forms where pi_named(s) = 'K2';
+insert into pi_forms (id, s) values (4, 'k2');
+drop function pi_named;
+drop function pi_named, pi_moving cascade;
+insert into pi_forms (id, s) values (4, 'k2');
 drop table pi_forms;
 
 -- answers are the same whether an index serves or not

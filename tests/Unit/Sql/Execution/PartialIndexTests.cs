@@ -9,6 +9,8 @@ public sealed class PartialIndexTests
     private const string Table = """
         create table t (id int primary key, a int, b int, s varchar(20), live boolean);
         insert into t select i, i % 100, i, 'V' || i, i % 2 = 0 from generate_series(1, 400) i;
+        create function plain(t text) returns text language sql immutable as 'select lower(t)';
+        create function looped(n int) returns int language plpgsql immutable as 'begin return (select sum(i) from generate_series(n, n + 1) i); end';
         """;
 
     [Theory]
@@ -18,6 +20,9 @@ public sealed class PartialIndexTests
     [InlineData("(lower(s))", "order by lower(s) limit 1", true)]
     [InlineData("(lower(s))", "join (values ('v1'), ('v2')) v (w) on lower(x.s) = v.w", true)]
     [InlineData("(lower(s))", "where upper(s) = 'V7'", false)]
+    [InlineData("(plain(s))", "where plain(s) = 'v7'", true)]
+    [InlineData("(looped(b))", "where looped(b) = 7", true)]
+    [InlineData("(looped(b))", "where looped(a) = 7", false)]
     [InlineData("((b + 1))", "where b + 1 between 3 and 5", true)]
     [InlineData("((b + 1))", "where b + 2 = 3", false)]
     [InlineData("(b) where live", "where b = 4 and live = true", true)]
@@ -90,7 +95,7 @@ public sealed class PartialIndexTests
     {
         await using SqlServer server = await SqlServer.StartAsync(version: "0.1.0");
         await using SqlClient client = server.Connect();
-        await client.RunAsync(Table + "create index on t (s varchar_pattern_ops)");
+        await client.RunAsync("create table t (id int primary key, s varchar(20)); create index on t (s varchar_pattern_ops)");
         Assert.Null(await client.TryAsync("create index on t (lower(s))", SqlStates.FeatureNotSupported));
         Assert.Null(await client.TryAsync("create index on t using gin (s)", SqlStates.FeatureNotSupported));
     }
