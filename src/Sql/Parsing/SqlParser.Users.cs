@@ -283,7 +283,7 @@ public sealed partial class SqlParser
             return ObjectKind.User;
         }
 
-        foreach ((string word, ObjectKind kind) in (ReadOnlySpan<(string, ObjectKind)>)[("role", ObjectKind.Role), ("procedure", ObjectKind.Procedure), ("sequence", ObjectKind.Sequence), ("schema", ObjectKind.Schema), ("database", ObjectKind.Database), ("function", ObjectKind.Function), ("routine", ObjectKind.Routine), ("type", ObjectKind.Type)])
+        foreach ((string word, ObjectKind kind) in (ReadOnlySpan<(string, ObjectKind)>)[("role", ObjectKind.Role), ("procedure", ObjectKind.Procedure), ("sequence", ObjectKind.Sequence), ("schema", ObjectKind.Schema), ("database", ObjectKind.Database), ("function", ObjectKind.Function), ("routine", ObjectKind.Routine), ("type", ObjectKind.Type), ("domain", ObjectKind.Domain)])
         {
             if (IsWord(word) && Peek(1).Keyword is not Keyword.To and not Keyword.From || (IsWord(word) && Peek(1).Kind == TokenKind.Word))
             {

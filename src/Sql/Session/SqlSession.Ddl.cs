@@ -226,6 +226,11 @@ public sealed partial class SqlSession
 
     private static AccessObject FindGrantObject(DdlContext context, ObjectKind kind, ObjectName name, IReadOnlyList<TypeName>? types)
     {
+        if (kind is ObjectKind.Type or ObjectKind.Domain)
+        {
+            return TypeDdl.AccessOf(context, name, kind == ObjectKind.Domain);
+        }
+
         if (kind is ObjectKind.Procedure or ObjectKind.Function or ObjectKind.Routine)
         {
             return FunctionChanges.ToGrant(context, kind, name, types);

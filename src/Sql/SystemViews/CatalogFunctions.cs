@@ -29,6 +29,11 @@ internal static class CatalogFunctions
         {
             uint oid = arguments.Oid(0);
             CatalogSnapshot catalog = context.System().Catalog;
+            if (UserTypeRows.OfClass(catalog, oid) is { } composite)
+            {
+                return Datum.Bool(catalog.IsVisible(composite));
+            }
+
             (Relation? relation, string? name) = catalog.FindIndex(oid) is var (table, index) ? (table, index.Name) : (catalog.FindRelation(oid), catalog.FindRelation(oid)?.Name);
             return relation is null ? Datum.Null : Datum.Bool(catalog.IsVisible(relation.SchemaOid, schema => catalog.HasRelation(schema, name!)));
         });

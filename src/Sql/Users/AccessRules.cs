@@ -119,6 +119,7 @@ internal static class AccessRules
         new(AccessCommand.ChangeOwner, AccessClass.Type, AccessRight.Own),
         new(AccessCommand.Comment, AccessClass.Type, AccessRight.Own),
         new(AccessCommand.Drop, AccessClass.Type, AccessRight.Own),
+        new(AccessCommand.Grant, AccessClass.Type, AccessRight.Own),
 
 
         // a trigger runs with the rights of whoever writes the table

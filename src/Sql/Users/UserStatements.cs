@@ -349,8 +349,31 @@ internal static class UserStatements
         return grant.IsRevoke ? "REVOKE ROLE" : "GRANT ROLE";
     }
 
+    /// <summary>Everybody has USAGE of every type, and there is no other right on one: nothing is written.</summary>
+    private static string GrantOnTypes(UserStatementContext context, GrantStatement grant)
+    {
+        foreach (ObjectName name in grant.Objects)
+        {
+            context.Gate.Require(AccessCommand.Grant, context.FindObject(grant.Kind!.Value, name));
+        }
+
+        if (grant.Privileges.FirstOrDefault(word => word is not ("usage" or "all")) is { } other)
+        {
+            throw new DbException("0LP01", $"invalid privilege type {other.ToUpperInvariant()} for type");
+        }
+
+        return grant.Grantees.Select(name => context.Users.Get(name).Id).ToArray().Contains(UserCatalog.Public) && grant.IsRevoke
+            ? throw new DbException(SqlStates.FeatureNotSupported, "USAGE of a type belongs to everybody, and cannot be revoked", hint: "put the type into a schema, and revoke USAGE of that", position: grant.Position)
+            : grant.IsRevoke ? "REVOKE" : "GRANT";
+    }
+
     private static string GrantPrivileges(UserStatementContext context, GrantStatement grant)
     {
+        if (grant.Kind is ObjectKind.Type or ObjectKind.Domain)
+        {
+            return GrantOnTypes(context, grant);
+        }
+
         if (grant.Kind is ObjectKind.Schema or ObjectKind.Database && grant.Objects.Count > 0)
         {
             if (!context.TryGrantOnNamespaces(context, grant))

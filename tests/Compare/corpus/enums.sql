@@ -148,6 +148,8 @@ insert into en_jobs (id, t) values (2, 'fresh');
 select * from en_first;
 create table en_steps (s phase primary key);
 alter table en_jobs add foreign key (other) references en_steps;
+grant {{usage|select}} on type phase to public;
+grant all on domain {{en_work.started|phase|en_none}} to public;
 alter type phase set schema en_work;
 drop schema en_work;
 drop table en_steps;

@@ -67,6 +67,7 @@ public sealed class UserTypeTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "long")]
     public async Task They_outlast_kill_9_and_a_restored_table_brings_those_that_are_gone()
     {
         string shelf = directory.Sub("shelf");
