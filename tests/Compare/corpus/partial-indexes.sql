@@ -119,6 +119,8 @@ insert into pi_forms (id, s) values (4, 'k1') on conflict (pi_key(s)) do update 
 alter function pi_key rename to pi_named;
 select pg_get_indexdef('pi_keyed'::regclass);
 create or replace function pi_named(t text) returns text language sql immutable as 'select upper(t)';
+-- twice, since PostgreSQL's session has the old body inlined the first time
+reindex index pi_keyed;
 reindex table pi_forms;
 select id from pi_forms where pi_named(s) = 'K2';
 insert into pi_forms (id, s) values (4, 'k2');
