@@ -9,12 +9,18 @@ internal sealed record CopiedTable(TableName Name, IReadOnlyList<string> Columns
 {
     private const int BytesOfCommit = 8 << 20, BytesOfPiece = 64 << 10;
 
+    /// <summary>Values of types of users count by their text: a type that was made anew stores them otherwise.</summary>
+    private string Summed { get; init; } = "";
+
     private string List { get; } = $"({string.Join(", ", Columns)})";
 
     public static async Task<CopiedTable> OfAsync(PgClient source, TableName name, CancellationToken cancel)
     {
-        IReadOnlyList<PgResult> found = await source.QueryAsync($"SELECT attname FROM pg_attribute WHERE attrelid = {Text(name.Sql)}::regclass AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum", cancel);
-        return new CopiedTable(name, [.. found[0].Rows.Select(row => Quoted(row[0]!))]);
+        IReadOnlyList<PgResult> found = await source.QueryAsync($"SELECT attname, atttypid >= 16384 FROM pg_attribute WHERE attrelid = {Text(name.Sql)}::regclass AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum", cancel);
+        return new CopiedTable(name, [.. found[0].Rows.Select(row => Quoted(row[0]!))])
+        {
+            Summed = string.Join(", ", found[0].Rows.Select(row => Quoted(row[0]!) + (row[1] == "t" ? "::text" : ""))),
+        };
     }
 
     /// <summary>A name as SQL takes it, whatever is in it.</summary>
@@ -27,7 +33,7 @@ internal sealed record CopiedTable(TableName Name, IReadOnlyList<string> Columns
     /// <param name="table">Its name in that session.</param>
     public async Task<(long Rows, string Fingerprint)> SumAsync(PgClient session, TableName table, CancellationToken cancel)
     {
-        string?[] sums = (await session.QueryAsync($"SELECT count(*), pico_fingerprint{List} FROM {table.Sql}", cancel))[0].Rows[0];
+        string?[] sums = (await session.QueryAsync($"SELECT count(*), pico_fingerprint({Summed}) FROM {table.Sql}", cancel))[0].Rows[0];
         return (long.Parse(sums[0]!, CultureInfo.InvariantCulture), sums[1]!);
     }
 
