@@ -111,9 +111,24 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
         return new Answer(exitCode == 0 || (exitCode == 3 && orders.Contains("--incomplete")) ? Outcome.Done : Outcome.Refused, output + errors);
     }
 
+    /// <summary>Asks again when the primary changes meanwhile, as it does on a busy machine.</summary>
     public async Task<Content> ReadAsync(string directory)
     {
-        InstanceProcess instance = instances[directory];
+        for (var watch = Stopwatch.StartNew(); ; await UntilServingAsync(directory, StartPatience))
+        {
+            try
+            {
+                return await ReadOnceAsync(instances[directory]);
+            }
+            catch (NpgsqlException failed) when (watch.Elapsed < InSyncPatience && failed.SqlState is null or "40003" or "57P01" or "57P03")
+            {
+                // the next round
+            }
+        }
+    }
+
+    private static async Task<Content> ReadOnceAsync(InstanceProcess instance)
+    {
         string uuid = Assert(await instance.ScalarAsync("SELECT CAST(value AS TEXT) FROM _pico_property WHERE key = 'cluster_uuid'"));
         string home = Assert(await instance.ScalarAsync(
             $"SELECT count(*) FROM _pico_instance i JOIN _pico_peer_address a ON a.raft_id = i.raft_id WHERE a.address = '{instance.IprotoAddress}' AND i.replicaset_name = '{ClusterProcesses.DataReplicaset}'"));
