@@ -44,6 +44,9 @@ public static class CatalogOids
     /// <summary>pg_constraint.oid of the n-th CHECK of a table.</summary>
     public static uint CheckConstraint(uint tableOid, int place) => tableOid + 0x30000000 + 200 + (uint)place;
 
+    /// <summary>The row of pg_attrdef for a column; the number is that of pg_attribute.</summary>
+    public static uint Default(uint tableOid, int number) => tableOid + 0x20000000 + (uint)number;
+
     /// <summary>pg_policy.oid of a table's n-th policy: unique there.</summary>
     public static uint Policy(uint tableOid, int place) => tableOid + 1 + (uint)place;
 

@@ -70,6 +70,20 @@ internal sealed partial class ExpressionText
     /// <summary>The same, or the text as it is.</summary>
     public static string Print(string text, TableDef? table, EvaluationContext context, bool isPretty = false) => TryPrint(text, table, context, isPretty) ?? text;
 
+    /// <summary>The condition in brackets. One that is in brackets as a whole stays, so that dump after dump adds none.</summary>
+    public static string Bracketed(string condition)
+    {
+        try
+        {
+            return condition is ['(', .. var inner, ')'] && Parsing.SqlParser.ParseExpression(inner) is not null ? condition : $"({condition})";
+        }
+        catch (DbException)
+        {
+            // (a) AND (b)
+            return $"({condition})";
+        }
+    }
+
     private Part Print(Expr e)
     {
         Execution.StackGuardEvaluator.Ensure();

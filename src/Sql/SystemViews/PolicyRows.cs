@@ -60,5 +60,5 @@ internal static class PolicyRows
     }
 
     /// <summary>As PostgreSQL writes conditions.</summary>
-    private static string? Bracketed(string? condition) => condition is null ? null : $"({condition})";
+    private static string? Bracketed(string? condition) => condition is null ? null : ExpressionText.Bracketed(condition);
 }

@@ -157,7 +157,7 @@ internal static class RelationRows
                 {
                     int number = SystemScan.NumberOf(table, column);
                     yield return scan.Row()
-                        .Set("oid", table.Oid + 0x20000000 + (uint)number)
+                        .Set("oid", CatalogOids.Default(table.Oid, number))
                         .Set("adrelid", table.Oid)
                         .Set("adnum", number)
                         .Set("adbin", scan.Catalog.Shown(text))

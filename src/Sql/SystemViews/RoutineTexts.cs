@@ -61,7 +61,7 @@ internal static class RoutineTexts
     }
 
     /// <summary>In brackets; null for none.</summary>
-    public static string? Condition(CatalogSnapshot catalog, StoredTrigger trigger) => trigger.When is null ? null : $"({TextNames.Translate(trigger.When, catalog.OfTexts, catalog)})";
+    public static string? Condition(CatalogSnapshot catalog, StoredTrigger trigger) => trigger.When is null ? null : ExpressionText.Bracketed(TextNames.Translate(trigger.When, catalog.OfTexts, catalog));
 
     public static string Action(CatalogSnapshot catalog, StoredTrigger trigger) =>
         $"EXECUTE FUNCTION {trigger.Function.Signature(catalog)[..^1]}{string.Join(", ", trigger.Arguments.Select(Literal))})";

@@ -48,6 +48,7 @@ public static class SystemCatalog
         InformationSchemaConstraints.AddTo(rows);
         UserTypeRows.AddTo(rows);
         RoutineRows.AddTo(rows);
+        TextDependencies.AddTo(rows);
         var relations = new List<VirtualTableDef>();
         Add("pg_catalog", PgCatalogShapes.Text, "", rows, relations);
         Add("pg_catalog", RecoveryRows.Shape, "", rows, relations);

@@ -1,0 +1,103 @@
+using System.Text.RegularExpressions;
+using Npgsql;
+using Xunit;
+
+namespace Picodata.EndToEnd.Dump;
+
+/// <summary>PostgreSQL's own programs carry a database into the product, and out of it again.</summary>
+[Trait("peer", "postgres")]
+public sealed partial class DumpTests : IDisposable
+{
+    private static readonly string Folder = Path.Combine(InstanceProcess.Root, "tests", "EndToEnd", "Dump");
+
+    private readonly TempDirectory directory = new();
+
+    public void Dispose() => directory.Dispose();
+
+    [Fact]
+    public async Task A_database_of_PostgreSQL_comes_back_equal()
+    {
+        await using PostgresPeer first = await PostgresPeer.StartAsync(Peer.Require("initdb")), second = await PostgresPeer.StartAsync(Peer.Require("initdb"));
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));
+        await LoadAsync(Of(first), await SampleAsync());
+
+        await CarryAsync(Of(first), Of(instance));
+        await LogInAsync(instance);
+        await instance.StopAsync();
+        await instance.StartAgainAsync();
+        await CarryAsync(Of(instance), Of(second));
+
+        // a restart empties unlogged tables
+        Assert.Equal(Lasting(await DumpAsync(Of(first), "pg_dump")), Lasting(await DumpAsync(Of(second), "pg_dump")));
+        Assert.Equal(Clerk(await DumpAsync(Of(first), "pg_dumpall", "--globals-only")), Clerk(await DumpAsync(Of(second), "pg_dumpall", "--globals-only")));
+
+        static string[] Lasting(string dump) => [.. dump.Split('\n').Where(line => line != "k\tv")];
+        static string[] Clerk(string dump) => [.. dump.Split('\n').Where(line => line.Contains("clerk", StringComparison.Ordinal))];
+    }
+
+    [Fact]
+    public async Task All_databases_go_from_one_cluster_to_another()
+    {
+        using InstanceProcess from = await InstanceProcess.StartAsync(directory.Sub("from")), to = await InstanceProcess.StartAsync(directory.Sub("to"));
+        await LoadAsync(Of(from), (await SampleAsync()).Replace("'weak,", "'N0t weak,", StringComparison.Ordinal));
+        await LoadAsync(Of(from), "create database other;\n\\connect other\ncreate table t (a int primary key); insert into t values (1);");
+
+        string dump = await DumpAsync(Of(from), "pg_dumpall");
+        await LoadAsync(Of(to), dump);
+
+        Assert.Contains("COPY public.t (a) FROM stdin;\n1\n", dump, StringComparison.Ordinal);
+        Assert.Equal(dump, await DumpAsync(Of(to), "pg_dumpall"));
+    }
+
+    private static async Task<string> SampleAsync() => await File.ReadAllTextAsync(Path.Combine(Folder, "roles.sql")) + await File.ReadAllTextAsync(Path.Combine(Folder, "shop.sql"));
+
+    private static async Task CarryAsync(Dictionary<string, string> from, Dictionary<string, string> to)
+    {
+        await LoadAsync(to, await DumpAsync(from, "pg_dumpall", "--globals-only"));
+        await LoadAsync(to, await DumpAsync(from, "pg_dump"));
+    }
+
+    private static async Task LogInAsync(InstanceProcess instance)
+    {
+        var address = new NpgsqlConnectionStringBuilder(instance.ConnectionString) { Username = "clerk", Password = "weak, but PostgreSQL takes it" };
+        await using var source = NpgsqlDataSource.Create(address);
+        await using NpgsqlCommand command = source.CreateCommand("select count(*) from customer");
+        Assert.Equal(2L, await command.ExecuteScalarAsync());
+    }
+
+    /// <summary>Without the lines that differ from run to run, and without the role that every server here has.</summary>
+    private static async Task<string> DumpAsync(Dictionary<string, string> server, string program, params string[] arguments)
+    {
+        (int exitCode, string output, string errors) = await Peer.RunAsync(Peer.Require(program), arguments, server);
+        Assert.True(exitCode == 0 && errors.Length == 0, errors);
+        return Passing().Replace(output, "");
+    }
+
+    private static async Task LoadAsync(Dictionary<string, string> server, string script)
+    {
+        (int exitCode, _, string errors) = await Peer.RunAsync(Peer.Require("psql"), ["-X", "-q", "-v", "ON_ERROR_STOP=1", "-f", "-"], server, script);
+        Assert.True(exitCode == 0, errors);
+    }
+
+    private static Dictionary<string, string> Of(PostgresPeer peer) => new()
+    {
+        ["PGHOST"] = Path.GetDirectoryName(peer.Socket)!,
+        ["PGPORT"] = "5432",
+        ["PGUSER"] = "admin",
+        ["PGDATABASE"] = "admin",
+        ["PGCLIENTENCODING"] = "UTF8",
+    };
+
+    private static Dictionary<string, string> Of(InstanceProcess instance) => new()
+    {
+        ["PGHOST"] = "127.0.0.1",
+        ["PGPORT"] = $"{instance.PgPort}",
+        ["PGUSER"] = "admin",
+        ["PGPASSWORD"] = InstanceProcess.AdminPassword,
+        ["PGDATABASE"] = "picodata",
+        ["PGCLIENTENCODING"] = "UTF8",
+    };
+
+    [GeneratedRegex(@"^(\\restrict .*|\\unrestrict .*|CREATE ROLE admin;|ALTER ROLE admin .*)\n", RegexOptions.Multiline)]
+    private static partial Regex Passing();
+}
