@@ -148,7 +148,7 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
 
     /// <summary>Those that SHOW ALL and pg_settings list, by name.</summary>
     public static IEnumerable<SettingDef> Listed =>
-        All.Where(setting => setting.Name != "seed").OrderBy(setting => setting.Name, StringComparer.OrdinalIgnoreCase);
+        All.OrderBy(setting => setting.Name, StringComparer.OrdinalIgnoreCase);
 
     public static SettingDef? TryFind(string name) => ByName.GetValueOrDefault(name);
 

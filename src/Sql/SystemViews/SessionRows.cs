@@ -20,6 +20,8 @@ internal static class SessionRows
     {
         foreach (SettingEntry setting in scan.Session.Settings.OrderBy(setting => setting.Name, StringComparer.OrdinalIgnoreCase))
         {
+            // seed reads "unavailable", and the Prometheus exporter stops at a real that is no number
+            string type = setting.Name == "seed" ? "string" : setting.Type;
             RowBuilder row = scan.Row()
                 .Set("name", setting.Name)
                 .Set("setting", setting.Value)
@@ -27,7 +29,7 @@ internal static class SessionRows
                 .Set("category", setting.Category)
                 .Set("short_desc", setting.Description)
                 .Set("context", setting.Context)
-                .Set("vartype", setting.Type)
+                .Set("vartype", type)
                 .Set("source", setting.Source)
                 .Set("min_val", setting.Minimum)
                 .Set("max_val", setting.Maximum)

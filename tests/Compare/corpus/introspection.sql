@@ -34,7 +34,7 @@ select pg_index_has_property('{{shown_parts|shown}}', '{{index_scan|backward_sca
 select name, pg_index_column_has_property('shown_parts', {{0|1|2|12|13}}, name)
   from unnest(array['asc', 'desc', 'nulls_first', 'nulls_last', 'orderable', 'distance_orderable', 'returnable', 'search_array', 'search_nulls', 'other']) name;
 select schemaname, relname from pg_statio_all_tables where relid = 'shown'::regclass;
-select count(*) from pg_settings where name = 'seed';
+select count(*) from pg_settings where vartype in ('integer', 'real') and setting !~ '^-?[0-9][0-9.e+-]*$';
 drop table shown;
 
 create type shown_state as enum ('a', 'b');
