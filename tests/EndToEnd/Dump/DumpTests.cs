@@ -39,7 +39,7 @@ public sealed partial class DumpTests : IDisposable
     public async Task All_databases_go_from_one_cluster_to_another()
     {
         using InstanceProcess from = await InstanceProcess.StartAsync(directory.Sub("from")), to = await InstanceProcess.StartAsync(directory.Sub("to"));
-        await LoadAsync(Of(from), (await SampleAsync()).Replace("'weak,", "'N0t weak,", StringComparison.Ordinal));
+        await LoadAsync(Of(from), await StrongSampleAsync());
         await LoadAsync(Of(from), "create database other;\n\\connect other\ncreate table t (a int primary key); insert into t values (1);");
 
         string dump = await DumpAsync(Of(from), "pg_dumpall");
@@ -48,6 +48,41 @@ public sealed partial class DumpTests : IDisposable
         Assert.Contains("COPY public.t (a) FROM stdin;\n1\n", dump, StringComparison.Ordinal);
         Assert.Equal(dump, await DumpAsync(Of(to), "pg_dumpall"));
     }
+
+    [Fact]
+    public async Task What_is_spread_outlasts_kill_and_restore()
+    {
+        string[] before;
+        string backup;
+        await using (ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), replicationFactor: 1, ClusterProcesses.Apart(2)))
+        {
+            InstanceProcess home = cluster["i1"];
+            await home.ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
+            await cluster.UntilAsync("each replicaset has buckets", async () => await cluster.AskAsync("SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket WHERE state = 'active'") is 2L);
+            await LoadAsync(Of(home), await StrongSampleAsync());
+            before = await ContentAsync(home);
+            backup = Path.Combine(home.Directory, "backup", (string)(await home.ScalarAsync("BACKUP"))!);
+
+            cluster.Kill("i1");
+            cluster.Kill("i2");
+            await Task.WhenAll(cluster.StartAgainAsync("i1"), cluster.StartAgainAsync("i2"));
+            await cluster.UntilAsync("both replicasets answer", async () => await cluster.AskAsync("SELECT count(*) FROM item") is 200L);
+            Assert.Equal(before, await ContentAsync(home));
+        }
+
+        await Peer.PicodataAsync(0, "restore", "--path", backup, "--instance-dir", directory.Sub("new"));
+        using InstanceProcess restored = await InstanceProcess.StartAsync(directory.Sub("new"));
+        Assert.Equal(before, await ContentAsync(restored));
+        await restored.ScalarAsync("DELETE FROM shelf WHERE upper(label) = 'S7' AND feels = 'sad'");
+        Assert.Equal(196L, await restored.ScalarAsync("SELECT count(*) FROM item"));
+
+        // Spread rows come in any order. A crash skips values of sequences, and empties unlogged tables.
+        static async Task<string[]> ContentAsync(InstanceProcess instance) =>
+            [.. (await DumpAsync(Of(instance), "pg_dump")).Split('\n').Where(line => line != "k\tv" && !line.Contains(".setval(", StringComparison.Ordinal)).Order(StringComparer.Ordinal)];
+    }
+
+    /// <summary>With a password that the product's rules take.</summary>
+    private static async Task<string> StrongSampleAsync() => (await SampleAsync()).Replace("'weak,", "'N0t weak,", StringComparison.Ordinal);
 
     private static async Task<string> SampleAsync() => await File.ReadAllTextAsync(Path.Combine(Folder, "roles.sql")) + await File.ReadAllTextAsync(Path.Combine(Folder, "shop.sql"));
 

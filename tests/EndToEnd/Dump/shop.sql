@@ -71,3 +71,10 @@ insert into pair values (1, 2, null), (2, 1, '');
 insert into cache values ('k', 'v');
 select nextval('ticket'), nextval('ticket');
 alter table "Order" add constraint small check (amount < 2) not valid;
+
+-- These have no second unique key, so their rows can be spread over replicasets.
+create table shelf (id int primary key, feels mood, label text);
+create table item (id int primary key, shelf int references shelf on delete cascade);
+create index on shelf (upper(label)) where feels = 'sad';
+insert into shelf select n, 'sad', 's' || n from generate_series(1, 50) n;
+insert into item select n, n % 50 + 1 from generate_series(1, 200) n;

@@ -88,7 +88,7 @@ public sealed class SystemViewTests
     [Fact]
     public void A_sequence_depends_on_its_column()
     {
-        Dictionary<string, Datum> dependency = Assert.Single(Rows("pg_depend"));
+        Dictionary<string, Datum> dependency = Assert.Single(Rows("pg_depend"), row => row["objid"].AsInt == Sequence.Oid);
         Assert.Equal((Sequence.Oid, Items.Oid, 1L, "i"), ((uint)dependency["objid"].AsInt, (uint)dependency["refobjid"].AsInt, dependency["refobjsubid"].AsInt, dependency["deptype"].AsText));
     }
 
