@@ -8,6 +8,9 @@ namespace Picodata.Server;
 /// <summary>Which sessions run here: those of a primary, those that only read, and those that other instances pass on.</summary>
 internal sealed class InstanceSessions(InstanceContext here, Membership member, InstanceRows rows, GlobalRows global, SqlInRole sql, SwitchedEngine engine)
 {
+    /// <summary>An instance that has just started or joined needs a moment to get its role and its rows.</summary>
+    private static readonly TimeSpan RowsPatience = TimeSpan.FromSeconds(3);
+
     private readonly PgConnectionService passedOn = new(engine, new PgWireOptions(), here.Time, here.Loggers.CreateLogger("PgProto"));
     private bool hasRehearsed;
     private long foreignChanges;
@@ -58,18 +61,21 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
     /// <summary>This instance takes itself for the primary, and cannot know whether it still is.</summary>
     private bool IsCutOff => rows.Data is { Node.IsCutOff: true };
 
+    /// <summary>The rows, when sessions can run on them here; else null.</summary>
+    private DataPath? OwnRows => rows.Data is { } path && (sql.IsOpen || sql.IsStandby) && (member.IsHome || path.Database.GlobalPosition() is not null) ? path : null;
+
     /// <summary>Why nobody that can be reached from here runs sessions, and none will soon; null when that is not known.</summary>
     public string? WhyNobody() => IsCutOff ? $"{member.Self.Name} has lost touch with its cluster, and another instance may be primary by now: connect to that" : null;
 
     /// <summary>A session that must run here although others write the rows: these have come, and are current unless the client does without.</summary>
     public async ValueTask StayAsync(SessionPlace place, CancellationToken cancel)
     {
-        bool runsSessions = sql.IsOpen || sql.IsStandby;
-        if (rows.Data is not { } path || !runsSessions || !(member.IsHome || path.Database.GlobalPosition() is not null))
+        await here.UntilAsync(() => OwnRows is not null, RowsPatience, cancel);
+        if (OwnRows is not { } path)
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported,
-                runsSessions ? "cannot satisfy \"forward = off\": the global rows have not come yet" : "cannot satisfy \"forward = off\": the instance runs no sessions in its present role",
+                sql.IsOpen || sql.IsStandby ? "cannot satisfy \"forward = off\": the global rows have not come yet" : "cannot satisfy \"forward = off\": the instance runs no sessions in its present role",
                 hint: "connect without it: the session then runs where the rows are");
         }
 

@@ -16,6 +16,13 @@ public sealed class LoginCountTests : IDisposable
         InstanceProcess first = await cluster.StartAsync("i1", "--init-replication-factor", "2"), second = await cluster.StartAsync("i2");
         await first.ScalarAsync("CREATE USER alice WITH PASSWORD 'T0psecret!'");
         await ScenarioCluster.WaitAsync(second, "SELECT count(*) FROM _pico_user WHERE name = 'alice'", "1");
+
+        // The question above ran at the primary. The second instance takes sessions of its own once its rows have come.
+        for (var watch = System.Diagnostics.Stopwatch.StartNew(); await LogInAsync(second, "T0psecret!") is { Length: > 0 } state;)
+        {
+            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), state);
+        }
+
         foreach (InstanceProcess instance in new[] { second, first, second, first, second, first })
         {
             Assert.Equal("28P01", await LogInAsync(instance, "wrong"));

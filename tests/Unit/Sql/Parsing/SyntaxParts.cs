@@ -33,6 +33,7 @@ internal static class SyntaxParts
     {
         if (value is IDictionary map)
         {
+            Add(part, map.Keys, found);
             Add(part, map.Values, found);
         }
         else if (value is IEnumerable items and not string)
