@@ -15,6 +15,7 @@ select array[(1, 2), null, (3, null)]::co_point[]::text, array['(1,2)'::co_point
 select * from unnest('{"(1,2)",NULL,"(3,)"}'::co_point[]) with ordinality;
 select to_json('(a,"(1,2)",{x},ok,1)'::co_place), to_jsonb(array['(1,2)'::co_point]), row_to_json(row(1, 2)::co_point), pg_typeof(row(1, 2)::co_point)::text;
 select json_populate_record(null::co_place, '{"name": "a", "at": {"y": 1.25}, "tags": ["t"], "mood": "ok", "floor": {{1|0}} }')::text;
+select json_populate_record(row('a', row(3, 4)::co_point, null, 'ok', 1)::co_place, '{"at": {"y": 1.25} }')::text;
 select * from jsonb_populate_recordset(row(7, 7)::co_point, '[{"x": 1}, {"y": 2}]');
 select p::text from (select json_populate_recordset(null::co_point, '[{"x": 1}]') as p) s;
 

@@ -28,13 +28,14 @@ internal sealed class JsonRecords(string function, IReadOnlyList<RangeColumn> co
         Datum[] row = defaults.IsNull ? new Datum[columns.Count] : [.. defaults.AsRecord];
         for (int i = 0; i < row.Length; i++)
         {
-            row[i] = node.Member(columns[i].Name) is { } member ? Read(member, columns[i].Type, columns[i]) : row[i];
+            row[i] = node.Member(columns[i].Name) is { } member ? Read(member, columns[i].Type, columns[i], row[i]) : row[i];
         }
 
         return row;
     }
 
-    private Datum Read(JsonNode node, SqlType type, RangeColumn column)
+    /// <param name="before">What the column held. A nested record keeps the fields that the object does not name.</param>
+    private Datum Read(JsonNode node, SqlType type, RangeColumn column, Datum before = default)
     {
         if (node.Kind == JsonKind.Null)
         {
@@ -49,7 +50,7 @@ internal sealed class JsonRecords(string function, IReadOnlyList<RangeColumn> co
         if (type.Definition is CompositeType composite && node.Kind != JsonKind.String)
         {
             RangeColumn[] fields = [.. composite.Fields.Select(field => new RangeColumn(field.Name, field.Type, field.TypeModifier))];
-            return composite.Make(new JsonRecords(function, fields, json, context).Row(node, Datum.Null));
+            return composite.Make(new JsonRecords(function, fields, json, context).Row(node, before));
         }
 
         bool keepsQuotes = node.Kind == JsonKind.String && (type == SqlType.Json || type == SqlType.Jsonb);
