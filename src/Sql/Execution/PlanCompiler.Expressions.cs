@@ -105,6 +105,11 @@ internal sealed partial class PlanCompiler
         }
 
         var result = new CastEvaluator(cast, operand);
+        if (cast is { Operand: { Type.Kind: DatumKind.Array } and (SubPlanExpression or BoundParameter), Cast.Volatility: not Volatility.Volatile })
+        {
+            return new ArrayCastEvaluator(result, operand, NextState());
+        }
+
         return cast.Cast.Volatility == Volatility.Immutable && operand.TryConstant(out _) ? Fold(result) : result;
     }
 

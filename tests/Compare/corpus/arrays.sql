@@ -53,3 +53,4 @@ select id, x = any(array(select y from pair y)), x in (x, null) from pair x;
 select x = y from pair x left join pair y on y.id = x.id + 1;
 select r in (r, s) from (select row(1, null::int) r, row(2, 2) s) t;
 drop table pair;
+select g, g = any((select array_agg(i) from generate_series(1, g - 1 + g % 2 * 20) i)::bigint[]) from generate_series(1, 4) g order by 1;

@@ -134,9 +134,10 @@ internal sealed class CastEvaluator(BoundCast cast, Evaluator operand) : Evaluat
     private readonly int modifier = cast.TypeModifier;
     private readonly bool isExplicit = cast.IsExplicit;
 
-    public override Datum Evaluate(Datum[] row, ExecutionContext context)
+    public override Datum Evaluate(Datum[] row, ExecutionContext context) => Convert(operand.Evaluate(row, context), context);
+
+    public Datum Convert(Datum value, ExecutionContext context)
     {
-        Datum value = operand.Evaluate(row, context);
         if (value.IsNull)
         {
             return value;
@@ -149,5 +150,27 @@ internal sealed class CastEvaluator(BoundCast cast, Evaluator operand) : Evaluat
         }
 
         return modifier < 0 || value.IsNull ? value : CastTable.ApplyModifier(type, modifier, value, isExplicit);
+    }
+}
+
+/// <summary>Casts an array once while the same one comes row after row. <c>= ANY</c> then hashes it once, too.</summary>
+internal sealed class ArrayCastEvaluator(CastEvaluator cast, Evaluator operand, int state) : Evaluator
+{
+    private sealed record Cached(DatumArray Array, Datum Result);
+
+    public override Datum Evaluate(Datum[] row, ExecutionContext context)
+    {
+        Datum value = operand.Evaluate(row, context);
+        if (value.IsNull)
+        {
+            return value;
+        }
+
+        if (context.States[state] is not Cached cached || !ReferenceEquals(cached.Array, value.AsArray))
+        {
+            context.States[state] = cached = new Cached(value.AsArray, cast.Convert(value, context));
+        }
+
+        return cached.Result;
     }
 }
