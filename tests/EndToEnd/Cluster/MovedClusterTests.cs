@@ -85,7 +85,15 @@ public sealed partial class MovedClusterTests : IDisposable
 
         if (end != End.Stopped)
         {
-            string plan = Plan().Match(await ScenarioCluster.UntilSaysAsync(instances[0], "--execute", "recover", "--plan")).Groups[1].Value;
+            // a plan that was read before all had started is another plan, and is refused
+            string told = "";
+            while (told.Split('\n').Count(line => line.Contains("  answers", StringComparison.Ordinal)) < count)
+            {
+                Assert.True(watch.Elapsed < Limit, told);
+                told = await ScenarioCluster.UntilSaysAsync(instances[0], "--execute", "recover", "--plan");
+            }
+
+            string plan = Plan().Match(told).Groups[1].Value;
             (int exitCode, string output) = await ScenarioCluster.CommandAsync(instances[0], "recover", "--execute", plan);
             Assert.True(exitCode == 0 && output.Contains("DONE", StringComparison.Ordinal), output);
         }
