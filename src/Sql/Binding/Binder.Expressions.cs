@@ -11,6 +11,7 @@ public sealed partial class Binder
     {
         Enter(e.Position);
         BoundExpression bound = BindNode(e, frame);
+        Notes?.Values[e] = bound;
         Leave();
         return bound;
     }

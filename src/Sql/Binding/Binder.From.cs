@@ -32,6 +32,7 @@ public sealed partial class Binder
             JoinSource join => BindJoin(join, target, visible),
             _ => BindRowsFrom((RowsFromSource)source, target, visible),
         };
+        Notes?.Sources[source] = bound;
         Leave();
         return bound;
     }
@@ -188,6 +189,7 @@ public sealed partial class Binder
             range.CanBeMissing = true;
         }
 
+        Notes?.Merged[join] = both.Columns[..shared.Count];
         both = WithAliases(join, both, shared.Count);
         AddRanges(target, both, join.Position);
         target.Columns.AddRange(both.Columns);

@@ -19,6 +19,7 @@ public sealed partial class Binder
         BoundQuery query = syntax.Body is SelectBody select
             ? BindSelect(select, syntax, scope, resolveUnknown, ctes)
             : BindOrdered(syntax, scope, resolveUnknown, ctes);
+        Notes?.Queries[syntax] = query;
         Leave();
         return query;
     }
@@ -179,7 +180,7 @@ public sealed partial class Binder
             targets[i] = new BoundTarget(BoundConstant.NullOf(types[i]), new ResultColumn(l[i].Name, types[i], modifier) { IsUnnamed = l[i].IsUnnamed });
         }
 
-        return new BoundSetOperation
+        var operation = new BoundSetOperation
         {
             Operator = (SetOperator)(int)body.Operator,
             IsAll = body.IsAll,
@@ -187,6 +188,8 @@ public sealed partial class Binder
             Right = CoerceOutputs(right, types, body.Right.Position),
             Targets = targets,
         };
+        Notes?.SetOperations[body] = operation;
+        return operation;
     }
 
     private static SqlType CommonOfTypes(SqlType left, SqlType right, string construct, int position) =>
@@ -292,6 +295,7 @@ public sealed partial class Binder
     private BoundCte BindCte(CommonTable table, Scope scope)
     {
         BoundStatement statement = BindStatement(table.Statement, scope);
+        Notes?.Statements[table.Statement] = statement;
         IReadOnlyList<ResultColumn> columns = statement.ResultColumns ?? [];
         if (statement is not BoundQuery)
         {

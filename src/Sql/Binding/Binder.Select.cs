@@ -32,6 +32,7 @@ public sealed partial class Binder
         }
 
         int visible = targets.Count;
+        NoteWindows(body, frame);
         var grouping = new Grouping();
         BindGroupBy(body, scope, targets, grouping);
         BoundExpression? having = BindHaving(body, scope, frame);
@@ -122,22 +123,24 @@ public sealed partial class Binder
         var targets = new List<BoundTarget>(items.Count);
         foreach (SelectItem item in items)
         {
+            int first = targets.Count;
             switch (item.Expr)
             {
                 case StarExpr variable when IsOfVariable(variable, frame.Scope):
                     targets.AddRange(FieldsOfVariable(variable).Select(field => MakeTarget(BindExpression(field, frame), NameOf(field))));
                     break;
                 case StarExpr star:
-                    int first = targets.Count;
                     ExpandStar(star, frame.Scope, targets);
-                    if (openViews.Count == 0)
+                    Notes?.Stars[star] = targets[first..];
+                    if (openViews.Count == 0 && Stars is not null && targets[first..].ConvertAll(target => Spelled(target, frame.Scope)) is var names && !names.Contains(null))
                     {
-                        Stars?.Add((star, string.Join(", ", targets.Skip(first).Select(target => Spelled(target, frame.Scope)))));
+                        Stars.Add((star, string.Join(", ", names)));
                     }
 
                     break;
                 case FieldStarExpr fields:
                     ExpandFields(fields, frame, targets);
+                    Notes?.Stars[fields] = targets[first..];
                     break;
                 default:
                     BoundExpression e = BindExpression(item.Expr, frame);
@@ -194,14 +197,18 @@ public sealed partial class Binder
         }
     }
 
-    /// <summary>A column that a star gave, as text that means the same one.</summary>
-    private static string Spelled(BoundTarget target, Scope scope)
+    /// <summary>A column that a star gave, as text that means the same one; null when no name does.</summary>
+    private static string? Spelled(BoundTarget target, Scope scope)
     {
         string name = SystemViews.Deparser.Identifier(target.Column.Name);
-        bool isAlone = scope.Columns.Count(column => column.Name == target.Column.Name) == 1;
-        return !isAlone && target.Expression is BoundColumn { Range.Alias: { Length: > 0 } alias } && scope.Columns.Count(column => !column.IsHidden && column.Name == target.Column.Name) > 1
-            ? $"{SystemViews.Deparser.Identifier(alias)}.{name}"
-            : name;
+        if (scope.Columns.FindAll(column => column.Name == target.Column.Name) is [var only] && only.Value.Equals(target.Expression))
+        {
+            return name;
+        }
+
+        BoundRange? own = scope.Ranges.Find(range => range.Alias.Length > 0 && scope.Ranges.Count(other => other.Alias == range.Alias) == 1
+            && range.Columns.Index().Where(column => column.Item.Name == target.Column.Name).ToArray() is [var one] && range.ValueOf(one.Index).Equals(target.Expression));
+        return own is null ? null : $"{SystemViews.Deparser.Identifier(own.Alias)}.{name}";
     }
 
     private void ExpandFields(FieldStarExpr star, ExpressionFrame frame, List<BoundTarget> targets)

@@ -78,6 +78,9 @@ public sealed record FunctionCallExpr(ObjectName Name, IReadOnlyList<Expr> Argum
 
     /// <summary>OVER: a window call.</summary>
     public WindowSpec? Over { get; init; }
+
+    /// <summary>It was written in a form of its own, as <c>TRIM(x FROM y)</c> is, and definitions show it so.</summary>
+    internal bool HasOwnSyntax { get; init; }
 }
 
 /// <summary>A window: <c>OVER w</c> has only Name; <c>OVER (w ...)</c> has BaseName.</summary>
@@ -93,7 +96,11 @@ public enum FrameExclusion { NoOthers, CurrentRow, Group, Ties }
 public sealed record FrameBound(FrameBoundKind Kind, Expr? Offset);
 
 /// <summary>A frame; a missing end is CURRENT ROW.</summary>
-public sealed record WindowFrame(FrameUnit Unit, FrameBound Start, FrameBound End, FrameExclusion Exclusion) : SyntaxNode;
+public sealed record WindowFrame(FrameUnit Unit, FrameBound Start, FrameBound End, FrameExclusion Exclusion) : SyntaxNode
+{
+    /// <summary>Both ends were written.</summary>
+    internal bool HasBetween { get; init; }
+}
 
 public sealed record InListExpr(Expr Operand, IReadOnlyList<Expr> Items, bool IsNegated) : Expr;
 

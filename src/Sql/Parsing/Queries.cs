@@ -45,6 +45,9 @@ public sealed record SelectBody(IReadOnlyList<SelectItem> Items, IReadOnlyList<T
 
     /// <summary>SELECT INTO: the new table, else null.</summary>
     public CreateTableStatement? Into { get; init; }
+
+    /// <summary>It was written as RETURN in the body of a function.</summary>
+    internal bool IsReturn { get; init; }
 }
 
 /// <summary>A select item; Expr may be a <see cref="StarExpr"/> or <see cref="FieldStarExpr"/>.</summary>

@@ -121,7 +121,8 @@ public sealed partial class SqlParser
 
         FrameBound start;
         var end = new FrameBound(FrameBoundKind.CurrentRow, null);
-        if (Accept(Keyword.Between))
+        bool hasBetween = Accept(Keyword.Between);
+        if (hasBetween)
         {
             start = ParseFrameBound();
             Expect(Keyword.And);
@@ -147,7 +148,7 @@ public sealed partial class SqlParser
             throw ErrorAt(position, "frame cannot end before it starts", SqlStates.WindowingError);
         }
 
-        return new WindowFrame(unit, start, end, ParseExclusion()) { Position = position };
+        return new WindowFrame(unit, start, end, ParseExclusion()) { Position = position, HasBetween = hasBetween };
     }
 
     private FrameBound ParseFrameBound()

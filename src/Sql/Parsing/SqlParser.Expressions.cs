@@ -488,5 +488,5 @@ public sealed partial class SqlParser
     private const int MaxParameters = 65535;
 
     private static FunctionCallExpr Call(string name, int position, params Expr[] arguments) =>
-        new(new ObjectName([name]) { Position = position }, arguments) { Position = position };
+        new(new ObjectName([name]) { Position = position }, arguments) { Position = position, HasOwnSyntax = true };
 }

@@ -160,7 +160,7 @@ public sealed partial class SqlParser
 
         return statements;
 
-        Statement ParseReturn() => new QueryStatement(new Query(null, new SelectBody([new SelectItem(ParseExpr(), null)], [], null), [], null, null, []));
+        Statement ParseReturn() => new QueryStatement(new Query(null, new SelectBody([new SelectItem(ParseExpr(), null)], [], null) { IsReturn = true }, [], null, null, []));
     }
 
     /// <summary>The options with one more; null when none follows.</summary>

@@ -352,7 +352,7 @@ public sealed partial class SqlParser
                 arguments.Add(ParseExpr());
             }
 
-            result = Call("substring", position, [.. arguments]);
+            result = Call("substring", position, [.. arguments]) with { HasOwnSyntax = false };
         }
 
         Expect(TokenKind.RightParen);
@@ -368,7 +368,7 @@ public sealed partial class SqlParser
         {
             List<Expr> rest = ExprList();
             Expect(TokenKind.RightParen);
-            return Call("overlay", position, [text, .. rest]);
+            return Call("overlay", position, [text, .. rest]) with { HasOwnSyntax = false };
         }
 
         Expect(Keyword.Placing);
