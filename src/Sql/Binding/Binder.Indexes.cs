@@ -74,9 +74,9 @@ public sealed partial class Binder
         BoundExpression[] wanted = [.. clause.Target.Select(item => NormalForm.Of(Key(item is CollateExpr collate ? collate.Operand : item)))];
 
         // an index of all rows sees every conflict that a partial one with its keys sees
-        foreach (TableIndex index in table.Indexes.Where(index => index.IsUnique || index.IsDeferrable).OrderBy(index => index.IsPartial))
+        foreach ((IndexExpressions keys, _, TableIndex index) in Arbiters(table, range).OrderBy(one => one.Keys.Predicate is not null))
         {
-            IndexExpressions own = index.Expressions?.Value.Over(range).Map(NormalForm.Of) ?? new([.. index.Parts.Select(part => range.ValueOf(part.Ordinal))], null);
+            IndexExpressions own = keys.Map(NormalForm.Of);
             if (own.Keys.All(wanted.Contains) && wanted.All(own.Keys.Contains) && (own.Predicate is null || (where is not null && Implication.Holds([where], own.Predicate))))
             {
                 return index;

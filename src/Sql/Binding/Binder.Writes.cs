@@ -231,7 +231,7 @@ public sealed partial class Binder
         (TableDef table, BoundRange range) = (written.Source.Table, written.Source.Range);
         IEnumerable<BoundCheck> constraints = table.Checks.Where(c => !(c.IsNotValid && RewritesRows))
             .Select(c => new BoundCheck(c.Name, BindTableExpression(SqlParser.ParseExpression(c.Text), OwnNames(table, range), SqlType.Bool)));
-        return [.. BindGenerated(table, range), .. constraints, .. ViewChecks(written)];
+        return [.. BindGenerated(table, range), .. constraints, .. ChecksOfLeaves(table, range), .. ViewChecks(written)];
     }
 
     private BoundConflict BindConflict(Parsing.ConflictClause clause, ObjectName name, WrittenRelation written, Scope outer)
@@ -241,7 +241,7 @@ public sealed partial class Binder
         scope.Add(written.Range, clause.Position);
         BoundExpression? predicate = BindWriteWhere(clause.TargetWhere, scope);
         TableIndex? arbiter = clause.Constraint is not null
-            ? table.Indexes.FirstOrDefault(i => (i.IsUnique || i.IsDeferrable) && (i.Name == clause.Constraint || (i.IsPrimary && table.PrimaryKeyName == clause.Constraint)))
+            ? Arbiters(table, written.Source.Range).FirstOrDefault(one => one.Name == clause.Constraint || (one.Index.IsPrimary && table.PrimaryKeyName == clause.Constraint)).Index
                 ?? throw Error(SqlStates.UndefinedObject, $"constraint \"{clause.Constraint}\" for table \"{table.Name}\" does not exist", clause.Position)
             : clause.Target.Count == 0 ? null : FindArbiter(clause, written, scope, predicate);
         if (arbiter?.IsDeferrable ?? (clause.Action == Parsing.ConflictAction.Nothing && table.Indexes.Any(i => i.IsDeferrable)))

@@ -102,7 +102,8 @@ public sealed partial class Binder
         for (int i = 0; i < columns.Length; i++)
         {
             ColumnDef column = relation.Columns[i];
-            columns[i] = new RangeColumn(column.Name, column.Type, column.TypeModifier, column.IsHidden, relation.Oid, (short)(i + 1));
+            int ordinal = relation is TableDef { Partition: { Parent: not null } partition } ? partition.OwnOrdinal(i) : i;
+            columns[i] = new RangeColumn(column.Name, column.Type, column.TypeModifier, column.IsHidden, relation.Oid, (short)(ordinal + 1));
         }
 
         return columns;

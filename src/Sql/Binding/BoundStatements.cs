@@ -341,6 +341,9 @@ public enum CheckKind : byte
 public sealed record BoundCheck(string Name, BoundExpression Condition)
 {
     public CheckKind Kind { get; init; }
+
+    /// <summary>The partition whose rows alone it is for; null for all rows.</summary>
+    internal Partition? Leaf { get; init; }
 }
 
 /// <summary>What INSERT does when a unique key is taken.</summary>

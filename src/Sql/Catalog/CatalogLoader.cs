@@ -143,6 +143,8 @@ internal sealed class CatalogLoader
             ForeignKeys = [.. LiveKeys(extra)],
             ReferringKeys = [.. KeysByParent[space.Id]],
             RowSecurity = extra.Security,
+            PartitionKey = extra.PartitionKey,
+            PartitionLink = extra.PartitionLink,
             Triggers = Stored.TriggersOf(CatalogOids.Table(space.Id)),
             IsSystem = isSystem,
             Owner = owner,

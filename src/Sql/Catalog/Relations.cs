@@ -242,6 +242,18 @@ public sealed class TableDef : Relation
     /// <summary>In the order of their names, in which they fire.</summary>
     internal IReadOnlyList<Routines.StoredTrigger> Triggers { get; init; } = [];
 
+    /// <summary>PARTITION BY, with <c>range</c>, <c>list</c> or <c>hash</c> as its method; null for a table that is not partitioned.</summary>
+    internal IndexDefinition? PartitionKey { get; init; }
+
+    /// <summary>Null for a table that is no partition. The space of a partition is empty (<see cref="Sql.Partition"/>).</summary>
+    internal PartitionLink? PartitionLink { get; init; }
+
+    /// <summary>It is partitioned, or a partition.</summary>
+    internal bool IsInTree => PartitionKey is not null || PartitionLink is not null;
+
+    /// <summary>Null for the tables of the catalog; else what one of <see cref="ReachedTables"/> stands for.</summary>
+    internal Partition? Partition { get; init; }
+
     public Distribution Distribution { get; init; } = Distribution.Global;
 
     /// <summary>Tier that a sharded table is in: the one that it was made in, or the default tier in a cluster that has no such tier.</summary>

@@ -8,6 +8,7 @@ namespace Picodata.Sql;
 /// stock Tarantool ignores: <c>pk</c> name of the PRIMARY KEY constraint, <c>checks</c> [[name, text]], <c>unique</c> [ids of
 /// the indexes that are UNIQUE constraints], <c>fk</c> (<see cref="ForeignKey"/>), <c>rls</c> (<see cref="RowSecurity"/>), <c>comment</c> and <c>comments</c> {column: text}.
 /// <c>indexes</c> {id: <see cref="IndexOptions"/>}; <c>check_options</c> [[not valid, comment]], behind <c>checks</c> and in their order; <c>emptied</c>.
+/// <c>partition_by</c> (<see cref="IndexDefinition"/>) and <c>partition_of</c> (<see cref="Sql.PartitionLink"/>), each only where it applies.
 /// </summary>
 internal sealed record TableExtras
 {
@@ -32,6 +33,10 @@ internal sealed record TableExtras
     /// <summary>ON COMMIT DELETE ROWS.</summary>
     public bool IsEmptiedAtCommit { get; init; }
 
+    public IndexDefinition? PartitionKey { get; init; }
+
+    public PartitionLink? PartitionLink { get; init; }
+
     public static string Key(uint spaceId) => $"sql:table:{spaceId}";
 
     /// <summary>The row of <c>_schema</c>.</summary>
@@ -40,7 +45,7 @@ internal sealed record TableExtras
         var row = new MsgPackWriter();
         row.WriteArrayHead(2);
         row.WriteString(Key(spaceId));
-        row.WriteMapHead(Security.IsNone ? 9 : 10);
+        row.WriteMapHead((Security.IsNone ? 9 : 10) + (PartitionKey is null ? 0 : 1) + (PartitionLink is null ? 0 : 1));
         row.WriteString("pk");
         WriteNullable(row, PrimaryKeyName);
         row.WriteString("checks");
@@ -115,6 +120,12 @@ internal sealed record TableExtras
                 case "emptied":
                     extras = extras with { IsEmptiedAtCommit = reader.ReadBoolean() };
                     break;
+                case "partition_by":
+                    extras = extras with { PartitionKey = IndexDefinition.Read(ref reader) };
+                    break;
+                case "partition_of":
+                    extras = extras with { PartitionLink = PartitionLink.Read(ref reader) };
+                    break;
                 case "unique":
                     extras = extras with { UniqueConstraints = ReadIds(ref reader) };
                     break;
@@ -160,6 +171,17 @@ internal sealed record TableExtras
 
         row.WriteString("emptied");
         row.WriteBoolean(IsEmptiedAtCommit);
+        if (PartitionKey is not null)
+        {
+            row.WriteString("partition_by");
+            PartitionKey.Write(row);
+        }
+
+        if (PartitionLink is not null)
+        {
+            row.WriteString("partition_of");
+            PartitionLink.Write(row);
+        }
     }
 
     private static CheckDef[] ReadCheckOptions(ref MsgPackReader reader, IReadOnlyList<CheckDef> checks)

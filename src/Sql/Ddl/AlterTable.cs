@@ -48,13 +48,32 @@ internal sealed partial class AlterTable
                 break;
             default:
                 TableDef table = context.Table(statement.Name, CommandOf(statement.Actions));
-                context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
-                new AlterTable(context, statement.Name, table).Run(statement.Actions);
+                if (!PartitionAlter.TryRun(context, table, statement))
+                {
+                    context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+                    new AlterTable(context, statement.Name, table).Run(statement.Actions);
+                }
+
                 break;
         }
 
         return "ALTER " + kind;
     }
+
+    /// <summary>Runs an action on one table as the catalog has it by now, and loads that anew. It takes no right on the table.</summary>
+    public static void RunOn(DdlContext context, TableDef table, AlterAction action)
+    {
+        table = context.Catalog.FindTableBySpace(table.SpaceId)!;
+        context.Schema = context.Catalog.SchemaOf(table);
+        context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+        new AlterTable(context, new ObjectName([table.Schema, table.Name]), table).Run([action]);
+    }
+
+    /// <summary>23502 for a column that is to be NOT NULL.</summary>
+    public static DbException HasNulls(TableDef table, string column) => new(SqlStates.NotNullViolation, $"column \"{column}\" of relation \"{table.Name}\" contains null values")
+    {
+        TableName = table.Name, ColumnName = column, SchemaName = table.Schema,
+    };
 
     /// <summary>The right that all actions together take; those that take another ask for it themselves.</summary>
     private static AccessCommand CommandOf(IReadOnlyList<AlterAction> actions) =>
@@ -83,6 +102,10 @@ internal sealed partial class AlterTable
             if (action is RenameAction rename)
             {
                 RenameIndex(context, found.Table, found.Index, rename.NewName);
+            }
+            else if (action is AttachAction attach)
+            {
+                PartitionIndexes.Attach(context, found.Table, found.Index, attach);
             }
             else if (action is SetParametersAction set)
             {
@@ -434,6 +457,11 @@ internal sealed partial class AlterTable
             Changed(ordinal, column => column with { Name = rename.NewName }),
             column => column.GeneratedText is { } text ? column with { GeneratedText = ColumnNames.Renamed(text, rename.Column, rename.NewName) } : column));
         IndexDefinitions.Follow(context, table, text => ColumnNames.Renamed(text, rename.Column, rename.NewName));
+        if (table.PartitionKey is { IsComputed: true } key)
+        {
+            context.Reload();
+            context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { PartitionKey = key.WithTexts(text => ColumnNames.Renamed(text, rename.Column, rename.NewName)) });
+        }
     }
 
     private void SetDefault(AlterDefaultAction change)
@@ -499,10 +527,7 @@ internal sealed partial class AlterTable
 
             if (ordinal >= fields || reader.NextIsNil)
             {
-                throw new DbException(SqlStates.NotNullViolation, $"column \"{table.Columns[ordinal].Name}\" of relation \"{table.Name}\" contains null values")
-                {
-                    TableName = table.Name, ColumnName = table.Columns[ordinal].Name, SchemaName = table.Schema,
-                };
+                throw HasNulls(table, table.Columns[ordinal].Name);
             }
         }
     }

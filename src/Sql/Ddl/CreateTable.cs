@@ -56,14 +56,17 @@ internal sealed class CreateTable
         }
 
         statement = statement with { IsTemporary = statement.IsTemporary || context.Schema.IsTemporary };
+        statement = statement.PartitionOf is { } partitionOf ? PartitionDdl.Expand(context, statement, partitionOf) : statement;
+
         // the new table may hide one of its name further down the path
         LikeClause[] likes = [.. statement.Likes.Select(like => context.Find(like.Source) is { } source ? like with { Source = new ObjectName([source.Schema, source.Name]) } : like)];
-        new CreateTable(context, TableLike.Expand(context, statement), name).Run(id);
+        new CreateTable(context, statement.PartitionOf is null ? TableLike.Expand(context, statement) : statement, name).Run(id);
         foreach (LikeClause like in likes)
         {
             TableLike.Finish(context, name, like);
         }
 
+        PartitionDdl.Created(context, id, statement);
         context.Audit("create_table", "created", name);
         return true;
     }

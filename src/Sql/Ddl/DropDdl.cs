@@ -17,8 +17,10 @@ internal static class DropDdl
             KeyDependents.DropAmong(context, statement.Names);
         }
 
-        // views that read others of the list go first
-        foreach (ObjectName name in statement.Names.OrderBy(name => context.Find(name) is ViewDef view ? ViewDdl.Using(context, view, null).Count() : 0))
+        // partitions go with their parents; views that read others of the list go first
+        Relation?[] named = [.. statement.Names.Select(context.Find)];
+        IEnumerable<ObjectName> names = statement.Names.Where((_, i) => !PartitionDdl.IsBelowOneOf(context, named[i], named));
+        foreach (ObjectName name in names.OrderBy(name => context.Find(name) is ViewDef view ? ViewDdl.Using(context, view, null).Count() : 0))
         {
             One(context, statement, name);
             context.Reload();
@@ -102,6 +104,16 @@ internal static class DropDdl
     }
 
     private static void DropTable(DdlContext context, TableDef table, bool isCascade)
+    {
+        if (table.IsInTree)
+        {
+            PartitionDdl.Release(context, table, isCascade, partition => DropSpace(context, partition, isCascade));
+        }
+
+        DropSpace(context, context.Catalog.FindTableBySpace(table.SpaceId) ?? table, isCascade);
+    }
+
+    private static void DropSpace(DdlContext context, TableDef table, bool isCascade)
     {
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
         KeyDependents.DropOfTable(context, table, isCascade);
@@ -190,6 +202,7 @@ internal static class DropDdl
         }
 
         context.Gate.Require(AccessCommand.DropIndex, table);
+        PartitionIndexes.RequireOwn(context, table, index);
         if (index.IsPrimary)
         {
             throw new DbException(SqlStates.DependentObjectsStillExist, "DROP INDEX on primary index is forbidden", hint: $"table {table.Name} keeps its rows by it");
@@ -201,7 +214,15 @@ internal static class DropDdl
         }
 
         KeyDependents.DropOfIndex(context, table, index, statement.IsCascade);
-        Delete(context, table, index);
+        if (table.IsInTree)
+        {
+            PartitionIndexes.Drop(context, table, index.Name);
+        }
+        else
+        {
+            Delete(context, table, index);
+        }
+
         context.Audit("drop_index", "dropped", index.Name);
     }
 
@@ -219,7 +240,8 @@ internal static class DropDdl
 
     public static void Truncate(DdlContext context, TruncateStatement statement)
     {
-        foreach (TableDef table in KeyDependents.ToTruncate(context, statement))
+        List<TableDef> tables = KeyDependents.ToTruncate(context, statement);
+        foreach (TableDef table in tables)
         {
             if (new RowPolicies(context.Gate.Users, context.User.Id).Count(table, context.User.Id))
             {
@@ -227,8 +249,16 @@ internal static class DropDdl
                 throw new DbException(SqlStates.InsufficientPrivilege, $"row-level security of table \"{table.Name}\" hides rows from TRUNCATE: its owner may do it");
             }
 
-            context.NeedRows(table, dropsRows: true);
-            context.Writer.Truncate(table.SpaceId);
+            if (table.PartitionLink is null)
+            {
+                context.NeedRows(table, dropsRows: true);
+                context.Writer.Truncate(table.SpaceId);
+            }
+            else if (!PartitionDdl.IsBelowOneOf(context, table, tables))
+            {
+                PartitionContent.Delete(context, PartitionDdl.Now(context, table));
+            }
+
             context.Audit("truncate_table", "truncated", table.Name);
             if (statement.RestartIdentity)
             {

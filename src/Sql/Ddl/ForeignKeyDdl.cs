@@ -19,6 +19,7 @@ internal static class ForeignKeyDdl
         context.Reload();
         TableDef child = context.Catalog.FindTableBySpace(space)!, parent = context.Table(written.Target.Table, AccessCommand.Reference);
         CheckPersistence(child, parent);
+        PartitionForeignKeys.Check(child, parent, written.IsNotValid && !isNew);
         int[] columns = Ordinals(child, written.Columns);
         var key = new ForeignKey(space, FreeId(child), NameOf(context, child, written), columns, parent.SpaceId, ParentColumns(parent, written.Target))
         {
@@ -34,6 +35,15 @@ internal static class ForeignKeyDdl
         Put(context, key, [.. child.ForeignKeys, key], isNew);
     }
 
+    /// <summary>Gives a table a key like one that its rows are known to keep.</summary>
+    public static void Copy(DdlContext context, uint space, ForeignKey like)
+    {
+        TableDef child = context.Catalog.FindTableBySpace(space)!;
+        string name = HasConstraint(child, like.Name) ? NameOf(context, child, like.Columns.Select(ordinal => child.Columns[ordinal].Name)) : like.Name;
+        ForeignKey key = like with { Space = space, Id = FreeId(child), Name = name, Comment = null };
+        Put(context, key, [.. child.ForeignKeys, key]);
+    }
+
     /// <summary>Stores a key in place of the one with its id.</summary>
     public static void Replace(DdlContext context, ForeignKey key) =>
         Put(context, key, [.. context.State.ExtrasOf(key.Space).ForeignKeys.Select(other => other.Id == key.Id ? key : other)]);
@@ -42,7 +52,8 @@ internal static class ForeignKeyDdl
         Put(context, key, [.. context.State.ExtrasOf(key.Space).ForeignKeys.Where(other => other.Id != key.Id)]);
 
     /// <summary>42804 unless the columns can be compared; 23503 when a row has no parent.</summary>
-    public static void Prove(DdlContext context, ForeignKey key, bool readsRows)
+    /// <param name="within">The partition whose rows alone are looked at; null for all of the child.</param>
+    public static void Prove(DdlContext context, ForeignKey key, bool readsRows, Partition? within = null)
     {
         var link = new KeyLink(context.Catalog, key);
         Lock(context, key);
@@ -53,11 +64,9 @@ internal static class ForeignKeyDdl
 
         context.ReadRows(link.Child);
         bool hasParents = false;
-        using IndexCursor cursor = context.Transaction.OpenCursor(key.Space, 0, KeyRange.All, false);
-        while (cursor.MoveNext())
+        foreach (Datum[] values in (within ?? link.Child.Partition) is { } partition ? PartitionContent.Values(context, partition.Reached, link.Key.Columns) : ValuesOf(context, link))
         {
             context.Evaluation.ThrowIfCancelled();
-            Datum[] values = link.ValuesOf(cursor.Current);
             if (!KeyWatch.NeedsParent(key, values))
             {
                 continue;
@@ -74,6 +83,15 @@ internal static class ForeignKeyDdl
             {
                 throw link.NotPresent(values, KeyLink.MayRead(context.Gate.Users, context.User.Id, link.Child), context.Evaluation);
             }
+        }
+    }
+
+    private static IEnumerable<Datum[]> ValuesOf(DdlContext context, KeyLink link)
+    {
+        using IndexCursor cursor = context.Transaction.OpenCursor(link.Key.Space, 0, KeyRange.All, false);
+        while (cursor.MoveNext())
+        {
+            yield return link.ValuesOf(cursor.Current);
         }
     }
 
@@ -97,6 +115,7 @@ internal static class ForeignKeyDdl
     /// <summary>Readers of the parent go on.</summary>
     private static void Lock(DdlContext context, ForeignKey key)
     {
+        context.Writer.LockTable(context.Catalog.PartitionOf(context.Catalog.FindTableBySpace(key.Space))?.Root.Table.SpaceId ?? key.Space, TableLockMode.Exclusive);
         context.Writer.LockTable(key.Space, TableLockMode.Exclusive);
         context.Writer.LockTable(key.ParentSpace, TableLockMode.ShareWrite);
     }
@@ -130,7 +149,12 @@ internal static class ForeignKeyDdl
                 : throw new DbException(SqlStates.DuplicateObject, $"constraint \"{chosen}\" for relation \"{child.Name}\" already exists", position: written.Position);
         }
 
-        string stem = $"{child.Name}_{string.Join('_', written.Columns.Select(column => column.Name))}_fkey", name = stem;
+        return NameOf(context, child, written.Columns.Select(column => column.Name));
+    }
+
+    private static string NameOf(DdlContext context, TableDef child, IEnumerable<string> columns)
+    {
+        string stem = $"{child.Name}_{string.Join('_', columns)}_fkey", name = stem;
         for (int i = 1; context.Catalog.Relations.OfType<TableDef>().Any(table => table.Schema == child.Schema && HasConstraint(table, name)); i++)
         {
             name = $"{stem}{i}";

@@ -12,6 +12,7 @@ internal static class IndexDdl
         context.LockCatalog();
         TableDef table = context.Table(statement.Table, AccessCommand.CreateIndex);
         context.Schema = context.Catalog.SchemaOf(table);
+        PartitionDdl.Lock(context, table);
         StorageParameters.CheckIndex(statement.Storage);
         IndexDefinition definition = IndexDefinitions.Of(context, table, statement);
         string name = statement.Name ?? context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, statement.Clauses)}_idx", []);
@@ -22,6 +23,7 @@ internal static class IndexDdl
         }
 
         IndexDefinitions.Add(context, table, name, statement.IsUnique, definition, statement.Clauses);
+        PartitionIndexes.Created(context, table, name, statement.Table.IsOnly);
         context.Audit("create_index", "created", name);
     }
 

@@ -26,6 +26,13 @@ internal static class KeyDependents
         DropReferring(context, table, _ => true, isCascade, $"table {table.Name}");
     }
 
+    /// <summary>The same for a partition, on which all keys that refer to its root depend.</summary>
+    public static void DropOfPartition(DdlContext context, Partition partition, bool isCascade)
+    {
+        RequireNoneWaiting(context, partition.Root.Table, "DROP TABLE");
+        DropReferring(context, partition.Root.Table, _ => true, isCascade, $"table {partition.Table.Name}");
+    }
+
     /// <summary>The same for a column.</summary>
     public static void DropOfColumn(DdlContext context, TableDef table, int ordinal, bool isCascade)
     {
@@ -40,13 +47,13 @@ internal static class KeyDependents
         DropReferring(context, table, key => key.IndexIn(table) == index, isCascade, what, $"index {index.Name}");
     }
 
-    /// <summary>The tables that TRUNCATE empties, each locked: those that it names, and with CASCADE all that refer to them. Without it these are 0A000.</summary>
+    /// <summary>The tables that TRUNCATE empties, each locked: those that it names, their partitions, and with CASCADE all that refer to them. Without it these are 0A000.</summary>
     public static List<TableDef> ToTruncate(DdlContext context, TruncateStatement statement)
     {
-        List<TableDef> tables = [.. statement.Tables.Select(name => context.Table(name, AccessCommand.Truncate)).Distinct()];
+        List<TableDef> tables = [.. statement.Tables.SelectMany(name => PartitionDdl.Truncated(context, context.Table(name, AccessCommand.Truncate), name.IsOnly)).Distinct()];
         for (int i = 0; i < tables.Count; i++)
         {
-            TableDef table = tables[i];
+            TableDef table = context.Catalog.PartitionOf(tables[i])?.Root.Table ?? tables[i];
             Lock(context, table);
             RequireNoneWaiting(context, table, "TRUNCATE");
             foreach (TableDef child in table.ReferringKeys.Select(key => context.Catalog.FindTableBySpace(key.Space)!).Except(tables).ToArray())
@@ -60,7 +67,7 @@ internal static class KeyDependents
 
                 context.Gate.Require(AccessCommand.Truncate, child);
                 context.Notice(SqlStates.SuccessfulCompletion, $"truncate cascades to table \"{child.Name}\"");
-                tables.Add(child);
+                tables.AddRange([.. PartitionDdl.Truncated(context, child, isOnly: false).Except(tables)]);
             }
         }
 

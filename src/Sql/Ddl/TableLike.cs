@@ -74,7 +74,8 @@ internal static class TableLike
         return source;
     }
 
-    private static ColumnDefinition Column(DdlContext context, Relation source, ColumnDef column, LikeClause like)
+    /// <summary>The definition of a column like one of the source.</summary>
+    public static ColumnDefinition Column(DdlContext context, Relation source, ColumnDef column, LikeClause like)
     {
         List<ColumnConstraint> constraints = column.IsNullable ? [] : [new NotNullConstraint(true)];
         if (context.Catalog.Shown(column.GeneratedText) is { } generated && like.Including.Contains("generated"))

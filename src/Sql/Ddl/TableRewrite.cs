@@ -36,14 +36,17 @@ internal static class TableRewrite
         using RowSource? rows = outcome.Rows;
         if (rows?.MoveNext() == true)
         {
-            throw new DbException(SqlStates.CheckViolation, $"check constraint \"{constraint}\" of relation \"{table.Name}\" is violated by some row")
-            {
-                SchemaName = table.Schema, TableName = table.Name, ConstraintName = constraint,
-            };
+            throw Violated(table, constraint);
         }
 
         execution?.End();
     }
+
+    /// <summary>23514 for a new constraint.</summary>
+    public static DbException Violated(TableDef table, string constraint) => new(SqlStates.CheckViolation, $"check constraint \"{constraint}\" of relation \"{table.Name}\" is violated by some row")
+    {
+        SchemaName = table.Schema, TableName = table.Name, ConstraintName = constraint,
+    };
 
     /// <summary>Nobody asks here for rights on other tables, or for their policies: so none is read.</summary>
     private static ExecutionContext? Execute(DdlContext context, Binder binder, TableDef table, Statement statement, out StatementOutcome outcome)

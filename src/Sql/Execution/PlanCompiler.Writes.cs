@@ -37,7 +37,21 @@ internal sealed partial class PlanCompiler
 
     private Evaluator[] Returning(WriteNode node) => Expressions(node.Returning.Select(output => output.Expression));
 
-    private WriteTarget Target(WriteNode node) => new(node.Table, [.. node.Checks.Select(check => new CheckShape(check.Name, check.Kind, Expression(check.Condition)))]);
+    private WriteTarget Target(WriteNode node) =>
+        new(node.Table, [.. node.Checks.Select(check => new CheckShape(check.Name, check.Kind, Expression(check.Condition), check.Leaf))], Route(node.Table));
+
+    /// <summary>Null for a table that is in no tree of partitions.</summary>
+    private PartitionRoute? Route(TableDef table)
+    {
+        if (table.Partition is not { } partition)
+        {
+            return null;
+        }
+
+        // a row that comes into another leaf is checked as a whole
+        slotTrace?.UnionWith(Enumerable.Range(0, table.Columns.Count));
+        return new PartitionRoute(partition, Expressions(partition.Router.Keys(column => new BoundSlot(column.Column, column.Type))));
+    }
 
     private AssignmentShape[] Assignments(IEnumerable<BoundAssignment> assignments) =>
         [.. assignments.OrderBy(assignment => assignment.Ordinal).Select(assignment => new AssignmentShape(assignment.Ordinal, Expression(assignment.Value)))];

@@ -32,7 +32,7 @@ internal static class PostgresNames
         pg_database_collation_actual_version pg_describe_object pg_drop_replication_slot pg_encoding_max_length pg_event_trigger_ddl_commands
         pg_event_trigger_dropped_objects pg_event_trigger_table_rewrite_oid pg_event_trigger_table_rewrite_reason pg_export_snapshot
         pg_extension_config_dump pg_extension_update_paths pg_filenode_relation pg_get_backend_memory_contexts pg_get_catalog_foreign_keys
-        pg_get_function_arg_default pg_get_multixact_members pg_get_object_address pg_get_partition_constraintdef pg_get_publication_tables
+        pg_get_function_arg_default pg_get_multixact_members pg_get_object_address pg_get_publication_tables
         pg_get_replica_identity_index pg_get_replication_slots pg_get_shmem_allocations pg_get_statisticsobjdef_expressions
         pg_get_wal_replay_pause_state pg_get_wal_resource_managers pg_hba_file_rules pg_ident_file_mappings pg_identify_object
         pg_identify_object_as_address pg_import_system_collations pg_index_column_has_property pg_index_has_property pg_indexam_has_property
@@ -40,7 +40,7 @@ internal static class PostgresNames
         pg_last_wal_replay_lsn pg_last_xact_replay_timestamp pg_lock_status pg_log_backend_memory_contexts pg_logical_emit_message
         pg_logical_slot_get_binary_changes pg_logical_slot_get_changes pg_logical_slot_peek_binary_changes pg_logical_slot_peek_changes
         pg_ls_archive_statusdir pg_ls_dir pg_ls_logdir pg_ls_logicalmapdir pg_ls_logicalsnapdir pg_ls_replslotdir pg_ls_tmpdir pg_ls_waldir
-        pg_mcv_list_items pg_nextoid pg_partition_tree pg_prepared_statement pg_prepared_xact pg_promote
+        pg_mcv_list_items pg_nextoid pg_prepared_statement pg_prepared_xact pg_promote
         pg_read_binary_file pg_read_file pg_read_file_old pg_relation_filenode pg_relation_filepath pg_replication_origin_advance
         pg_replication_origin_create pg_replication_origin_drop pg_replication_origin_oid pg_replication_origin_progress
         pg_replication_origin_session_is_setup pg_replication_origin_session_progress pg_replication_origin_session_reset

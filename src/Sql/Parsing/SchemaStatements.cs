@@ -22,6 +22,11 @@ public sealed record CreateTableStatement(ObjectName Name, bool IfNotExists, IRe
 
     public IReadOnlyList<LikeClause> Likes { get; init; } = [];
 
+    public PartitionByClause? PartitionBy { get; init; }
+
+    /// <summary>With it, Columns has names and constraints only (Type null).</summary>
+    public PartitionOfClause? PartitionOf { get; init; }
+
     /// <summary>CREATE TABLE ... AS query, else null. Columns then has names only (Type null).</summary>
     public Query? AsQuery { get; init; }
 

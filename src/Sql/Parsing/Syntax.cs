@@ -21,6 +21,9 @@ public sealed record ObjectName(IReadOnlyList<string> Parts) : SyntaxNode
     /// <summary>The part before the last, or null.</summary>
     public string? Schema => Parts.Count > 1 ? Parts[^2] : null;
 
+    /// <summary>ONLY stood before it: the table without its partitions.</summary>
+    public bool IsOnly { get; init; }
+
     public override string ToString() => string.Join('.', Parts);
 }
 

@@ -58,7 +58,11 @@ internal sealed record ChangedRows(List<Datum[]> Old, List<Datum[]> New);
 /// <param name="Event">One of the four.</param>
 /// <param name="Old">NULL where there is no such row.</param>
 /// <param name="Changes">Null unless the trigger has REFERENCING.</param>
-internal sealed record TriggerEvent(TriggerCall Call, TriggerKind Event, Datum Old, Datum New, ChangedRows? Changes = null);
+internal sealed record TriggerEvent(TriggerCall Call, TriggerKind Event, Datum Old, Datum New, ChangedRows? Changes = null)
+{
+    /// <summary>The partition of the row, which the function is told as its table; null where there is none.</summary>
+    public TableDef? Leaf { get; init; }
+}
 
 // Functions as triggers call them.
 internal sealed partial class RoutineCalls
@@ -92,7 +96,7 @@ internal sealed partial class RoutineCalls
     /// <summary>Runs the trigger's function; gives the row that it returns, or NULL.</summary>
     public Datum Fire(TriggerEvent cause)
     {
-        (StoredTrigger trigger, Relation table) = (cause.Call.Trigger, cause.Call.Table);
+        (StoredTrigger trigger, Relation table) = (cause.Call.Trigger, cause.Leaf ?? cause.Call.Table);
         var frame = new RoutineFrame(this, cause.Call.Called, KeptOf(cause.Call.Called)) { Tables = cause.Call.Tables };
         int count = trigger.Arguments.Count;
         ReadOnlySpan<Datum> values =

@@ -169,7 +169,7 @@ public sealed partial class SqlSession
 
     private TableDef CopyTarget(CopyStatement copy)
     {
-        return Catalog.Catalog.GetRelation(copy.Table!.Schema, copy.Table.Name, copy.Table.Position) as TableDef
+        return Catalog.Catalog.Reached(Catalog.Catalog.GetRelation(copy.Table!.Schema, copy.Table.Name, copy.Table.Position)) as TableDef
             ?? throw new DbException(SqlStates.WrongObjectType, $"cannot copy to \"{copy.Table.Name}\": it is not a table", position: copy.Table.Position);
     }
 

@@ -56,7 +56,7 @@ public sealed partial class SqlSession
                 if (firedAt is null && (isCommit || !IsDeferred(cause.Call.Trigger)))
                 {
                     deferredTriggers[i] = (cause, stamp, transaction.Stamp);
-                    if (Catalog.Catalog.StoredRoutines.TriggersOf(cause.Call.Table.Oid).Any(trigger => trigger.Id == cause.Call.Trigger.Id))
+                    if (Catalog.Catalog.StoredRoutines.TriggersOf(cause.Call.Trigger.RelationOid).Any(trigger => trigger.Id == cause.Call.Trigger.Id))
                     {
                         Routines.Fire(cause);
                     }

@@ -150,8 +150,7 @@ internal static class CatalogFunctions
 
     private static void Partitions()
     {
-        AddSet("pg_partition_ancestors", [SqlType.RegClass], [("relid", SqlType.RegClass)], (_, _) => []);
-        Add("pg_partition_root", SqlType.RegClass, [SqlType.RegClass], (_, _) => Datum.Null);
+        PartitionRows.Register();
         Add("pg_relation_is_publishable", SqlType.Bool, [SqlType.RegClass], (arguments, context) =>
             Datum.Bool(context.System().Catalog.FindRelation(arguments.Oid(0)) is TableDef { IsSystem: false }));
         Add("pg_column_is_updatable", SqlType.Bool, [SqlType.RegClass, I, SqlType.Bool], (arguments, context) =>

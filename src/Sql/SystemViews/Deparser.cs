@@ -20,7 +20,7 @@ internal static class Deparser
 
     /// <summary>CREATE INDEX.</summary>
     public static string Index(TableDef table, TableIndex index, Functions.EvaluationContext? reader = null, bool isPretty = false) =>
-        $"CREATE {(index.IsUnique || index.IsDeferrable ? "UNIQUE " : "")}INDEX {Identifier(index.Name)} ON {Qualified(SystemScan.SchemaOf(table), table.Name)} {IndexTail(table, index, reader, isPretty)}";
+        $"CREATE {(index.IsUnique || index.IsDeferrable ? "UNIQUE " : "")}INDEX {Identifier(index.Name)} ON {(table.PartitionKey is null ? "" : "ONLY ")}{Qualified(SystemScan.SchemaOf(table), table.Name)} {IndexTail(table, index, reader, isPretty)}";
 
     /// <summary>PRIMARY KEY (a, b) or UNIQUE (a).</summary>
     public static string Constraint(TableDef table, TableIndex index) =>

@@ -66,7 +66,7 @@ internal static class IndexRows
         .Set("indnullsnotdistinct", index.Storage.NullsAreEqual)
         .Set("indisprimary", index.IsPrimary)
         .Set("indimmediate", !index.IsDeferrable)
-        .Set("indisvalid", index.IsUsable)
+        .Set("indisvalid", index.IsUsable && (scan.Catalog.PartitionOf(table) is not { } partition || IndexShapes.IsComplete(partition, index)))
         .Set("indisready", true)
         .Set("indislive", true)
         .SetArray("indkey", index.Ordinals.Select(ordinal => (long)ordinal + 1))
@@ -97,6 +97,7 @@ internal static class IndexRows
                     .Set("condeferrable", index.IsDeferrable)
                     .Set("condeferred", index.Options.Deferral == Parsing.Deferral.Deferred)
                     .SetArray("conkey", index.Parts.Select(part => (long)part.Ordinal + 1))
+                    .OfKey(scan, table, index)
                     .Done();
             }
 
@@ -106,6 +107,7 @@ internal static class IndexRows
                     .Set("convalidated", !table.Checks[i].IsNotValid)
                     .Set("conbin", scan.Catalog.Shown(table.Checks[i].Text))
                     .SetArray("conkey", ColumnsIn(table, table.Checks[i]).Select(ordinal => (long)ordinal + 1))
+                    .OfCheck(scan, table, table.Checks[i])
                     .Done();
             }
 

@@ -16,6 +16,7 @@ internal static class RelationRows
         rows["pg_description"] = Descriptions;
         rows["pg_depend"] = scan => Dependencies(scan).Concat(ForeignKeyRows.Dependencies(scan));
         rows["pg_sequence"] = Sequences;
+        PartitionRows.AddTo(rows);
     }
 
     private static IEnumerable<Datum[]> Classes(SystemScan scan)
@@ -73,6 +74,7 @@ internal static class RelationRows
             .Set("relhastriggers", table.HasKeys || table.Triggers.Count > 0)
             .Set("relrowsecurity", table.RowSecurity.IsEnabled)
             .Set("relforcerowsecurity", table.RowSecurity.IsForced)
+            .InTree(scan, table)
             .Done();
     }
 
@@ -90,6 +92,7 @@ internal static class RelationRows
         .Set("relnatts", index.Ordinals.Count)
         .Set("relispopulated", true)
         .Set("relreplident", "n")
+        .InTree(scan, table, index)
         .Done();
 
     private static IEnumerable<Datum[]> Attributes(SystemScan scan)
@@ -125,6 +128,7 @@ internal static class RelationRows
     public static Datum[] Attribute(SystemScan scan, uint relation, ColumnDef column, int number, bool canHaveDefault)
     {
         (bool byValue, string align, string storage) = TypeRows.Physical(column.Type);
+        bool isInherited = scan.Catalog.FindRelation(relation) is TableDef { PartitionLink: not null };
         return scan.Row()
             .Set("attrelid", relation)
             .Set("attname", column.Name)
@@ -142,7 +146,8 @@ internal static class RelationRows
             .Set("atthasdef", canHaveDefault && SystemScan.DefaultOf(column) is not null)
             .Set("attidentity", column.Identity switch { IdentityKind.Always => "a", IdentityKind.ByDefault => "d", _ => "" })
             .Set("attgenerated", canHaveDefault && column.GeneratedText is not null ? "s" : "")
-            .Set("attislocal", true)
+            .Set("attislocal", !isInherited)
+            .Set("attinhcount", isInherited ? 1 : 0)
             .Set("attcollation", SystemScan.CollationOf(column.Type))
             .Done();
     }

@@ -29,7 +29,7 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
 
     public IEnumerable<VirtualTableDef> VirtualTables() => Catalog.Relations.OfType<VirtualTableDef>().OrderBy(table => table.Oid);
 
-    /// <summary>Indexes that clients may see: not the one over a hidden row id.</summary>
+    /// <summary>Indexes that clients may see: not the one over a hidden row id, nor those that work for partitions.</summary>
     public static IEnumerable<TableIndex> IndexesOf(TableDef table) => table.AllIndexes.Where(index => !IsHidden(table, index));
 
     /// <summary>True for the sequence of a hidden row id.</summary>
@@ -38,7 +38,8 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
         && Catalog.FindRelation(sequence.OwnerTableOid) is { } owner
         && owner.Columns.ElementAtOrDefault(sequence.OwnerColumnNumber - 1) is { IsHidden: true };
 
-    public static bool IsHidden(TableDef table, TableIndex index) => index.Parts.Any(part => table.Columns[part.Ordinal] is { IsHidden: true, IsKeyField: false });
+    public static bool IsHidden(TableDef table, TableIndex index) =>
+        IndexShapes.IsHidden(index) || index.Parts.Any(part => table.Columns[part.Ordinal] is { IsHidden: true, IsKeyField: false });
 
     /// <summary>Columns that clients may see.</summary>
     public static IEnumerable<ColumnDef> ColumnsOf(Relation relation) => relation.Columns.Where(column => !column.IsHidden);

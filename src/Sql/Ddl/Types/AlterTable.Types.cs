@@ -1,18 +1,27 @@
 using Picodata.Core;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
-using Picodata.Storage;
 
 namespace Picodata.Sql;
 
 // What types of users mean for the columns of a table.
 internal sealed partial class AlterTable
 {
-    /// <summary>Drops a column whose type goes, and what depends on it. It takes no right on the table.</summary>
+    /// <summary>Drops a column whose type goes, and what depends on it. A table that is partitioned by it goes too. It takes no right on the table.</summary>
     public static void DropColumn(DdlContext context, TableDef table, string column)
     {
-        context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
-        new AlterTable(context, new ObjectName([table.Schema, table.Name]), table).Run([new DropColumnAction(column, false, true)]);
+        Partition? root = context.Catalog.PartitionOf(table)?.Root;
+        if (root?.Tree.FirstOrDefault(partition => PartitionAlter.IsInKey(partition.Table, column)) is { } keyed)
+        {
+            DropDdl.Cascade(context, keyed.Table);
+            return;
+        }
+
+        PartitionDdl.Lock(context, table);
+        foreach (TableDef one in root?.Tree.Reverse().Select(partition => partition.Table) ?? [table])
+        {
+            RunOn(context, one, new DropColumnAction(column, false, true));
+        }
     }
 
     /// <summary>Declares a column with a domain, or without one, when its values have their new type; 23502 or 23514 when one is not of the domain.</summary>

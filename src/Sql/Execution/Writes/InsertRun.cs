@@ -299,6 +299,7 @@ internal sealed class InsertRun : WriteRun
             changed[shape.Assignments[i].Ordinal] = values[i];
         }
 
+        shape.Target.Route?.RequireSameLeaf(both, changed, Context);
         shape.Target.Generate(changed, shape.Assignments, values, Context);
         shape.Target.Check(changed, Context, CheckKind.ChangedRow);
         shape.Target.WriteChanged(old, shape.Assignments, values, tuple, Context);

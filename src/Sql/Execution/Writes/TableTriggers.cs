@@ -27,6 +27,9 @@ internal sealed class PendingTriggers(EvaluationContext evaluation, StatementMem
     /// <summary>An estimate of its memory.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The one that is writing.</summary>
+    public ExecutionContext? Execution { get; set; }
+
     public bool Fires(StoredTrigger trigger) => trigger.Firing == 'A' || trigger.Firing == (isReplica ? 'R' : 'O');
 
     public void Charge(long bytes)
@@ -37,7 +40,7 @@ internal sealed class PendingTriggers(EvaluationContext evaluation, StatementMem
 }
 
 /// <summary>The triggers of a table as its writes fire them. Rows are arrays whose slots are the ordinals of the table's columns. Immutable.</summary>
-internal sealed class TableTriggers
+internal sealed partial class TableTriggers
 {
     private const int EventBytes = 96;
 
@@ -47,9 +50,10 @@ internal sealed class TableTriggers
     /// <summary>The ordinal of each field of NEW and OLD.</summary>
     private readonly int[] visible;
 
-    private TableTriggers(TableDef table)
+    private TableTriggers(TableDef table, PartitionRoute? route)
     {
         this.table = table;
+        this.route = route;
         calls = [.. table.Triggers.Select(trigger => new TriggerCall(trigger, table))];
         visible = [.. Enumerable.Range(0, table.Columns.Count).Where(ordinal => !table.Columns[ordinal].IsHidden)];
         Decoder = RowDecoder.InPlace(table, Enumerable.Range(0, table.Columns.Count));
@@ -59,7 +63,7 @@ internal sealed class TableTriggers
     public RowDecoder Decoder { get; }
 
     /// <summary>Null for a table without triggers.</summary>
-    public static TableTriggers? Of(TableDef table) => table.Triggers.Count == 0 ? null : new TableTriggers(table);
+    public static TableTriggers? Of(TableDef table, PartitionRoute? route = null) => table.Triggers.Count == 0 ? null : new TableTriggers(table, route);
 
     /// <summary>Whether a trigger is about one of these events.</summary>
     public bool Has(TriggerKind events) => Array.Exists(calls, call => (call.Trigger.Kind & events) != 0);
@@ -96,16 +100,20 @@ internal sealed class TableTriggers
     /// <summary>Fires the BEFORE triggers for a row, which may change the new one. False when one says that the row is to be left out.</summary>
     /// <param name="old">Null for INSERT.</param>
     /// <param name="row">Null for DELETE.</param>
-    public bool Before(TriggerKind kind, Datum[]? old, Datum[]? row, AssignmentShape[] assigned, PendingTriggers pending)
+    public bool Before(TriggerKind kind, Datum[]? old, Datum[]? row, AssignmentShape[] assigned, PendingTriggers pending) =>
+        route is null ? FireBefore(kind, old, row, assigned, pending, null) : BeforeInLeaves(kind, old, row, assigned, pending);
+
+    /// <param name="leaf">The row's partition; null for a table that has none.</param>
+    private bool FireBefore(TriggerKind kind, Datum[]? old, Datum[]? row, AssignmentShape[] assigned, PendingTriggers pending, Partition? leaf)
     {
         foreach (TriggerCall call in calls)
         {
-            if (!call.Trigger.Kind.HasFlag(TriggerKind.Row | TriggerKind.Before) || !Concerns(call.Trigger, kind, assigned, pending))
+            if (!call.Trigger.Kind.HasFlag(TriggerKind.Row | TriggerKind.Before) || !Concerns(call.Trigger, kind, assigned, pending) || !IsFor(leaf, call.Trigger))
             {
                 continue;
             }
 
-            var cause = new TriggerEvent(call, kind, Record(old, call), Record(row, call));
+            var cause = new TriggerEvent(call, kind, Record(old, call), Record(row, call)) { Leaf = leaf?.Table };
             Datum returned = pending.Calls.Holds(cause) ? pending.Calls.Fire(cause) : row is null ? cause.Old : cause.New;
             if (returned.IsNull)
             {
@@ -128,15 +136,28 @@ internal sealed class TableTriggers
         (Datum Old, Datum New)? kept = changes is null ? null : Keep(old, row, pending);
         changes?.Old.AddRange(old is null ? [] : [kept!.Value.Old.AsRecord]);
         changes?.New.AddRange(row is null ? [] : [kept!.Value.New.AsRecord]);
+        (Partition? from, Partition? to) = (LeafOf(old, pending), LeafOf(row, pending));
+        if (kind == TriggerKind.Update && from != to)
+        {
+            NoteAfter(TriggerKind.Delete, (old, null), [], pending, from, null);
+            NoteAfter(TriggerKind.Insert, (null, row), [], pending, to, null);
+            return;
+        }
+
+        NoteAfter(kind, (old, row), assigned, pending, from ?? to, kept);
+    }
+
+    private void NoteAfter(TriggerKind kind, (Datum[]? Old, Datum[]? New) rows, AssignmentShape[] assigned, PendingTriggers pending, Partition? leaf, (Datum Old, Datum New)? kept)
+    {
         foreach (TriggerCall call in calls)
         {
-            if ((call.Trigger.Kind & (TriggerKind.Row | TriggerKind.Before)) != TriggerKind.Row || !Concerns(call.Trigger, kind, assigned, pending))
+            if ((call.Trigger.Kind & (TriggerKind.Row | TriggerKind.Before)) != TriggerKind.Row || !Concerns(call.Trigger, kind, assigned, pending) || !IsFor(leaf, call.Trigger))
             {
                 continue;
             }
 
-            kept ??= Keep(old, row, pending);
-            var cause = new TriggerEvent(call, kind, kept.Value.Old, kept.Value.New, changes);
+            kept ??= Keep(rows.Old, rows.New, pending);
+            var cause = new TriggerEvent(call, kind, kept.Value.Old, kept.Value.New, pending.Begun.GetValueOrDefault((table.Oid, kind))) { Leaf = leaf?.Table };
             if (pending.Calls.Holds(cause))
             {
                 pending.Charge(EventBytes);
@@ -163,5 +184,13 @@ public sealed partial class ExecutionContext
     /// <summary>Null while the execution has not come to a table with triggers.</summary>
     internal PendingTriggers? PendingTriggers { get; set; }
 
-    internal PendingTriggers Triggers => PendingTriggers ??= new PendingTriggers(Evaluation, Memory);
+    internal PendingTriggers Triggers
+    {
+        get
+        {
+            PendingTriggers ??= new PendingTriggers(Evaluation, Memory);
+            PendingTriggers.Execution = this;
+            return PendingTriggers;
+        }
+    }
 }

@@ -23,6 +23,11 @@ internal abstract partial class WriteRun
         }
 
         changed = null;
+        if (kind == CheckKind.ChangedRow)
+        {
+            target.Route?.RequireSameLeaf(old, row, Context);
+        }
+
         if (!target.Triggers.Before(TriggerKind.Update, old, row, set.Assignments, Context.Triggers))
         {
             return null;

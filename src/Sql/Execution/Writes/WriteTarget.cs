@@ -7,7 +7,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Sql.Execution;
 
 /// <summary>A compiled check.</summary>
-internal sealed record CheckShape(string Name, CheckKind Kind, Evaluator Condition);
+internal sealed record CheckShape(string Name, CheckKind Kind, Evaluator Condition, Partition? Leaf = null);
 
 /// <summary>A compiled assignment.</summary>
 internal sealed record AssignmentShape(int Ordinal, Evaluator Value);
@@ -36,11 +36,12 @@ internal sealed class WriteTarget
     /// <summary>Errors tell no values: policies or a view may hide them from the user.</summary>
     private readonly bool hidesValues;
 
-    public WriteTarget(TableDef table, CheckShape[] checks)
+    public WriteTarget(TableDef table, CheckShape[] checks, PartitionRoute? route = null)
     {
         Table = table;
-        keys = KeyWatch.Of(table);
-        Triggers = TableTriggers.Of(table);
+        Route = route;
+        keys = KeyWatch.Of(table, route);
+        Triggers = TableTriggers.Of(table, route);
         this.checks = [.. checks.Where(check => check.Kind is CheckKind.Constraint or CheckKind.View)];
         guards = [.. checks.Where(check => check.Kind is CheckKind.NewRow or CheckKind.TakenRow or CheckKind.ChangedRow or CheckKind.TakenThroughView)];
         generated = [.. checks.Where(check => check.Kind == CheckKind.Generated).Select(check => (table.Columns.First(column => column.Name == check.Name).Ordinal, check.Condition))];
@@ -64,6 +65,9 @@ internal sealed class WriteTarget
     /// <summary>Null for a table without triggers.</summary>
     public TableTriggers? Triggers { get; }
 
+    /// <summary>Null for a table that is in no tree of partitions.</summary>
+    public PartitionRoute? Route { get; }
+
     public uint SpaceId => Table.SpaceId;
 
     public int Width => codecs.Length;
@@ -72,7 +76,7 @@ internal sealed class WriteTarget
 
     public ColumnCodec[] KeyCodecs => keyCodecs;
 
-    public bool HasChecks => checks.Length + guards.Length + generated.Length > 0;
+    public bool HasChecks => checks.Length + guards.Length + generated.Length > 0 || Route is not null;
 
     /// <summary>The whole row as a tuple.</summary>
     public void WriteTuple(Datum[] row, TupleWriter writer, Transaction transaction)
@@ -228,6 +232,7 @@ internal sealed class WriteTarget
     /// <summary>Policies, NOT NULL and CHECK over a whole new row.</summary>
     public void Check(Datum[] row, ExecutionContext context, CheckKind kind = CheckKind.NewRow)
     {
+        Partition? leaf = Route?.Place(row, context, !hidesValues);
         Guard(kind, row, context);
         for (int i = 0; i < notNull.Length; i++)
         {
@@ -237,7 +242,7 @@ internal sealed class WriteTarget
             }
         }
 
-        CheckConstraints(row, context);
+        CheckConstraints(row, leaf, context);
     }
 
     /// <summary>True when the column refuses to be assigned NULL.</summary>
@@ -246,15 +251,40 @@ internal sealed class WriteTarget
     /// <summary>Policies and CHECK constraints over a new row.</summary>
     public void CheckConditions(Datum[] row, ExecutionContext context)
     {
+        Partition? leaf = Route?.Place(row, context, !hidesValues);
         Guard(CheckKind.NewRow, row, context);
-        CheckConstraints(row, context);
+        CheckConstraints(row, leaf, context);
     }
 
-    private void CheckConstraints(Datum[] row, ExecutionContext context)
+    private void CheckLeaf(Datum[] row, Partition? leaf, ExecutionContext context)
     {
+        if (leaf is null)
+        {
+            throw new DbException(SqlStates.CheckViolation, $"new row for relation \"{Table.Name}\" violates partition constraint", FailingRow(row, context))
+            {
+                SchemaName = Table.Schema, TableName = Table.Name,
+            };
+        }
+
+        foreach (int ordinal in leaf.NotNull)
+        {
+            if (row[ordinal].IsNull)
+            {
+                throw NotNullViolation(ordinal, row, context);
+            }
+        }
+    }
+
+    private void CheckConstraints(Datum[] row, Partition? leaf, ExecutionContext context)
+    {
+        if (Route is not null)
+        {
+            CheckLeaf(row, leaf, context);
+        }
+
         foreach (CheckShape check in checks)
         {
-            Truth truth = check.Condition.Test(row, context);
+            Truth truth = check.Leaf is null || check.Leaf == leaf ? check.Condition.Test(row, context) : Truth.True;
             if (check.Kind == CheckKind.View && truth != Truth.True)
             {
                 throw new DbException("44000", $"new row violates check option for view \"{check.Name}\"");
@@ -262,32 +292,38 @@ internal sealed class WriteTarget
 
             if (truth == Truth.False)
             {
-                throw new DbException(SqlStates.CheckViolation, $"new row for relation \"{Table.Name}\" violates check constraint \"{check.Name}\"", FailingRow(row, context))
+                TableDef named = leaf?.Table ?? Table;
+                throw new DbException(SqlStates.CheckViolation, $"new row for relation \"{named.Name}\" violates check constraint \"{check.Name}\"", FailingRow(row, context))
                 {
-                    SchemaName = Table.Schema, TableName = Table.Name, ConstraintName = check.Name,
+                    SchemaName = named.Schema, TableName = named.Name, ConstraintName = check.Name,
                 };
             }
         }
     }
 
     /// <summary>23502.</summary>
-    public DbException NotNullViolation(int ordinal, Datum[]? row, ExecutionContext context) => new(
-        SqlStates.NotNullViolation, $"null value in column \"{Table.Columns[ordinal].Name}\" of relation \"{Table.Name}\" violates not-null constraint",
-        row is null ? null : FailingRow(row, context))
+    public DbException NotNullViolation(int ordinal, Datum[]? row, ExecutionContext context)
     {
-        SchemaName = Table.Schema, TableName = Table.Name, ColumnName = Table.Columns[ordinal].Name,
-    };
+        TableDef named = (row is null ? null : Route?.Find(row, context).Table) ?? Table;
+        return new DbException(
+            SqlStates.NotNullViolation, $"null value in column \"{Table.Columns[ordinal].Name}\" of relation \"{named.Name}\" violates not-null constraint",
+            row is null ? null : FailingRow(row, context))
+        {
+            SchemaName = named.Schema, TableName = named.Name, ColumnName = Table.Columns[ordinal].Name,
+        };
+    }
 
     /// <summary>23505 for a row that was to be written.</summary>
     public DbException UniqueViolation(IndexDef? storageIndex, Datum[] row, ExecutionContext context)
     {
         TableIndex index = IndexOf(storageIndex);
-        string columns = string.Join(", ", index.Keys.Select((key, i) => key.Text is null ? Table.Columns[key.Ordinal].Name : new SystemViews.IndexText(Table, index, context.Evaluation, isPretty: true).Column(i)));
-        string values = string.Join(", ", index.Keys.Select((_, i) => index.PartOf(i)).Select(part => Text(row[part.Ordinal], Table.Columns[part.Ordinal].Type, context)));
+        (TableDef named, TableIndex shown) = Route?.IndexOfLeaf(index, row, context) ?? (Table, index);
+        string columns = string.Join(", ", shown.Keys.Select((key, i) => key.Text is null ? named.Columns[key.Ordinal].Name : new SystemViews.IndexText(named, shown, context.Evaluation, isPretty: true).Column(i)));
+        string values = string.Join(", ", index.Keys.Select((_, i) => index.PartOf(i)).TakeLast(shown.Keys.Count).Select(part => Text(row[part.Ordinal], Table.Columns[part.Ordinal].Type, context)));
         return new DbException(
-            SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{index.Name}\"", hidesValues ? null : $"Key ({columns})=({values}) already exists.")
+            SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{shown.Name}\"", hidesValues ? null : $"Key ({columns})=({values}) already exists.")
         {
-            SchemaName = Table.Schema, TableName = Table.Name, ConstraintName = index.Name,
+            SchemaName = named.Schema, TableName = named.Name, ConstraintName = shown.Name,
         };
     }
 

@@ -1,0 +1,57 @@
+using System.Security.Cryptography;
+using System.Text;
+using Picodata.Sql.SystemViews;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// Which indexes of a tree belong together. That is not stored: an index of a partition stands for one of its parent when they have the same shape.
+/// For one that stands for none of the root's, the root has a hidden index, since the rows are there.
+/// </summary>
+internal static class IndexShapes
+{
+    /// <summary>What the name of a hidden index begins with.</summary>
+    public const string HiddenPrefix = "........partition.index.";
+
+    public static bool IsHidden(TableIndex index) => index.Name.StartsWith(HiddenPrefix, StringComparison.Ordinal);
+
+    public static bool IsUnique(TableIndex index) => index.IsUnique || index.IsDeferrable;
+
+    /// <summary>Equal for indexes that hold and refuse the same rows.</summary>
+    public static string Of(TableDef table, TableIndex index) => $"{IsUnique(index)} {index.Options.Deferral} {Deparser.IndexTail(table, index)}";
+
+    /// <summary>The indexes of a table that stand for one of its parent, each with that. A constraint needs a constraint.</summary>
+    public static Dictionary<TableIndex, TableIndex> Pairs(TableDef parent, TableDef table)
+    {
+        var pairs = new Dictionary<TableIndex, TableIndex>();
+        ILookup<string, TableIndex> own = SystemScan.IndexesOf(table).ToLookup(index => Of(table, index));
+        foreach (TableIndex above in SystemScan.IndexesOf(parent).OrderByDescending(index => IndexRows.IsConstraint(parent, index)))
+        {
+            bool needsConstraint = IndexRows.IsConstraint(parent, above);
+            if (own[Of(parent, above)].FirstOrDefault(index => !pairs.ContainsKey(index) && (!needsConstraint || IndexRows.IsConstraint(table, index))) is { } found)
+            {
+                pairs[found] = above;
+            }
+        }
+
+        return pairs;
+    }
+
+    /// <summary>The index of a partition that stands for one of its parent; null when there is none.</summary>
+    public static TableIndex? Below(Partition partition, TableIndex above) => partition.ParentIndexes.FirstOrDefault(pair => pair.Value == above).Key;
+
+    /// <summary>False while a partition lacks the index.</summary>
+    public static bool IsComplete(Partition partition, TableIndex index) => partition.Children.All(child => Below(child, index) is { } own && IsComplete(child, own));
+
+    /// <summary>The root's index that an index stands for; null when there is none.</summary>
+    public static TableIndex? Inherited(Partition partition, TableIndex index) =>
+        partition.Parent is null ? index : partition.ParentIndexes.GetValueOrDefault(index) is { } above ? Inherited(partition.Parent, above) : null;
+
+    /// <summary>The name of the hidden index for an index of a leaf. Leaves share it.</summary>
+    public static string HiddenName(Partition leaf, TableIndex index) =>
+        $"{HiddenPrefix}{leaf.Root.Table.SpaceId}.{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Of(leaf.Table, index))), 0, 12)}";
+
+    /// <summary>The root's index that does the work of an index, hidden or not; null when there is none.</summary>
+    public static TableIndex? InRoot(Partition partition, TableIndex index) =>
+        Inherited(partition, index) ?? (HiddenName(partition, index) is var name ? partition.Root.Table.Indexes.FirstOrDefault(other => other.Name == name) : null);
+}

@@ -1,0 +1,102 @@
+using Picodata.Core;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// A partitioned table or a partition, in its tree, as one catalog has it. Immutable; what needs binding is made when it is first asked for.
+///
+/// 1. All rows of a tree are in the space of its root. The other tables have a definition and an empty space.
+/// 2. All tables of a tree have the same visible columns in the same order. Their hidden ones differ, and so do their ordinals.
+/// 3. Every row belongs to a leaf. Which one is computed from the row, and stored nowhere.
+/// </summary>
+internal sealed class Partition
+{
+    private readonly CatalogSnapshot catalog;
+
+    /// <summary>By the root's ordinal the table's own; -1 for a hidden column.</summary>
+    private readonly int[] ownOrdinals;
+
+    /// <param name="children">All partitions of the catalog, by the spaces of their parents.</param>
+    public Partition(CatalogSnapshot catalog, TableDef table, Partition? parent, ILookup<uint, TableDef> children)
+    {
+        (this.catalog, Table, Parent, Root) = (catalog, table, parent, parent?.Root ?? this);
+        ownOrdinals = OrdinalsIn(table, Root.Table);
+        Children = [.. children[table.SpaceId].Select(child => new Partition(catalog, child, this, children))];
+    }
+
+    /// <summary>As the catalog has it.</summary>
+    public TableDef Table { get; }
+
+    public Partition? Parent { get; }
+
+    public Partition Root { get; }
+
+    /// <summary>In the order of their oids.</summary>
+    public IReadOnlyList<Partition> Children { get; }
+
+    public bool IsLeaf => Table.PartitionKey is null;
+
+    /// <summary>Itself and all below it, each before its partitions.</summary>
+    public IEnumerable<Partition> Tree => Children.SelectMany(child => child.Tree).Prepend(this);
+
+    /// <summary>Itself, its parent, and so on to the root.</summary>
+    public IEnumerable<Partition> Upwards => Parent is null ? [this] : Parent.Upwards.Prepend(this);
+
+    /// <summary>Of a table that has a parent.</summary>
+    public PartitionBound Bound => field ??= PartitionBound.Decode(Table.PartitionLink!.Bound, Parent!.KeyTypes);
+
+    /// <summary>Of a partitioned table.</summary>
+    public IReadOnlyList<SqlType> KeyTypes => field ??= [.. OwnKeys.Select(key => key.Type)];
+
+    /// <summary>Of a partitioned table.</summary>
+    public PartitionFinder Finder => field ??= new PartitionFinder(Children);
+
+    /// <summary>The same for all tables of a tree.</summary>
+    public PartitionRouter Router => field ??= Parent is null ? new PartitionRouter(this) : Root.Router;
+
+    /// <summary>The table that statements reach by its name.</summary>
+    public TableDef Reached => field ??= ReachedTables.Of(this);
+
+    /// <summary>The table's indexes that stand for one of the parent's, each with that.</summary>
+    public IReadOnlyDictionary<TableIndex, TableIndex> ParentIndexes => field ??= Parent is null ? [] : IndexShapes.Pairs(Parent.Table, Table);
+
+    /// <summary>The root's ordinals of the columns that are NOT NULL here, and not there.</summary>
+    public int[] NotNull => field ??= [.. Root.Table.Columns.Where(column => column.IsNullable && OwnOrdinal(column.Ordinal) is >= 0 and var own && !Table.Columns[own].IsNullable).Select(column => column.Ordinal)];
+
+    private IReadOnlyList<BoundExpression> OwnKeys => field ??= IndexExpressions.Bind(catalog, Table, Table.PartitionKey!).Keys;
+
+    /// <summary>The value as keys are compared: blanks at the end of a <c>char(n)</c> do not count.</summary>
+    public static Datum Comparable(in Datum value, SqlType type) => type == SqlType.Bpchar && !value.IsNull ? Datum.Text(value.AsText.TrimEnd(' ')) : value;
+
+    /// <summary>The partition key over a range that has the root's columns.</summary>
+    public BoundExpression[] KeysOver(BoundRange range) => [.. OwnKeys.Select(key => Over(key, range))];
+
+    /// <summary>An expression over the table's own columns, over a range that has the root's.</summary>
+    public BoundExpression Over(BoundExpression expression, BoundRange range) =>
+        ExpressionRewriter.Rewrite(expression, node => node is BoundColumn column ? range.ValueOf(RootOrdinal(column.Column)) : null);
+
+    /// <summary>-1 for a hidden column.</summary>
+    public int OwnOrdinal(int rootOrdinal) => ownOrdinals[rootOrdinal];
+
+    public int RootOrdinal(int ownOrdinal) => Array.IndexOf(ownOrdinals, ownOrdinal);
+
+    /// <summary>True for the table itself and for all below it.</summary>
+    public bool Holds(Partition other)
+    {
+        Partition? above = other;
+        while (above is not null && above != this)
+        {
+            above = above.Parent;
+        }
+
+        return above is not null;
+    }
+
+    /// <summary>While ALTER TABLE goes through a tree, a column may be missing in some tables, or have another name there.</summary>
+    private static int[] OrdinalsIn(TableDef table, TableDef root)
+    {
+        var own = new Queue<ColumnDef>(table.Columns.Where(column => !column.IsHidden));
+        bool byPlace = own.Count == root.Columns.Count(column => !column.IsHidden);
+        return [.. root.Columns.Select(column => column.IsHidden ? -1 : byPlace ? own.Dequeue().Ordinal : table.FindColumn(column.Name))];
+    }
+}
