@@ -9,7 +9,9 @@ namespace Picodata.Sql;
 /// <summary>EXPLAIN: what a statement means, how it would be run, and, with ANALYZE, how it was.</summary>
 public sealed partial class SqlSession
 {
-    private static readonly ResultColumn[] ExplainColumns = [new("QUERY PLAN", SqlType.Text)];
+    private static readonly ResultColumn[] ExplainColumns = [new("QUERY PLAN", SqlType.Text)], ExplainJsonColumns = [new("QUERY PLAN", SqlType.Json)];
+
+    private static ResultColumn[] ColumnsOf(ExplainStatement explain) => ExplainText.IsJson(explain) ? ExplainJsonColumns : ExplainColumns;
 
     private async ValueTask<UtilityResult> ExplainAsync(ExplainStatement explain, string sql, Datum[] parameters)
     {
@@ -37,14 +39,15 @@ public sealed partial class SqlSession
 
         Statement target = explain.Target;
         int from = Math.Clamp(target.Position - 1, 0, sql.Length);
+        bool isTimed = explain.Facets.All(facet => facet.Name != "timing" || explain.Has("timing"));
         var explained = new ExplainSettings(LimitOf(StatementOptions.OpcodeMax, explain, parameters).Max, MotionLimitOf(explain.OptionClause.Count > 0 ? explain : target, parameters).Max, sql[from..].TrimEnd(';', ' ', '\n'))
         {
             Local = engine.Options.Shards is { } shards ? LocalOf(shards, parameters) : null,
+            Times = statistics is not null && isTimed ? (planning, running) : null,
         };
         var lines = new List<string>(ExplainText.Lines(explain, plan.Bound, plan.Plan.Root, statistics, explained));
-        if (statistics is not null && !explain.Facets.Any(facet => facet is { Name: "format", Value: "json" }))
+        if (statistics is not null && !ExplainText.IsJson(explain))
         {
-            bool isTimed = explain.Facets.All(facet => facet.Name != "timing" || explain.Has("timing"));
             lines.AddRange(PlaceLines(places, isTimed));
             if (isTimed)
             {
@@ -53,7 +56,7 @@ public sealed partial class SqlSession
             }
         }
 
-        return new UtilityResult("EXPLAIN", ExplainColumns, lines.ConvertAll(line => new[] { Datum.Text(line) }));
+        return new UtilityResult("EXPLAIN", ColumnsOf(explain), lines.ConvertAll(line => new[] { Datum.Text(line) }));
     }
 
     /// <summary>What the statement read at each replicaset, when there was more than one to ask.</summary>

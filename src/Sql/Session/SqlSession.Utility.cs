@@ -70,7 +70,7 @@ public sealed partial class SqlSession
     {
         ShowStatement { Name: "all" } => ShowAllColumns,
         ShowStatement show => [new ResultColumn(SettingDef.TryFind(show.Name)?.Name ?? show.Name, SqlType.Text)],
-        ExplainStatement => ExplainColumns,
+        ExplainStatement explain => ColumnsOf(explain),
         ExecuteStatement execute => statements.Find(execute.Name)?.Columns,
         FetchStatement { IsMove: false } fetch => portals.GetValueOrDefault(fetch.Cursor)?.Columns,
         BackupStatement => BackupColumns,

@@ -12,6 +12,9 @@ public sealed record ExplainSettings(long OpcodeMax = 45000, long MotionRowMax =
 {
     /// <summary>About parts of the plan that run at other replicasets; null where there are none.</summary>
     public LocalStatements? Local { get; init; }
+
+    /// <summary>Milliseconds, for FORMAT JSON; null without ANALYZE, and with TIMING OFF.</summary>
+    public (double Planning, double Execution)? Times { get; init; }
 }
 
 /// <summary>
@@ -25,7 +28,10 @@ public static class ExplainText
     /// <summary>True when the physical plan is asked for: ANALYZE or any option of PostgreSQL's, or the facet PHYSICAL.</summary>
     public static bool IsPhysical(ExplainStatement statement) => statement.Facets.Any(f => Array.IndexOf(Facets, f.Name) < 0);
 
-    /// <summary>All lines, without EXPLAIN ANALYZE's times of planning and execution, which the session adds.</summary>
+    /// <summary>True for FORMAT JSON, whose answer is one value of type json.</summary>
+    public static bool IsJson(ExplainStatement statement) => statement.Facets.Any(f => f is { Name: "format", Value: "json" });
+
+    /// <summary>All lines, without EXPLAIN ANALYZE's times of planning and execution, which the session adds to a text.</summary>
     /// <param name="statement">EXPLAIN with its options.</param>
     /// <param name="bound">The bound statement.</param>
     /// <param name="plan">Its plan.</param>
@@ -35,8 +41,8 @@ public static class ExplainText
         if (IsPhysical(statement))
         {
             bool costs = !statement.Facets.Any(f => f.Name == "costs") || statement.Has("costs");
-            return statement.Facets.Any(f => f is { Name: "format", Value: "json" })
-                ? PhysicalJson.Lines(plan, costs, statistics)
+            return IsJson(statement)
+                ? [PhysicalJson.Document(plan, costs, statistics, settings.Times)]
                 : PhysicalText.Lines(plan, costs, statistics);
         }
 

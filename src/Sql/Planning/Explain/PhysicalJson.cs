@@ -1,3 +1,4 @@
+using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Picodata.Sql.Execution;
@@ -5,20 +6,62 @@ using Picodata.Sql.Plans;
 
 namespace Picodata.Sql;
 
-/// <summary>EXPLAIN (FORMAT JSON): the keys that tools look for.</summary>
+/// <summary>EXPLAIN (FORMAT JSON): one document, with PostgreSQL's keys and, where it has such a node, its name for it.</summary>
 internal static class PhysicalJson
 {
-    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true };
+    private static readonly JsonSerializerOptions Indented = new() { WriteIndented = true, NewLine = "\n", Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    public static List<string> Lines(PlanNode root, bool costs, PlanStatistics? statistics)
+    /// <param name="times">Milliseconds of planning and of execution, where they are to be shown.</param>
+    public static string Document(PlanNode root, bool costs, PlanStatistics? statistics, (double Planning, double Execution)? times)
     {
-        var document = new JsonArray(new JsonObject { ["Plan"] = Node(root, costs, statistics) });
-        return [.. document.ToJsonString(Indented).Split('\n').Select(l => l.TrimEnd('\r'))];
+        var query = new JsonObject { ["Plan"] = Node(root, null, costs, statistics) };
+        if (times is var (planning, execution))
+        {
+            query["Planning Time"] = Math.Round(planning, 3);
+            query["Execution Time"] = Math.Round(execution, 3);
+        }
+
+        return new JsonArray(query).ToJsonString(Indented);
     }
 
-    private static JsonObject Node(PlanNode node, bool costs, PlanStatistics? statistics)
+    private static (string Type, (string Key, string Value)[] Traits) Describe(PlanNode node) => node switch
     {
-        var json = new JsonObject { ["Node Type"] = node.Title };
+        PointGetNode get => ("Index Scan", [("Scan Direction", "Forward"), ("Index Name", get.Index.Name), .. Target(get.Table, get.Alias)]),
+        IndexScanNode scan => ("Index Scan", [("Scan Direction", scan.Descending ? "Backward" : "Forward"), ("Index Name", scan.Index.Name), .. Target(scan.Table, scan.Alias)]),
+        FullScanNode scan => ("Seq Scan", Target(scan.Table, scan.Alias)),
+        VirtualScanNode scan => ("Seq Scan", Target(scan.Table, scan.Alias)),
+        CteScanNode scan => ("CTE Scan", [("CTE Name", scan.Name)]),
+        HashJoinNode join => ("Hash Join", [JoinType(join.Kind)]),
+        NestedLoopJoinNode join => ("Nested Loop", [JoinType(join.Kind)]),
+        IndexLookupJoinNode join => ("Index Lookup Join", [JoinType(join.Kind), ("Index Name", join.Index.Name), .. Target(join.Table, join.Alias)]),
+        AggregateNode group => ("Aggregate", [("Strategy", group.Keys.Count == 0 ? "Plain" : group.Sorted ? "Sorted" : "Hashed")]),
+        InsertNode write => Write("Insert", write),
+        UpdateNode or PointUpdateNode => Write("Update", (WriteNode)node),
+        DeleteNode or PointDeleteNode => Write("Delete", (WriteNode)node),
+        MergeNode write => Write("Merge", write),
+        _ => (node.Title, []),
+    };
+
+    private static (string, (string, string)[]) Write(string operation, WriteNode node) => ("ModifyTable", [("Operation", operation), .. Target(node.Table, "")]);
+
+    private static (string, string)[] Target(Relation table, string alias) => [("Relation Name", table.Name), ("Alias", alias.Length == 0 ? table.Name : alias)];
+
+    private static (string, string) JoinType(JoinKind kind) => ("Join Type", kind == JoinKind.Cross ? "Inner" : kind.ToString());
+
+    private static JsonObject Node(PlanNode node, string? relationship, bool costs, PlanStatistics? statistics)
+    {
+        (string type, (string Key, string Value)[] traits) = Describe(node);
+        var json = new JsonObject { ["Node Type"] = type };
+        if (relationship is not null)
+        {
+            json["Parent Relationship"] = relationship;
+        }
+
+        foreach ((string key, string value) in traits)
+        {
+            json[key] = value;
+        }
+
         if (costs)
         {
             json["Total Cost"] = Math.Round(node.Estimate.Cost, 2);
@@ -45,9 +88,14 @@ internal static class PhysicalJson
         }
 
         var plans = new JsonArray();
-        foreach (PlanNode child in PlanExpressions.SubPlans(node).Select(s => s.Plan).Concat(node.Children))
+        foreach (SubPlanExpression plan in PlanExpressions.SubPlans(node))
         {
-            plans.Add(Node(child, costs, statistics));
+            plans.Add(Node(plan.Plan, plan.Bindings.Count == 0 ? "InitPlan" : "SubPlan", costs, statistics));
+        }
+
+        for (int i = 0; i < node.Children.Count; i++)
+        {
+            plans.Add(Node(node.Children[i], node is AppendNode ? "Member" : i == 0 ? "Outer" : "Inner", costs, statistics));
         }
 
         if (plans.Count > 0)
