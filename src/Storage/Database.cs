@@ -78,6 +78,9 @@ public sealed partial class Database : IAsyncDisposable
     /// <summary>Snapshots written, attempts that failed, and old files removed since the start.</summary>
     public (long Written, long Failed, long FilesRemoved) CheckpointStatistics => (checkpointer.Written, checkpointer.Failed, removal.Removed);
 
+    /// <summary>Snapshots since the start that were written because the interval had passed, and how long writing all snapshots took.</summary>
+    public (long ByTime, TimeSpan Writing) CheckpointTimes => (checkpointer.WrittenByTime, checkpointer.Writing);
+
     /// <summary>
     /// Opens the directory: takes its lock, bootstraps a new one when it is empty, else recovers. Throws
     /// <see cref="CorruptionException"/>, <see cref="DirectoryLockedException"/>; never changes a directory it refuses.

@@ -134,6 +134,8 @@ public sealed partial class SqlType
     public static readonly SqlType AclItem = new(1033, "aclitem", 12, DatumKind.Text, 'U', 1034);
     public static readonly SqlType TsVector = new(3614, "tsvector", -1, DatumKind.Custom, 'U', 3643);
     public static readonly SqlType TsQuery = new(3615, "tsquery", -1, DatumKind.Custom, 'U', 3645);
+    public static readonly SqlType Tid = new(27, "tid", 6, DatumKind.Custom, 'U', 1010);
+    public static readonly SqlType PgLsn = new(3220, "pg_lsn", 8, DatumKind.Custom, 'U', 3221);
     public static readonly SqlType PgNodeTree = new(194, "pg_node_tree", -1, DatumKind.Text, 'Z', 0);
     public static readonly SqlType AnyArray = new(2277, "anyarray", -1, DatumKind.Array, 'P', 0);
 
@@ -149,7 +151,7 @@ public sealed partial class SqlType
     [
         Bool, Bytea, InternalChar, NameType, Int8, Int2, Int4, RegProc, Text, Oid_, Xid, Json, Float4, Float8, Unknown,
         RegProcedure, RegOper, RegOperator, RegConfig, RegDictionary, RegRole, RegCollation, TsVector, TsQuery,
-        TimeTz, Bit, VarBit, Inet, Cidr,
+        TimeTz, Bit, VarBit, Inet, Cidr, Tid, PgLsn,
         Bpchar, Varchar, Date, Time, Timestamp, TimestampTz, Interval, Numeric, RegClass, RegType, RegNamespace, Record,
         Void, Uuid, Jsonb, Int2Vector, OidVector, AclItem, PgNodeTree, AnyArray,
         JsonPath, Int4Range, Int8Range, NumRange, DateRange, TsRange, TsTzRange,

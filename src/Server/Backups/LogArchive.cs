@@ -17,6 +17,9 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
 
     private LogArchiver? archiver;
 
+    /// <summary>All zero where the log is not archived.</summary>
+    public ArchiveFigures Figures => archiver?.Figures ?? new(0, null, null, 0, null);
+
     private Task archiving = Task.CompletedTask;
 
     public void Begin()

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Picodata.Backup;
 using Picodata.Core;
 using Picodata.Replication;
+using Picodata.Sql.SystemViews;
 using Picodata.Storage;
 using Picodata.Storage.Files;
 
@@ -35,6 +36,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
     private readonly TimeSpan pace = TimeSpan.FromMilliseconds(BackupPath.IsInBucket(root) ? 500 : 150);
 
     private IArchiveWriter? run;
+    private volatile ArchiveFigures figures = new(0, null, null, 0, null);
     private int begun;
     private Task working = Task.CompletedTask;
     private string problem = "it is being looked through";
@@ -53,6 +55,9 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
     public long Gaps { get; private set; }
 
     public long Failures { get; private set; }
+
+    /// <summary>What pg_stat_archiver shows.</summary>
+    public ArchiveFigures Figures => figures with { Lsn = ArchivedLsn, Failures = Failures };
 
     /// <summary>Archives until the term ends. <see cref="EndAsync"/> must follow.</summary>
     public async Task RunAsync(Database database, CommittedLog committed, Guid cluster, CancellationToken cancel)
@@ -74,6 +79,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
             {
                 problem = failure.Message;
                 Failures++;
+                figures = figures with { LastFailure = time.GetUtcNow() };
                 Abandon();
                 LookAtExposure();
                 await Task.Delay(RetryAfter, time, cancel);
@@ -167,6 +173,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
                 ReadOnlyMemory<byte> news = rows.WrittenMemory;
                 await OnTargetAsync(() => { writing.Append(news); return 0; }, cancel);
                 Volatile.Write(ref archived, last.Value);
+                figures = figures with { Writes = figures.Writes + 1, LastWrite = time.GetUtcNow() };
                 problem = "it cannot keep up";
                 rows = rows.Length > PieceBytes * 4 ? new MsgPackWriter() : rows; // a huge transaction's buffer is not kept
             }

@@ -98,7 +98,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         spread = new SpreadRows(here, member, global, sql);
         sessions = new InstanceSessions(here, member, rows, global, sql, Sessions);
         backups = new InstanceBackups(here, member, rows, sql, sessions);
-        facts = new ClusterFacts(here, member);
+        facts = new ClusterFacts(here, member, rows, backups.Archive);
         var logins = new ClusterLogins(here, member, sql);
         here.Services.Add(ClusterLogins.Procedure, (arguments, _) => logins.AnswerAsync(arguments));
         engine = new RoleEngine(here, member, rows, global, spread, (options, path, coordinator) => backups.Offer(options with

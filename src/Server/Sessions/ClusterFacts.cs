@@ -10,7 +10,7 @@ namespace Picodata.Server;
 /// Answers Picodata's system functions from the cluster's catalog, and asks a member for what only it knows.
 /// The call has no arguments. Its answer is an array of strings: directory, configuration file (empty for none), health as JSON.
 /// </summary>
-internal sealed class ClusterFacts(InstanceContext here, Membership membership) : IClusterFacts
+internal sealed class ClusterFacts(InstanceContext here, Membership membership, InstanceRows rows, LogArchive archive) : IClusterFacts
 {
     public const string Procedure = ".proc_instance_facts";
 
@@ -18,11 +18,29 @@ internal sealed class ClusterFacts(InstanceContext here, Membership membership) 
 
     private readonly long started = here.Time.GetTimestamp();
 
+    private readonly DateTimeOffset startedAt = here.Time.GetUtcNow();
+
     public Guid Self => membership.Self.Uuid;
 
     public MemberEntry? Leader => membership.Catalog.LeaderAddress is { } address
         ? EntryOf(Model.Instances.Values.FirstOrDefault(row => !row.IsExpelled && Model.AddressOf(row) == address))
         : null;
+
+    public LogFigures? Log
+    {
+        get
+        {
+            if (rows.Data is not { Database: var database, Node: var node })
+            {
+                return null;
+            }
+
+            (long byTime, TimeSpan writing) = database.CheckpointTimes;
+            IEnumerable<ReplicaFigures> replicas = node.Progress.Where(replica => replica.IsConnected)
+                .Select(replica => new ReplicaFigures(replica.Name, replica.Acknowledged, node.Reign?.InSync.Contains(replica.Name) == true));
+            return new LogFigures(node.Position.Lsn, startedAt, new CheckpointFigures(byTime, database.CheckpointStatistics.Written - byTime, writing), archive.Figures, [.. replicas]);
+        }
+    }
 
     private ClusterModel Model => membership.Model;
 

@@ -48,7 +48,7 @@ public sealed partial class Binder
             return ConvertRow(written, composite, how, position);
         }
 
-        Cast? cast = CastTable.Find(e.Type, target, how);
+        Cast? cast = CastTable.Find(e.Type, target, how) ?? (how == CastContext.Explicit ? Vectors.CastOf(e, target) : null);
         if (cast is null)
         {
             string from = TypeNames.Display(e.Type), to = TypeNames.Display(target);

@@ -134,6 +134,7 @@ public sealed partial class Binder
         "tableoid" when range.Columns.FirstOrDefault(c => c.TableOid != 0) is { } column => new BoundConstant(Datum.Int(column.TableOid), SqlType.Oid_),
         BucketFunction.Column => BucketFunction.ColumnOf(range, catalog),
         RowVersion.Column => RowVersion.ColumnOf(range),
+        RowAddress.Column => RowAddress.ColumnOf(range),
         _ => null,
     };
 

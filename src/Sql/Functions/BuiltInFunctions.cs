@@ -15,6 +15,7 @@ internal static class BuiltInFunctions
         ExtensionFunctions.Add(builder);
         BitFunctions.Add(builder);
         InetFunctions.Add(builder);
+        LsnFunctions.Add(builder);
         TimeTzFunctions.Add(builder);
         ComparisonFunctions.Add(builder);
         MathFunctions.Add(builder);

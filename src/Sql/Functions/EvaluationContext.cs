@@ -105,6 +105,9 @@ public sealed class EvaluationContext
             ? (T)feature
             : throw new DbException(SqlStates.FeatureNotSupported, $"{typeof(T).Name} is not available here");
 
+    /// <summary>The object put in by <see cref="SetFeature{T}"/>, or null.</summary>
+    internal T? FindFeature<T>() where T : class => (T?)features?.GetValueOrDefault(typeof(T));
+
     /// <summary>Now as microseconds since 2000-01-01 UTC.</summary>
     public long ClockTimestamp() => (Time.GetUtcNow().UtcTicks - Epoch.Ticks) / 10;
 

@@ -89,6 +89,15 @@ internal static class SessionFunctions
         builder.Generic("num_nulls", [], SqlType.Int4, (_, _) => (a, _) => Datum.Int(CountNulls(a)), SqlType.Any, isStrict: false);
         builder.Generic("num_nonnulls", [], SqlType.Int4, (_, _) => (a, _) => Datum.Int(a.Length - CountNulls(a)), SqlType.Any, isStrict: false);
         builder.Generic("pg_typeof", [SqlType.Any], SqlType.RegType, (types, _) => (_, _) => Datum.Int(types[0].Oid), isStrict: false);
+        builder.Generic("pg_column_size", [SqlType.Any], SqlType.Int4, (types, _) => (a, _) => Datum.Int(types[0].Length > 0 ? types[0].Length : SizeOf(a[0], types[0])));
+    }
+
+    /// <summary>The binary form with its length.</summary>
+    private static int SizeOf(in Datum value, SqlType type)
+    {
+        var bytes = new System.Buffers.ArrayBufferWriter<byte>();
+        TypeCodec.For(type).WriteBinary(value, bytes, TypeContext.Default);
+        return sizeof(int) + bytes.WrittenCount;
     }
 
     private static int CountNulls(ReadOnlySpan<Datum> arguments)

@@ -32,6 +32,9 @@ internal static class Conditions
             case BoundNot { Operand: BoundNot twice }:
                 Split(twice.Operand, terms);
                 return;
+            case BoundComparison comparison when RowAddress.OnKey(comparison) is { } onKey:
+                terms.Add(onKey);
+                return;
             case BoundOr alternatives when AsInList(alternatives) is BoundInList list:
                 terms.Add(list);
                 return;

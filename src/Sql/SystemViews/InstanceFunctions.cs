@@ -17,6 +17,9 @@ public interface IClusterFacts
     /// <summary>Raft's leader; null while none is known.</summary>
     MemberEntry? Leader { get; }
 
+    /// <summary>Of this instance; null while it has no rows.</summary>
+    LogFigures? Log { get; }
+
     /// <summary>Null when no member has this UUID.</summary>
     MemberEntry? Find(Guid uuid);
 

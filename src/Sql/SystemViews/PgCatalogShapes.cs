@@ -150,7 +150,7 @@ internal static class PgCatalogShapes
             rngsubdiff regproc!
         12130 v pg_replication_slots
             slot_name name, plugin name, slot_type text, datoid oid, database name, temporary bool, active bool, active_pid int4,
-            xmin xid, catalog_xmin xid, restart_lsn text, confirmed_flush_lsn text, wal_status text, safe_wal_size int8, two_phase
+            xmin xid, catalog_xmin xid, restart_lsn pg_lsn, confirmed_flush_lsn pg_lsn, wal_status text, safe_wal_size int8, two_phase
             bool
         2618 r pg_rewrite
             oid oid!, rulename name!, ev_class oid!, ev_type char!, ev_enabled char!, is_instead bool!, ev_qual pg_node_tree!,
@@ -207,8 +207,8 @@ internal static class PgCatalogShapes
             pid int4, gss_authenticated bool, principal text, encrypted bool
         12166 v pg_stat_replication
             pid int4, usesysid oid, usename name, application_name text, client_addr text, client_hostname text, client_port int4,
-            backend_start timestamptz, backend_xmin xid, state text, sent_lsn text, write_lsn text, flush_lsn text, replay_lsn
-            text, write_lag interval, flush_lag interval, replay_lag interval, sync_priority int4, sync_state text, reply_time
+            backend_start timestamptz, backend_xmin xid, state text, sent_lsn pg_lsn, write_lsn pg_lsn, flush_lsn pg_lsn, replay_lsn
+            pg_lsn, write_lag interval, flush_lag interval, replay_lag interval, sync_priority int4, sync_state text, reply_time
             timestamptz
         12169 v pg_stat_ssl
             pid int4, ssl bool, version text, cipher text, bits int4, client_dn text, client_serial numeric, issuer_dn text

@@ -16,6 +16,7 @@ internal static class PgTypeShapes
         24 regproc 4 t b N f 0 1008 44 45 2444 2445 0 0 0 i p 0
         25 text -1 f b S t 0 1009 46 47 2414 2415 0 0 0 i x 100
         26 oid 4 t b N t 0 1028 1798 1799 2418 2419 0 0 0 i p 0
+        27 tid 6 f b U f 0 1010 48 49 2438 2439 0 0 0 s p 0
         28 xid 4 t b U f 0 1011 50 51 2440 2441 0 0 0 i p 0
         30 oidvector -1 f b A f 26 1013 54 55 2420 2421 0 0 6179 i p 0
         114 json -1 f b U f 0 199 321 322 323 324 0 0 0 i x 0
@@ -36,6 +37,7 @@ internal static class PgTypeShapes
         1007 _int4 -1 f b A f 23 0 750 751 2400 2401 0 0 6179 i x 0
         1008 _regproc -1 f b A f 24 0 750 751 2400 2401 0 0 6179 i x 0
         1009 _text -1 f b A f 25 0 750 751 2400 2401 0 0 6179 i x 100
+        1010 _tid -1 f b A f 27 0 750 751 2400 2401 0 0 6179 i x 0
         1011 _xid -1 f b A f 28 0 750 751 2400 2401 0 0 6179 i x 0
         1013 _oidvector -1 f b A f 30 0 750 751 2400 2401 0 0 6179 i x 0
         1014 _bpchar -1 f b A f 1042 0 750 751 2400 2401 2913 2914 6179 i x 100
@@ -89,6 +91,8 @@ internal static class PgTypeShapes
         2776 anynonarray 4 t p P f 0 0 2777 2778 0 0 0 0 0 i p 0
         2950 uuid 16 f b U f 0 2951 2952 2953 2961 2962 0 0 0 c p 0
         2951 _uuid -1 f b A f 2950 0 750 751 2400 2401 0 0 6179 i x 0
+        3220 pg_lsn 8 t b U f 0 3221 3229 3230 3238 3239 0 0 0 d p 0
+        3221 _pg_lsn -1 f b A f 3220 0 750 751 2400 2401 0 0 6179 d x 0
         3614 tsvector -1 f b U f 0 3643 3610 3611 3639 3638 0 0 0 i x 0
         3615 tsquery -1 f b U f 0 3645 3612 3613 3641 3640 0 0 0 i p 0
         3643 _tsvector -1 f b A f 3614 0 750 751 2400 2401 0 0 6179 i x 0
@@ -151,6 +155,8 @@ internal static class PgTypeShapes
         45 regprocout 2275 24
         46 textin 25 2275
         47 textout 2275 25
+        48 tidin 27 2275
+        49 tidout 2275 27
         50 xidin 28 2275
         51 xidout 2275 28
         54 oidvectorin 30 2275
@@ -265,6 +271,8 @@ internal static class PgTypeShapes
         2435 charsend 17 18
         2436 boolrecv 16 2281
         2437 boolsend 17 16
+        2438 tidrecv 27 2281
+        2439 tidsend 17 27
         2440 xidrecv 28 2281
         2441 xidsend 17 28
         2444 regprocrecv 24 2281
@@ -307,6 +315,10 @@ internal static class PgTypeShapes
         2778 anynonarray_out 2275 2776
         2597 domain_in 2276 2275 26 23
         2598 domain_recv 2276 2281 26 23
+        3229 pg_lsn_in 3220 2275
+        3230 pg_lsn_out 2275 3220
+        3238 pg_lsn_recv 3220 2281
+        3239 pg_lsn_send 17 3220
         3506 enum_in 3500 2275 26
         3507 enum_out 2275 3500
         3532 enum_recv 3500 2281 26

@@ -17,6 +17,7 @@ public static class SystemCatalog
         TypeFunctions.Register();
         RecoveryRows.Register();
         InstanceFunctions.Register();
+        MonitoringRows.Register();
         TableScript.Register();
         TypeScript.Register();
         PolicyRows.Register();
@@ -43,6 +44,7 @@ public static class SystemCatalog
         SessionRows.AddTo(rows);
         ConvenienceRows.AddTo(rows);
         RecoveryRows.AddTo(rows);
+        MonitoringRows.AddTo(rows);
         PolicyRows.AddTo(rows);
         InformationSchemaRows.AddTo(rows);
         InformationSchemaConstraints.AddTo(rows);
@@ -52,6 +54,7 @@ public static class SystemCatalog
         var relations = new List<VirtualTableDef>();
         Add("pg_catalog", PgCatalogShapes.Text, "", rows, relations);
         Add("pg_catalog", RecoveryRows.Shape, "", rows, relations);
+        Add("pg_catalog", MonitoringRows.Shape, "", rows, relations);
         Add("information_schema", InformationSchemaShapes.Text, "information_schema.", rows, relations);
         return relations;
     }

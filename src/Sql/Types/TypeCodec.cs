@@ -129,6 +129,8 @@ public abstract class TypeCodec
         "timetz" => new TimeTzCodec(),
         "bit" or "varbit" => new BitCodec(type),
         "inet" or "cidr" => new InetCodec(type),
+        "tid" => new TidCodec(),
+        "pg_lsn" => new LsnCodec(),
         "timestamp" => new TimestampCodec(type),
         "timestamptz" => new TimestampCodec(type),
         "interval" => new IntervalCodec(),

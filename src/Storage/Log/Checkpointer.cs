@@ -59,6 +59,12 @@ internal sealed class Checkpointer : IAsyncDisposable
     /// <summary>Snapshots written since the start.</summary>
     public long Written { get; private set; }
 
+    /// <summary>Those of them that nobody asked for, and that the size of the log did not call for.</summary>
+    public long WrittenByTime { get; private set; }
+
+    /// <summary>What writing all of them took.</summary>
+    public TimeSpan Writing { get; private set; }
+
     /// <summary>Attempts that failed since the start.</summary>
     public long Failed { get; private set; }
 
@@ -131,7 +137,9 @@ internal sealed class Checkpointer : IAsyncDisposable
     {
         try
         {
-            long number = Write(stopping.Token, paced: true);
+            bool isByTime = asked.Count == 0 && pipeline.BytesWritten - bytesAtLast < options().CheckpointWalThreshold;
+            long before = Written, number = Write(stopping.Token, paced: true);
+            WrittenByTime += isByTime ? Written - before : 0;
             Remove();
             asked.ForEach(request => request.TrySetResult(number));
         }
@@ -158,7 +166,7 @@ internal sealed class Checkpointer : IAsyncDisposable
 
     private long Write(CancellationToken cancel, bool paced)
     {
-        long bytesBefore;
+        long bytesBefore, began = environment.Time.GetTimestamp();
         VClock clock;
         ReadView view;
         Task<bool> rotation;
@@ -188,6 +196,7 @@ internal sealed class Checkpointer : IAsyncDisposable
             SnapshotFile.Write(view, headers.Snapshot(clock, hasLog), environment, options().Directory, how, paced ? pace.Rest : null, cancel);
         }
         Written++;
+        Writing += environment.Time.GetElapsedTime(began);
         Remember(clock, bytesBefore);
         return clock.Signature;
     }

@@ -15,6 +15,7 @@ internal static class BuiltInOperators
         ComparisonFunctions.AddOperators(builder);
         BitFunctions.AddOperators(builder);
         InetFunctions.AddOperators(builder);
+        LsnFunctions.AddOperators(builder);
         TextOperators.Add(builder);
         TextSearch.VectorFunctions.AddOperators(builder);
         TextSearch.QueryFunctions.AddOperators(builder);
