@@ -7,7 +7,7 @@ namespace Picodata.EndToEnd;
 /// Runs the programs of tests/Clients, each against a new instance. They assert their own results, and pass on PostgreSQL 15 as well.
 /// .ci/install-clients installs their packages.
 /// </summary>
-public sealed class OrmTests
+public class OrmTests
 {
     private const string SecondsMax = "600";
 
@@ -105,19 +105,15 @@ public sealed class OrmTests
         return Path.Combine(project, "bin", "Debug", "net10.0", "Picodata.DotNet.dll");
     }
 
-    private static async Task RunAsync(TempDirectory directory, string folder, params string[] command)
+    private protected virtual async Task OnServerAsync(TempDirectory directory, Func<InstanceProcess, Task> run)
     {
         using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));
-        var environment = new Dictionary<string, string>
-        {
-            ["PGHOST"] = "127.0.0.1",
-            ["PGPORT"] = instance.PgPort.ToString(),
-            ["PGUSER"] = "admin",
-            ["PGPASSWORD"] = InstanceProcess.AdminPassword,
-            ["PGDATABASE"] = "postgres",
-            ["DATABASE_URL"] = $"postgresql://admin:{InstanceProcess.AdminPassword}@127.0.0.1:{instance.PgPort}/postgres",
-        };
-        (int exitCode, string output, string errors) = await Peer.RunAsync("env", ["-C", folder, "timeout", SecondsMax, .. command], environment);
-        Assert.True(exitCode == 0 && output.EndsWith("done\n", StringComparison.Ordinal), $"ended with {exitCode}:\n{output}{errors}\n{instance.LogTail()}");
+        await run(instance);
     }
+
+    private Task RunAsync(TempDirectory directory, string folder, params string[] command) => OnServerAsync(directory, async instance =>
+    {
+        (int exitCode, string output, string errors) = await Peer.RunAsync("env", ["-C", folder, "timeout", SecondsMax, .. command], instance.ClientVariables);
+        Assert.True(exitCode == 0 && output.EndsWith("done\n", StringComparison.Ordinal), $"ended with {exitCode}:\n{output}{errors}\n{instance.LogTail()}");
+    });
 }

@@ -30,7 +30,7 @@ public sealed class DifferentialTests
     public async Task Generated_statements_over_spread_tables_give_what_PostgreSQL_gives()
     {
         using var folder = new TempDirectory();
-        await using ClusterProcesses cluster = await StartTwoReplicasetsAsync(folder);
+        await using ClusterProcesses cluster = await ClusterProcesses.StartTwoReplicasetsAsync(folder.Sub("c"));
         using var end = new CancellationTokenSource();
         Task moving = Task.CompletedTask;
         await CompareAsync(cluster["i1"], async ours =>
@@ -60,7 +60,7 @@ public sealed class DifferentialTests
     public async Task Generated_changes_of_spread_tables_leave_what_PostgreSQL_leaves()
     {
         using var folder = new TempDirectory();
-        await using ClusterProcesses cluster = await StartTwoReplicasetsAsync(folder);
+        await using ClusterProcesses cluster = await ClusterProcesses.StartTwoReplicasetsAsync(folder.Sub("c"));
         using var end = new CancellationTokenSource();
         Task moving = MoveAsync(cluster["i1"], end.Token);
         await CompareChangesAsync(cluster["i1"], pause: 60);
@@ -111,14 +111,6 @@ public sealed class DifferentialTests
             await instance.ScalarAsync($"UPDATE _pico_replicaset SET weight = {round % 3} WHERE name = 'default_2'");
             await Task.Delay(700, CancellationToken.None);
         }
-    }
-
-    private static async Task<ClusterProcesses> StartTwoReplicasetsAsync(TempDirectory folder)
-    {
-        ClusterProcesses cluster = await ClusterProcesses.StartAsync(folder.Sub("c"), replicationFactor: 1, ClusterProcesses.Apart(2));
-        await cluster["i1"].ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
-        await cluster.UntilAsync("each replicaset has buckets", async () => await cluster.AskAsync("SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket WHERE state = 'active'") is 2L);
-        return cluster;
     }
 
     /// <param name="pause">Milliseconds now and then, for others to do something.</param>

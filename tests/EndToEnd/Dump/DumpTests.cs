@@ -54,11 +54,9 @@ public sealed partial class DumpTests : IDisposable
     {
         string[] before;
         string backup;
-        await using (ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), replicationFactor: 1, ClusterProcesses.Apart(2)))
+        await using (ClusterProcesses cluster = await ClusterProcesses.StartTwoReplicasetsAsync(directory.Sub("c")))
         {
             InstanceProcess home = cluster["i1"];
-            await home.ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
-            await cluster.UntilAsync("each replicaset has buckets", async () => await cluster.AskAsync("SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket WHERE state = 'active'") is 2L);
             await LoadAsync(Of(home), await StrongSampleAsync());
             before = await ContentAsync(home);
             backup = Path.Combine(home.Directory, "backup", (string)(await home.ScalarAsync("BACKUP"))!);
@@ -123,12 +121,8 @@ public sealed partial class DumpTests : IDisposable
         ["PGCLIENTENCODING"] = "UTF8",
     };
 
-    private static Dictionary<string, string> Of(InstanceProcess instance) => new()
+    private static Dictionary<string, string> Of(InstanceProcess instance) => new(instance.ClientVariables)
     {
-        ["PGHOST"] = "127.0.0.1",
-        ["PGPORT"] = $"{instance.PgPort}",
-        ["PGUSER"] = "admin",
-        ["PGPASSWORD"] = InstanceProcess.AdminPassword,
         ["PGDATABASE"] = "picodata",
         ["PGCLIENTENCODING"] = "UTF8",
     };

@@ -81,6 +81,23 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
         }
     }
 
+    /// <summary>i1, the home, and i2, each a replicaset with buckets. More buckets may still be on their way to i2.</summary>
+    public static async Task<ClusterProcesses> StartTwoReplicasetsAsync(string directory)
+    {
+        ClusterProcesses cluster = await StartAsync(directory, replicationFactor: 1, Apart(2));
+        try
+        {
+            await cluster["i1"].ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
+            await cluster.UntilAsync("each replicaset has buckets", async () => await cluster.AskAsync("SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket WHERE state = 'active'") is 2L);
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();
+            throw;
+        }
+    }
+
     /// <summary>Instances i1 .. iN, each in a region of its own.</summary>
     public static IEnumerable<NodePlan> Apart(int count) => Enumerable.Range(1, count).Select(number => new NodePlan($"i{number}", $"region=r{number}"));
 

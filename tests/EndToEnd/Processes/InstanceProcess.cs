@@ -65,6 +65,17 @@ internal sealed class InstanceProcess : IDisposable
     public string ConnectionString =>
         $"Host={Host.Trim('[', ']')};Port={PgPort};Username=admin;Password={AdminPassword};Database=postgres;Pooling=false;Timeout=30;Command Timeout=60;Include Error Detail=true";
 
+    /// <summary>What leads libpq and most other drivers here, as admin.</summary>
+    public IReadOnlyDictionary<string, string> ClientVariables => new Dictionary<string, string>
+    {
+        ["PGHOST"] = Host.Trim('[', ']'),
+        ["PGPORT"] = $"{PgPort}",
+        ["PGUSER"] = "admin",
+        ["PGPASSWORD"] = AdminPassword,
+        ["PGDATABASE"] = "postgres",
+        ["DATABASE_URL"] = $"postgresql://admin:{AdminPassword}@{Host}:{PgPort}/postgres",
+    };
+
     /// <summary>The repository's root.</summary>
     public static string Root { get; } = FindRoot();
 
