@@ -16,6 +16,9 @@ public static class RunningStatement
         private volatile bool isWanted;
         private long room;
 
+        /// <summary>Null: the statement never lets others go first.</summary>
+        public TimeSlice? Slice { get; init; }
+
         /// <summary>True from the cancel to the next statement.</summary>
         public bool IsWanted
         {
@@ -50,14 +53,20 @@ public static class RunningStatement
         }
     }
 
-    /// <summary>Throws 57014 when the statement was cancelled.</summary>
+    /// <summary>Throws 57014 when the statement was cancelled. A long statement also lets others go first here (<see cref="TimeSlice"/>).</summary>
     public static void ThrowIfCancelled()
     {
-        if (current.Value is { IsWanted: true })
+        Ending? ending = current.Value;
+        if (ending is { IsWanted: true })
         {
             throw new DbException(SqlStates.QueryCanceled, "canceling statement due to user request");
         }
+
+        ending?.Slice?.YieldIfOver();
     }
+
+    /// <summary>For loops that learn of a cancel in another way (<see cref="TimeSlice"/>).</summary>
+    public static void YieldIfLong() => current.Value?.Slice?.YieldIfOver();
 
     /// <summary>As <see cref="ThrowIfCancelled()"/>, once in 4096 steps of a loop.</summary>
     public static void ThrowIfCancelled(int step)

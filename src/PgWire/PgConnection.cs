@@ -87,7 +87,7 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
             session = _session;
         }
 
-        session?.Cancel();
+        session?.Abandon();
         ThreadPool.UnsafeQueueUserWorkItem(static self => self._openingCancel.Cancel(), this, preferLocal: false);
         Interrupt();
     }
@@ -370,7 +370,7 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
             session = _session;
         }
 
-        session?.Cancel();
+        session?.Abandon();
         Interrupt();
     }
 

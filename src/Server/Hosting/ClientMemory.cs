@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
 
 namespace Picodata.Server;
 
@@ -43,6 +44,7 @@ internal static class ClientMemory
 
     private static void GiveBack()
     {
+        FunctionCaches.Clear();
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         try
         {

@@ -88,9 +88,14 @@ public sealed partial class ExecutionContext
     internal void CheckCancelled()
     {
         Evaluation.ThrowIfCancelled();
-        if (StepLimit > 0 && ++steps > StepLimit)
+        if (++steps > StepLimit && StepLimit > 0)
         {
             throw TooManySteps();
+        }
+
+        if ((steps & 255) == 0)
+        {
+            RunningStatement.YieldIfLong();
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Runtime.CompilerServices;
 using Picodata.Core;
 
@@ -73,13 +72,13 @@ public sealed partial class SqlParser
         }
         finally
         {
-            ArrayPool<Token>.Shared.Return(tokens);
+            TokenArrays.Return(tokens);
         }
     }
 
     private static Token[] Tokenize(string sql)
     {
-        Token[] tokens = ArrayPool<Token>.Shared.Rent(Math.Max(32, sql.Length / 4));
+        Token[] tokens = TokenArrays.Rent(Math.Clamp(sql.Length / 4, 32, TokenArrays.MostPooled));
         int count = 0;
         var lexer = new Lexer(sql);
         try
@@ -88,9 +87,9 @@ public sealed partial class SqlParser
             {
                 if (count == tokens.Length)
                 {
-                    Token[] larger = ArrayPool<Token>.Shared.Rent(count * 2);
+                    Token[] larger = TokenArrays.Rent(count * 2);
                     tokens.AsSpan(0, count).CopyTo(larger);
-                    ArrayPool<Token>.Shared.Return(tokens);
+                    TokenArrays.Return(tokens);
                     tokens = larger;
                 }
 
@@ -106,7 +105,7 @@ public sealed partial class SqlParser
         }
         catch (DbException)
         {
-            ArrayPool<Token>.Shared.Return(tokens);
+            TokenArrays.Return(tokens);
             throw;
         }
     }

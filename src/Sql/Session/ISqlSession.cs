@@ -166,6 +166,9 @@ public interface ISqlSession : IAsyncDisposable
     /// <summary>Ends the running statement with 57014; does nothing when idle. May be called from any thread.</summary>
     void Cancel();
 
+    /// <summary>As <see cref="Cancel"/>, and also for statements that begin later: the connection is ending.</summary>
+    void Abandon() => Cancel();
+
     /// <summary>What messages of the session's client are counted in before they are kept.</summary>
     MemoryShare Memory => MemoryShare.Free;
 

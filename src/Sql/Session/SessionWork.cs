@@ -19,13 +19,16 @@ internal enum CancelReason
 internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, StatementMemory memory) : IDisposable
 {
     private readonly Lock gate = new();
-    private readonly RunningStatement.Ending ending = new();
+    private readonly RunningStatement.Ending ending = new() { Slice = new TimeSlice(engine.Seats.OutnumberCores) };
     private CancellationTokenSource source = new();
     private CancelReason reason;
     private ITimer? limit;
     private int settingsOfLimit = -1;
     private TimeSpan statementLimit;
-    private bool hasSeat, hasLeft;
+    private bool hasSeat, isLong, isAbandoned;
+
+    /// <summary>The thread that the call has moved to; 0: none yet.</summary>
+    private int ownThread;
 
     /// <summary>Of the running call.</summary>
     public CancellationToken Token => source.Token;
@@ -56,6 +59,13 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
         }
     }
 
+    /// <summary>Ends the running call and each later one: the connection ends, and a call that is about to begin must not miss that.</summary>
+    public void Abandon()
+    {
+        Volatile.Write(ref isAbandoned, true);
+        Cancel(CancelReason.User);
+    }
+
     /// <summary>True when the call may go on on a thread of the pool; else it needs one of its own. Asked again it says the same until the call ends.</summary>
     public bool HasSeat
     {
@@ -71,16 +81,24 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
         }
     }
 
-    /// <summary>True once behind the beginning of a call, and behind each flush: the thread belongs to the client's socket then.</summary>
-    public bool MustLeave()
+    /// <summary>
+    /// True when the call may take long and this thread may belong to the client's socket. That the call has moved before proves nothing:
+    /// when the part that moved ends quickly, its caller goes on on the thread where it began.
+    /// </summary>
+    public bool MustLeave => isLong && ownThread != Environment.CurrentManagedThreadId;
+
+    /// <summary>From here on the call may take long.</summary>
+    public SessionWork Long()
     {
-        bool must = !hasLeft;
-        hasLeft = true;
-        return must;
+        isLong = true;
+        return this;
     }
 
+    /// <summary>The call has moved to this thread, which serves nobody else now.</summary>
+    public void Arrived() => ownThread = Environment.CurrentManagedThreadId;
+
     /// <summary>What follows may run on a thread of the client's socket.</summary>
-    public void Flushed() => hasLeft = false;
+    public void Flushed() => ownThread = 0;
 
     /// <summary>The call has asked for a seat and got none.</summary>
     public bool LacksSeat { get; private set; }
@@ -103,7 +121,13 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
             }
         }
 
+        if (Volatile.Read(ref isAbandoned))
+        {
+            Cancel(CancelReason.User);
+        }
+
         Enter();
+        ending.Slice!.Reset();
         evaluation.Cancel = source.Token;
         evaluation.StatementTimestamp = evaluation.ClockTimestamp();
         QueryStart = evaluation.StatementTimestamp;
@@ -130,7 +154,8 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
     public void End()
     {
         memory.Settle();
-        LacksSeat = hasLeft = false;
+        LacksSeat = isLong = false;
+        ownThread = 0;
         if (hasSeat)
         {
             hasSeat = false;

@@ -16,12 +16,12 @@ namespace Picodata.Sql;
 public sealed partial class SqlSession
 {
     /// <summary>Goes on where the open statement may take its time.</summary>
-    private StatementThread Reach => new(call?.Thread ?? (transaction.WaitsForOwners || !work.HasSeat ? engine.WaitingThreads : null), mayStay: false, mustLeave: work.MustLeave());
+    private StatementThread Reach => new(call?.Thread ?? (transaction.WaitsForOwners || !work.HasSeat ? engine.WaitingThreads : null), mayStay: false, work.Long());
 
     /// <summary>
     /// Goes on where rows of the open statement may be pulled: to be awaited by whoever pulls, behind every other await, for these may end on any thread.
     /// </summary>
-    private StatementThread ReachRows => new(call?.Thread ?? (transaction.WaitsForOwners || work.LacksSeat ? engine.WaitingThreads : null), mayStay: true);
+    private StatementThread ReachRows => new(call?.Thread ?? (transaction.WaitsForOwners || work.LacksSeat ? engine.WaitingThreads : null), mayStay: true, work);
 
     /// <summary>
     /// A transaction of REPEATABLE READ has one moment for all of its life: it takes it everywhere before it reads anything here. To be called in front of whatever begins a transaction and looks at the catalog.

@@ -148,6 +148,9 @@ public sealed partial class SqlSession : ISqlSession
     public void Cancel() => work.Cancel(CancelReason.User);
 
     /// <inheritdoc/>
+    public void Abandon() => work.Abandon();
+
+    /// <inheritdoc/>
     public void SetTerminator(Action<DbException> terminate) => this.terminate = terminate;
 
     /// <inheritdoc/>

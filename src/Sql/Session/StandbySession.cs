@@ -91,6 +91,8 @@ internal sealed class StandbySession(SqlSession session, Func<CancellationToken,
 
     public void Cancel() => session.Cancel();
 
+    public void Abandon() => session.Abandon();
+
     public void SetTerminator(Action<DbException> terminate) => session.SetTerminator(terminate);
 
     public ValueTask DisposeAsync() => session.DisposeAsync();

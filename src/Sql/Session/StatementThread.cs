@@ -126,17 +126,20 @@ internal sealed class PoolSeats(int most)
         return false;
     }
 
+    /// <summary>True when statements have to share cores. With all seats taken, more statements may run elsewhere.</summary>
+    public bool OutnumberCores() => Volatile.Read(ref taken) > Math.Min(Environment.ProcessorCount, most - 1);
+
     public void Leave() => Interlocked.Decrement(ref taken);
 }
 
 /// <summary>As <see cref="PoolThread.Reach"/>, or, for a statement that may have to wait for other instances, a thread of <see cref="WaitingThreads"/>.</summary>
 /// <param name="waiting">Null for the pool.</param>
 /// <param name="mayStay">Any thread will do that is not to wait.</param>
-/// <param name="mustLeave">This thread may be the one that reads the client's socket or writes to it: while a statement has it, nobody would see that the client is gone.</param>
-internal readonly struct StatementThread(WaitingThreads? waiting, bool mayStay, bool mustLeave = false) : ICriticalNotifyCompletion
+/// <param name="work">Knows whether this thread may be the one that reads the client's socket or writes to it: while a statement has it, nobody would see that the client is gone.</param>
+internal readonly struct StatementThread(WaitingThreads? waiting, bool mayStay, SessionWork? work = null) : ICriticalNotifyCompletion
 {
     /// <summary>For the compiler.</summary>
-    public bool IsCompleted => waiting is null ? mayStay || (!mustLeave && PoolThread.Reach.IsCompleted) : waiting.IsCurrent;
+    public bool IsCompleted => waiting is null ? work is not { MustLeave: true } && (mayStay || PoolThread.Reach.IsCompleted) : waiting.IsCurrent;
 
     /// <summary>For the compiler.</summary>
     public StatementThread GetAwaiter() => this;
@@ -144,6 +147,10 @@ internal readonly struct StatementThread(WaitingThreads? waiting, bool mayStay, 
     /// <summary>For the compiler.</summary>
     public void GetResult()
     {
+        if (work is { MustLeave: true })
+        {
+            work.Arrived();
+        }
     }
 
     /// <inheritdoc/>

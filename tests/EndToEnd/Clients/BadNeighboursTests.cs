@@ -78,15 +78,19 @@ public sealed class BadNeighboursTests : IDisposable
         instance.Environment["DOTNET_GCHeapHardLimit"] = HeapLimit.ToString("x", CultureInfo.InvariantCulture);
         await instance.StartAgainAsync();
         await instance.ScalarAsync($"CREATE TABLE watch (id INT PRIMARY KEY, v INT); CREATE USER {User} WITH PASSWORD '{Password}' USING md5");
-        await PlayAsync(instance, TimeSpan.FromSeconds(4), seed + 1, Neighbours); // code that runs for the first time stays in memory
-        long before = await SettledMemoryAsync(instance, 0);
+
+        // The runtime compiles code that runs often a second time, and that stays in memory.
+        bool isLong = length > TimeSpan.FromMinutes(10);
+        await PlayAsync(instance, TimeSpan.FromSeconds(isLong ? 60 : 4), seed + 1, Neighbours);
+        long before = await SettledMemoryAsync(instance, 0, TimeSpan.FromSeconds(isLong ? 60 : 12));
         string terms = Elections(instance);
 
         (double alone, _, _) = await PlayAsync(instance, TimeSpan.FromSeconds(2), seed, neighbours: 0);
         (double slow, long peak, int asked) = await PlayAsync(instance, length, seed, Neighbours);
         string told = $"seed {seed}: {asked} statements, 99 % within {slow:F0} ms ({alone:F0} ms when alone); memory {before >> 20} MB, at most {peak >> 20} MB";
         Assert.False(instance.HasExited, $"{told}; its log: {instance.LogTail()}");
-        long wanted = (long)(before * (1 + mostGrowth)), after = await SettledMemoryAsync(instance, wanted);
+        await UntilAsync(instance, running: 0);
+        long wanted = (long)(before * (1 + mostGrowth)), after = await SettledMemoryAsync(instance, wanted, TimeSpan.FromSeconds(60));
         told += $", {after >> 20} MB after it";
         TestContext.Current.TestOutputHelper?.WriteLine(told);
         Assert.Equal(terms, Elections(instance));
@@ -187,12 +191,12 @@ public sealed class BadNeighboursTests : IDisposable
         return long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture) << 10;
     }
 
-    /// <summary>What the process holds once it is at most <paramref name="wanted"/>, or after a while.</summary>
-    private static async Task<long> SettledMemoryAsync(InstanceProcess instance, long wanted)
+    /// <summary>What the process holds once it is at most <paramref name="wanted"/>, or the least that it held in that time.</summary>
+    private static async Task<long> SettledMemoryAsync(InstanceProcess instance, long wanted, TimeSpan patience)
     {
         var watch = Stopwatch.StartNew();
         long least = Memory(instance);
-        while (least > wanted && watch.Elapsed < TimeSpan.FromSeconds(wanted == 0 ? 12 : 60))
+        while (least > wanted && watch.Elapsed < patience)
         {
             await Task.Delay(100);
             least = Math.Min(least, Memory(instance));

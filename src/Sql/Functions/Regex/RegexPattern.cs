@@ -46,11 +46,17 @@ internal sealed class RegexPattern
 
         if (Cache.Count >= MostPatterns || Interlocked.Read(ref bytesOfAll) > MostBytesOfAll)
         {
-            Cache.Clear();
-            Interlocked.Exchange(ref bytesOfAll, 0);
+            ForgetAll();
         }
 
         return Cache[(pattern, flags)] = new RegexPattern(pattern, flags);
+    }
+
+    /// <summary>Frees the compiled patterns. Those in use stay valid.</summary>
+    public static void ForgetAll()
+    {
+        Cache.Clear();
+        Interlocked.Exchange(ref bytesOfAll, 0);
     }
 
     public static bool IsMatch(string text, string pattern, string flags = "")

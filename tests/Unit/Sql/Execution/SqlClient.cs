@@ -110,6 +110,8 @@ internal sealed class SqlClient(ISqlSession session) : ISessionOutput, IAsyncDis
 
     public void Cancel() => session.Cancel();
 
+    public void Abandon() => session.Abandon();
+
     void ISessionOutput.Row(ReadOnlySpan<Datum> values)
     {
         rows.Append(rows.Length > 0 ? " (" : "(");

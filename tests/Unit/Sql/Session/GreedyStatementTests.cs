@@ -127,4 +127,12 @@ public sealed class GreedyStatementTests : IAsyncLifetime
 
         Assert.Empty(late);
     }
+
+    [Fact]
+    public async Task One_that_begins_after_its_client_has_gone_ends_too()
+    {
+        await using SqlClient client = server.Connect();
+        client.Abandon();
+        Assert.Null(await client.TryAsync("select count(*) from generate_series(1, 10000000)", SqlStates.QueryCanceled));
+    }
 }

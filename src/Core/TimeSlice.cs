@@ -1,0 +1,38 @@
+using System.Diagnostics;
+
+namespace Picodata.Core;
+
+/// <summary>
+/// Lets other threads go first when more statements run than there are cores. A short statement passes several threads, and would
+/// wait at each of them until every long one has used up the time that the kernel gives it. Used by one thread at a time.
+/// </summary>
+/// <param name="isCrowded">True while more statements run than there are cores. Otherwise a statement keeps its share of the machine.</param>
+public sealed class TimeSlice(Func<bool> isCrowded)
+{
+    /// <summary>5 ms and 0.5 ms, in ticks of the stopwatch. A statement that ends within its first slice never yields.</summary>
+    private static readonly long First = Stopwatch.Frequency / 200, Next = Stopwatch.Frequency / 2000;
+
+    private long end;
+
+    /// <summary>A new statement begins.</summary>
+    public void Reset() => end = 0;
+
+    /// <summary>To be called now and then by a statement that computes.</summary>
+    public void YieldIfOver()
+    {
+        long now = Stopwatch.GetTimestamp();
+        if (end == 0)
+        {
+            end = now + First;
+        }
+        else if (now > end)
+        {
+            if (isCrowded())
+            {
+                Thread.Yield();
+            }
+
+            end = Stopwatch.GetTimestamp() + Next;
+        }
+    }
+}

@@ -1,0 +1,8 @@
+namespace Picodata.Sql.Functions;
+
+/// <summary>What functions keep between statements for all sessions of the process.</summary>
+public static class FunctionCaches
+{
+    /// <summary>Frees it. Whatever is needed again is made again. Thread-safe.</summary>
+    public static void Clear() => RegexPattern.ForgetAll();
+}
