@@ -68,7 +68,7 @@ internal sealed class RowEncoder
     {
         if (value.IsNull)
         {
-            writer.Int32(ReferenceEquals(Columns[column].Type, SqlType.Void) ? 0 : -1);
+            writer.Int32(-1);
             return;
         }
 

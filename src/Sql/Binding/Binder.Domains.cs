@@ -151,17 +151,24 @@ public sealed partial class Binder
         return declaredParameters?.ElementAtOrDefault(parameter.Index) is { } declared ? Constrain(parameter, declared) : parameter;
     }
 
-    /// <summary>pg_typeof of a cast to a domain, or of a table's column of one; null for other arguments.</summary>
-    private BoundCall? TypeOfDomain(string function, BoundExpression[] arguments)
+    /// <summary>pg_typeof of a value of a domain, or of an untyped literal; null for other calls.</summary>
+    private BoundCall? TypeOfDomain(string function, BoundExpression[] arguments) =>
+        function == "pg_typeof" && arguments is [var value] && (value.Type == SqlType.Unknown ? value.Type : DomainOf(value)) is { } declared
+            ? CallFunctions.Scalar(function, [ResolveUnknown(value)], SqlType.RegType, (_, _) => Datum.Int(declared.Oid))
+            : null;
+
+    /// <summary>The domain of a cast, a column or a field, or of a choice among values of one domain; null for other values.</summary>
+    private SqlType? DomainOf(BoundExpression? value) => value switch
     {
-        SqlType? declared = (function, arguments) switch
-        {
-            ("pg_typeof", [BoundColumn column]) when column.Range.Columns[column.Column] is var origin =>
-                catalog.FindRelation(origin.TableOid)?.Columns.ElementAtOrDefault(origin.ColumnNumber - 1)?.Domain,
-            ("pg_typeof", [BoundField { Record.Type.Definition: CompositeType composite } field]) => composite.Fields[field.Field].Domain,
-            ("pg_typeof", [var value]) => domainValues?.GetValueOrDefault(value),
-            _ => null,
-        };
-        return declared is null ? null : CallFunctions.Scalar(function, arguments, SqlType.RegType, (_, _) => Datum.Int(declared.Oid));
-    }
+        null => null,
+        _ when domainValues?.GetValueOrDefault(value) is { } declared => declared,
+        BoundColumn column when column.Range.Columns[column.Column] is var origin => catalog.FindRelation(origin.TableOid)?.Columns.ElementAtOrDefault(origin.ColumnNumber - 1)?.Domain,
+        BoundField { Record.Type.Definition: CompositeType composite } field => composite.Fields[field.Field].Domain,
+        BoundCoalesce first => CommonDomain(first.Operands),
+        BoundGreatest greatest => CommonDomain(greatest.Operands),
+        BoundCase choice => CommonDomain([choice.Else, .. choice.Whens.Select(when => when.Result)]),
+        _ => null,
+    };
+
+    private SqlType? CommonDomain(IEnumerable<BoundExpression?> values) => values.Select(DomainOf).Distinct().ToArray() is [var only] ? only : null;
 }

@@ -106,20 +106,24 @@ public sealed partial class Binder
     /// <summary>A variable may be older than the catalog, which has types of its own.</summary>
     private SqlType InThisCatalog(SqlType type) => type.IsUserDefined ? catalog.FindType(type.Oid) ?? type : type;
 
-    /// <summary>The list with <c>new.*</c> and <c>($1).*</c> written out.</summary>
-    private IReadOnlyList<Expr> WithVariablesSpread(IReadOnlyList<Expr> items, Scope scope) => Variables is null ? items :
+    /// <summary>The list with <c>t.*</c>, <c>new.*</c> and <c>($1).*</c> written out.</summary>
+    private IReadOnlyList<Expr> WithVariablesSpread(IReadOnlyList<Expr> items, Scope scope) => !HasStars(items) ? items :
     [
         .. items.SelectMany(item => item switch
         {
             StarExpr star when IsOfVariable(star, scope) => FieldsOfVariable(star),
+            StarExpr { Qualifier.Count: > 0 } star when FindRange(scope, star.Qualifier, star.Qualifier.Count) is { } range =>
+                range.Columns.Where(column => !column.IsHidden).Select(column => (Expr)new ColumnExpr([.. star.Qualifier, column.Name]) { Position = star.Position }),
             FieldStarExpr { Operand: ColumnExpr or ParameterExpr } row when FieldsOf(BindExpression(row.Operand, new ExpressionFrame(scope, "VALUES"))) is { } fields =>
                 fields.Select(field => (Expr)new FieldExpr(row.Operand, field.Name)),
             _ => [item],
         }),
     ];
 
+    private static bool HasStars(IReadOnlyList<Expr> items) => items.Any(item => item is StarExpr or FieldStarExpr);
+
     private ValuesBody WithVariablesSpread(ValuesBody values, Scope scope) =>
-        Variables is null ? values : values with { Rows = [.. values.Rows.Select(row => WithVariablesSpread(row, scope))] };
+        !values.Rows.Any(HasStars) ? values : values with { Rows = [.. values.Rows.Select(row => WithVariablesSpread(row, scope))] };
 
     private IEnumerable<Expr> FieldsOfVariable(StarExpr star)
     {

@@ -22,6 +22,7 @@ internal sealed class CatalogLoader
     private readonly Dictionary<uint, TableExtras> extras = [];
     private readonly Dictionary<uint, (uint Space, int Ordinal)> sequenceOwners = [];
     private readonly Dictionary<uint, uint> sequenceCreators = [];
+    private readonly Dictionary<uint, SequenceNotes> sequenceNotes = [];
     private readonly Dictionary<(uint Database, string Schema, string Name), SequenceDef> sequencesByName = [];
     private readonly Namespaces namespaces = new();
     private readonly Dictionary<uint, SequenceDef> generated = [];
@@ -145,6 +146,7 @@ internal sealed class CatalogLoader
             RowSecurity = extra.Security,
             PartitionKey = extra.PartitionKey,
             PartitionLink = extra.PartitionLink,
+            ReplicaIdentity = extra.ReplicaIdentity,
             Triggers = Stored.TriggersOf(CatalogOids.Table(space.Id)),
             IsSystem = isSystem,
             Owner = owner,
@@ -269,6 +271,10 @@ internal sealed class CatalogLoader
             {
                 sequenceCreators[uint.Parse(key.AsSpan(SequenceRow.CreatorPrefix.Length), System.Globalization.CultureInfo.InvariantCulture)] = row.ReadUInt32();
             }
+            else if (key.StartsWith(SequenceNotes.Prefix, StringComparison.Ordinal))
+            {
+                sequenceNotes[uint.Parse(key.AsSpan(SequenceNotes.Prefix.Length), System.Globalization.CultureInfo.InvariantCulture)] = SequenceNotes.Read(ref row);
+            }
             else if (key.StartsWith("sql:sequence:", StringComparison.Ordinal))
             {
                 row.ReadArrayHead();
@@ -282,7 +288,7 @@ internal sealed class CatalogLoader
         var byId = new Dictionary<uint, SequenceDef>();
         Scan(SystemSpaces.Sequence, (ref MsgPackReader row) =>
         {
-            SequenceDef sequence = SequenceRow.Read(ref row, namespaces, sequenceOwners, OwnerOf);
+            SequenceDef sequence = SequenceRow.Read(ref row, namespaces, sequenceOwners, OwnerOf, sequenceNotes);
             byId[sequence.SequenceId] = sequence;
             sequencesByName[(namespaces.Locate(sequence.Oid, sequence.StoredName).Schema.Database, sequence.Schema, sequence.Name)] = sequence;
             relations.Add(sequence);

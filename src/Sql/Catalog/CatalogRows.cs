@@ -127,7 +127,7 @@ internal static class SequenceRow
 
     /// <param name="owners">Columns that sequences fill.</param>
     /// <param name="ownerOf">Gives the owner, from the sequence's id and the space of the table that it belongs to, 0 for none; null when nobody knows.</param>
-    public static SequenceDef Read(ref MsgPackReader row, Namespaces namespaces, IReadOnlyDictionary<uint, (uint Space, int Ordinal)> owners, Func<uint, uint, uint?> ownerOf)
+    public static SequenceDef Read(ref MsgPackReader row, Namespaces namespaces, IReadOnlyDictionary<uint, (uint Space, int Ordinal)> owners, Func<uint, uint, uint?> ownerOf, IReadOnlyDictionary<uint, SequenceNotes> notes)
     {
         uint id = row.ReadUInt32();
         row.Skip();
@@ -145,6 +145,7 @@ internal static class SequenceRow
             Columns = Columns,
             Owner = creator ?? UserCatalog.Admin,
             IsOwnerUnknown = creator is null,
+            Notes = notes.GetValueOrDefault(id, SequenceNotes.None),
             SequenceId = id,
             Increment = row.ReadInt64(),
             Minimum = row.ReadInt64(),

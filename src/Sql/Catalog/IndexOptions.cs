@@ -3,7 +3,7 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
-/// <summary>What SQL knows of an index besides its row of <c>_index</c>. Kept in <see cref="TableExtras"/> as [[ordinals], deferral, comment, comment], and the definition when there is one.</summary>
+/// <summary>What SQL knows of an index besides its row of <c>_index</c>. Kept in <see cref="TableExtras"/> as [[ordinals], deferral, comment, comment], then the definition or nil, and the two marks.</summary>
 /// <param name="Include">Ordinals of INCLUDE. They belong to the definition only: an index leads to whole rows.</param>
 /// <param name="Deferral">Unless None, the storage's index is not unique, and <see cref="PendingChecks"/> keeps the constraint.</param>
 public sealed record IndexOptions(IReadOnlyList<int> Include, Deferral Deferral, string? Comment = null, string? ConstraintComment = null)
@@ -13,14 +13,31 @@ public sealed record IndexOptions(IReadOnlyList<int> Include, Deferral Deferral,
     /// <summary>Null when the row of <c>_index</c> says all of it.</summary>
     public IndexDefinition? Definition { get; init; }
 
+    /// <summary>CLUSTER ON names it (<see cref="TableMarks"/>).</summary>
+    public bool IsClustered { get; init; }
+
+    /// <summary>REPLICA IDENTITY USING INDEX names it.</summary>
+    public bool IsReplicaIdentity { get; init; }
+
     internal void Write(MsgPackWriter row)
     {
-        row.WriteArrayHead(Definition is null ? 4 : 5);
+        bool isMarked = IsClustered || IsReplicaIdentity;
+        row.WriteArrayHead(isMarked ? 7 : Definition is null ? 4 : 5);
         TableExtras.WriteOrdinals(row, Include);
         row.WriteInt64((int)Deferral);
         TableExtras.WriteNullable(row, Comment);
         TableExtras.WriteNullable(row, ConstraintComment);
         Definition?.Write(row);
+        if (isMarked)
+        {
+            if (Definition is null)
+            {
+                row.WriteNil();
+            }
+
+            row.WriteBoolean(IsClustered);
+            row.WriteBoolean(IsReplicaIdentity);
+        }
     }
 
     internal static IndexOptions Read(ref MsgPackReader row)
@@ -28,7 +45,9 @@ public sealed record IndexOptions(IReadOnlyList<int> Include, Deferral Deferral,
         int count = row.ReadArrayHead();
         return new IndexOptions(TableExtras.ReadOrdinals(ref row), (Deferral)row.ReadUInt32(), TableExtras.ReadNullable(ref row), TableExtras.ReadNullable(ref row))
         {
-            Definition = count > 4 ? IndexDefinition.Read(ref row) : null,
+            Definition = count > 4 && !row.TryReadNil() ? IndexDefinition.Read(ref row) : null,
+            IsClustered = count > 5 && row.ReadBoolean(),
+            IsReplicaIdentity = count > 6 && row.ReadBoolean(),
         };
     }
 }

@@ -239,6 +239,9 @@ public sealed class TableDef : Relation
 
     public RowSecurity RowSecurity { get; init; } = RowSecurity.None;
 
+    /// <summary>As <c>pg_class.relreplident</c>, unless an index is marked (<see cref="TableMarks"/>).</summary>
+    public string ReplicaIdentity { get; init; } = TableMarks.Default;
+
     /// <summary>In the order of their names, in which they fire.</summary>
     internal IReadOnlyList<Routines.StoredTrigger> Triggers { get; init; } = [];
 
@@ -330,7 +333,15 @@ public sealed class SequenceDef : Relation
     /// <summary>Attribute number (from 1) of that column, 0 when none.</summary>
     public short OwnerColumnNumber { get; init; }
 
+    internal SequenceNotes Notes { get; init; } = SequenceNotes.None;
+
+    /// <summary>The type of AS. It limits the bounds only.</summary>
+    public SqlType Type => Notes.Type ?? SequenceNotes.ToldBy(Minimum, Maximum);
+
     public override RelationKind Kind => RelationKind.Sequence;
+
+    /// <summary>The column that owns it; null when none does.</summary>
+    internal ColumnDef? OwnerColumnIn(CatalogSnapshot catalog) => catalog.FindRelation(OwnerTableOid)?.Columns.ElementAtOrDefault(OwnerColumnNumber - 1);
 }
 
 /// <summary>What a virtual relation may look at while it makes its rows.</summary>

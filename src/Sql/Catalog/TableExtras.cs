@@ -37,6 +37,9 @@ internal sealed record TableExtras
 
     public PartitionLink? PartitionLink { get; init; }
 
+    /// <summary>Kept as <c>replica_identity</c> (<see cref="TableMarks"/>).</summary>
+    public string ReplicaIdentity { get; init; } = TableMarks.Default;
+
     public static string Key(uint spaceId) => $"sql:table:{spaceId}";
 
     /// <summary>The row of <c>_schema</c>.</summary>
@@ -45,7 +48,7 @@ internal sealed record TableExtras
         var row = new MsgPackWriter();
         row.WriteArrayHead(2);
         row.WriteString(Key(spaceId));
-        row.WriteMapHead((Security.IsNone ? 9 : 10) + (PartitionKey is null ? 0 : 1) + (PartitionLink is null ? 0 : 1));
+        row.WriteMapHead((Security.IsNone ? 10 : 11) + (PartitionKey is null ? 0 : 1) + (PartitionLink is null ? 0 : 1));
         row.WriteString("pk");
         WriteNullable(row, PrimaryKeyName);
         row.WriteString("checks");
@@ -117,6 +120,9 @@ internal sealed record TableExtras
                     }
 
                     break;
+                case "replica_identity":
+                    extras = extras with { ReplicaIdentity = reader.ReadString() };
+                    break;
                 case "emptied":
                     extras = extras with { IsEmptiedAtCommit = reader.ReadBoolean() };
                     break;
@@ -169,6 +175,8 @@ internal sealed record TableExtras
             options.Write(row);
         }
 
+        row.WriteString("replica_identity");
+        row.WriteString(ReplicaIdentity);
         row.WriteString("emptied");
         row.WriteBoolean(IsEmptiedAtCommit);
         if (PartitionKey is not null)

@@ -31,6 +31,9 @@ internal sealed partial class AlterTable
                 StorageParameters.CheckTable(set.IsReset ? [] : set.Parameters);
                 context.Notice(SqlStates.SuccessfulCompletion, UnusedClauses.Notices[UnusedClause.Storage]);
                 break;
+            case MarkAction mark:
+                TableMarks.Put(context, table, mark);
+                break;
             case IgnoredAction { Column: { } column }:
                 _ = Ordinal(column);
                 break;

@@ -3,7 +3,7 @@ using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql;
 
-/// <summary>Comments on tables, their columns, indexes and constraints, and on views are kept; comments on other objects are for who may change these, and kept nowhere.</summary>
+/// <summary>Comments on tables, their columns, indexes and constraints, and on views and sequences are kept; comments on other objects are for who may change these, and kept nowhere.</summary>
 internal static class CommentDdl
 {
     public static void Run(DdlContext context, CommentStatement statement)
@@ -41,6 +41,10 @@ internal static class CommentDdl
             case "view" when context.Find(statement.Name) is ViewDef view:
                 context.Gate.Require(AccessCommand.Comment, view);
                 ViewDdl.PutOptions(context, view, view.Options with { Comment = statement.Text });
+                return;
+            case "sequence" when context.AllMembersAreCurrent && context.Find(statement.Name) is SequenceDef sequence:
+                context.Gate.Require(AccessCommand.Comment, sequence);
+                (sequence.Notes with { Comment = statement.Text }).Put(context, sequence.SequenceId);
                 return;
             default:
                 Ask(context, statement);

@@ -38,11 +38,22 @@ internal static partial class SequenceDdl
     /// <summary>True when the column's default is the next value of the sequence.</summary>
     public static bool Fills(SequenceDef sequence, ColumnDef column) => SourceOf(column) == (sequence.Schema, sequence.Name);
 
+    /// <summary>A sequence keeps its type until it is given another, or bounds that only bigint has room for.</summary>
+    private static SqlType TypeOf(SequenceOptions options, SequenceDef? old) => options.Type is not null ? Sql.TypeNames.Resolve(options.Type).Type
+        : old is not null && SequenceNotes.Fits(old.Type, options.Minimum ?? 0, options.Maximum ?? 0) ? old.Type
+        : SqlType.Int8;
+
+    private static void PutType(DdlContext context, SequenceDef sequence, SequenceOptions options, SequenceDef? old)
+    {
+        SqlType type = TypeOf(options, old);
+        new SequenceNotes(type == SequenceNotes.ToldBy(sequence.Minimum, sequence.Maximum) ? null : type, old?.Notes.Comment).Put(context, sequence.SequenceId);
+    }
+
     /// <summary>The bounds. Those that are the limits of a type follow a new type.</summary>
     private static (long Minimum, long Maximum) Bounds(SequenceOptions options, SequenceDef? old, long increment)
     {
-        SqlType type = options.Type is null ? SqlType.Int8 : Sql.TypeNames.Resolve(options.Type).Type;
-        long most = type.IsInteger ? long.MaxValue >> (64 - (8 * type.Length)) : throw Invalid("sequence type must be smallint, integer, or bigint");
+        SqlType type = TypeOf(options, old);
+        long most = type.IsInteger ? SequenceNotes.Most(type) : throw Invalid("sequence type must be smallint, integer, or bigint");
         long minimum = options.Minimum ?? (options.NoMinimum || old is null ? (increment > 0 ? 1 : ~most) : Follows(~old.Minimum) || Follows(-old.Minimum) ? ~most : old.Minimum);
         long maximum = options.Maximum ?? (options.NoMaximum || old is null ? (increment > 0 ? most : -1) : Follows(old.Maximum) ? most : old.Maximum);
         return maximum > most ? throw Invalid($"MAXVALUE ({maximum}) is out of range for sequence data type {type.DisplayName}")
@@ -126,6 +137,7 @@ internal static partial class SequenceDdl
         SequenceDef sequence = Make(NextId(context), name, context.User.Id, statement.Options);
         (uint space, int ordinal) = OwnerOf(context, statement.Options);
         Write(context, sequence, space, ordinal);
+        PutType(context, sequence, statement.Options, null);
     }
 
     public static void Alter(DdlContext context, AlterSequenceStatement statement)
@@ -157,6 +169,7 @@ internal static partial class SequenceDdl
 
         (uint space, int ordinal) = OwnerOf(context, options);
         Write(context, sequence, space, ordinal);
+        PutType(context, sequence, options, old);
         if (options.OwnedBy is { Count: 0 })
         {
             context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(SequenceRow.OwnerKey(old.SequenceId)));
@@ -256,6 +269,7 @@ internal static partial class SequenceDdl
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(SequenceRow.OwnerKey(sequence.SequenceId)));
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(SequenceRow.CreatorKey(sequence.SequenceId)));
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(RestartKey(sequence)));
+        SequenceNotes.None.Put(context, sequence.SequenceId);
         context.DeleteName(sequence.Oid);
         context.DeletePrivileges("table", sequence.Oid);
     }

@@ -75,8 +75,11 @@ public sealed class EvaluationContext
     /// <summary>statement_timestamp(), microseconds since 2000-01-01 UTC.</summary>
     public long StatementTimestamp { get; set; }
 
-    /// <summary>Source for random() and gen_random_uuid(); setseed replaces it.</summary>
+    /// <summary>Source for random(); setseed replaces it.</summary>
     public Random Random { get; set; } = new();
+
+    /// <summary>Source for uuids, which no seed makes repeat.</summary>
+    public Random Chance { get; init; } = new();
 
     public ISequenceAccess? Sequences { get; set; }
 

@@ -236,7 +236,7 @@ internal static class MathFunctions
     private static DbException InputOutOfRange() => new(SqlStates.NumericValueOutOfRange, "input is out of range");
 
     /// <summary>What random() draws from behind setseed and SET seed.</summary>
-    internal static Random Seeded(double seed) => new((int)(seed * int.MaxValue));
+    internal static Xoroshiro Seeded(double seed) => new(seed);
 
     private static void AddRandom(FunctionBuilder builder)
     {
@@ -256,6 +256,11 @@ internal static class MathFunctions
     private static long Bucket(double value, double low, double high, long count)
     {
         CheckBuckets(count, low == high, double.IsNaN(value) || double.IsNaN(low) || double.IsNaN(high), double.IsFinite(low) && double.IsFinite(high));
+        if (double.IsInfinity(high - low))
+        {
+            return Bucket(value / 2, low / 2, high / 2, count);
+        }
+
         bool reversed = low > high;
         double position = reversed ? (low - value) / (low - high) : (value - low) / (high - low);
         return position < 0 ? 0 : position >= 1 ? CastList.ToInt4(count + 1) : Math.Min((long)(double.IsFinite(count * (high - low)) ? count * (value - low) / (high - low) : position * count) + 1, count);

@@ -24,6 +24,9 @@ internal ref struct Lexer
         _at = 0;
     }
 
+    /// <summary>A backslash escapes in plain strings too (<see cref="BackslashStrings"/>).</summary>
+    public bool HasBackslashEscapes { get; init; }
+
     /// <summary>The next token; kind End at the end, again and again.</summary>
     public Token Next()
     {
@@ -47,7 +50,7 @@ internal ref struct Lexer
 
         return c switch
         {
-            '\'' => Make(TokenKind.String, start, EndOfString(start, start + 1, false)),
+            '\'' => Make(TokenKind.String, start, EndOfString(start, start + 1, HasBackslashEscapes)),
             '"' => Make(TokenKind.QuotedWord, start, EndOfQuotedWord(start)),
             '$' => Dollar(start),
             _ => Symbol(start, c),
@@ -134,7 +137,7 @@ internal ref struct Lexer
                 case 'b' or 'B' or 'x' or 'X':
                     return Make(TokenKind.BitString, start, EndOfString(start, start + 2, false));
                 case 'n' or 'N':
-                    return Make(TokenKind.String, start, EndOfString(start, start + 2, false));
+                    return Make(TokenKind.String, start, EndOfString(start, start + 2, HasBackslashEscapes));
             }
         }
 

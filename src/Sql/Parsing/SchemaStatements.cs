@@ -155,7 +155,10 @@ public sealed record OwnerAction(string Owner) : AlterAction;
 
 public sealed record SetSchemaAction(string Schema) : AlterAction;
 
-/// <summary>Actions that change nothing here: SET (storage), SET STATISTICS, CLUSTER, REPLICA IDENTITY, ENABLE RULE, ...</summary>
+/// <summary>REPLICA IDENTITY, with its letter in <c>pg_class.relreplident</c>; without one CLUSTER ON, or SET WITHOUT CLUSTER.</summary>
+public sealed record MarkAction(string? ReplicaIdentity, string? Index) : AlterAction;
+
+/// <summary>Actions that change nothing here: SET (storage), SET STATISTICS, ENABLE RULE, ...</summary>
 public sealed record IgnoredAction(string Text, string? Column = null) : AlterAction;
 
 /// <summary>CREATE VIEW. QueryText is the query's source.</summary>

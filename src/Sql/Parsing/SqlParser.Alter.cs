@@ -44,6 +44,11 @@ public sealed partial class SqlParser
             return ParseAlterUser(position);
         }
 
+        if (AcceptWords("default", "privileges"))
+        {
+            return ParseDefaultPrivileges(position);
+        }
+
         if (AcceptWord("policy"))
         {
             return ParseAlterPolicy(position);
@@ -59,7 +64,7 @@ public sealed partial class SqlParser
             return TakeWord() == "schema" ? ParseAlterSchema(position) : ParseAlterDatabase(position);
         }
 
-        foreach (string kind in (ReadOnlySpan<string>)["extension", "default", "plugin", "publication", "subscription", "materialized", "collation", "tablespace", "language", "aggregate", "operator", "foreign", "server", "statistics", "event", "large"])
+        foreach (string kind in (ReadOnlySpan<string>)["extension", "plugin", "publication", "subscription", "materialized", "collation", "tablespace", "language", "aggregate", "operator", "foreign", "server", "statistics", "event", "large"])
         {
             if (IsWord(kind))
             {
@@ -127,7 +132,7 @@ public sealed partial class SqlParser
             return new SetSchemaAction(Name());
         }
 
-        return (AlterAction?)ParseRowSecurity() ?? ParseTriggerSwitch() ?? ParseTableSetting() ?? ParseIgnoredAction();
+        return (AlterAction?)ParseRowSecurity() ?? ParseTriggerSwitch() ?? ParseTableSetting() ?? (AlterAction?)ParseMark() ?? ParseIgnoredAction();
     }
 
     private AlterAction ParseAddAction()
@@ -261,6 +266,21 @@ public sealed partial class SqlParser
         return new RenameColumnAction(column, Name());
     }
 
+    private MarkAction? ParseMark()
+    {
+        MarkAction? mark = AcceptWords("cluster", "on") ? new MarkAction(null, Name())
+            : AcceptWords("set", "without", "cluster") ? new MarkAction(null, null)
+            : !AcceptWords("replica", "identity") ? null
+            : AcceptWords("using", "index") ? new MarkAction("i", Name())
+            : new MarkAction(AcceptWord("default") ? "d" : AcceptWord("full") ? "f" : AcceptWord("nothing") ? "n" : throw SyntaxError(), null);
+        if (mark is not null)
+        {
+            Unused(mark.ReplicaIdentity is null ? UnusedClause.Clustering : UnusedClause.ReplicaIdentity);
+        }
+
+        return mark;
+    }
+
     /// <summary>Known actions that have no effect here, up to the next comma or the end.</summary>
     private IgnoredAction ParseIgnoredAction()
     {
@@ -279,14 +299,9 @@ public sealed partial class SqlParser
     /// <summary>Which known action follows, of those from which nothing follows; 0A000 for one that would change where rows are, or what is left of them.</summary>
     private UnusedClause? UnusedAction()
     {
-        if (IsWord("cluster") || (Word == Keyword.Set && Peek(1).Keyword == Keyword.Without))
+        if (Word == Keyword.Set && Peek(1).Keyword == Keyword.Without)
         {
             return UnusedClause.Clustering;
-        }
-
-        if (IsWord("replica"))
-        {
-            return UnusedClause.ReplicaIdentity;
         }
 
         if (IsWord("enable") || IsWord("disable"))

@@ -211,15 +211,14 @@ public sealed partial class SqlParser
         return names;
     }
 
-    private GrantStatement ParseGrant()
+    private GrantStatement ParseGrant(bool isOfFutureObjects = false)
     {
         int position = Position;
         bool isRevoke = Word != Keyword.Grant;
         _at++;
-        string? notDone = isRevoke && AcceptWords("grant", "option", "for") ? "GRANT OPTION FOR"
-            : isRevoke && AcceptWords("admin", "option", "for") ? "ADMIN OPTION FOR"
-            : null;
-
+        string? notDone = null;
+        bool hasGrantOption = isRevoke && AcceptWords("grant", "option", "for");
+        bool hasAdminOption = isRevoke && AcceptWords("admin", "option", "for");
         var words = new List<string>();
         do
         {
@@ -233,7 +232,11 @@ public sealed partial class SqlParser
         while (Accept(TokenKind.Comma));
         Keyword direction = isRevoke ? Keyword.From : Keyword.To;
         GrantStatement grant;
-        if (Word == direction)
+        if (isOfFutureObjects)
+        {
+            grant = new GrantStatement(isRevoke, words, ParseFutureKind(), [], [], []);
+        }
+        else if (Word == direction)
         {
             grant = new GrantStatement(isRevoke, [], null, [], words, []);
         }
@@ -248,6 +251,8 @@ public sealed partial class SqlParser
 
         Expect(direction);
         grant = grant with { Grantees = ParseGranteeList(), Position = position };
+        hasGrantOption |= !isRevoke && AcceptWords("with", "grant", "option");
+        hasAdminOption |= !isRevoke && AcceptWords("with", "admin", "option");
         if (Word == Keyword.With && Peek(1).Kind == TokenKind.Word)
         {
             _at++;
@@ -255,9 +260,9 @@ public sealed partial class SqlParser
             ExpectWord("option");
         }
 
-        string? grantor = AcceptWords("granted", "by") ? ParseGrantee() : null;
-        AcceptBehavior();
-        return grant with { NotDone = notDone, Grantor = grantor };
+        string? grantor = !isOfFutureObjects && AcceptWords("granted", "by") ? ParseGrantee() : null;
+        return hasAdminOption && grant.Roles.Count == 0 ? throw SyntaxError()
+            : grant with { NotDone = notDone, Grantor = grantor, HasAdminOption = hasAdminOption, HasGrantOption = hasGrantOption, IsCascade = AcceptBehavior() };
     }
 
     private string ParsePrivilegeWord()

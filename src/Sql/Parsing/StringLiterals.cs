@@ -49,6 +49,13 @@ internal static class StringLiterals
         }
     }
 
+    /// <summary>The value of a plain string in which a backslash escapes.</summary>
+    public static string Escaped(string sql, in Token token)
+    {
+        int first = sql.IndexOf('\'', token.Start) + 1;
+        return Unescape(sql, sql.AsSpan(first, token.End - 1 - first), first);
+    }
+
     private static bool IsFolded(ReadOnlySpan<char> word)
     {
         foreach (char c in word)

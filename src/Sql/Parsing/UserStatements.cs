@@ -67,12 +67,24 @@ public sealed record GrantStatement(bool IsRevoke, IReadOnlyList<string> Privile
 
     public IReadOnlyDictionary<ObjectName, List<TypeName>> ArgumentTypes { get; init; } = new Dictionary<ObjectName, List<TypeName>>();
 
-    /// <summary>GRANTED BY, else null. Rights here do not depend on who gave them.</summary>
+    /// <summary>GRANTED BY, else null. It is kept for members of roles, and changes no right.</summary>
     public string? Grantor { get; init; }
 
-    /// <summary>What was said besides and is not done here: <c>WITH GRANT OPTION</c>, columns; or null.</summary>
+    /// <summary>Of roles: WITH ADMIN OPTION, or ADMIN OPTION FOR.</summary>
+    public bool HasAdminOption { get; init; }
+
+    /// <summary>WITH GRANT OPTION, or GRANT OPTION FOR.</summary>
+    public bool HasGrantOption { get; init; }
+
+    /// <summary>REVOKE ... CASCADE.</summary>
+    public bool IsCascade { get; init; }
+
+    /// <summary>What was said besides and is not done here, such as columns; or null.</summary>
     public string? NotDone { get; init; }
 }
+
+/// <summary>ALTER DEFAULT PRIVILEGES. No owners: the current user. No schemas: all. The grant has a kind, and no objects.</summary>
+public sealed record DefaultPrivilegesStatement(IReadOnlyList<string> Owners, IReadOnlyList<string> Schemas, GrantStatement Grant) : Statement;
 
 /// <summary>ALTER SYSTEM SET p = v (Value null: DEFAULT) or RESET p (IsReset; name <c>all</c> for all). Tier null: no FOR clause.</summary>
 public sealed record AlterSystemStatement(string Name, Expr? Value, bool IsReset, bool IsAllTiers, string? Tier) : Statement;

@@ -50,7 +50,7 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
         {
             UserCatalog users = transaction.Users;
             return [.. users.Users.Select(entry => new RoleEntry(
-                entry.Id, entry.Name, !entry.IsRole, entry.Id == UserCatalog.Admin, users.Holds(entry.Id, "create", "user", UserCatalog.AllObjects), [.. users.RolesOf(entry.Id)])
+                entry.Id, entry.Name, !entry.IsRole && users.MayLogin(entry.Id), entry.Id == UserCatalog.Admin, users.Holds(entry.Id, "create", "user", UserCatalog.AllObjects), [.. users.RolesOf(entry.Id)])
             {
                 CanCreateDatabase = users.Holds(entry.Id, "create", "universe", 0),
                 CanCreateTable = users.Holds(entry.Id, "create", "table", UserCatalog.AllObjects),
@@ -106,7 +106,7 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
         [.. statements.Values.Where(statement => statement.Name.Length > 0).Select(statement => new PreparedEntry(statement.Name, statement.Text, statement.PreparedAt, statement.ParameterTypes, statement.IsFromSql, statement.Runs))];
 
     IReadOnlyCollection<CursorEntry> ISystemAccess.Cursors =>
-        [.. portals.Values.Where(portal => portal.IsCursor).Select(portal => new CursorEntry(portal.Name, portal.Statement.Text, portal.IsHold, portal.IsBinary, portal.IsScroll ?? true, portal.CreatedAt))];
+        [.. portals.Values.Where(portal => portal.IsCursor).Select(portal => new CursorEntry(portal.Name, portal.Statement.Text, portal.IsHold, portal.IsBinary, portal.IsScroll ?? CursorMove.IsScrollable(portal.Statement.Planned.Plan?.Bound as BoundQuery), portal.CreatedAt))];
 
     string? ISystemAccess.Comment(uint classOid, uint objectOid, int column)
     {
@@ -125,6 +125,7 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
         if (relation is not TableDef table)
         {
             return column != 0 ? null
+                : relation is SequenceDef sequence ? sequence.Notes.Comment
                 : relation is not null ? (relation as ViewDef)?.Options.Comment
                 : IndexRows.Comments(Catalog.Catalog).FirstOrDefault(comment => comment.Class == classOid && comment.Oid == objectOid).Text;
         }
@@ -151,7 +152,7 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
 
         if (relation is VirtualTableDef)
         {
-            return true;
+            return privilege == "SELECT" || entry.Id == UserCatalog.Admin;
         }
 
         AccessCommand command = (privilege.ToUpperInvariant(), relation) switch
@@ -159,6 +160,7 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
             ("SELECT", _) => AccessCommand.Select,
             ("USAGE", SequenceDef) => AccessCommand.NextValue,
             (_, SequenceDef) => AccessCommand.SetValue,
+            ("TRIGGER", _) or ("REFERENCES", ViewDef) => AccessCommand.Rename, // the right to alter, which ALL gives
             (_, ViewDef) => AccessCommand.SelectForUpdate,
             ("REFERENCES", TableDef) => AccessCommand.Reference,
             _ => AccessCommand.Insert,

@@ -33,8 +33,14 @@ public sealed partial class SqlSession
             {
                 DdlContext context = MakeContext(current, statement);
                 int written = current.WriteCount;
+                CatalogSnapshot before = context.Catalog;
                 string tag = run(context);
                 CheckAsked(context, statement, current.WriteCount > written);
+                if (context.State.Users.Defaults.Count > 0 && MakesObjects(statement) && DefaultPrivileges.Apply(context, before))
+                {
+                    transaction.HasUserChanges = true;
+                }
+
                 transaction.EndStatement();
                 transaction.MarkDdl(context.AuditedChanges);
                 return tag;
@@ -70,6 +76,10 @@ public sealed partial class SqlSession
             await work.WaitLockAsync(wait).ConfigureAwait(false);
         }
     }
+
+    /// <summary>ALTER TABLE makes the sequences of new columns.</summary>
+    private static bool MakesObjects(Statement statement) => statement
+        is CreateTableStatement or CreateViewStatement or CreateSequenceStatement or CreateFunctionStatement or CreateProcedureStatement or CreateSchemaStatement or AlterTableStatement;
 
     /// <summary>A way to an object that leads past the gate is a fault of this program: nothing is done then.</summary>
     private static void CheckAsked(DdlContext context, Statement statement, bool hasWritten)
@@ -116,7 +126,7 @@ public sealed partial class SqlSession
         CreateSequenceStatement sequence => RunDdlAsync(statement, context => Done("CREATE SEQUENCE", () => SequenceDdl.Create(context, sequence))),
         AlterSequenceStatement sequence => RunDdlAsync(statement, context => Done("ALTER SEQUENCE", () => SequenceDdl.Alter(context, sequence))),
         CreateProcedureStatement procedure => RunDdlAsync(statement, context => Done("CREATE PROCEDURE", () => RoutineDdl.Create(context, procedure))),
-        CreateUserStatement or AlterUserStatement or GrantStatement => RunUsersAsync(statement),
+        CreateUserStatement or AlterUserStatement or GrantStatement or DefaultPrivilegesStatement => RunUsersAsync(statement),
         AlterSystemStatement alter when SystemParameter.TryFind(alter.Name) is { IsOfCluster: true } => RequireInSyncAsync(alter),
         AlterSystemStatement alter => RunDdlAsync(statement, context => AlterSystem(context, alter)),
         AuditPolicyStatement policy => RunDdlAsync(statement, context => SetAuditPolicy(context, policy)),
@@ -213,6 +223,7 @@ public sealed partial class SqlSession
             },
             ParseMoment = text => TypeCodec.For(SqlType.TimestampTz).ParseText(text, settings.Types).AsInt,
             LoginId = identity.LoginId,
+            SessionUser = identity.Authorized.Name,
             FindObject = (kind, name) => FindGrantObject(context, kind, name, (statement as GrantStatement)?.ArgumentTypes.GetValueOrDefault(name)),
             AllObjects = (kind, schema) => AllObjects(context.Catalog, kind, context.Catalog.GetSchema(schema.Name, schema.Position).Oid),
             TryGrantOnNamespaces = (granting, grant) => NamespaceGrants.TryRun(context, granting, grant),
@@ -221,7 +232,7 @@ public sealed partial class SqlSession
             Unlock = engine.Logins.Unlock,
             Audit = context.Audit,
         };
-        return UserStatements.Execute(users, statement);
+        return statement is DefaultPrivilegesStatement defaults ? DefaultPrivileges.Alter(context, users, defaults) : UserStatements.Execute(users, statement);
     }
 
     private static AccessObject FindGrantObject(DdlContext context, ObjectKind kind, ObjectName name, IReadOnlyList<TypeName>? types)

@@ -32,7 +32,8 @@ public sealed partial class SqlSession
         try
         {
             Recognize();
-            return Prepare(name, sql, parameterOids, key);
+            string standard = InStandardForm(sql);
+            return Prepare(name, standard, parameterOids, ReferenceEquals(standard, sql) ? key : "\u0005" + key);
         }
         catch (Exception error)
         {

@@ -22,6 +22,7 @@ public sealed partial class SqlSession
                 await Reach;
             }
 
+            sql = InStandardForm(sql);
             statements.Remove("");
             ClosePortal("");
             if (transaction.IsFailed || !await TryRunNormalizedAsync(sql, output).ConfigureAwait(false))
@@ -103,6 +104,15 @@ public sealed partial class SqlSession
             TellClientNotices(output);
             output.CommandComplete(tag);
         }
+    }
+
+    /// <summary>The very same string, unless backslashes escape in it.</summary>
+    private string InStandardForm(string sql)
+    {
+        isParsing = true;
+        string standard = BackslashStrings.AreIn(sql, this) ? BackslashStrings.ToStandard(sql) : sql;
+        isParsing = false;
+        return standard;
     }
 
     /// <summary>The text is being read: an error then is the parser's.</summary>

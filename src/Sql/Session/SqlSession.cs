@@ -75,7 +75,8 @@ public sealed partial class SqlSession : ISqlSession
         evaluation = new EvaluationContext(settings.Types)
         {
             Time = engine.Time,
-            Random = new Random(engine.Random.Next()),
+            Random = new Xoroshiro(engine.Random),
+            Chance = new Xoroshiro(engine.Random),
             Settings = this,
             ColumnWidened = TellWidened,
             PendingChecks = pendingChecks,

@@ -125,7 +125,7 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
         new("sql_motion_row_max", SettingKind.Integer, "5000") { Min = 0 },
         new("sql_vdbe_opcode_max", SettingKind.Integer, "45000") { Min = 0 },
         new("ssl_renegotiation_limit", SettingKind.Integer, "0") { Unit = "kB", Min = 0, Max = 0, Only = ["0"] },
-        new("standard_conforming_strings", SettingKind.Bool, "on") { IsReported = true, Only = ["on"] },
+        new("standard_conforming_strings", SettingKind.Bool, "on") { IsReported = true },
         new("statement_timeout", SettingKind.Integer, "0") { Unit = "ms", Min = 0 },
         new("synchronize_seqscans", SettingKind.Bool, "on") { WithoutEffect = PlansByCost },
         new("synchronous_commit", SettingKind.Enum, "on") { Values = ["on", "off", "local", "remote_write", "remote_apply"], WithoutEffect = "a commit is answered when it is durable" },

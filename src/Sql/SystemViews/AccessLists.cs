@@ -7,7 +7,7 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>Rights as PostgreSQL's catalogs show them: arrays of <c>grantee=letters/grantor</c>. pg_dump makes its GRANTs of them.</summary>
 internal static class AccessLists
 {
-    private const string OfTables = "arwdDxt", OfSequences = "rwU";
+    public const string OfTables = "arwdDxt", OfSequences = "rwU";
 
     private static readonly SqlType List = SqlType.ArrayOf(SqlType.AclItem);
 
@@ -41,25 +41,67 @@ internal static class AccessLists
     public static Datum Of(SystemScan scan, Relation relation)
     {
         string all = relation is SequenceDef ? OfSequences : OfTables;
-        return Of(scan, relation.Owner, all, scan.Session.GrantsOn(relation).GroupBy(grant => grant.Role, grant => grant.Privilege).Select(held => (held.Key, Letters([.. held]))));
-
-        string Letters(HashSet<string> held) => held.IsSupersetOf(["read", "write", "alter", "drop"]) ? all : string.Concat(all.Where(letter => letter switch
-        {
-            'r' => held.Contains("read"),
-            'U' => held.Contains("usage"),
-            'x' => held.Contains("references"),
-            't' => false,
-            _ => held.Contains("write"),
-        }));
+        return Of(scan, AccessObject.Of(relation), all) is { Length: > 1 } items ? AsArray(items) : Datum.Null;
     }
+
+    /// <summary>Those of an object's letters that privileges of <c>_pico_privilege</c> amount to.</summary>
+    public static string Letters(string all, HashSet<string> held) => held.IsSupersetOf(["read", "write", "alter", "drop"]) ? all : string.Concat(all.Where(letter => letter switch
+    {
+        'r' => held.Contains("read"),
+        'U' => held.Contains("usage"),
+        'x' => held.Contains("references"),
+        'X' => held.Contains("execute"),
+        'C' => held.Contains("create"),
+        't' => false,
+        _ => held.Contains("write"),
+    }));
+
+    /// <summary>What was granted on a table or view, its owner's rights too, with PostgreSQL's word for each privilege.</summary>
+    public static IEnumerable<(uint Grantor, uint Role, string Privilege, bool IsGrantable)> Granted(SystemScan scan, Relation relation) =>
+        from held in Held(scan, AccessObject.Of(relation), OfTables)
+        from letter in held.Letters
+        select (held.Grantor, held.Role, Words[letter], held.Role == relation.Owner || held.Options.Contains(letter));
+
+    /// <summary>The owner first, and each option before what was granted by it.</summary>
+    private static IEnumerable<(uint Grantor, uint Role, string Letters, string Options)> Held(SystemScan scan, AccessObject target, string all)
+    {
+        var holders = new HashSet<uint> { target.Owner };
+        List<IGrouping<(uint Grantor, uint Role), PrivilegeEntry>> left =
+        [
+            .. (scan.Session.Users?.GrantsOn(target) ?? []).Where(entry => entry.GranteeId != target.Owner)
+                .GroupBy(entry => (Grantor: entry.PassedBy ?? target.Owner, Role: entry.GranteeId)).OrderBy(held => held.Key.Role),
+        ];
+        yield return (target.Owner, target.Owner, all, "");
+        while (left.Count > 0)
+        {
+            IGrouping<(uint Grantor, uint Role), PrivilegeEntry> held = left.Find(one => holders.Contains(one.Key.Grantor)) ?? left[0];
+            left.Remove(held);
+            string options = Letters(all, [.. held.Where(entry => entry.IsOption).Select(entry => entry.Privilege)]);
+            holders.UnionWith(options.Length > 0 ? [held.Key.Role] : []);
+            yield return (held.Key.Grantor, held.Key.Role, Letters(all, [.. held.Select(entry => entry.Privilege)]), options);
+        }
+    }
+
+    private static string[] Of(SystemScan scan, AccessObject target, string all) =>
+    [
+        .. Held(scan, target, all).Where(held => held.Letters.Length > 0).Select(held => Item(
+            held.Role == UserCatalog.Public ? "" : scan.RoleName(held.Role),
+            string.Concat(held.Letters.Select(letter => held.Options.Contains(letter) ? $"{letter}*" : $"{letter}")),
+            scan.RoleName(held.Grantor))),
+    ];
+
+    /// <summary>A list of just these roles with their letters: PUBLIC first, the others by their oids.</summary>
+    public static Datum Sorted(SystemScan scan, uint grantor, Dictionary<uint, string> letters) => AsArray(
+    [
+        .. letters.Where(held => held.Value.Length > 0).OrderBy(held => held.Key == UserCatalog.Public ? 0 : held.Key)
+            .Select(held => Item(held.Key == UserCatalog.Public ? "" : scan.RoleName(held.Key), held.Value, scan.RoleName(grantor))),
+    ]);
 
     /// <summary>pg_proc.proacl: NULL while it is as the function was made, for everybody to execute.</summary>
     public static Datum Of(SystemScan scan, Routines.StoredFunction function)
     {
-        uint[] roles = [.. scan.Session.Executors(function.Id).Except([function.Owner])];
-        return roles is [UserCatalog.Public] ? Datum.Null
-            : roles is [] ? AsArray([Item(scan.RoleName(function.Owner), "X", scan.RoleName(function.Owner))])
-            : Of(scan, function.Owner, "X", roles.Select(role => (role, "X")));
+        string[] items = Of(scan, function.AsObject, "X");
+        return items is [_, var only] && only == Item("", "X", scan.RoleName(function.Owner)) ? Datum.Null : AsArray(items);
     }
 
     /// <summary>The list of an object whose owner holds <paramref name="all"/>; NULL when nobody else holds a letter.</summary>

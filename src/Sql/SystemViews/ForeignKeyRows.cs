@@ -15,7 +15,12 @@ internal static class ForeignKeyRows
         foreach (ForeignKey key in table.ForeignKeys)
         {
             TableDef parent = ParentOf(scan.Catalog, key);
+            (uint Across, uint OfParent, uint OfChild)[] equalities =
+                [.. key.ParentColumns.Zip(key.Columns, (referred, own) => EqualityOperators.OfKey(parent.Columns[referred].Type, table.Columns[own].Type))];
             RowBuilder row = begin(key)
+                .SetArray("conpfeqop", equalities.Select(one => (long)one.Across))
+                .SetArray("conppeqop", equalities.Select(one => (long)one.OfParent))
+                .SetArray("conffeqop", equalities.Select(one => (long)one.OfChild))
                 .Set("condeferrable", key.Deferral != Deferral.None)
                 .Set("condeferred", key.Deferral == Deferral.Deferred)
                 .Set("convalidated", !key.IsNotValid)
@@ -84,10 +89,12 @@ internal static class ForeignKeyRows
             + (key.OnUpdate == KeyAction.NoAction ? "" : $" ON UPDATE {Words(key.OnUpdate)}")
             + (key.OnDelete == KeyAction.NoAction ? "" : $" ON DELETE {Words(key.OnDelete)}")
             + (key.SetColumns.Count == 0 ? "" : $" ({Names(child, key.SetColumns)})")
-            + (key.Deferral == Deferral.None ? "" : " DEFERRABLE")
-            + (key.Deferral == Deferral.Deferred ? " INITIALLY DEFERRED" : "")
+            + Words(key.Deferral)
             + (key.IsNotValid ? " NOT VALID" : "");
     }
+
+    /// <summary>The end of a constraint's definition, with a blank in front unless it is empty.</summary>
+    public static string Words(Deferral deferral) => deferral == Deferral.None ? "" : deferral == Deferral.Deferred ? " DEFERRABLE INITIALLY DEFERRED" : " DEFERRABLE";
 
     public static TableDef ParentOf(CatalogSnapshot catalog, ForeignKey key) => catalog.FindTableBySpace(key.ParentSpace)!;
 

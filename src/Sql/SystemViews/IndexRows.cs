@@ -69,6 +69,8 @@ internal static class IndexRows
         .Set("indisvalid", index.IsUsable && (scan.Catalog.PartitionOf(table) is not { } partition || IndexShapes.IsComplete(partition, index)))
         .Set("indisready", true)
         .Set("indislive", true)
+        .Set("indisclustered", index.Options.IsClustered)
+        .Set("indisreplident", index.Options.IsReplicaIdentity)
         .SetArray("indkey", index.Ordinals.Select(ordinal => (long)ordinal + 1))
         .SetArray("indcollation", ColumnsOf(table, index).Take(index.Keys.Count).Select(column => (long)SystemScan.CollationOf(column.Type)))
         .SetArray("indclass", index.Keys.Zip(ColumnsOf(table, index), (key, column) => (long)OperatorClasses.Of(column.Type, key.OperatorClass)))
@@ -111,6 +113,14 @@ internal static class IndexRows
                     .Done();
             }
 
+            foreach (Routines.StoredTrigger trigger in table.Triggers.Where(trigger => trigger.Deferral is not null))
+            {
+                yield return Constraint(scan, table, trigger.Oid, trigger.Name, "t")
+                    .Set("condeferrable", trigger.Deferral != Parsing.Deferral.None)
+                    .Set("condeferred", trigger.Deferral == Parsing.Deferral.Deferred)
+                    .Done();
+            }
+
             foreach (Datum[] row in ForeignKeyRows.Constraints(scan, table, key => Constraint(scan, table, key.Oid, key.Name, "f")))
             {
                 yield return row;
@@ -129,7 +139,7 @@ internal static class IndexRows
         .Set("confdeltype", " ")
         .Set("confmatchtype", " ")
         .Set("conislocal", true)
-        .Set("connoinherit", type is "p" or "u");
+        .Set("connoinherit", type is "p" or "u" or "t");
 
     /// <summary>Ordinals of the columns that a check names.</summary>
     public static IEnumerable<int> ColumnsIn(TableDef table, CheckDef check) =>

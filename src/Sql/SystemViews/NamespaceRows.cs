@@ -93,7 +93,8 @@ internal static class NamespaceRows
 
     /// <summary>has_schema_privilege; NULL for an oid that is no schema's.</summary>
     public static Datum HasOnSchema(CatalogSnapshot catalog, UserCatalog users, uint user, Datum named, string privileges) =>
-        (named.Kind == DatumKind.Int ? catalog.FindSchema((uint)named.AsInt) : catalog.GetSchema(named.AsText)) is not { } schema ? Datum.Null : Any(privileges, word => word switch
+        (named.Kind == DatumKind.Int ? catalog.FindSchema((uint)named.AsInt) : catalog.GetSchema(named.AsText)) is not { } schema ? Datum.Null
+        : PrivilegeFunctions.Any(privileges, AccessGate.IsOwner(users, user, AccessObject.Of(schema)), word => word switch
         {
             "USAGE" => schema == catalog.Path.Temporary || AccessGate.MayUse(users, user, schema),
             "CREATE" => schema == catalog.Path.Temporary || AccessGate.MayCreateIn(users, user, schema, AccessClass.Table),
@@ -104,7 +105,7 @@ internal static class NamespaceRows
     public static Datum HasOnDatabase(CatalogSnapshot catalog, UserCatalog users, uint user, Datum named, string privileges)
     {
         DatabaseDef? database = Named(catalog, users, named);
-        return database is null ? Datum.Null : Any(privileges, word => word switch
+        return database is null ? Datum.Null : PrivilegeFunctions.Any(privileges, AccessGate.IsOwner(users, user, AccessObject.Of(database)), word => word switch
         {
             "CONNECT" => AccessGate.MayConnect(users, user, database),
             "CREATE" => AccessGate.MayCreateSchema(users, user, database),
@@ -116,9 +117,4 @@ internal static class NamespaceRows
     /// <summary>By oid, or by name: then 3D000 when there is none.</summary>
     private static DatabaseDef? Named(CatalogSnapshot catalog, UserCatalog? users, Datum named) => named.Kind == DatumKind.Int ? FindDatabase(catalog, (uint)named.AsInt)
         : catalog.Namespaces.Reached(named.AsText, users ?? new UserCatalog([], [])) ?? throw Namespaces.NoDatabase(named.AsText);
-
-    /// <param name="has">Null for a word that is no privilege.</param>
-    private static Datum Any(string privileges, Func<string, bool?> has) => Datum.Bool(privileges.Split(',', StringSplitOptions.TrimEntries).Count(privilege =>
-        has(privilege.ToUpperInvariant().Replace(" WITH GRANT OPTION", "", StringComparison.Ordinal))
-            ?? throw new DbException(SqlStates.InvalidParameterValue, $"unrecognized privilege type: \"{privilege}\"")) > 0);
 }

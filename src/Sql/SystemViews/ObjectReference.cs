@@ -10,14 +10,18 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>Between the oids of the reg* types and the names of their objects, quoted and qualified as users write them.</summary>
 internal static partial class ObjectReference
 {
-    /// <summary>Operators are numbered from here, in the order of their table.</summary>
+    /// <summary>Operators are numbered from here, in the order of their table. Those that foreign keys name have PostgreSQL's numbers.</summary>
     private const int FirstOperator = 7000;
 
     /// <summary>Only signatures of the functions of types name them.</summary>
     private static readonly (uint, string)[] InternalTypes = [(2275, "cstring"), (2281, "internal")];
 
-    private static readonly Lazy<Signature[]> Operators = new(() => [.. OperatorTable.All.Select((sign, i) => new Signature(
-        (uint)(FirstOperator + i), sign.Name, [.. sign.Parameters.Select(type => type.Oid).Prepend(0u).TakeLast(2)]))]);
+    private static readonly Lazy<Signature[]> Operators = new(() =>
+    [
+        .. OperatorTable.All.Select((sign, i) => new Signature((uint)(FirstOperator + i), sign.Name, [.. sign.Parameters.Select(type => type.Oid).Prepend(0u).TakeLast(2)]))
+            .Where(sign => sign.Name != "=" || !EqualityOperators.All.ContainsKey((sign.Arguments[0], sign.Arguments[1]))),
+        .. EqualityOperators.All.Select(sign => new Signature(sign.Value, "=", [sign.Key.Left, sign.Key.Right])),
+    ]);
 
     /// <summary>Null when there is no such object, or several. 42602 and 22P02 for what is no name.</summary>
     public static uint? Find(SqlType type, string text, IObjectNames? names) => type.Name switch

@@ -4,98 +4,142 @@ using static Picodata.Sql.SystemViews.FunctionRegistration;
 
 namespace Picodata.Sql.SystemViews;
 
-/// <summary>has_*_privilege and pg_has_role.</summary>
+/// <summary>has_*_privilege and pg_has_role. An object may be given by name, and then it must exist; or by oid, and then the answer is NULL when it does not.</summary>
 internal static class PrivilegeFunctions
 {
+    private const string GrantOption = " WITH GRANT OPTION";
+
     private static readonly SqlType O = SqlType.Oid_;
     private static readonly SqlType T = SqlType.Text;
     private static readonly SqlType N = SqlType.NameType;
 
+    /// <param name="about">The arguments between the user and the privileges.</param>
+    private delegate Datum Question(Asker asker, ReadOnlySpan<Datum> about, string privileges);
+
+    /// <summary>Whose rights are asked for.</summary>
+    private sealed record Asker(EvaluationContext Context, UserCatalog Users, UserEntry User)
+    {
+        public CatalogSnapshot Catalog => Context.System().Catalog;
+
+        public bool IsAdmin => User.Id == UserCatalog.Admin;
+
+        public bool Owns(AccessObject target) => AccessGate.IsOwner(Users, User.Id, target);
+
+        public bool MayGrant(AccessObject? target, string word) => target is not null && GrantOptions.Holder(Users, User.Id, target, word switch
+        {
+            "SELECT" => "read",
+            "INSERT" or "UPDATE" or "DELETE" or "TRUNCATE" => "write",
+            "TRIGGER" => "alter",
+            _ => word.ToLowerInvariant(),
+        }) is not null;
+    }
+
     public static void Register()
     {
-        AddOverloads("has_table_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T], [O, T, T], [O, O, T]], Table);
-        AddOverloads("has_any_column_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T]], Table);
-        AddOverloads("has_sequence_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T]], Table);
-        AddOverloads("has_column_privilege", SqlType.Bool, [[T, T, T], [O, T, T], [O, SqlType.Int8, T]], (arguments, context) =>
-            Allowed(context, context.System().User, arguments[0], arguments[2].AsText));
-        AddOverloads("has_schema_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T], [O, T, T], [O, O, T]], (arguments, context) => Ask(NamespaceRows.HasOnSchema, arguments, context));
-        AddOverloads("has_database_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T], [O, T, T], [O, O, T]], (arguments, context) => Ask(NamespaceRows.HasOnDatabase, arguments, context));
+        SqlType[][] objects = [[T], [O]];
+        foreach (string name in (string[])["has_table_privilege", "has_any_column_privilege", "has_sequence_privilege"])
+        {
+            AddQuestion(name, objects, OnRelation);
+        }
+
+        AddQuestion("has_column_privilege", [[T, T], [O, T], [T, SqlType.Int8], [O, SqlType.Int8]], OnRelation);
+        AddQuestion("has_schema_privilege", objects, (asker, about, privileges) => NamespaceRows.HasOnSchema(asker.Catalog, asker.Users, asker.User.Id, about[0], privileges));
+        AddQuestion("has_database_privilege", objects, (asker, about, privileges) => NamespaceRows.HasOnDatabase(asker.Catalog, asker.Users, asker.User.Id, about[0], privileges));
+        AddQuestion("has_function_privilege", objects, OnFunction);
+        AddQuestion("pg_has_role", [[N], [O]], OnRole);
 
         // every role may see the types and languages; CREATE is the right to create tables
         foreach (string name in (string[])["has_type_privilege", "has_language_privilege", "has_tablespace_privilege", "has_server_privilege", "has_foreign_data_wrapper_privilege"])
         {
-            AddOverloads(name, SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T]], Open);
+            AddQuestion(name, objects, (asker, _, privileges) =>
+                Datum.Bool(!privileges.Contains("CREATE", StringComparison.OrdinalIgnoreCase) || asker.Users.Holds(asker.User.Id, "create", "table", UserCatalog.AllObjects)));
         }
-
-        AddOverloads("has_function_privilege", SqlType.Bool, [[T, T], [O, T], [N, T, T], [N, O, T], [O, T, T], [O, O, T]], Function);
-        AddOverloads("pg_has_role", SqlType.Bool, [[N, T], [O, T], [N, N, T], [N, O, T], [O, O, T]], HasRole);
     }
 
-    private static Datum Table(ReadOnlySpan<Datum> arguments, EvaluationContext context)
+    /// <summary>Whether one of a list of privileges is held; 22023 for a word that is none.</summary>
+    /// <param name="has">Takes a word in upper case; null when it is no privilege.</param>
+    /// <param name="mayGrant">Whether somebody who is no owner has the grant option for a word.</param>
+    public static Datum Any(string privileges, bool isOwner, Func<string, bool?> has, Func<string, bool>? mayGrant = null) => Datum.Bool(privileges.Split(',', StringSplitOptions.TrimEntries).Count(privilege =>
     {
-        bool named = arguments.Length == 3;
-        string role = named ? RoleOf(arguments[0], context) : context.System().User;
-        return Allowed(context, role, arguments[named ? 1 : 0], arguments[^1].AsText);
+        bool wantsOption = privilege.EndsWith(GrantOption, StringComparison.OrdinalIgnoreCase);
+        string word = privilege[..^(wantsOption ? GrantOption.Length : 0)].ToUpperInvariant();
+        bool isHeld = has(word) ?? throw new DbException(SqlStates.InvalidParameterValue, $"unrecognized privilege type: \"{privilege}\"");
+        return isHeld && (isOwner || !wantsOption || mayGrant?.Invoke(word) == true);
+    }) > 0);
+
+    /// <summary>Each form is there for the current user, and for one that is given by name or oid.</summary>
+    private static void AddQuestion(string name, SqlType[][] forms, Question question)
+    {
+        int width = forms[0].Length;
+        SqlType[][] overloads = [.. from user in (SqlType[][])[[], [N], [O]] from form in forms select (SqlType[])[.. user, .. form, T]];
+        AddOverloads(name, SqlType.Bool, overloads, (arguments, context) => context.System().Users is not { } users ? Datum.True : question(
+            new Asker(context, users, arguments.Length > width + 1 ? RoleOf(arguments[0], users) ?? users.Find(UserCatalog.Public)! : users.Get(context.System().User)),
+            arguments[^(width + 1)..^1],
+            arguments[^1].AsText));
     }
 
-    private static Datum Ask(Func<CatalogSnapshot, UserCatalog, uint, Datum, string, Datum> has, ReadOnlySpan<Datum> arguments, EvaluationContext context)
+    /// <summary>Rights are those on the whole table, also for a column.</summary>
+    private static Datum OnRelation(Asker asker, ReadOnlySpan<Datum> about, string privileges)
     {
-        string role = arguments.Length == 2 ? context.System().User : arguments[0] is { Kind: DatumKind.Text, AsText: "public" } ? "public" : RoleOf(arguments[0], context);
-        return context.System().Users is { } users ? has(context.System().Catalog, users, users.Get(role).Id, arguments[^2], arguments[^1].AsText) : Datum.True;
-    }
-
-    private static Datum Function(ReadOnlySpan<Datum> arguments, EvaluationContext context)
-    {
-        Datum function = arguments[^2].Kind == DatumKind.Int ? arguments[^2] : Types.TypeCodec.For(SqlType.RegProcedure).ParseText(arguments[^2].AsText, context.Types);
-        return Datum.Bool(context.System().MayExecute(arguments.Length == 3 ? RoleOf(arguments[0], context) : context.System().User, (uint)function.AsInt));
-    }
-
-    private static Datum Open(ReadOnlySpan<Datum> arguments, EvaluationContext context)
-    {
-        string role = arguments.Length == 3 ? RoleOf(arguments[0], context) : context.System().User;
-        bool creates = arguments[^1].AsText.Contains("CREATE", StringComparison.OrdinalIgnoreCase);
-        return Datum.Bool(!creates || context.System().Roles.Any(entry => entry.Name == role && (entry.IsSuperuser || entry.CanCreateTable)));
-    }
-
-    private static Datum Allowed(EvaluationContext context, string role, Datum relation, string privileges)
-    {
-        uint? oid = relation.Kind == DatumKind.Int
-            ? (uint)relation.AsInt
-            : new CatalogNames(context.System().Catalog).FindRelation(relation.AsText)
-                ?? throw new DbException(SqlStates.UndefinedTable, $"relation \"{relation.AsText}\" does not exist");
-        foreach (string privilege in privileges.Split(',', StringSplitOptions.TrimEntries))
+        uint oid = about[0].Kind == DatumKind.Int ? (uint)about[0].AsInt
+            : new CatalogNames(asker.Catalog).FindRelation(about[0].AsText) ?? throw new DbException(SqlStates.UndefinedTable, $"relation \"{about[0].AsText}\" does not exist");
+        Relation? relation = asker.Catalog.FindRelation(oid);
+        if (relation is not null && about.Length > 1 && !HasColumn(relation, about[1]))
         {
-            string wanted = privilege.ToUpperInvariant().Replace(" WITH GRANT OPTION", "");
-            if (wanted is not ("SELECT" or "INSERT" or "UPDATE" or "DELETE" or "TRUNCATE" or "REFERENCES" or "TRIGGER" or "USAGE"))
-            {
-                throw new DbException(SqlStates.InvalidParameterValue, $"unrecognized privilege type: \"{privilege}\"");
-            }
-
-            if (context.System().HasPrivilege(role, oid.Value, wanted))
-            {
-                return Datum.True;
-            }
+            return Datum.Null;
         }
 
-        return Datum.False;
+        // nothing can be granted on indexes and composite types
+        uint? owner = relation?.Owner ?? asker.Catalog.FindIndex(oid)?.Table.Owner ?? UserTypeRows.OfClass(asker.Catalog, oid)?.Row.Owner;
+        if (owner is null)
+        {
+            return Datum.Null;
+        }
+
+        bool isOwner = relation is null or VirtualTableDef ? asker.Users.HasRightsOf(asker.User.Id, relation is null ? owner.Value : UserCatalog.Admin) : asker.Owns(AccessObject.Of(relation));
+        return Any(privileges, isOwner, word => word is not ("SELECT" or "INSERT" or "UPDATE" or "DELETE" or "TRUNCATE" or "REFERENCES" or "TRIGGER" or "USAGE") ? null
+            : relation is null ? isOwner : asker.Context.System().HasPrivilege(asker.User.Name, oid, word), word => asker.MayGrant(relation is null ? null : AccessObject.Of(relation), word));
     }
 
-    private static Datum HasRole(ReadOnlySpan<Datum> arguments, EvaluationContext context)
+    /// <summary>False for a number that no column has; 42703 for such a name.</summary>
+    private static bool HasColumn(Relation relation, Datum column)
     {
-        string user = arguments.Length == 3 ? RoleOf(arguments[0], context) : context.System().User;
-        string group = RoleOf(arguments[^2], context);
-        IReadOnlyCollection<RoleEntry> roles = context.System().Roles;
-        RoleEntry? entry = roles.FirstOrDefault(role => role.Name == user);
-        RoleEntry? target = roles.FirstOrDefault(role => role.Name == group);
-        return Datum.Bool(entry is not null && target is not null && (entry.IsSuperuser || entry.Id == target.Id || entry.MemberOf.Contains(target.Id)));
+        string[] system = ["ctid", "xmin", "cmin", "xmax", "cmax", "tableoid"];
+        if (column.Kind == DatumKind.Int)
+        {
+            return column.AsInt < 0 ? column.AsInt >= -system.Length : column.AsInt > 0 && column.AsInt <= relation.Columns.Count && !relation.Columns[(int)column.AsInt - 1].IsHidden;
+        }
+
+        return relation.Columns.Any(one => one.Name == column.AsText) || system.Contains(column.AsText)
+            ? true
+            : throw new DbException(SqlStates.UndefinedColumn, $"column \"{column.AsText}\" of relation \"{relation.Name}\" does not exist");
     }
 
-    private static string RoleOf(Datum role, EvaluationContext context)
+    private static Datum OnFunction(Asker asker, ReadOnlySpan<Datum> about, string privileges)
     {
-        IReadOnlyCollection<RoleEntry> roles = context.System().Roles;
-        RoleEntry? found = role.Kind == DatumKind.Int
-            ? roles.FirstOrDefault(entry => CatalogOids.Role(entry.Id) == (uint)role.AsInt)
-            : roles.FirstOrDefault(entry => entry.Name == role.AsText);
-        return found?.Name ?? throw new DbException(SqlStates.UndefinedObject, $"role \"{role}\" does not exist");
+        uint oid = (uint)(about[0].Kind == DatumKind.Int ? about[0] : Types.TypeCodec.For(SqlType.RegProcedure).ParseText(about[0].AsText, asker.Context.Types)).AsInt;
+        AccessObject? function = asker.Catalog.StoredRoutines.Find(oid)?.AsObject ?? asker.Catalog.Routines.Where(routine => routine.Oid == oid).Select(AccessObject.Of).FirstOrDefault();
+        if (function is null && !asker.IsAdmin && !FunctionTable.BuiltIn.All.Any(builtIn => builtIn.Oid == oid))
+        {
+            return Datum.Null;
+        }
+
+        return Any(privileges, function is null ? asker.IsAdmin : asker.Owns(function), word =>
+            word != "EXECUTE" ? null : function is null || AccessGate.May(asker.Users, asker.User.Id, AccessCommand.Call, function), word => asker.MayGrant(function, word));
     }
+
+    private static Datum OnRole(Asker asker, ReadOnlySpan<Datum> about, string privileges)
+    {
+        (UserCatalog users, uint user, uint? role) = (asker.Users, asker.User.Id, RoleOf(about[0], asker.Users)?.Id);
+        return Any(privileges.Replace(" WITH ADMIN OPTION", GrantOption, StringComparison.OrdinalIgnoreCase), asker.IsAdmin || (role is not null && users.HasAdminOption(user, role.Value)), word => word switch
+        {
+            "USAGE" => asker.IsAdmin || (role is not null && users.HasRightsOf(user, role.Value)),
+            "MEMBER" => asker.IsAdmin || (role is not null && users.IsMember(user, role.Value)),
+            _ => null,
+        });
+    }
+
+    /// <summary>Null for an oid that nobody has; 42704 for such a name.</summary>
+    private static UserEntry? RoleOf(Datum role, UserCatalog users) =>
+        role.Kind == DatumKind.Int ? users.Users.FirstOrDefault(entry => CatalogOids.Role(entry.Id) == (uint)role.AsInt) : users.Get(role.AsText);
 }

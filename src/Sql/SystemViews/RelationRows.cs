@@ -58,7 +58,7 @@ internal static class RelationRows
         .Set("relnatts", SystemScan.ColumnsOf(relation).Count())
         .Set("relacl", relation is VirtualTableDef or TableDef { IsSystem: true } ? Datum.Null : AccessLists.Of(scan, relation))
         .Set("relispopulated", true)
-        .Set("relreplident", relation.Kind == RelationKind.Table ? "d" : "n");
+        .Set("relreplident", relation is TableDef table ? TableMarks.ReplicaIdentityOf(table) : relation.Kind == RelationKind.Table ? "d" : "n");
 
     private static string Persistence(SystemScan scan, Relation relation) => scan.Catalog.SchemaOf(relation).IsTemporary ? "t" : relation is TableDef { IsUnlogged: true } ? "u" : "p";
 
@@ -214,11 +214,11 @@ internal static class RelationRows
         {
             yield return scan.Row()
                 .Set("seqrelid", sequence.Oid)
-                .Set("seqtypid", SystemScan.TypeOf(sequence).Oid)
+                .Set("seqtypid", scan.Described(sequence).Type.Oid)
                 .Set("seqstart", sequence.Start)
                 .Set("seqincrement", sequence.Increment)
-                .Set("seqmax", sequence.Maximum)
-                .Set("seqmin", sequence.Minimum)
+                .Set("seqmax", scan.Described(sequence).Maximum)
+                .Set("seqmin", scan.Described(sequence).Minimum)
                 .Set("seqcache", sequence.Cache)
                 .Set("seqcycle", sequence.IsCycle)
                 .Done();

@@ -19,6 +19,7 @@ internal static class ServerRows
         rows["pg_shadow"] = Users;
         rows["pg_group"] = Groups;
         rows["pg_auth_members"] = Members;
+        rows["pg_default_acl"] = DefaultPrivilegeRows.Rows;
         rows["pg_stat_database"] = DatabaseStatistics;
     }
 
@@ -80,7 +81,7 @@ internal static class ServerRows
                 .Set("rolcreaterole", role.CanCreateRole || role.IsSuperuser)
                 .Set("rolcreatedb", role.IsSuperuser || role.CanCreateDatabase)
                 .Set("rolcanlogin", role.CanLogin)
-                .Set("rolreplication", false)
+                .Set("rolreplication", Replicates(scan, role))
                 .Set("rolbypassrls", role.IsSuperuser || role.BypassesPolicies)
                 .Set("rolconnlimit", role.ConnectionLimit)
                 .Set("rolvaliduntil", role.ValidUntil is { } end ? Datum.Timestamp(end) : Datum.Null)
@@ -98,7 +99,7 @@ internal static class ServerRows
                 .Set("usesysid", CatalogOids.Role(role.Id))
                 .Set("usecreatedb", role.IsSuperuser || role.CanCreateDatabase)
                 .Set("usesuper", role.IsSuperuser)
-                .Set("userepl", false)
+                .Set("userepl", Replicates(scan, role))
                 .Set("usebypassrls", role.IsSuperuser || role.BypassesPolicies)
                 .Set("valuntil", role.ValidUntil is { } end ? Datum.Timestamp(end) : Datum.Null)
                 .Set("passwd", "********")
@@ -118,18 +119,24 @@ internal static class ServerRows
         }
     }
 
+    private static bool Replicates(SystemScan scan, RoleEntry role) => scan.Session.Users?.Find(role.Id) is { Attributes.Replicates: true };
+
     private static IEnumerable<Datum[]> Members(SystemScan scan)
     {
-        foreach (RoleEntry role in scan.Session.Roles)
+        if (scan.Session.Users is not { } users)
         {
-            foreach (uint group in role.MemberOf.Where(group => IsDumped(group) && IsDumped(role.Id)))
-            {
-                yield return scan.Row()
-                    .Set("roleid", CatalogOids.Role(group))
-                    .Set("member", CatalogOids.Role(role.Id))
-                    .Set("grantor", CatalogOids.Role(1))
-                    .Done();
-            }
+            yield break;
+        }
+
+        ILookup<string, PrivilegeEntry> onRoles = users.Privileges.Where(entry => entry is { ObjectType: "role", ObjectId: >= 0 }).ToLookup(entry => entry.Privilege);
+        foreach (PrivilegeEntry member in onRoles["execute"].Where(entry => IsDumped((uint)entry.ObjectId) && IsDumped(entry.GranteeId)))
+        {
+            yield return scan.Row()
+                .Set("roleid", CatalogOids.Role((uint)member.ObjectId))
+                .Set("member", CatalogOids.Role(member.GranteeId))
+                .Set("grantor", CatalogOids.Role(users.Find(member.GrantorId)?.Id ?? UserCatalog.Admin))
+                .Set("admin_option", onRoles[UserCatalog.AdminOption].Any(option => (option.GranteeId, option.ObjectId) == (member.GranteeId, member.ObjectId)))
+                .Done();
         }
     }
 }

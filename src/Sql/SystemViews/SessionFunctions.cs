@@ -60,7 +60,7 @@ internal static class SessionFunctions
                 AddOverloads("pg_" + end, SqlType.Void, keys, (arguments, context) =>
                 {
                     context.System().AdvisoryLocks.Lock(Key(arguments, context), Pid(context), Scope(context), context);
-                    return Datum.Null;
+                    return Datum.Text("");
                 }, Volatility.Volatile);
                 AddOverloads("pg_try_" + end, SqlType.Bool, keys, (arguments, context) =>
                     Datum.Bool(context.System().AdvisoryLocks.TryLock(Key(arguments, context), Pid(context), Scope(context))), Volatility.Volatile);
@@ -73,7 +73,7 @@ internal static class SessionFunctions
         Add("pg_advisory_unlock_all", SqlType.Void, [], (_, context) =>
         {
             context.System().AdvisoryLocks.ReleaseSession(Pid(context));
-            return Datum.Null;
+            return Datum.Text("");
         }, Volatility.Volatile);
     }
 

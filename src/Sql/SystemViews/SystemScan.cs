@@ -33,10 +33,7 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
     public static IEnumerable<TableIndex> IndexesOf(TableDef table) => table.AllIndexes.Where(index => !IsHidden(table, index));
 
     /// <summary>True for the sequence of a hidden row id.</summary>
-    public bool NumbersHidden(SequenceDef sequence) =>
-        sequence.OwnerTableOid != 0
-        && Catalog.FindRelation(sequence.OwnerTableOid) is { } owner
-        && owner.Columns.ElementAtOrDefault(sequence.OwnerColumnNumber - 1) is { IsHidden: true };
+    public bool NumbersHidden(SequenceDef sequence) => sequence.OwnerColumnIn(Catalog) is { IsHidden: true };
 
     public static bool IsHidden(TableDef table, TableIndex index) =>
         IndexShapes.IsHidden(index) || index.Parts.Any(part => table.Columns[part.Ordinal] is { IsHidden: true, IsKeyField: false });
@@ -92,13 +89,20 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
     public string? Printed(string? text, Relation relation) =>
         text is not null && Session.Evaluation is { } evaluation ? ExpressionText.Print(Catalog.Shown(text), relation as TableDef, evaluation) : text;
 
-    /// <summary>The type of a sequence is not stored. It is the one whose limit the sequence has.</summary>
-    public static SqlType TypeOf(SequenceDef sequence) => Math.Max(sequence.Maximum, ~sequence.Minimum) switch
+    /// <summary>Type and bounds as clients are told them. The sequence of an identity column is described by the column's type, and widens with it.</summary>
+    public (SqlType Type, long Minimum, long Maximum) Described(SequenceDef sequence)
     {
-        short.MaxValue => SqlType.Int2,
-        int.MaxValue => SqlType.Int4,
-        _ => SqlType.Int8,
-    };
+        if (sequence.OwnerColumnIn(Catalog) is not { Identity: not IdentityKind.None, Type: { IsInteger: true } type })
+        {
+            return (sequence.Type, sequence.Minimum, sequence.Maximum);
+        }
+
+        long most = SequenceNotes.Most(type);
+        (long minimum, long maximum) = (sequence.Minimum == long.MinValue ? ~most : sequence.Minimum, sequence.Maximum == long.MaxValue ? most : sequence.Maximum);
+        return SequenceNotes.Fits(type, Math.Min(minimum, sequence.Start), Math.Max(maximum, sequence.Start)) ? (type, minimum, maximum) : (sequence.Type, sequence.Minimum, sequence.Maximum);
+    }
+
+    public static SqlType TypeOf(SequenceDef sequence) => sequence.Type;
 
     public string RoleName(uint id)
     {

@@ -55,7 +55,7 @@ internal sealed class TableScript
     {
         foreach ((ColumnDef column, SequenceDef sequence) in Serials())
         {
-            yield return $"CREATE SEQUENCE {InSchema(SequenceOf(column))}{Options(sequence)}";
+            yield return $"CREATE SEQUENCE {InSchema(SequenceOf(column))}{(sequence.Notes.Type is { } type ? $" AS {type.DisplayName}" : "")}{Options(sequence)}";
         }
 
         yield return Create();
@@ -136,6 +136,11 @@ internal sealed class TableScript
         if (session.Comment(1259, table.Oid, 0) is { } about)
         {
             yield return $"COMMENT ON TABLE {InSchema(name)} IS {QuotingFunctions.Literal(about)}";
+        }
+
+        foreach ((ColumnDef column, SequenceDef sequence) in Serials().Where(pair => pair.Value.Notes.Comment is not null))
+        {
+            yield return $"COMMENT ON SEQUENCE {InSchema(SequenceOf(column))} IS {QuotingFunctions.Literal(sequence.Notes.Comment!)}";
         }
 
         foreach (ColumnDef column in SystemScan.ColumnsOf(table))

@@ -147,10 +147,13 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
     public static DbException DeniedForAll(string privilege, string tableName) =>
         new(SqlStates.InsufficientPrivilege, $"{Capital(privilege)} access to table '{tableName}' is denied for all users");
 
+    /// <summary>Whether a user has all rights on an object, and may grant them.</summary>
+    public static bool IsOwner(UserCatalog users, uint userId, AccessObject target) => userId == UserCatalog.Admin || Owns(users, userId, target);
+
     /// <summary>Who has the rights of the owner's role is an owner too.</summary>
     private static bool Owns(UserCatalog users, uint userId, AccessObject target) =>
         userId == target.Owner
-        || (users.Find(target.Owner) is { IsRole: true } && users.HasRightsOf(userId, target.Owner))
+        || (target.Owner != UserCatalog.Admin && users.HasRightsOf(userId, target.Owner))
         || (target.IsOwnerUnknown && users.Holds(userId, "create", "table", UserCatalog.AllObjects));
 
     private static bool Holds(UserCatalog users, uint userId, string privilege, AccessObject target) => users.Holds(userId, privilege, target.Type, target.Id);

@@ -190,6 +190,7 @@ internal static class AccessRules
         [typeof(DropStatement)] = [AccessCommand.Drop, AccessCommand.DropIndex],
         [typeof(TruncateStatement)] = [AccessCommand.Truncate],
         [typeof(GrantStatement)] = [AccessCommand.Grant, AccessCommand.GrantOnAll, AccessCommand.Alter],
+        [typeof(DefaultPrivilegesStatement)] = [AccessCommand.Grant],
         [typeof(CreateSchemaStatement)] = [AccessCommand.Create],
         [typeof(AlterSchemaStatement)] = [AccessCommand.Alter],
         [typeof(CreateDatabaseStatement)] = [AccessCommand.CreateDatabase],

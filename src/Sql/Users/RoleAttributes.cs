@@ -4,7 +4,7 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// PostgreSQL's attributes of a user or role that <c>_pico_user</c> has no column for. Kept in <c>_schema</c> as <c>["sql:user:&lt;id&gt;", map]</c>, where there
-/// is anything to say: <c>until</c>, <c>connections</c>, <c>bypassrls</c>, <c>noinherit</c>, <c>settings</c> {name: value}.
+/// is anything to say: <c>until</c>, <c>connections</c>, <c>bypassrls</c>, <c>noinherit</c>, <c>replication</c>, <c>settings</c> {name: value}.
 /// </summary>
 internal sealed record RoleAttributes
 {
@@ -22,17 +22,20 @@ internal sealed record RoleAttributes
     /// <summary>False with NOINHERIT: the rights of its roles are there only behind SET ROLE.</summary>
     public bool Inherits { get; init; } = true;
 
+    /// <summary>REPLICATION. It gives no right here, and is kept for catalogs and dumps.</summary>
+    public bool Replicates { get; init; }
+
     /// <summary>ALTER USER ... SET: what its sessions begin with.</summary>
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 
     /// <summary>Nothing has to be kept.</summary>
-    public bool IsNone => ValidUntil is null && ConnectionLimit < 0 && !BypassesPolicies && Inherits && Settings.Count == 0;
+    public bool IsNone => ValidUntil is null && ConnectionLimit < 0 && !BypassesPolicies && Inherits && !Replicates && Settings.Count == 0;
 
     public static string Key(uint userId) => $"sql:user:{userId}";
 
     public ReadOnlyMemory<byte> ToRow(uint userId)
     {
-        RowBuilder row = new RowBuilder(2).Text(Key(userId)).Map(5).Text("until");
+        RowBuilder row = new RowBuilder(2).Text(Key(userId)).Map(6).Text("replication").Bool(Replicates).Text("until");
         _ = ValidUntil is { } end ? row.Number(end) : row.Nil();
         row.Text("connections").Number(ConnectionLimit).Text("bypassrls").Bool(BypassesPolicies).Text("noinherit").Bool(!Inherits).Text("settings").Map(Settings.Count);
         foreach ((string name, string value) in Settings)
@@ -66,6 +69,9 @@ internal sealed record RoleAttributes
                     break;
                 case "noinherit":
                     read = read with { Inherits = !row.ReadBoolean() };
+                    break;
+                case "replication":
+                    read = read with { Replicates = row.ReadBoolean() };
                     break;
                 case "settings":
                     read = read with { Settings = ReadSettings(ref row) };

@@ -23,6 +23,7 @@ internal static class RoleOptions
             ConnectionLimit = (int)(options.ConnectionLimit ?? old.ConnectionLimit),
             BypassesPolicies = options.BypassesPolicies ?? old.BypassesPolicies,
             Inherits = options.Inherits ?? old.Inherits,
+            Replicates = options.Ignored is [.., var said] && context.ActorId == UserCatalog.Admin && MemberVersions.AreCurrent(context.Transaction) ? said == "replication" : old.Replicates,
         };
         if (options.ConnectionLimit is < -1 or > int.MaxValue)
         {
@@ -69,6 +70,7 @@ internal static class RoleOptions
     /// <summary>The value of a setting as it is kept for sessions to begin with; 55P02, 42704, 22023.</summary>
     /// <param name="whose">As <c>a user</c>.</param>
     public static string KeptValue(string name, string value, string whose) => SessionIdentity.Keeps(name) || SettingDef.TryFind(name) is { IsOfStart: true }
+        || (SettingDef.TryFind(name) is { Name: "standard_conforming_strings" } strings && strings.Normalize(value) == "off") // pg_dump would take printed definitions to follow it
         ? throw new DbException(SqlStates.CantChangeRuntimeParameter, $"parameter \"{name}\" cannot be kept for {whose}")
         : name.Contains('.') ? value : SettingDef.Find(name).Normalize(value);
 

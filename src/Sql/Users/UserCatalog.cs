@@ -18,7 +18,25 @@ internal sealed record UserEntry(uint Id, string Name, bool IsRole, uint Owner, 
 /// <summary>A row of <c>_pico_privilege</c>.</summary>
 /// <param name="ObjectType">table, role, routine, user or universe.</param>
 /// <param name="ObjectId">Id of the object; -1 for all of the type; 0 for the universe.</param>
-internal sealed record PrivilegeEntry(uint GrantorId, uint GranteeId, string Privilege, string ObjectType, long ObjectId);
+internal sealed record PrivilegeEntry(uint GrantorId, uint GranteeId, string Privilege, string ObjectType, long ObjectId)
+{
+    /// <summary>The row says that the grantee may grant the privilege too.</summary>
+    public bool IsOption { get; init; }
+
+    /// <summary>Who has granted it by his own grant option; null when an owner has.</summary>
+    public uint? PassedBy { get; init; }
+
+    /// <summary>What the column <c>privilege</c> has, a part of the key: <c>read</c>, with the option <c>read*</c>, from the user 40 <c>read/40</c> and <c>read*/40</c>.</summary>
+    public string Word => Privilege + (IsOption ? "*" : "") + (PassedBy is { } passer ? $"/{passer}" : "");
+
+    /// <summary>Takes apart the word that was read into <see cref="Privilege"/>.</summary>
+    public PrivilegeEntry Parsed()
+    {
+        string[] parts = Privilege.Split('/');
+        PrivilegeEntry parsed = this with { Privilege = parts[0].TrimEnd('*'), IsOption = parts[0].EndsWith('*'), PassedBy = parts is [_, var id] && uint.TryParse(id, out uint passer) ? passer : null };
+        return parsed.Word == Privilege ? parsed : this;
+    }
+}
 
 /// <summary>Users, roles and privileges at one moment; immutable.</summary>
 internal sealed class UserCatalog
@@ -34,6 +52,9 @@ internal sealed class UserCatalog
     /// <summary><c>object_id</c> of a grant on all objects of a type.</summary>
     public const long AllObjects = -1;
 
+    /// <summary>The privilege on a role to give it to others, and to take it from them.</summary>
+    public const string AdminOption = "admin option";
+
     /// <summary>The one audit policy: what a user writes is in the audit log.</summary>
     public const string AuditPolicyName = "dml_default";
 
@@ -42,6 +63,7 @@ internal sealed class UserCatalog
     private readonly Dictionary<uint, UserEntry> byId = [];
     private readonly Dictionary<string, UserEntry> byName = new(StringComparer.Ordinal);
     private readonly ILookup<uint, PrivilegeEntry> byGrantee;
+    private readonly HashSet<uint> granted;
     private ILookup<(string, long), PrivilegeEntry>? byObject;
 
     public UserCatalog(IEnumerable<UserEntry> users, IEnumerable<PrivilegeEntry> privileges)
@@ -54,11 +76,16 @@ internal sealed class UserCatalog
 
         Privileges = privileges.ToArray();
         byGrantee = Privileges.ToLookup(privilege => privilege.GranteeId);
+        granted = [.. Privileges.Where(privilege => privilege is { Privilege: "execute", ObjectType: "role" }).Select(privilege => (uint)privilege.ObjectId)];
+        Defaults = [.. Privileges.Where(DefaultPrivileges.Is)];
     }
 
     public IReadOnlyCollection<UserEntry> Users => byId.Values;
 
     public IReadOnlyList<PrivilegeEntry> Privileges { get; }
+
+    /// <summary>Those of <see cref="Privileges"/> that are about future objects; mostly none.</summary>
+    public IReadOnlyList<PrivilegeEntry> Defaults { get; }
 
     /// <summary>Users under the audit policy; mostly nobody.</summary>
     private HashSet<uint> Audited { get; init; } = [];
@@ -115,19 +142,26 @@ internal sealed class UserCatalog
     /// <summary>Asked for every statement that writes.</summary>
     public bool AreWritesAudited(uint userId) => Audited.Count > 0 && Audited.Contains(userId);
 
-    public bool MayLogin(uint userId) => Reaches(userId, entry => entry is { Privilege: "login", ObjectType: "universe" });
+    /// <summary>A member of another user does not get that one's right to log in.</summary>
+    public bool MayLogin(uint userId) => Reaches(userId, entry => entry is { Privilege: "login", ObjectType: "universe" } && (entry.GranteeId == userId || Find(entry.GranteeId) is { IsRole: true }));
+
+    /// <summary>Whether a user, or a role that it is a member of, was given a role WITH ADMIN OPTION.</summary>
+    public bool HasAdminOption(uint userId, uint roleId) =>
+        Memberships(userId, inheritedOnly: false).Append(userId).Any(id => byGrantee[id].Any(entry => entry is { Privilege: AdminOption, ObjectType: "role" } && entry.ObjectId == roleId));
 
     /// <summary>Whether a user may take the rights of a role (SET ROLE): it is itself, or one that was granted to it, directly or through others.</summary>
     public bool IsMember(uint userId, uint roleId) => userId == roleId || Memberships(userId, inheritedOnly: false).Contains(roleId);
 
     /// <summary>Whether a role's rights are a user's own, without SET ROLE.</summary>
-    public bool HasRightsOf(uint userId, uint roleId) => userId == Admin || userId == roleId || Memberships(userId, inheritedOnly: true).Contains(roleId);
+    public bool HasRightsOf(uint userId, uint roleId) => userId == Admin || userId == roleId || (granted.Contains(roleId) && Memberships(userId, inheritedOnly: true).Contains(roleId));
 
     /// <summary>Whether granting <paramref name="role"/> to <paramref name="grantee"/> would make a role its own member.</summary>
     public bool WouldLoop(uint role, uint grantee) => role == grantee || Memberships(role, inheritedOnly: false).Contains(grantee);
 
+    /// <summary>Roles have the rights of public without being its members.</summary>
     private bool Reaches(uint userId, Func<PrivilegeEntry, bool> fits) =>
-        byGrantee[userId].Any(fits) || Memberships(userId, inheritedOnly: true).Any(role => byGrantee[role].Any(fits));
+        byGrantee[userId].Any(fits) || Memberships(userId, inheritedOnly: true).Any(role => byGrantee[role].Any(fits))
+        || (userId != Public && Find(userId) is { IsRole: true } && Reaches(Public, fits));
 
     /// <summary>All roles that a user has, directly or through other roles.</summary>
     /// <param name="inheritedOnly">Not those that NOINHERIT keeps for SET ROLE.</param>
@@ -176,6 +210,6 @@ internal sealed class UserCatalog
     {
         var reader = new MsgPackReader(tuple);
         reader.ReadArrayHead();
-        return new PrivilegeEntry(reader.ReadUInt32(), reader.ReadUInt32(), reader.ReadString(), reader.ReadString(), reader.ReadInt64());
+        return new PrivilegeEntry(reader.ReadUInt32(), reader.ReadUInt32(), reader.ReadString(), reader.ReadString(), reader.ReadInt64()).Parsed();
     }
 }

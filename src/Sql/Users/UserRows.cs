@@ -23,7 +23,7 @@ internal static class UserRows
         PicoSystemTables.Privilege,
         SystemRows.Of(privilege.GrantorId),
         SystemRows.Of(privilege.GranteeId),
-        SystemRows.Of(privilege.Privilege),
+        SystemRows.Of(privilege.Word),
         SystemRows.Of(privilege.ObjectType),
         SystemRows.Of(privilege.ObjectId),
         SystemRows.Of(schemaVersion));
@@ -32,7 +32,7 @@ internal static class UserRows
         transaction,
         PicoSystemTables.Privilege,
         SystemRows.Of(privilege.GranteeId),
-        SystemRows.Of(privilege.Privilege),
+        SystemRows.Of(privilege.Word),
         SystemRows.Of(privilege.ObjectType),
         SystemRows.Of(privilege.ObjectId));
 

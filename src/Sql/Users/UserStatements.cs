@@ -29,6 +29,9 @@ internal sealed record UserStatementContext(Transaction Transaction, UserCatalog
     /// <summary>Who has logged in.</summary>
     public required uint LoginId { get; init; }
 
+    /// <summary>Name of SESSION_USER.</summary>
+    public string SessionUser { get; init; } = "";
+
     /// <summary>Finds a table or routine by name; throws 42P01 or 42883.</summary>
     public required Func<ObjectKind, ObjectName, AccessObject> FindObject { get; init; }
 
@@ -50,6 +53,9 @@ internal sealed record UserStatementContext(Transaction Transaction, UserCatalog
     /// <summary>Gets title, severity, message and fields of what the audit log is to tell.</summary>
     public Action<string, AuditSeverity, string, (string Name, string Value)[]> Audit { get; init; } = (_, _, _, _) => { };
 
+    /// <summary>Grant options that the statement has taken away so far.</summary>
+    public List<PrivilegeEntry> RevokedOptions { get; } = [];
+
     /// <summary>Name of who runs the statement.</summary>
     public string Actor => Users.Find(ActorId)?.Name ?? "";
 }
@@ -60,9 +66,9 @@ internal static class UserStatements
     /// <summary>Runs the statement inside of the transaction; gives its command tag. The caller reloads the catalog of users afterwards.</summary>
     public static string Execute(UserStatementContext context, Statement statement)
     {
-        if (statement is GrantStatement { NotDone: { } what })
+        if (statement is GrantStatement any)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"{what} is not supported", hint: "owners grant rights on whole objects", position: statement.Position);
+            CheckDone(any);
         }
 
         if (statement is GrantStatement { Grantor: { } grantor } && grantor is not ("current_user" or "current_role") && context.Users.Get(grantor).Id != context.ActorId && context.ActorId != UserCatalog.Admin)
@@ -80,6 +86,23 @@ internal static class UserStatements
             _ => throw new ArgumentException($"{statement.GetType().Name} is not about users", nameof(statement)),
         };
     }
+
+    /// <summary>0A000 for what a GRANT or REVOKE says that is not done here.</summary>
+    public static void CheckDone(GrantStatement grant)
+    {
+        bool takesOption = grant is { Objects.Count: > 0, Kind: ObjectKind.Table or ObjectKind.Sequence or ObjectKind.Function or ObjectKind.Procedure or ObjectKind.Routine };
+        if ((grant.HasGrantOption && !takesOption ? "the grant option for this kind of object" : grant.NotDone) is { } what)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, $"{what} is not supported", hint: "owners grant rights on whole objects", position: grant.Position);
+        }
+    }
+
+    public static DbException TypesAreOpen(GrantStatement grant) => new(
+        SqlStates.FeatureNotSupported, "USAGE of a type belongs to everybody, and cannot be revoked", hint: "put the type into a schema, and revoke USAGE of that", position: grant.Position);
+
+    /// <summary>The stored names of a statement's privileges. ALL gives ALTER, which serves for REFERENCES too, and takes both.</summary>
+    public static IEnumerable<string> Stored(GrantStatement grant) =>
+        grant.Privileges.Concat(grant.IsRevoke && grant.Privileges.Contains("all") ? ["references"] : []).SelectMany(word => Stored(word, grant.Kind)).Distinct();
 
     /// <summary>What is stored for a password, checked against the policy.</summary>
     public static (string Method, string Secret) Secret(UserStatementContext context, string user, string password, PasswordMethod? method)
@@ -203,11 +226,12 @@ internal static class UserStatements
         return "ALTER ROLE";
     }
 
-    /// <summary>ALTER ROLE ... LOGIN, by which PostgreSQL's dumps make users. A user has no members.</summary>
+    /// <summary>ALTER ROLE ... LOGIN, by which PostgreSQL's dumps make users.</summary>
     private static UserEntry MakeUser(UserStatementContext context, UserEntry role)
     {
         context.Gate.RequireCreate(AccessClass.User, role.Name);
-        if (role.Id < UserCatalog.FirstId || context.Users.Privileges.Any(entry => entry.ObjectType == "role" && entry.ObjectId == role.Id))
+        if (role.Id < UserCatalog.FirstId || context.Users.Privileges.Any(entry => entry.ObjectType == "role" && entry.ObjectId == role.Id
+            && !(entry.Privilege is "execute" or UserCatalog.AdminOption && MemberVersions.AreCurrent(context.Transaction))))
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported, $"role \"{role.Name}\" cannot log in: it is built in, or others have it or rights on it", hint: "make a user, and GRANT the role to that");
@@ -301,7 +325,8 @@ internal static class UserStatements
                 throw new DbException(SqlStates.ObjectInUse, "current user cannot be dropped");
             }
 
-            IReadOnlyList<string> owned = context.OwnedObjects(user.Id);
+            bool hasGranted = context.Users.Privileges.Any(entry => entry.PassedBy == user.Id && !drop.Names.Any(name => name.Name == context.Users.Find(entry.GranteeId)?.Name));
+            IReadOnlyList<string> owned = [.. context.OwnedObjects(user.Id), .. hasGranted ? (string[])["grantor of privileges: REVOKE its own with CASCADE"] : []];
             if (owned.Count > 0)
             {
                 throw new DbException(
@@ -309,7 +334,7 @@ internal static class UserStatements
             }
 
             foreach (PrivilegeEntry privilege in context.Users.Privileges.Where(entry =>
-                entry.GranteeId == user.Id || (entry.ObjectType is "role" or "user" && entry.ObjectId == user.Id)))
+                entry.GranteeId == user.Id || (entry.ObjectType is "role" or "user" && entry.ObjectId == user.Id) || (DefaultPrivileges.Is(entry) && DefaultPrivileges.OwnerOf(entry) == user.Id)))
             {
                 UserRows.Delete(context.Transaction, privilege);
             }
@@ -327,7 +352,7 @@ internal static class UserStatements
         foreach (string roleName in grant.Roles)
         {
             UserEntry role = RoleToGrant(context, roleName);
-            foreach (UserEntry grantee in grant.Grantees.Select(name => context.Users.Get(name)))
+            foreach (UserEntry grantee in grant.Grantees.Select(name => Grantee(context, name)))
             {
                 if (grant.IsRevoke && role.Id == UserCatalog.Public)
                 {
@@ -339,14 +364,30 @@ internal static class UserStatements
                     throw new DbException(SqlStates.InvalidObjectDefinition, $"Granting role {role.Name} to role {grantee.Name} would create a loop");
                 }
 
-                if (Change(context, grant.IsRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, "execute", "role", role.Id)))
-                {
-                    TellRole(context, grant.IsRevoke, role, grantee.Name, grantee.IsRole ? "role" : "user");
-                }
+                ChangeMembership(context, grant, role, grantee);
             }
         }
 
         return grant.IsRevoke ? "REVOKE ROLE" : "GRANT ROLE";
+    }
+
+    private static void ChangeMembership(UserStatementContext context, GrantStatement grant, UserEntry role, UserEntry grantee)
+    {
+        var membership = new PrivilegeEntry(grant.Grantor is { } grantor ? Grantee(context, grantor).Id : context.ActorId, grantee.Id, "execute", "role", role.Id);
+        if (grant is { HasAdminOption: true, IsRevoke: false })
+        {
+            MemberVersions.Require(context.Transaction, "WITH ADMIN OPTION");
+        }
+
+        if (grant is not { HasAdminOption: true, IsRevoke: true } && Change(context, grant.IsRevoke, membership))
+        {
+            TellRole(context, grant.IsRevoke, role, grantee.Name, grantee.IsRole ? "role" : "user");
+        }
+
+        if (grant.HasAdminOption || grant.IsRevoke)
+        {
+            Change(context, grant.IsRevoke, membership with { Privilege = UserCatalog.AdminOption }, grantee, role.Name);
+        }
     }
 
     /// <summary>Everybody has USAGE of every type, and there is no other right on one: nothing is written.</summary>
@@ -363,7 +404,7 @@ internal static class UserStatements
         }
 
         return grant.Grantees.Select(name => context.Users.Get(name).Id).ToArray().Contains(UserCatalog.Public) && grant.IsRevoke
-            ? throw new DbException(SqlStates.FeatureNotSupported, "USAGE of a type belongs to everybody, and cannot be revoked", hint: "put the type into a schema, and revoke USAGE of that", position: grant.Position)
+            ? throw TypesAreOpen(grant)
             : grant.IsRevoke ? "REVOKE" : "GRANT";
     }
 
@@ -384,19 +425,30 @@ internal static class UserStatements
             return grant.IsRevoke ? "REVOKE" : "GRANT";
         }
 
-        // ALL gives ALTER, which serves for REFERENCES too, and takes both; older members have no foreign keys, and know no such right
-        IEnumerable<string> words = grant.IsRevoke ? grant.Privileges.Concat(grant.Privileges.Contains("all") ? ["references"] : [])
-            : grant.Privileges.Where(word => word != "references" || MemberVersions.AreCurrent(context.Transaction));
-        foreach (UserEntry grantee in grant.Grantees.Select(name => context.Users.Get(name)))
+        foreach (GrantStatement ofKind in ByKind(context, grant))
         {
-            foreach (string privilege in words.SelectMany(word => Stored(word, grant.Kind)).Distinct())
+            foreach (UserEntry grantee in grant.Grantees.Select(name => Grantee(context, name)))
             {
-                GrantOne(context, grant, grantee, privilege);
+                // older members have no foreign keys, and know no such right
+                foreach (string privilege in Stored(ofKind).Where(word => word != "references" || grant.IsRevoke || MemberVersions.AreCurrent(context.Transaction)))
+                {
+                    GrantOne(context, ofKind, grantee, privilege);
+                }
             }
         }
 
+        GrantOptions.RevokeDependents(context, grant.IsCascade);
         return grant.IsRevoke ? "REVOKE" : "GRANT";
     }
+
+    /// <summary>Sequences may stand among tables, and have privileges of their own.</summary>
+    private static IEnumerable<GrantStatement> ByKind(UserStatementContext context, GrantStatement grant) =>
+        grant is not { Kind: ObjectKind.Table, IsAllInSchema: false, Objects.Count: > 0 } ? [grant]
+        : grant.Objects.GroupBy(name => context.FindObject(ObjectKind.Table, name).Class == AccessClass.Sequence ? ObjectKind.Sequence : ObjectKind.Table)
+            .Select(names => grant with { Kind = names.Key, Objects = [.. names] });
+
+    private static UserEntry Grantee(UserStatementContext context, string name) =>
+        context.Users.Get(name is "current_user" or "current_role" ? context.Actor : name == "session_user" ? context.SessionUser : name);
 
     /// <summary>
     /// Where schemas exist by name only. To create in public is the right to create tables and procedures; everybody has the others who can log in, and that cannot be taken away.
@@ -448,8 +500,7 @@ internal static class UserStatements
         {
             foreach (AccessObject target in grant.Objects.SelectMany(schema => context.AllObjects(grant.Kind ?? ObjectKind.Table, schema)))
             {
-                context.Gate.Require(AccessCommand.Grant, target);
-                Change(context, grant.IsRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, privilege, type, target.Id), grantee, target.Name);
+                GrantOptions.Change(context, grant, target, new PrivilegeEntry(context.ActorId, grantee.Id, privilege, type, target.Id), grantee);
             }
 
             return;
@@ -465,8 +516,7 @@ internal static class UserStatements
         foreach (ObjectName name in grant.Objects)
         {
             AccessObject target = Find(context, grant.Kind ?? ObjectKind.Table, name);
-            context.Gate.Require(AccessCommand.Grant, target);
-            Change(context, grant.IsRevoke, new PrivilegeEntry(context.ActorId, grantee.Id, privilege, type, target.Id), grantee, name.Name);
+            GrantOptions.Change(context, grant, target, new PrivilegeEntry(context.ActorId, grantee.Id, privilege, type, target.Id), grantee);
         }
     }
 
@@ -489,20 +539,28 @@ internal static class UserStatements
         return isNew;
     }
 
+    /// <summary>The same, and the audit log is told.</summary>
     /// <param name="name">Of the object; null for all of its type.</param>
-    internal static void Change(UserStatementContext context, bool isRevoke, PrivilegeEntry privilege, UserEntry grantee, string? name)
+    internal static bool Change(UserStatementContext context, bool isRevoke, PrivilegeEntry privilege, UserEntry grantee, string? name)
     {
         if (!Change(context, isRevoke, privilege))
         {
-            return;
+            return false;
         }
 
+        if (isRevoke && privilege.IsOption)
+        {
+            context.RevokedOptions.Add(privilege);
+        }
+
+        string word = privilege.IsOption ? privilege.Privilege + " with grant option" : privilege.Privilege;
         string type = privilege.ObjectType, on = name is null ? type : $"{type} `{name}`", kind = grantee.IsRole ? "role" : "user";
-        (string, string)[] fields = [("privilege", privilege.Privilege), ("object_type", type), ("grantee", grantee.Name), ("grantee_type", kind)];
+        (string, string)[] fields = [("privilege", word), ("object_type", type), ("grantee", grantee.Name), ("grantee_type", kind)];
         context.Audit(
             isRevoke ? "revoke_privilege" : "grant_privilege", AuditSeverity.High,
-            $"{(isRevoke ? "revoked" : "granted")} privilege {privilege.Privilege} on {on} {(isRevoke ? "from" : "to")} {kind} `{grantee.Name}`",
+            $"{(isRevoke ? "revoked" : "granted")} privilege {word} on {on} {(isRevoke ? "from" : "to")} {kind} `{grantee.Name}`",
             name is null ? fields : [.. fields, ("object", name)]);
+        return true;
     }
 
     private static void TellRole(UserStatementContext context, bool isRevoke, UserEntry role, string grantee, string granteeType) => context.Audit(
@@ -513,12 +571,26 @@ internal static class UserStatements
     /// <summary>A role that the actor may give and take: GRANT and CREATE USER ... IN ROLE ask for the same.</summary>
     private static UserEntry RoleToGrant(UserStatementContext context, string name)
     {
-        if (context.Users.Find(name) is not { IsRole: true } role)
+        UserEntry role = context.Users.Get(name);
+        if (!role.IsRole)
         {
-            throw new DbException(SqlStates.UndefinedObject, $"role \"{name}\" does not exist");
+            if (role.Id < UserCatalog.FirstId)
+            {
+                throw new DbException(SqlStates.FeatureNotSupported, $"granting the built-in user \"{name}\" is not supported", hint: "GRANT gives rights one by one");
+            }
+
+            MemberVersions.Require(context.Transaction, "granting a user");
         }
 
-        context.Gate.Require(AccessCommand.Grant, AccessObject.Of(role));
+        if (context.Users.HasAdminOption(context.ActorId, role.Id))
+        {
+            context.Gate.RequireNothing();
+        }
+        else
+        {
+            context.Gate.Require(AccessCommand.Grant, AccessObject.Of(role));
+        }
+
         return role;
     }
 

@@ -147,6 +147,7 @@ internal static class DatabaseDdl
         }
 
         context.DeletePrivileges("database", database.Oid);
+        DefaultPrivileges.DeleteIn(context, database.Oid);
         context.PutNamespace(DatabaseDef.Key(database.Oid), default);
         context.Audit("drop_database", "dropped", name);
     }

@@ -133,6 +133,7 @@ internal static class SchemaDdl
         }
 
         context.DeletePrivileges("schema", schema.Oid);
+        DefaultPrivileges.DeleteIn(context, schema.Oid);
         if (schema.IsTemporary)
         {
             // nobody else has planned anything with it

@@ -19,8 +19,8 @@ internal sealed class PathMoment : JsonNode
 
     private bool HasTime { get; init; }
 
-    /// <summary>Microseconds since 2000-01-01, or since midnight, as the clock showed them.</summary>
-    private long Local { get; init; }
+    /// <summary>Microseconds since 2000-01-01, or since midnight, as the clock showed them. Dates go further than 64 bits of them.</summary>
+    private Int128 Local { get; init; }
 
     /// <summary>Seconds east of UTC; null without a zone.</summary>
     private int? Offset { get; init; }
@@ -59,7 +59,7 @@ internal sealed class PathMoment : JsonNode
     }
 
     /// <summary>Times of day of different zones are never equal: the zone decides last.</summary>
-    private (long Micros, int West) InUtc(TypeContext? session)
+    private (Int128 Micros, int West) InUtc(TypeContext? session)
     {
         if (Offset is null && session is null)
         {
@@ -69,7 +69,7 @@ internal sealed class PathMoment : JsonNode
 
         if (Offset is null && HasDate)
         {
-            return (session!.TimeZone.ToUtc(Local), 0);
+            return (Local > long.MaxValue / 2 ? Local : session!.TimeZone.ToUtc((long)Local), 0);
         }
 
         int offset = Offset ?? session!.TimeZone.OffsetAt(session.TransactionTimestamp);
@@ -105,14 +105,14 @@ internal sealed class PathMoment : JsonNode
             throw new DbException(SqlStates.InvalidDatetimeFormat, $"datetime format \"{template}\" has no time");
         }
 
-        long local = fields.ToTimestamp(SessionTimeZone.Utc) + ((offset ?? 0) * Calendar.MicrosPerSecond);
+        long local = hasTime ? fields.ToTimestamp(SessionTimeZone.Utc) + ((offset ?? 0) * Calendar.MicrosPerSecond) : 0;
         local = hasDate ? local : Calendar.Split(local).Micros;
-        (SqlType type, Datum value) = !hasTime ? (SqlType.Date, Datum.Date(Calendar.TimestampToDate(local)))
+        (SqlType type, Datum value) = !hasTime ? (SqlType.Date, Datum.Date(fields.ToDate()))
             : hasDate ? (SqlType.Timestamp, Datum.Timestamp(local))
             : (SqlType.Time, Datum.Time(local));
         string zone = offset is { } east ? $"{(east < 0 ? '-' : '+')}{Math.Abs(east) / 3600:00}:{Math.Abs(east) / 60 % 60:00}" : "";
         string iso = JsonFunctions.WithT(TypeCodec.For(type).ToText(value, TypeContext.Default), hasZone: false) + zone;
-        return new PathMoment { Kind = JsonKind.String, Text = iso, HasDate = hasDate, HasTime = hasTime, Local = local, Offset = offset };
+        return new PathMoment { Kind = JsonKind.String, Text = iso, HasDate = hasDate, HasTime = hasTime, Local = hasTime ? local : (Int128)fields.ToDate() * Calendar.MicrosPerDay, Offset = offset };
     }
 
     private static bool IsOfTime(string pattern) => pattern is ['H' or 'S' or 'F', ..] or "MI" or "MS" or "US" or "AM" or "PM" or "A.M." or "P.M.";

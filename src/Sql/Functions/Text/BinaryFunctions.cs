@@ -37,7 +37,7 @@ internal static class BinaryFunctions
         builder.Binary("convert_from", bytes, text, text, (a, b) => Datum.Text(ClientEncoding.Get(b.AsText).Decode(a.AsBytes)));
         builder.Binary("convert_to", text, text, bytes, (a, b) => Datum.Bytes(ClientEncoding.Get(b.AsText).Encode(a.AsText)));
         builder.Scalar("convert", [bytes, text, text], bytes, (a, _) => Datum.Bytes(ClientEncoding.Get(a[2].AsText).Encode(ClientEncoding.Get(a[1].AsText).Decode(a[0].AsBytes))));
-        builder.Scalar("gen_random_uuid", [], SqlType.Uuid, (_, context) => Datum.Uuid(RandomUuid(context.Random)), Volatility.Volatile);
+        builder.Scalar("gen_random_uuid", [], SqlType.Uuid, (_, context) => Datum.Uuid(RandomUuid(context.Chance)), Volatility.Volatile);
     }
 
     private static byte[] Overlay(byte[] bytes, byte[] part, long from, long count) => from < 1

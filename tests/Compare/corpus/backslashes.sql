@@ -1,0 +1,21 @@
+-- standard_conforming_strings = off. What was made under it keeps its values when it is on again.
+set escape_string_warning = off;
+select 'a\tb';
+set standard_conforming_strings = off;
+show standard_conforming_strings;
+select {{'a\tb'|'it\'s'|'\\'|'\101\x42'|text'\\n'|E'\\n'|$$\n$$|'a''\\'|'\\x41'::bytea|'\u12'}} as "\n" /* it's \ */;
+select 'a_b' like 'a\\_b', 'a.b' ~ '^a\\.b$';
+create table bs (a text default 'x\ty', b int);
+create view bs_view as select 'x\\y'::text as a;
+create function bs_body() returns text language plpgsql as $$ begin return 'x\\y\041'; end $$;
+create function bs_quoted() returns text language sql as 'select ''x\\\\y''';
+create function bs_dynamic(q text) returns text language plpgsql as $$ declare r text; begin execute q into r; return r; end $$;
+select bs_body(), bs_quoted(), bs_dynamic($$select 'x\\y'$$);
+do $$ begin insert into bs values ('x\\y', 1); end $$;
+reset standard_conforming_strings;
+insert into bs (b) values (2);
+select a from bs order by b;
+select a, 'a\tb', bs_dynamic($$select 'x\\y'$$) from bs_view;
+drop table bs;
+drop view bs_view;
+drop function bs_body, bs_quoted, bs_dynamic;
