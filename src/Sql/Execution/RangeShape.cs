@@ -60,7 +60,7 @@ internal sealed class RangeShape(KeyShape equal, Evaluator[]? items, Evaluator? 
             values.AddRange(elements.AsArray.Elements);
         }
 
-        values.RemoveAll(value => KeyShape.FindsNothing(value, next!.Codec));
+        values.RemoveAll(value => value.IsNull);
         values.Sort(DatumComparer.Instance);
         int kept = 0;
         for (int i = 0; i < values.Count; i++)
@@ -91,26 +91,15 @@ internal sealed class RangeShape(KeyShape equal, Evaluator[]? items, Evaluator? 
             yield break;
         }
 
-        (ReadOnlyMemory<byte> Key, bool Inclusive) bottom = lower is not null ? End(prefix, low, lower, -1, context)
+        (ReadOnlyMemory<byte> Key, bool Inclusive) bottom = lower is not null ? End(prefix, low, lower, context)
             : next!.IsNullable ? (Key(prefix, Datum.Null), false) : (whole, true);
-        (ReadOnlyMemory<byte> Key, bool Inclusive) top = upper is not null ? End(prefix, high, upper, 1, context) : (whole, true);
+        (ReadOnlyMemory<byte> Key, bool Inclusive) top = upper is not null ? End(prefix, high, upper, context) : (whole, true);
         yield return next!.Descending
             ? new KeyRange(top.Key, top.Inclusive, bottom.Key, bottom.Inclusive)
             : new KeyRange(bottom.Key, bottom.Inclusive, top.Key, top.Inclusive);
     }
 
-    /// <summary>One end of a range. A numeric that is not finite lies beyond the largest or the smallest that is stored.</summary>
-    /// <param name="side">-1 for the lower end, 1 for the upper.</param>
-    private (ReadOnlyMemory<byte>, bool) End(Datum[] prefix, Datum value, BoundShape bound, int side, ExecutionContext context)
-    {
-        if (!KeyShape.FindsNothing(value, next!.Codec))
-        {
-            return (Key(prefix, value, Further(bound, context)), bound.Inclusive);
-        }
-
-        Numeric largest = Numeric.Parse(new string('9', Numeric.MaxStoredDigits));
-        return (Key(prefix, Datum.Numeric(value.AsNumeric.Sign > 0 ? largest : -largest)), value.AsNumeric.Sign == side);
-    }
+    private (ReadOnlyMemory<byte>, bool) End(Datum[] prefix, Datum value, BoundShape bound, ExecutionContext context) => (Key(prefix, value, Further(bound, context)), bound.Inclusive);
 
     /// <summary>The further values of a bound up to the first NULL, which decides nothing.</summary>
     private static (Datum Value, ColumnCodec Codec)[] Further(BoundShape bound, ExecutionContext context) => bound.Further.Length == 0

@@ -32,6 +32,11 @@ internal static class MemberVersions
         {
             Require(transaction, "storing an array whose first subscript is not 1");
         }
+
+        if (Types.StoredInfinities.AreIn(value))
+        {
+            Require(transaction, "storing a numeric that is NaN or infinite");
+        }
     }
 
     /// <summary>0A000 while a member runs an older version.</summary>

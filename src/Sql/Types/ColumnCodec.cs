@@ -96,7 +96,7 @@ public abstract class ColumnCodec
     /// <summary>Reads the next value; nil gives NULL. 22003 when the value does not fit the SQL type, XX001 when it is of another kind.</summary>
     public abstract Datum Read(ref MsgPackReader reader);
 
-    /// <summary>Appends the value; NULL becomes nil. 22003 for numerics over 38 digits, NaN.</summary>
+    /// <summary>Appends the value; NULL becomes nil. 22003 for numerics over 38 digits.</summary>
     public abstract void Write(in Datum value, MsgPackWriter output);
 
     private protected DbException Wrong(in MsgPackReader reader) => new(

@@ -37,10 +37,6 @@ internal sealed class KeyShape(Evaluator[] values, ColumnCodec[] codecs)
 
     public ColumnCodec[] Codecs => codecs;
 
-    /// <summary>True for NULL, and for NaN and the infinities of numeric, which no decimal field holds.</summary>
-    public static bool FindsNothing(in Datum value, ColumnCodec codec) =>
-        value.IsNull || (value.Kind == DatumKind.Numeric && !value.AsNumeric.IsFinite && codec is not ForeignNumberColumn);
-
     /// <summary>Writes the key; false when there can be no rows for it.</summary>
     public bool TryWrite(Datum[] row, TupleWriter writer, ExecutionContext context)
     {
@@ -48,7 +44,7 @@ internal sealed class KeyShape(Evaluator[] values, ColumnCodec[] codecs)
         for (int i = 0; i < values.Length; i++)
         {
             Datum value = values[i].Evaluate(row, context);
-            if (FindsNothing(value, codecs[i]))
+            if (value.IsNull)
             {
                 return false;
             }
@@ -65,7 +61,7 @@ internal sealed class KeyShape(Evaluator[] values, ColumnCodec[] codecs)
         for (int i = 0; i < values.Length; i++)
         {
             key[i] = values[i].Evaluate(row, context);
-            if (FindsNothing(key[i], codecs[i]))
+            if (key[i].IsNull)
             {
                 return false;
             }

@@ -141,7 +141,7 @@ internal sealed class KeyLink
         probe.Begin(places.Length);
         for (int i = 0; i < places.Length; i++)
         {
-            if (KeyShape.FindsNothing(values[places[i]], indexCodecs[i]))
+            if (values[places[i]].IsNull)
             {
                 return false;
             }

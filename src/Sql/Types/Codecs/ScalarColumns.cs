@@ -74,6 +74,11 @@ internal static class StoredNumber
 
     internal static Numeric ToNumeric(in MpDecimal stored)
     {
+        if (stored.Scale == MpDecimal.MinScale && StoredInfinities.Read(stored) is { } special)
+        {
+            return special;
+        }
+
         var digits = (Int128)stored.Digits;
         digits = stored.IsNegative ? -digits : digits;
         return stored.Scale >= 0
@@ -145,7 +150,14 @@ internal class NumericColumn() : ColumnCodec(SqlType.Numeric)
             return;
         }
 
-        WriteDecimal(value.AsNumeric, output);
+        if (value.AsNumeric.IsFinite)
+        {
+            WriteDecimal(value.AsNumeric, output);
+        }
+        else
+        {
+            StoredInfinities.Of(value.AsNumeric).Write(output);
+        }
     }
 
     private protected static void WriteDecimal(Numeric value, MsgPackWriter output)
@@ -160,7 +172,13 @@ internal sealed class ForeignNumberColumn : NumericColumn
 {
     public override void Write(in Datum value, MsgPackWriter output)
     {
-        if (!value.IsNull && value.AsNumeric is { Scale: 0 } whole && whole.TryGetSmall(out Int128 bits))
+        if (value.IsNull)
+        {
+            output.WriteNil();
+            return;
+        }
+
+        if (value.AsNumeric is { Scale: 0 } whole && whole.TryGetSmall(out Int128 bits))
         {
             if (bits >= long.MinValue && bits < 0)
             {
@@ -175,7 +193,8 @@ internal sealed class ForeignNumberColumn : NumericColumn
             }
         }
 
-        base.Write(value, output);
+        // such a field may hold infinite floats, which would not equal our forms of them
+        WriteDecimal(value.AsNumeric, output);
     }
 }
 
