@@ -34,20 +34,19 @@ internal static class SpaceRows
         return row.Row();
     }
 
-    /// <summary>[space, id, name, type, {unique}, parts].</summary>
+    /// <summary>[space, id, name, type, {unique}, parts]; for NULLS NOT DISTINCT a seventh field, since Tarantool refuses options that it does not know.</summary>
     public static ReadOnlyMemory<byte> Index(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns, bool nullsAreEqual = false, bool isPartial = false)
     {
-        RowBuilder row = new RowBuilder(6).Number(spaceId).Number(id).Text(name).Text("tree").Map(nullsAreEqual ? 2 : 1).Text("unique").Bool(isUnique);
-        if (nullsAreEqual)
-        {
-            row.Text("nulls_equal").Bool(true);
-        }
-
+        RowBuilder row = new RowBuilder(nullsAreEqual ? 7 : 6).Number(spaceId).Number(id).Text(name).Text("tree").Map(1).Text("unique").Bool(isUnique);
         row.Array(parts.Count);
         foreach (IndexPart part in parts)
         {
-            // Tarantool 2.6 refuses the option, and only with nulls_equal does it change anything
-            Part(row, part, columns[part.Ordinal], excludesNull: isPartial && nullsAreEqual && part == parts[0]);
+            Part(row, part, columns[part.Ordinal]);
+        }
+
+        if (nullsAreEqual)
+        {
+            row.Map(2).Text("nulls_equal").Bool(true).Text("partial").Bool(isPartial);
         }
 
         return row.Row();
@@ -60,7 +59,7 @@ internal static class SpaceRows
             ? column.FieldType == FieldType.Unsigned ? FieldType.Unsigned : type
             : throw new DbException(SqlStates.FeatureNotSupported, $"column \"{column.Name}\" of type {Sql.TypeNames.Display(column.Type)} cannot be part of an index");
 
-    private static void Part(RowBuilder row, IndexPart part, ColumnDef column, bool excludesNull)
+    private static void Part(RowBuilder row, IndexPart part, ColumnDef column)
     {
         string type = ColumnFormat.Name(PartType(column));
         if (!column.IsNullable && !part.Descending)
@@ -69,15 +68,10 @@ internal static class SpaceRows
             return;
         }
 
-        row.Map(2 + (column.IsNullable ? 1 : 0) + (part.Descending ? 1 : 0) + (excludesNull ? 1 : 0)).Text("field").Number(part.Ordinal).Text("type").Text(type);
+        row.Map(2 + (column.IsNullable ? 1 : 0) + (part.Descending ? 1 : 0)).Text("field").Number(part.Ordinal).Text("type").Text(type);
         if (column.IsNullable)
         {
             row.Text("is_nullable").Bool(true);
-        }
-
-        if (excludesNull)
-        {
-            row.Text("exclude_null").Bool(true);
         }
 
         if (part.Descending)

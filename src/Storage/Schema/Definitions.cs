@@ -25,7 +25,7 @@ public sealed record KeyPart(int Field, FieldType Type, bool IsNullable = false,
 /// <summary>An index as <c>_index</c> has it. Index 0 is the primary key and always unique.</summary>
 public sealed record IndexDef(uint SpaceId, uint Id, string Name, IndexKind Kind, bool IsUnique, IReadOnlyList<KeyPart> Parts)
 {
-    /// <summary>Keys with NULL conflict as others do: option <c>nulls_equal</c>, which is our own.</summary>
+    /// <summary>Keys with NULL conflict as others do: <c>nulls_equal</c> in a seventh field of the row, which is our own.</summary>
     public bool NullsAreEqual { get; init; }
 
     /// <summary>The row of <c>_index</c> (MessagePack array).</summary>

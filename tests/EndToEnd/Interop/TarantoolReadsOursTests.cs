@@ -99,6 +99,21 @@ public sealed class TarantoolReadsOursTests : IDisposable
             rows);
     }
 
+    [Fact]
+    public async Task Keys_that_tarantool_has_no_words_for_keep_their_order()
+    {
+        Peer.Require("tarantool");
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));
+        await instance.ScalarAsync("""
+            CREATE TABLE keys (id INT PRIMARY KEY, exact NUMERIC UNIQUE NULLS NOT DISTINCT, tag INT);
+            CREATE UNIQUE INDEX ON keys (tag) NULLS NOT DISTINCT WHERE id = 1;
+            CREATE INDEX ON keys (tag DESC);
+            INSERT INTO keys VALUES (1, 'NaN'), (2, 'Infinity'), (3, 99999999999999999999999999999999999999), (4, -0.5), (5, '-Infinity'), (6, NULL)
+            """);
+        instance.Kill();
+        Assert.Equal(["6", "5", "4", "3", "2", "1"], await Tarantool.RunAsync(instance.Directory, "for _, row in box.space.keys.index.keys_exact_key:pairs() do out(row.id) end"));
+    }
+
     private static async Task<string[]> SumsAsync(InstanceProcess instance) => await Tarantool.RowsAsync(instance, SumsInSql);
 
     private async Task<string[]> BootCopyAsync(InstanceProcess instance, string name)
