@@ -6,6 +6,7 @@ const string Usage = """
     dotnet dev.cs compare [FILE.sql ...] [OPTIONS]: puts statements to the product and to PostgreSQL 15, and prints what differs
       --calls N          every function, aggregate, operator and cast with each type that it takes, N times
       --generate N       at least N generated statements
+      --features N       the same, of each round only its part on keys, triggers, types and the like
       --seed N           of the first generated round, and of the calls (1)
       --product SOCKET   admin.sock of an instance that runs; else a new one is started
       --postgres SOCKET  of a PostgreSQL with a user and a database admin; else a new one is started
@@ -17,7 +18,7 @@ var options = new Dictionary<string, string>();
 var files = new List<string>();
 for (int i = 0; i < args.Length; i++)
 {
-    if (args[i] is "--calls" or "--generate" or "--seed" or "--product" or "--postgres" or "--accepted" && i + 1 < args.Length)
+    if (args[i] is "--calls" or "--generate" or "--features" or "--seed" or "--product" or "--postgres" or "--accepted" && i + 1 < args.Length)
     {
         options[args[i]] = args[++i];
     }
@@ -41,14 +42,15 @@ Console.CancelKeyPress += (_, press) =>
 try
 {
     (int calls, int generated, int seed) = (Number("--calls", 0), Number("--generate", 0), Number("--seed", 1));
-    return files.Count + calls + generated == 0 ? Fail(Usage) : await CompareAsync(calls, generated, seed);
+    int features = Number("--features", 0);
+    return files.Count + calls + generated + features == 0 ? Fail(Usage) : await CompareAsync(calls, generated, features, seed);
 }
 catch (Exception problem) when (problem is IOException or SocketException or FormatException or OperationCanceledException)
 {
     return Fail(problem.Message);
 }
 
-async Task<int> CompareAsync(int calls, int generated, int seed)
+async Task<int> CompareAsync(int calls, int generated, int features, int seed)
 {
     var judge = new Judge(options.GetValueOrDefault("--accepted") ?? Path.Combine(InstanceProcess.Root, "tests", "Compare", "accepted.txt"));
     using var folder = new TempDirectory();
@@ -68,7 +70,8 @@ async Task<int> CompareAsync(int calls, int generated, int seed)
         await new CatalogCalls(judge, sessions, seed).RunAsync(calls);
     }
 
-    await GeneratedRounds.RunAsync(judge, OpenAsync, seed, generated);
+    await GeneratedRounds.RunAsync(judge, OpenAsync, seed, generated, featuresOnly: false);
+    await GeneratedRounds.RunAsync(judge, OpenAsync, seed, features, featuresOnly: true);
     judge.PrintTotals();
     return judge.Differences == 0 ? 0 : 1;
 }

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Picodata.Compare;
 
 /// <summary>
-/// Random texts by the rules of grammar.txt. A rule is <c>name: choice | choice</c>, and indented lines add choices.
+/// Random texts by the rules of grammar.txt and features.txt. A rule is <c>name: choice | choice</c>, and indented lines add choices.
 /// <c>&lt;name&gt;</c> stands for a rule, <c>&lt;1..9&gt;</c> for a number, <c>ε</c> for nothing.
 /// Deep down the first choice is taken, so that one must not lead back to its rule.
 /// </summary>
@@ -11,7 +11,7 @@ internal sealed partial class Grammar(Random random)
 {
     private const int DepthMax = 6;
 
-    private static readonly Dictionary<string, List<string>> Rules = Read("grammar");
+    private static readonly Dictionary<string, List<string>> Rules = Read("grammar").Concat(Read("features")).ToDictionary();
 
     /// <summary>The rules of an embedded file.</summary>
     public static Dictionary<string, List<string>> Read(string resource)
