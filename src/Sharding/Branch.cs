@@ -84,6 +84,8 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
     public ValueTask<BranchRows> FindAsync(SpreadTable table, IReadOnlyList<int> buckets) =>
         BeginScanAsync(new Scan(transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, descending: false), table, [.. buckets]));
 
+    public ValueTask<BranchRows> WritesAsync() => BeginScanAsync(new Scan(transaction.OpenWrites(), null, []));
+
     public ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop = default)
     {
         IFragments engine = Fragments ?? throw new DbException(SqlStates.CannotConnectNow, "the instance that has the rows is starting", hint: "try again");

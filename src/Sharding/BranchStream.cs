@@ -178,7 +178,7 @@ internal sealed class BranchStream(
                 return default;
             case BranchCall.Get:
                 return new BranchReply(0, 0, 0, await Get(body).ConfigureAwait(false));
-            case BranchCall.Scan or BranchCall.Find or BranchCall.Take or BranchCall.Continue or BranchCall.Run:
+            case BranchCall.Scan or BranchCall.Find or BranchCall.Take or BranchCall.Continue or BranchCall.Run or BranchCall.Writes:
                 BranchRows rows = await Scan(call, body).ConfigureAwait(false);
                 return new BranchReply(rows.Scan, 0, 0, rows.Rows);
             case BranchCall.Lock or BranchCall.LockAll or BranchCall.Write or BranchCall.WriteAll:
@@ -210,6 +210,8 @@ internal sealed class BranchStream(
             return Running.ContinueAsync((int)reader.ReadInt64(), making.Token);
         if (call == BranchCall.Run)
             return Running.RunAsync(body, making.Token);
+        if (call == BranchCall.Writes)
+            return Running.WritesAsync();
         uint space = reader.ReadUInt32();
         if (call == BranchCall.Take)
             return Running.TakeAsync(space, body[reader.Position..]);

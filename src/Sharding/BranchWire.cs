@@ -112,6 +112,9 @@ internal enum BranchCall : byte
     /// <summary>Booleans.</summary>
     Decided = 32,
 
+    /// <summary>Nothing; answered as a scan. Since 0.1.1, as PREPARE TRANSACTION, which needs it.</summary>
+    Writes = 33,
+
     Prepared = 64,
 
     Done = 65,

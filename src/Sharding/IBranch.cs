@@ -67,6 +67,9 @@ public interface IBranch : IAsyncDisposable
     /// <param name="stop">Nobody wants its rows any more: the call fails soon, with 57014, and the branch goes on.</param>
     ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop = default);
 
+    /// <summary>Begins a scan of what the branch has written (<see cref="Transaction.OpenWrites"/>).</summary>
+    ValueTask<BranchRows> WritesAsync();
+
     /// <summary>Further rows of a scan.</summary>
     /// <param name="stop">As for <see cref="RunAsync"/>.</param>
     ValueTask<BranchRows> ContinueAsync(int scan, CancellationToken stop = default);

@@ -103,6 +103,12 @@ internal sealed class RemoteBranch : IBranch
         return new BranchRows(reply.Bytes, (int)reply.First);
     }
 
+    public ValueTask<BranchRows> WritesAsync()
+    {
+        link.Open(BranchCall.Writes);
+        return RowsAsync();
+    }
+
     public ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop)
     {
         link.Open(BranchCall.Run).WriteRaw(fragment.Span);

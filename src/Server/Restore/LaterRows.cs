@@ -28,7 +28,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
     public int PieceBytes { get; init; } = 32 << 20;
 
     /// <summary>Comment of a table that waits.</summary>
-    private static string MarkOf(string backup) => $"waits for its rows: picodata restore --path .../{backup} --rows --peer ADDRESS";
+    private static string MarkOf(string backup) => $"{Sql.SqlEngine.AwaitsRowsMark} --path .../{backup} --rows --peer ADDRESS";
 
     /// <summary>Marks tables that have no rows yet, in a restored directory on which nobody runs.</summary>
     public async Task SetAsideAsync(string directory, string backup, IEnumerable<BackedTable> tables, CancellationToken cancel)

@@ -22,7 +22,7 @@ internal sealed class LocalSql : IAsyncDisposable
         var sql = new LocalSql(database);
         try
         {
-            var about = new SqlEngineOptions { InstanceUuid = database.InstanceUuid, ReplicasetUuid = database.ReplicasetUuid, ClusterUuid = database.ReplicasetUuid };
+            var about = new SqlEngineOptions { InstanceUuid = database.InstanceUuid, ReplicasetUuid = database.ReplicasetUuid, ClusterUuid = database.ReplicasetUuid, IsOffline = true };
             sql.engine = await SqlEngine.OpenAsync(database, about, TimeProvider.System, new Random(), NullLogger.Instance, cancel);
             await sql.EnterAsync(null, cancel);
             return sql;

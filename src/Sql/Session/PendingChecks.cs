@@ -147,12 +147,13 @@ internal sealed class PendingChecks
             foreach (byte[] tuple in written)
             {
                 context.CheckCancelled();
-                if (Hold(tuple, out byte[] key) is not { } values)
+                if (Hold(tuple, out byte[] key) is null)
                 {
                     continue;
                 }
 
-                string name = string.Create(CultureInfo.InvariantCulture, $"sql:key:{index.Oid}:{RowEquality.Instance.GetHashCode(values)}");
+                // a prepared transaction takes this lock along to other processes
+                string name = string.Create(CultureInfo.InvariantCulture, $"sql:key:{index.Oid}:{transaction.HashOfKey(index.Storage, key)}");
                 if ((transaction.LockRow(SystemSpaces.Schema, SystemSpaces.SchemaKey(name)).Wait ?? CheckOthers(key)) is { } wait)
                 {
                     return wait;

@@ -409,6 +409,17 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         }
     }
 
+    /// <summary>It is prepared, and no longer the session's. Its settings stay, as at a commit.</summary>
+    public void HandOver()
+    {
+        (Storage, Elsewhere) = (null, null);
+        settings.Commit();
+        Leave();
+    }
+
+    /// <summary>The error that follows ends the transaction, instead of leaving a failed block.</summary>
+    public void CloseBlock() => InBlock = false;
+
     /// <summary>Gives it up, with the settings that it has changed.</summary>
     public void Rollback()
     {

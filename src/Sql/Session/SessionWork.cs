@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
@@ -18,6 +19,8 @@ internal enum CancelReason
 /// </summary>
 internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, StatementMemory memory) : IDisposable
 {
+    private static readonly TimeSpan TellPreparedAfter = TimeSpan.FromSeconds(5);
+
     private readonly Lock gate = new();
     private readonly RunningStatement.Ending ending = new() { Slice = new TimeSlice(engine.Seats.OutnumberCores) };
     private CancellationTokenSource source = new();
@@ -175,17 +178,30 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
     {
         TimeSpan most = settings.GetTime("lock_timeout");
         IsWaitingForLock = true;
+
+        // a prepared transaction may have been forgotten, and no session shows for it
+        using ITimer? telling = wait.IsCompleted || engine.Named.IsEmpty ? null : engine.Time.CreateTimer(_ => TellPrepared(wait), null, TellPreparedAfter, Timeout.InfiniteTimeSpan);
         try
         {
             await (most > TimeSpan.Zero ? wait.WaitAsync(most, engine.Time, Token) : wait.WaitAsync(Token)).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            throw new DbException(SqlStates.LockNotAvailable, "canceling statement due to lock timeout");
+            throw new DbException(
+                SqlStates.LockNotAvailable, "canceling statement due to lock timeout",
+                engine.Named.Holding(wait) is { } name ? $"The lock is held by prepared transaction \"{name}\"." : null);
         }
         finally
         {
             IsWaitingForLock = false;
+        }
+    }
+
+    private void TellPrepared(Task wait)
+    {
+        if (engine.Named.Holding(wait) is { } name)
+        {
+            engine.Log.LogWarning("a statement waits for a lock of prepared transaction {Name}: COMMIT PREPARED or ROLLBACK PREPARED frees it", name.ReplaceLineEndings(" "));
         }
     }
 

@@ -30,6 +30,7 @@ public sealed partial class SqlEngine : ISqlEngine
         Log = log;
         random.NextBytes(secret);
         initial = database.Options;
+        Named = new NamedTransactions(database, AdvisoryLocks);
         WaitingThreads = new WaitingThreads(options.MaxSessions + SessionsOfAdmin);
     }
 
@@ -80,6 +81,11 @@ public sealed partial class SqlEngine : ISqlEngine
         }
 
         engine.Refresh();
+        if (!engine.IsStandby && !options.IsOffline)
+        {
+            engine.Named.TakeUp(engine.State);
+        }
+
         engine.DropLeftSchemas();
         return engine;
     }
@@ -147,6 +153,7 @@ public sealed partial class SqlEngine : ISqlEngine
             CatalogState loaded = Load(transaction);
             transaction.EndStatement();
             transaction.Rollback();
+            Named.Follow(loaded);
             Volatile.Write(ref state, loaded);
             Volatile.Write(ref stateChanges, seen);
             return loaded;
@@ -207,5 +214,7 @@ public sealed partial class SqlEngine : ISqlEngine
         {
             await session.DisposeAsync().ConfigureAwait(false);
         }
+
+        Named.Close();
     }
 }

@@ -78,6 +78,9 @@ public sealed record SqlEngineOptions
     /// <summary>True on a replicaset that has no rows of sharded tables.</summary>
     public bool HoldsGlobalRowsOnly { get; init; }
 
+    /// <summary>A command works on files on which no instance runs: prepared transactions stay what they are, and hold no locks.</summary>
+    public bool IsOffline { get; init; }
+
     /// <summary>The way to rows on other replicasets; null where all rows are here.</summary>
     public IShards? Shards { get; init; }
 

@@ -15,7 +15,11 @@ public sealed partial class SqlSession
 
     long ISystemAccess.TransactionStamp => transaction.Stamp;
 
-    IReadOnlyCollection<LockEntry> ISystemAccess.Locks => [.. engine.Sessions.SelectMany(session => session.DescribeLocks(Catalog.Catalog))];
+    IReadOnlyCollection<LockEntry> ISystemAccess.Locks =>
+    [
+        .. engine.Sessions.SelectMany(session => DescribeLocks(Catalog.Catalog, session.ProcessId, session.namedLocks, session.transaction.Storage)),
+        .. engine.Named.All.SelectMany(prepared => DescribeLocks(Catalog.Catalog, prepared.HolderId, [], prepared.Holder)),
+    ];
 
     private static TableLockMode LockModeOf(string name) => name switch
     {
@@ -98,15 +102,14 @@ public sealed partial class SqlSession
     }
 
     /// <summary>Any thread may ask.</summary>
-    private IEnumerable<LockEntry> DescribeLocks(CatalogSnapshot catalog)
+    private static IEnumerable<LockEntry> DescribeLocks(CatalogSnapshot catalog, int holderId, ImmutableList<(uint Oid, string Mode, long Stamp)> named, Transaction? holder)
     {
-        ImmutableList<(uint Oid, string Mode, long Stamp)> named = namedLocks;
         foreach ((uint oid, string mode, _) in named)
         {
-            yield return new LockEntry(oid, ProcessId, string.Concat(mode.Split(' ').Select(word => char.ToUpperInvariant(word[0]) + word[1..])) + "Lock", true);
+            yield return new LockEntry(oid, holderId, string.Concat(mode.Split(' ').Select(word => char.ToUpperInvariant(word[0]) + word[1..])) + "Lock", true);
         }
 
-        foreach ((uint spaceId, TableLockMode mode, bool isGranted) in transaction.Storage?.TableLocks() ?? [])
+        foreach ((uint spaceId, TableLockMode mode, bool isGranted) in holder?.TableLocks() ?? [])
         {
             if (catalog.FindTableBySpace(spaceId) is { } table && !named.Exists(held => held.Oid == table.Oid && LockModeOf(held.Mode) == mode))
             {
@@ -117,7 +120,7 @@ public sealed partial class SqlSession
                     TableLockMode.ShareWrite => "ShareRowExclusiveLock",
                     _ => "AccessExclusiveLock",
                 };
-                yield return new LockEntry(table.Oid, ProcessId, name, isGranted);
+                yield return new LockEntry(table.Oid, holderId, name, isGranted);
             }
         }
     }

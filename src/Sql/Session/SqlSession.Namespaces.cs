@@ -132,6 +132,7 @@ public sealed partial class SqlSession
 
         if (drop.IsForced)
         {
+            RequireNonePrepared(database);
             SqlSession[] others = SessionsIn(database);
             Array.ForEach(others, CheckMayEnd);
             Array.ForEach(others, other => other.End(new DbException(SqlStates.AdminShutdown, "terminating connection due to administrator command")));
@@ -158,6 +159,7 @@ public sealed partial class SqlSession
     /// <summary>55006 when sessions of this instance stay in the database.</summary>
     private async ValueTask AwaitLeavingAsync(DatabaseDef database)
     {
+        RequireNonePrepared(database);
         SqlSession[] others = SessionsIn(database);
         try
         {

@@ -38,22 +38,7 @@ public sealed partial class SqlSession
             await Reach;
         }
 
-        SettleRunning();
-        if (deferredTriggers.Count > 0)
-        {
-            await FireDeferredAsync(isCommit: true).ConfigureAwait(false);
-        }
-
-        if (DeferredKeys.HasWaiting)
-        {
-            await CheckDeferredKeysAsync(isCommit: true).ConfigureAwait(false);
-        }
-
-        if (pendingChecks.HasRows(transaction.Storage))
-        {
-            await FinishPendingAsync().ConfigureAwait(false);
-        }
-
+        await FinishDeferredAsync().ConfigureAwait(false);
         if (dropAtCommit.Count > 0)
         {
             await DropAtCommitAsync().ConfigureAwait(false);
@@ -83,6 +68,26 @@ public sealed partial class SqlSession
         if (hasUserChanges)
         {
             engine.DismissSessions(except: this);
+        }
+    }
+
+    /// <summary>Triggers and checks that were put off until the end of the transaction.</summary>
+    private async ValueTask FinishDeferredAsync()
+    {
+        SettleRunning();
+        if (deferredTriggers.Count > 0)
+        {
+            await FireDeferredAsync(isCommit: true).ConfigureAwait(false);
+        }
+
+        if (DeferredKeys.HasWaiting)
+        {
+            await CheckDeferredKeysAsync(isCommit: true).ConfigureAwait(false);
+        }
+
+        if (pendingChecks.HasRows(transaction.Storage))
+        {
+            await FinishPendingAsync().ConfigureAwait(false);
         }
     }
 
@@ -199,8 +204,10 @@ public sealed partial class SqlSession
                 NeedBlock("ROLLBACK TO SAVEPOINT");
                 RollbackTo(statement.Name!);
                 return "ROLLBACK";
+            case TransactionVerb.PrepareTransaction:
+                return await PrepareTransactionAsync(statement.Name!).ConfigureAwait(false);
             default:
-                throw new DbException(SqlStates.FeatureNotSupported, "prepared transactions are not supported", hint: "max_prepared_transactions is zero");
+                return await EndPreparedAsync(statement.Name!, commits: statement.Verb == TransactionVerb.CommitPrepared).ConfigureAwait(false);
         }
     }
 
@@ -305,7 +312,7 @@ public sealed partial class SqlSession
     }
 
     private static bool EndsFailedBlock(Statement statement) =>
-        statement is TransactionStatement { Verb: TransactionVerb.Commit or TransactionVerb.Rollback or TransactionVerb.RollbackTo };
+        statement is TransactionStatement { Verb: TransactionVerb.Commit or TransactionVerb.Rollback or TransactionVerb.RollbackTo or TransactionVerb.PrepareTransaction };
 
     /// <summary>25P02 unless the statement may run in a failed block.</summary>
     private void CheckNotFailed(Statement statement)

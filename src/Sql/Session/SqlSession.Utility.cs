@@ -222,6 +222,7 @@ public sealed partial class SqlSession
         "transaction_isolation" => transaction.Modes.IsolationName,
         "transaction_read_only" => transaction.IsReadOnly ? "on" : "off",
         "transaction_deferrable" => transaction.Modes.IsDeferrable ? "on" : "off",
+        NamedTransactions.LimitParameter => engine.Parameter(name).AsInt.ToString(System.Globalization.CultureInfo.InvariantCulture),
         _ => settings.Show(name),
     };
 

@@ -65,6 +65,7 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("sql_ddl_timeout", SystemParameterType.Double, "86400") { WithoutEffect = "a change of the schema is a statement like others, see sql_statement_timeout" },
         new("sql_strict_column_types", SystemParameterType.Bool, "true") { WhenMissing = Datum.False },
         new(SessionPath.StrictParameter, SystemParameterType.Bool, "true") { WhenMissing = Datum.False },
+        new(NamedTransactions.LimitParameter, SystemParameterType.Unsigned, "0") { Max = 262143 },
         new("sql_statement_timeout", SystemParameterType.Double, "0"),
         new("sql_statement_memory_max", SystemParameterType.Unsigned, "268435456") { Min = 1 << 20 },
         new("governor_auto_offline_timeout", SystemParameterType.Double, "30"),

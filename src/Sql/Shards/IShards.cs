@@ -162,6 +162,12 @@ public interface IShardedTransaction : IDisposable
     /// </summary>
     ValueTask<long> CommitAsync();
 
+    /// <summary>
+    /// Hands over what was written elsewhere, in pages of <see cref="KeptWrite"/>, and ends the parts there without a trace. Behind it the home's part, with all
+    /// locks, is the caller's again; when it throws, this is still to be rolled back. No statement runs.
+    /// </summary>
+    Task GiveUpWritesAsync(Action<ReadOnlyMemory<byte>> take, CancellationToken cancel);
+
     /// <summary>Ends everything without a trace; also done when disposed of without a commit. The home's part is rolled back too.</summary>
     void Rollback();
 }

@@ -103,6 +103,25 @@ public sealed class AdvisoryLocks
         }
     }
 
+    /// <summary>The locks that end with the session's transaction.</summary>
+    internal List<(AdvisoryKey Key, bool IsShared)> OfTransaction(int processId)
+    {
+        lock (gate)
+        {
+            return [.. held.SelectMany(pair => pair.Value.Keys.Where(hold => hold.ProcessId == processId && hold.Scope.OfTransaction).Select(hold => (pair.Key, hold.Scope.Shared))).Distinct()];
+        }
+    }
+
+    /// <summary>Gives a prepared transaction a lock, which its session may hold too. <see cref="ReleaseTransaction"/> takes it back.</summary>
+    /// <param name="holderId">Negative: it is no session's.</param>
+    internal void Give(AdvisoryKey key, int holderId, bool isShared)
+    {
+        lock (gate)
+        {
+            Add(key, holderId, new LockScope(isShared, OfTransaction: true));
+        }
+    }
+
     /// <summary>Gives back the locks that the session's transaction has taken from a <see cref="LockScope.Stamp"/> on.</summary>
     internal void ReleaseTransaction(int processId, long since)
     {
@@ -142,6 +161,12 @@ public sealed class AdvisoryLocks
             return false;
         }
 
+        Add(key, processId, scope);
+        return true;
+    }
+
+    private void Add(AdvisoryKey key, int processId, LockScope scope)
+    {
         if (!held.TryGetValue(key, out Dictionary<Hold, int>? holders))
         {
             held[key] = holders = [];
@@ -151,7 +176,6 @@ public sealed class AdvisoryLocks
         int count = holders.GetValueOrDefault(hold);
         holders[hold] = count + 1;
         transactionHolds += scope.OfTransaction && count == 0 ? 1 : 0;
-        return true;
     }
 
     private IEnumerable<int> Blockers(AdvisoryKey key, int processId, bool shared) => held.TryGetValue(key, out Dictionary<Hold, int>? holders)

@@ -101,9 +101,14 @@ public sealed record PreparedEntry(string Name, string Statement, long PreparedA
 /// <summary>A row of pg_cursors.</summary>
 public sealed record CursorEntry(string Name, string Statement, bool IsHoldable, bool IsBinary, bool IsScrollable, long CreatedAt);
 
+/// <summary>A row of pg_prepared_xacts.</summary>
+/// <param name="PreparedAt">Microseconds since 2000.</param>
+/// <param name="Owner">Null when the user was dropped.</param>
+public sealed record PreparedTransactionEntry(uint Xid, string Name, long PreparedAt, string? Owner, string? Database);
+
 /// <summary>A row of pg_locks.</summary>
 /// <param name="TableOid">The locked table.</param>
-/// <param name="ProcessId">Who holds it or waits.</param>
+/// <param name="ProcessId">Who holds it or waits; negative for a prepared transaction.</param>
 /// <param name="Mode">PostgreSQL's name, such as <c>RowExclusiveLock</c>.</param>
 public sealed record LockEntry(uint TableOid, int ProcessId, string Mode, bool IsGranted);
 
@@ -146,6 +151,9 @@ public interface ISystemAccess
     IReadOnlyCollection<CursorEntry> Cursors => [];
 
     IReadOnlyCollection<LockEntry> Locks => [];
+
+    /// <summary>Of all databases.</summary>
+    IReadOnlyCollection<PreparedTransactionEntry> PreparedTransactions => [];
 
     /// <summary>Tells behind which savepoint a lock is taken.</summary>
     long TransactionStamp => 0;

@@ -12,6 +12,7 @@ internal static class SessionRows
         rows["pg_stat_ssl"] = scan => scan.Session.Sessions.Select(session => scan.Row().Set("pid", session.ProcessId).Done());
         rows["pg_locks"] = scan => Locks(scan).Concat(Advisory(scan));
         rows["pg_prepared_statements"] = Prepared;
+        rows["pg_prepared_xacts"] = PreparedTransactions;
         rows["pg_cursors"] = Cursors;
         rows["pg_timezone_names"] = TimeZones;
     }
@@ -77,7 +78,7 @@ internal static class SessionRows
                 .Set("database", NamespaceRows.DatabaseOid(scan.Catalog, scan.Database))
                 .Set("relation", held.TableOid)
                 .Set("virtualtransaction", $"{held.ProcessId}/0")
-                .Set("pid", held.ProcessId)
+                .Set("pid", PidOfHolder(held.ProcessId))
                 .Set("mode", held.Mode)
                 .Set("granted", held.IsGranted)
                 .Set("fastpath", false)
@@ -96,7 +97,7 @@ internal static class SessionRows
                 .Set("objid", (uint)key)
                 .Set("objsubid", isPair ? 2 : 1)
                 .Set("virtualtransaction", $"{processId}/0")
-                .Set("pid", processId)
+                .Set("pid", PidOfHolder(processId))
                 .Set("mode", isShared ? "ShareLock" : "ExclusiveLock")
                 .Set("granted", isGranted)
                 .Set("fastpath", false)
@@ -119,6 +120,16 @@ internal static class SessionRows
                 .Done();
         }
     }
+
+    private static IEnumerable<Datum[]> PreparedTransactions(SystemScan scan) => scan.Session.PreparedTransactions.Select(prepared => scan.Row()
+        .Set("transaction", prepared.Xid)
+        .Set("gid", prepared.Name)
+        .Set("prepared", Datum.Timestamp(prepared.PreparedAt))
+        .Set("owner", prepared.Owner)
+        .Set("database", prepared.Database)
+        .Done());
+
+    private static Datum PidOfHolder(int id) => id < 0 ? Datum.Null : Datum.Int(id);
 
     private static IEnumerable<Datum[]> Cursors(SystemScan scan)
     {

@@ -276,8 +276,6 @@ internal sealed partial class Engine : IDisposable
     /// <summary>Throws 53200 when a row of this length does not fit any more, 54000 when it is too long.</summary>
     internal void CheckRoom(uint spaceId, int length)
     {
-        bool isSystem = spaceId < SystemSpaces.FirstUserSpace;
-        long limit = isSystem ? MemoryLimit + Math.Min(SystemMemory, long.MaxValue - MemoryLimit) : MemoryLimit;
         if (length > maxTupleSize)
         {
             throw new DbException(
@@ -286,14 +284,22 @@ internal sealed partial class Engine : IDisposable
                 hint: "memtx.max_tuple_size sets the limit");
         }
 
-        if (Arena.UsedBytes + RowArena.BlockSize(length) <= limit)
+        CheckRoomFor(spaceId, RowArena.BlockSize(length));
+    }
+
+    /// <summary>Throws 53200 when so many bytes of the arena do not fit any more.</summary>
+    internal void CheckRoomFor(uint spaceId, long bytes)
+    {
+        bool isSystem = spaceId < SystemSpaces.FirstUserSpace;
+        long limit = isSystem ? MemoryLimit + Math.Min(SystemMemory, long.MaxValue - MemoryLimit) : MemoryLimit;
+        if (Arena.UsedBytes + bytes <= limit)
         {
             return;
         }
 
         DrainReleased(int.MaxValue);
         epochs.FreeDropped();
-        if (Arena.UsedBytes + RowArena.BlockSize(length) > limit)
+        if (Arena.UsedBytes + bytes > limit)
         {
             throw new DbException(
                 SqlStates.OutOfMemory,

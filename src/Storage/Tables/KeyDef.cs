@@ -182,7 +182,7 @@ internal sealed unsafe class KeyDef
         return hash;
     }
 
-    /// <summary>Hash of a full key, equal to that of its row.</summary>
+    /// <summary>Hash of a full key, equal to that of its row. Prepared transactions store it: it must not change.</summary>
     public ulong HashKey(byte* firstValue)
     {
         ulong hash = (ulong)Own;

@@ -35,6 +35,14 @@ internal sealed class Certifier
         return set;
     }
 
+    /// <summary>A part that was certified by another process, and has not ended.</summary>
+    public ReadWriteSet BeginCertified()
+    {
+        var set = new ReadWriteSet { Start = ++clock, Certified = ++clock, IsUndecided = true };
+        certified.AddLast(set.Node);
+        return set;
+    }
+
     /// <summary>A view is opened whose reader is never refused: it counts as having read everything, and as committed already.</summary>
     public void BeginSafe() => newestSafeView = ++clock;
 

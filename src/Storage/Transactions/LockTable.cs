@@ -53,6 +53,29 @@ internal sealed class LockTable
         return Enqueue(new LockWait(transaction, default, table, space, mode), table.Waiters);
     }
 
+    public RowLockMode ModeOf(Transaction transaction, in LockKey key) => rows.GetValueOrDefault(key).ModeOf(transaction);
+
+    /// <summary>Gives a row lock back to who had it in another process, whoever else holds it.</summary>
+    public void Give(Transaction transaction, in LockKey key, RowLockMode mode)
+    {
+        transaction.HeldRows.Add(new HeldRow(key, RowLockMode.None, 0));
+        CollectionsMarshal.GetValueRefOrAddDefault(rows, key, out _).Set(transaction, mode);
+    }
+
+    /// <summary>The same for a table.</summary>
+    /// <param name="modes">A mask.</param>
+    public static void Give(Transaction transaction, SpaceState space, int modes)
+    {
+        foreach (TableLockMode mode in Enum.GetValues<TableLockMode>().Where(mode => (modes & TableLock.Bit(mode)) != 0))
+        {
+            space.Lock.Add(mode);
+            transaction.AddTableMode(space, mode);
+        }
+    }
+
+    /// <summary>Who is in the way of the request that has this task; nobody when it is not waited for any more.</summary>
+    public IEnumerable<Transaction> BlockersOf(Task wait) => holders.Find(waiter => waiter.Waiting?.Source.Task == wait) is { } found ? BlockersOf(found.Waiting!) : [];
+
     /// <summary>Ends a wait that nobody awaits any more.</summary>
     public void StopWaiting(Transaction transaction)
     {

@@ -209,14 +209,14 @@ public sealed unsafe partial class Transaction
     private Task? LockTable(SpaceState space, TableLockMode mode)
     {
         Register();
-        return engine.Locks.AcquireTable(this, space, mode);
+        return IsUnderOthersLocks ? null : engine.Locks.AcquireTable(this, space, mode);
     }
 
     /// <summary>Takes the lock of a row or a unique key, unless the whole table is this transaction's.</summary>
     private Task? LockKey(Space space, uint indexId, ulong hash, RowLockMode mode = RowLockMode.NoKeyUpdate)
     {
         Register();
-        return (TableModes(space.State) & TableLock.Bit(TableLockMode.Exclusive)) != 0
+        return IsUnderOthersLocks || (TableModes(space.State) & TableLock.Bit(TableLockMode.Exclusive)) != 0
             ? null
             : engine.Locks.AcquireRow(this, new LockKey(space.Id, indexId, hash), mode);
     }

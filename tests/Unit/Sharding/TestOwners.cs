@@ -163,6 +163,8 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask<BranchRows> TakeAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys) => CallAsync("write", () => branch.TakeAsync(spaceId, primaryKeys));
 
+    public ValueTask<BranchRows> WritesAsync() => CallAsync("scan", branch.WritesAsync);
+
     public ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop) => CallAsync("run", () => branch.RunAsync(fragment, stop));
 
     public ValueTask<BranchRows> ContinueAsync(int scan, CancellationToken stop) => CallAsync("continue", () => branch.ContinueAsync(scan, stop));

@@ -129,6 +129,8 @@ internal sealed class HomeShards(Database database) : IShards
             return default;
         }
 
+        public Task GiveUpWritesAsync(Action<ReadOnlyMemory<byte>> take, CancellationToken cancel) => Task.CompletedTask;
+
         public void Settle()
         {
         }

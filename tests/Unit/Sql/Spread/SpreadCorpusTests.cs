@@ -50,6 +50,7 @@ public sealed class SpreadCorpusTests
     [InlineData("routines.txt")]
     [InlineData("schemas.txt")]
     [InlineData("transactions.txt")]
+    [InlineData("two-phase.txt")]
     [InlineData("user-types.txt")]
     [InlineData("values.txt")]
     public Task Scripts_give_the_same_outputs_on_two_places(string file) => CompareScriptAsync(file, 2);
