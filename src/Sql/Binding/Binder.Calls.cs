@@ -423,6 +423,7 @@ public sealed partial class Binder
         }
 
         SqlType type = mode == FrameMode.Range ? RangeOffsetType(order[0].Expression.Type, offset.Type, bound.Offset.Position) : SqlType.Int8;
+        Notes?.OffsetTypes[bound] = type;
         offset = CoerceTo(offset, type, -1, CastContext.Assignment, bound.Offset.Position);
         return new BoundFrameBound((FrameBoundKind)(int)bound.Kind, offset);
     }

@@ -169,6 +169,7 @@ public sealed partial class Binder
         JoinKind kind = (JoinKind)(int)join.Kind;
         List<Identifier> shared = join.IsNatural ? CommonNames(left, right) : [.. join.Using];
         BoundExpression? condition;
+        Notes?.Merged[join] = [];
         if (shared.Count > 0)
         {
             condition = MergeColumns(kind, left, right, both, shared, join);
@@ -189,7 +190,6 @@ public sealed partial class Binder
             range.CanBeMissing = true;
         }
 
-        Notes?.Merged[join] = both.Columns[..shared.Count];
         both = WithAliases(join, both, shared.Count);
         AddRanges(target, both, join.Position);
         target.Columns.AddRange(both.Columns);
@@ -273,6 +273,7 @@ public sealed partial class Binder
                 JoinKind.Full => new ScopeColumn(name.Name, new BoundCoalesce([leftValue, rightValue], type), false, new RangeColumn(name.Name, type)),
                 _ => new ScopeColumn(name.Name, leftValue, false, l.Origin),
             });
+            Notes?.Merged[join].Add((both.Columns[^1], l.Value, r.Value));
         }
 
         both.Columns.AddRange(left.Columns.Where(c => shared.TrueForAll(s => s.Name != c.Name)));

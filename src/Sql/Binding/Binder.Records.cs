@@ -35,7 +35,7 @@ public sealed partial class Binder
 
     private static RecordShape ShapeOf(RangeColumn[] columns) => new([.. columns.Select(column => column.Type)], [.. columns.Select(column => column.Name)]);
 
-    private static bool MakesRowsOfJson(FunctionCallExpr x) =>
+    internal static bool MakesRowsOfJson(FunctionCallExpr x) =>
         x is { Name.Schema: null or "pg_catalog", Over: null, Filter: null, IsDistinct: false, IsVariadic: false, ArgumentNames: null, OrderBy.Count: 0 }
         && (x.Name.Name, x.Arguments.Count) is ("json_to_record" or "json_to_recordset" or "jsonb_to_record" or "jsonb_to_recordset", 1)
             or ("json_populate_record" or "json_populate_recordset" or "jsonb_populate_record" or "jsonb_populate_recordset", 2);

@@ -29,7 +29,7 @@ public sealed partial class Binder
     }
 
     /// <summary>The subscripts that follow each other, from left to right.</summary>
-    private static List<SubscriptExpr> SubscriptChain(SubscriptExpr last)
+    internal static List<SubscriptExpr> SubscriptChain(SubscriptExpr last)
     {
         List<SubscriptExpr> chain = [last];
         while (chain[0] is { Operand: SubscriptExpr before, IsFirst: false })

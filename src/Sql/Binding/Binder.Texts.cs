@@ -20,7 +20,10 @@ public sealed partial class Binder
     }
 
     /// <summary>For reading a literal: names in it (regclass) are looked up as those around it.</summary>
-    private TypeContext LiteralContext(SqlType type) =>
+    private TypeContext LiteralContext(SqlType type) => LiteralContext(type, catalog, context);
+
+    /// <inheritdoc cref="LiteralContext(SqlType)"/>
+    internal static TypeContext LiteralContext(SqlType type, CatalogSnapshot catalog, Functions.EvaluationContext context) =>
         catalog.Path.IsOfTexts && (type.Element ?? type).IsObjectReference && type != SqlType.RegRole && context.Types.Names is not null
             ? new TypeContext { Names = new CatalogNames(catalog) }
             : context.Types;

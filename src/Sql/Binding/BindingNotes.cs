@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql;
@@ -13,12 +14,15 @@ internal sealed class BindingNotes
 
     public Dictionary<TableSource, BoundSource> Sources { get; } = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>The columns that USING or NATURAL merges; empty for other joins.</summary>
-    public Dictionary<JoinSource, List<ScopeColumn>> Merged { get; } = new(ReferenceEqualityComparer.Instance);
+    /// <summary>The columns that USING or NATURAL merges, each with its values in the two sides; empty for other joins.</summary>
+    public Dictionary<JoinSource, List<(ScopeColumn Column, BoundExpression Left, BoundExpression Right)>> Merged { get; } = new(ReferenceEqualityComparer.Instance);
 
     public Dictionary<Query, BoundQuery> Queries { get; } = new(ReferenceEqualityComparer.Instance);
 
     public Dictionary<SetBody, BoundSetOperation> SetOperations { get; } = new(ReferenceEqualityComparer.Instance);
+
+    /// <summary>The types that the distances in frames are brought to.</summary>
+    public Dictionary<FrameBound, SqlType> OffsetTypes { get; } = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>Those of common tables.</summary>
     public Dictionary<Statement, BoundStatement> Statements { get; } = new(ReferenceEqualityComparer.Instance);

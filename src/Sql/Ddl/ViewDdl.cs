@@ -42,7 +42,7 @@ internal static class ViewDdl
         {
             context.Gate.Require(AccessCommand.Replace, old);
             CheckReplaces(old, columns);
-            Put(context, old.Oid - CatalogOids.View(0), name, old.Owner, text, columns);
+            ViewMeanings.Keep(context, old, null, () => Put(context, old.Oid - CatalogOids.View(0), name, old.Owner, text, columns));
         }
         else
         {
@@ -82,7 +82,8 @@ internal static class ViewDdl
         view.Oid != relation.Oid && TryBind(context.BinderOfTexts(), view) is BoundQuery query && query.Accesses.Any(access => access.Relation.Oid == relation.Oid)
         && (ordinal is not { } column || UsedColumns(query, relation).Contains(column))).ToArray();
 
-    private static HashSet<int> UsedColumns(BoundQuery query, Relation relation)
+    /// <summary>The ordinals of a relation's columns that a query uses.</summary>
+    public static HashSet<int> UsedColumns(BoundQuery query, Relation relation)
     {
         var used = new HashSet<int>();
         QueryWalker.Visit(query, node =>
@@ -162,9 +163,8 @@ internal static class ViewDdl
         }
 
         PolicyDdl.Follow(context, view, ordinal, rename.NewName);
-        FollowColumn(context, view, ordinal, rename.NewName);
         ColumnDef[] columns = [.. view.Columns.Select(column => column.Ordinal == ordinal ? column with { Name = rename.NewName } : column)];
-        Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, view.Text, columns);
+        ViewMeanings.Keep(context, view, rename, () => Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, view.Text, columns));
     }
 
     /// <summary>A table or view gets another name: the texts of views that read it follow.</summary>
@@ -210,13 +210,10 @@ internal static class ViewDdl
 
     /// <summary>The text with another name at these places; columns are still qualified by the old one, which becomes the alias where there is none.</summary>
     private static string WithName(string text, IEnumerable<NamedSource> sources, string newName) => WithSources(text, sources, (source, _) =>
-    {
-        string name = source.Name.Schema is { } schema ? Deparser.Qualified(schema, newName) : Deparser.Identifier(newName);
-        return $"{name}{(source.Alias is null ? $" AS {Deparser.Identifier(source.Name.Name)}" : "")}";
-    });
+        ViewMeanings.WithOldName(source, source.Name.Schema is { } schema ? Deparser.Qualified(schema, newName) : Deparser.Identifier(newName)));
 
     /// <param name="write">Gives what stands for a source, from the source and its name as it was written.</param>
-    private static string WithSources(string text, IEnumerable<NamedSource> sources, Func<NamedSource, string, string> write) =>
+    public static string WithSources(string text, IEnumerable<NamedSource> sources, Func<NamedSource, string, string> write) =>
         WrittenNames.Exchange(text, sources, source => (source.Name.Position, source.Name.Parts.Count), (source, before, last) => write(source, before + last));
 
     private static uint NextId(DdlContext context) =>

@@ -56,7 +56,7 @@ internal static class ConvenienceRows
                 .Set("schemaname", view.Schema)
                 .Set("viewname", view.Name)
                 .Set("viewowner", scan.RoleName(view.Owner))
-                .Set("definition", scan.Catalog.Shown(view.Text).TrimEnd(';', ' ', '\n') + ";")
+                .Set("definition", Definitions.OfView(scan.Catalog, view, scan.Session.Evaluation))
                 .Done();
         }
     }

@@ -22,11 +22,11 @@ internal static class DeparseFunctions
         AddOverloads("pg_get_constraintdef", T, [[O], [O, B]], (arguments, context) => TextOrNull(Constraint(context, arguments.Oid(0), arguments is [_, { AsBool: true }]) ?? UserTypeRows.ConstraintText(context, arguments.Oid(0), arguments is [_, { AsBool: true }])));
         AddOverloads("pg_get_indexdef", T, [[O], [O, I, B]], (arguments, context) =>
             TextOrNull(Index(context, arguments.Oid(0), arguments.Length > 1 ? (int)arguments[1].AsInt : 0, arguments.Length > 1 && arguments[2].AsBool)));
-        AddOverloads("pg_get_viewdef", T, [[O], [O, B], [O, I]], (arguments, context) => TextOrNull(View(context.System().Catalog, arguments.Oid(0))));
+        AddOverloads("pg_get_viewdef", T, [[O], [O, B], [O, I]], (arguments, context) => TextOrNull(View(context, arguments.Oid(0), arguments[1..])));
         AddOverloads("pg_get_viewdef", T, [[T], [T, B]], (arguments, context) =>
         {
             CatalogSnapshot catalog = context.System().Catalog;
-            return TextOrNull(new CatalogNames(catalog).FindRelation(arguments[0].AsText) is uint oid ? View(catalog, oid) : null);
+            return TextOrNull(new CatalogNames(catalog).FindRelation(arguments[0].AsText) is uint oid ? View(context, oid, arguments[1..]) : null);
         });
         Routines();
         AddOverloads("pg_get_ruledef", T, [[O], [O, B]], (_, _) => Datum.Null);
@@ -41,7 +41,7 @@ internal static class DeparseFunctions
             TextOrNull(FindRoutine(context, arguments.Oid(0)) is RoutineDef routine ? Deparser.Routine(routine) : null)));
         foreach (string name in (string[])["pg_get_function_arguments", "pg_get_function_identity_arguments"])
         {
-            Add(name, T, [O], RoutineRows.OrStored((catalog, stored) => RoutineTexts.Arguments(catalog, stored, name == "pg_get_function_arguments"), (arguments, context) =>
+            Add(name, T, [O], RoutineRows.OrStored((reader, stored) => RoutineTexts.Arguments(reader, stored, name == "pg_get_function_arguments"), (arguments, context) =>
             {
                 uint oid = arguments.Oid(0);
                 if (FindRoutine(context, oid) is RoutineDef routine)
@@ -53,7 +53,7 @@ internal static class DeparseFunctions
             }));
         }
 
-        Add("pg_get_function_result", T, [O], RoutineRows.OrStored(RoutineTexts.Result, (arguments, _) => TextOrNull(FindFunction(arguments.Oid(0)) is FunctionDef function
+        Add("pg_get_function_result", T, [O], RoutineRows.OrStored((reader, stored) => RoutineTexts.Result(reader.System().Catalog, stored), (arguments, _) => TextOrNull(FindFunction(arguments.Oid(0)) is FunctionDef function
             ? (function.Kind == FunctionKind.Set ? "SETOF " : "") + function.Result.DisplayName
             : null)));
     }
@@ -68,7 +68,15 @@ internal static class DeparseFunctions
 
     private static FunctionDef? FindFunction(uint oid) => FunctionTable.BuiltIn.All.FirstOrDefault(function => function.Oid == oid && !function.IsOperator);
 
-    private static string? View(CatalogSnapshot catalog, uint oid) => catalog.FindRelation(oid) is ViewDef view ? " " + catalog.Shown(view.Text).Trim().TrimEnd(';') + ";" : null;
+    /// <param name="style">Nothing, whether it is pretty, or the width of the lines of a pretty text.</param>
+    private static string? View(EvaluationContext context, uint oid, ReadOnlySpan<Datum> style)
+    {
+        CatalogSnapshot catalog = context.System().Catalog;
+        bool hasWidth = style is [{ Kind: DatumKind.Int }];
+        return catalog.FindRelation(oid) is ViewDef view
+            ? Definitions.OfView(catalog, view, context, hasWidth || style is [{ AsBool: true }], hasWidth ? (int)Math.Clamp(style[0].AsInt, -1, int.MaxValue) : 0)
+            : null;
+    }
 
     private static string? Index(EvaluationContext context, uint oid, int part, bool isPretty)
     {

@@ -5,119 +5,163 @@ using Picodata.Sql.Types;
 
 namespace Picodata.Sql.SystemViews;
 
-// Literals, casts, arrays and calls.
+// Types, literals and casts.
 internal sealed partial class ExpressionText
 {
-    private static readonly string[] ValueKeywords =
-        ["current_date", "current_time", "current_timestamp", "localtime", "localtimestamp", "current_user", "session_user", "user", "current_role", "current_catalog"];
-
     private static readonly string[] MovingMoments = ["now", "today", "tomorrow", "yesterday"];
 
-    private string NameOf(SqlType type, int modifier = -1) => TypeModifier.Format(catalog, type.Oid, modifier);
+    /// <summary>An expression where a type is wanted and PostgreSQL shows no cast to it. A literal still has that type.</summary>
+    public Part Assigned(Expr e, SqlType type) => As(e, type, isShown: false);
 
-    private static string Quoted(string text) => $"'{text.Replace("'", "''")}'";
-
-    /// <summary>Integers of all widths meet without a cast, and a polymorphic parameter takes what it gets.</summary>
-    private static bool ShowsCast(SqlType from, SqlType to) => from != to && !(from.IsInteger && to.IsInteger) && to.Category != 'P' && to != SqlType.Unknown;
-
-    /// <summary>An expression where a type is wanted.</summary>
-    private Part As(Expr e, SqlType type)
+    /// <summary>An item of a select list, or a key.</summary>
+    /// <param name="untyped">The type of a literal that has none.</param>
+    public Part Output(Expr e, SqlType untyped)
     {
-        SqlType own = TypeOf(e);
-        return !ShowsCast(own, type) ? Print(e)
-            : e is LiteralExpr literal && own == SqlType.Unknown ? Typed(literal, type, -1)
-            : Converted(Print(e), NameOf(type));
+        if (e is ColumnExpr column && notes.Values.GetValueOrDefault(e) is BoundRow row)
+        {
+            // A bare t.* would be spread out. The row type of a table cannot be named in a view here, so that has no form.
+            return queries.WholeRow(column.Parts[^1], row) is (var text, false) ? new Part(text + "::record") : throw Unprintable();
+        }
+
+        return TypeOf(e) == SqlType.Unknown && untyped != SqlType.Unknown ? As(e, untyped) : Untouched(e);
     }
 
-    private Part Converted(Part part, string type) => new(isPretty ? $"{Operand(part)}::{type}" : $"({part.Text})::{type}");
+    /// <summary>The type that several expressions are brought to. It is a domain only when all are of it.</summary>
+    /// <param name="untyped">For literals alone; text when null.</param>
+    /// <param name="hasOthers">There is a further NULL.</param>
+    public SqlType CommonType(IEnumerable<Expr> items, SqlType? untyped = null, bool hasOthers = false)
+    {
+        SqlType[] types = [.. items.Select(DeclaredTypeOf).Distinct()];
+        return types is not [var only] ? CastTable.CommonType(Array.ConvertAll(types, DomainType.BaseOf), "a list")
+            : only == SqlType.Unknown ? untyped ?? SqlType.Text
+            : hasOthers ? DomainType.BaseOf(only) : only;
+    }
+
+    /// <summary>A type that was written.</summary>
+    public string NameOf(TypeName name) => Declared(name) is var (type, modifier) ? NameOf(type, modifier) : "";
+
+    private static string Quoted(string text) => text.Contains('\0') ? throw Unprintable() : $"'{text.Replace("'", "''")}'";
+
+    /// <summary>False where PostgreSQL converts by a new label, through text or element by element.</summary>
+    private static bool IsCastByFunction(SqlType from, SqlType to)
+    {
+        if (from.IsUserDefined || to.IsUserDefined || to.IsArray || (IsJson(from) && IsJson(to)) || (from.IsObjectReference && to == SqlType.Oid_) || (to.IsObjectReference && from == SqlType.Oid_))
+        {
+            return false;
+        }
+
+        return (from.Category != 'S' && to.Category != 'S') || (to == SqlType.NameType && from.Category == 'S') || (from.Category == 'S' && to == SqlType.RegClass)
+            || (to.Category == 'S' && (from == SqlType.Bool || from == SqlType.Bpchar || from == SqlType.NameType || from == SqlType.Inet || from == SqlType.InternalChar));
+
+        static bool IsJson(SqlType type) => type == SqlType.Json || type == SqlType.Jsonb;
+    }
+
+    /// <summary>Without quotes <c>bit</c> would be read as <c>bit(1)</c>.</summary>
+    private string NameOf(SqlType type, int modifier = -1) =>
+        (type.Element ?? type) == SqlType.Bit && modifier < 0 ? $"\"bit\"{(type.IsArray ? "[]" : "")}" : TypeModifier.Format(catalog, type.Oid, modifier);
+
+    /// <summary>A domain has its modifier within.</summary>
+    private (SqlType Type, int Modifier) Declared(TypeName name) => TypeNames.Declared(name, bound) is var (type, modifier) && !type.IsUserDefined ? (type, modifier) : (type, -1);
+
+    /// <summary>Of its values, before it is converted for its place.</summary>
+    private SqlType TypeOf(Expr e) => e switch
+    {
+        RowExpr => SqlType.Record,
+        CollateExpr x => TypeOf(x.Operand),
+        _ => notes.Values.GetValueOrDefault(e)?.Type ?? (e as LiteralExpr)?.Type ?? (e is DefaultExpr ? SqlType.Unknown : throw Unprintable()),
+    };
+
+    /// <summary>The same, but the domain of a table's column or of a cast.</summary>
+    private SqlType DeclaredTypeOf(Expr e) => e is CastExpr cast ? Declared(cast.Type).Type
+        : (OriginOf(e) is { TableOid: not 0 } origin ? bound.FindRelation(origin.TableOid)?.Columns.ElementAtOrDefault(origin.ColumnNumber - 1)?.Domain : null) ?? TypeOf(e);
+
+    private RangeColumn? OriginOf(Expr e) => e is ColumnExpr && notes.Values.GetValueOrDefault(e) is BoundColumn column ? column.Range.Columns[column.Column] : null;
+
+    /// <summary>An expression where a type is wanted. A pseudo-type takes what it gets.</summary>
+    private Part As(Expr e, SqlType type, bool isShown = true) => e switch
+    {
+        CollateExpr x => Collated(As(x.Operand, type, isShown), x),
+        _ when type == SqlType.Unknown || e is DefaultExpr => Print(e),
+        _ when type.Category == 'P' => Untouched(e),
+        RowExpr row when type.Definition is CompositeType composite => Row(row, composite),
+        LiteralExpr literal when literal.Type == SqlType.Unknown => Typed(literal, isShown ? type : DomainType.BaseOf(type), -1),
+        ArrayExpr array when type.IsArray && !notes.Values.ContainsKey(e) => ArrayOf(array.Items, type),
+        _ => !isShown || DeclaredTypeOf(e) == type ? Print(e) : Converted(Print(e), DeclaredTypeOf(e), type),
+    };
+
+    /// <summary>The same for a built-in function. It may take wider integers here than in PostgreSQL, so casts between those are left out.</summary>
+    private Part AsArgument(Expr e, SqlType type) => As(e, type.IsInteger && TypeOf(e).IsInteger ? TypeOf(e) : type);
+
+    /// <summary>An expression that nothing gives a type to.</summary>
+    private Part Untouched(Expr e) => e is LiteralExpr { Value.IsNull: true } ? new Part("NULL::unknown") : Print(e);
+
+    private Part Converted(Part part, SqlType from, SqlType to, int modifier = -1)
+    {
+        bool isCall = (modifier >= 0 && !to.IsArray) || IsCastByFunction(from, to);
+        return layout.IsPretty
+            ? new Part($"{Operand(part)}::{NameOf(to, modifier)}", isCall || part.Precedence == Precedence.Atom ? Precedence.Atom : Precedence.Loose) { IsCall = isCall }
+            : new Part($"({part.Text})::{NameOf(to, modifier)}") { IsCall = isCall };
+    }
+
+    private Part Collated(Part operand, CollateExpr x) => Group($"{Operand(operand)} COLLATE {Deparser.Identifier(x.Collation.Name)}", Precedence.Loose);
 
     private Part Literal(LiteralExpr x) => x.Type != SqlType.Unknown
         ? Constant(x.Value, TypeOf(x), -1)
         : new Part(x.Value.IsNull ? "NULL" : Quoted(x.Value.AsText));
 
-    /// <summary>A quoted literal or NULL, as a value of a type.</summary>
+    /// <summary>A quoted literal or NULL, as a value of a type. It is cut to a length when it is used; only an interval is read by its modifier.</summary>
     private Part Typed(LiteralExpr x, SqlType type, int modifier)
     {
-        if (x.Value.IsNull)
+        if (DomainType.BaseOf(type) is var values && values != type)
         {
-            return new Part($"NULL::{NameOf(type, modifier)}");
+            return Converted(Typed(x, values, -1), values, type);
         }
 
         // These words are read anew by each statement, so they have no one value to show.
-        string text = x.Value.AsText;
-        return (type.Element ?? type).Category == 'D' && MovingMoments.Any(word => text.Contains(word, StringComparison.OrdinalIgnoreCase))
-            ? new Part($"{Quoted(text)}::{NameOf(type, modifier)}")
-            : Constant(TypeCodec.For(type).ParseText(text, modifier, context.Types), type, modifier);
+        if (x.Value.IsNull || ((type.Element ?? type).Category == 'D' && MovingMoments.Any(word => x.Value.AsText.Contains(word, StringComparison.OrdinalIgnoreCase))))
+        {
+            string text = $"{Literal(x).Text}::{NameOf(type, modifier)}";
+            return new Part(text) { Typed = text };
+        }
+
+        SqlType read = NarrowIntegers.IsNarrow(type) ? NarrowIntegers.Wide(type) : type;
+        Datum value = TypeCodec.For(read).ParseText(x.Value.AsText, (type.Element ?? type) == SqlType.Interval ? modifier : -1, Binder.LiteralContext(type, bound, context));
+        return Constant(value, read == type || NarrowIntegers.Fits(value, type) ? type : read, modifier);
     }
 
     /// <summary>A value is bare where it would be read back with its type.</summary>
     private Part Constant(Datum value, SqlType type, int modifier)
     {
-        if (type == SqlType.Bool)
-        {
-            return new Part(value.AsBool ? "true" : "false");
-        }
-
-        string text = TypeCodec.For(type).ToText(value, context.Types);
-        bool isBare = (type == SqlType.Int4 || (type == SqlType.Numeric && text.Contains('.'))) && char.IsAsciiDigit(text[0]);
-        return new Part(isBare && modifier < 0 ? text : $"{(isBare ? text : Quoted(text))}::{NameOf(type, modifier)}");
+        string text = type == SqlType.Bool ? value.AsBool ? "true" : "false" : TypeCodec.For(type).ToText(value, context.Types);
+        bool isBare = type == SqlType.Bool || ((type == SqlType.Int4 || (type == SqlType.Numeric && text.Contains('.'))) && char.IsAsciiDigit(text[0]));
+        string typed = $"{(isBare ? text : Quoted(text))}::{NameOf(type, modifier)}";
+        return modifier >= 0 && type != SqlType.Interval ? new Part(typed) { IsCall = true } : new Part(isBare ? text : typed) { Typed = typed };
     }
 
-    private Part Cast(CastExpr x)
+    private Part Cast(CastExpr x) => Declared(x.Type) is var (type, modifier) && (type.Category != 'P' || type == SqlType.Record) && type != SqlType.Unknown ? Cast(x.Operand, type, modifier)
+        : type == SqlType.Unknown ? Untouched(x.Operand)
+        : throw Unprintable();
+
+    private Part Cast(Expr operand, SqlType type, int modifier) => operand switch
     {
-        SqlType type = TypeOf(x);
-        if (type.Category == 'P' || (!TypeNames.IsBuiltIn(x.Type) && TypeNames.FindUserType(x.Type.Name, catalog) is not { Definition: EnumType }))
-        {
-            // The binder tells neither a domain nor a row type by the type of the result.
-            return Unprintable();
-        }
+        CollateExpr x when type.Category == 'S' => Collated(Cast(x.Operand, type, modifier), x),
+        LiteralExpr literal when literal.Type == SqlType.Unknown => Typed(literal, type, modifier),
+        ArrayExpr array when type.IsArray => ArrayOf(array.Items, type, modifier),
+        ArrayExpr array when DomainType.BaseOf(type) is { IsArray: true } values => Converted(ArrayOf(array.Items, values), values, type),
+        RowExpr row when type.Definition is CompositeType composite => new Part($"{Row(row, composite).Text}::{NameOf(type)}"),
+        StarExpr or ColumnExpr when notes.Values.GetValueOrDefault(operand) is BoundRow && type == SqlType.Record => new Part(Print(operand).Text + "::record"),
+        _ when DeclaredTypeOf(operand) == type && modifier == ModifierOf(operand) => Print(operand),
+        LiteralExpr literal when TypeOf(operand) == type => Constant(literal.Value, type, modifier),
+        _ => Converted(Print(operand), DeclaredTypeOf(operand), type, modifier),
+    };
 
-        int modifier = x.Type.Modifiers.Count > 0 || x.Type.IntervalFields is not null ? TypeNames.Resolve(x.Type).Modifier : -1;
-        return x.Operand switch
-        {
-            LiteralExpr literal when literal.Type == SqlType.Unknown => Typed(literal, type, modifier),
-            ArrayExpr { Items.Count: 0 } => new Part($"ARRAY[]::{NameOf(type, modifier)}"),
-            ArrayExpr array when type.IsArray && modifier < 0 && !array.Items.Any(item => item is ArrayExpr) => ArrayOf(array.Items, type.Element!),
-            _ when TypeOf(x.Operand) == type && modifier < 0 => Print(x.Operand),
-            _ => Converted(Print(x.Operand), NameOf(type, modifier)),
-        };
-    }
+    private int ModifierOf(Expr e) => e is CastExpr cast ? Declared(cast.Type).Modifier : DeclaredTypeOf(e).IsUserDefined ? -1 : OriginOf(e)?.TypeModifier ?? -1;
 
-    /// <summary>The items give the array its type, so a cast between integers is shown here.</summary>
-    private Part ArrayOf(IReadOnlyList<Expr> items, SqlType element) =>
-        new($"ARRAY[{string.Join(", ", items.Select(item => (TypeOf(item) is { IsInteger: true } own && own != element ? Converted(Print(item), NameOf(element)) : As(item, element)).Text))}]");
+    /// <summary>The items give the array its type.</summary>
+    private Part ArrayOf(IReadOnlyList<Expr> items, SqlType type, int modifier = -1) => new(items.Count == 0
+        ? $"ARRAY[]::{NameOf(type, modifier)}"
+        : $"ARRAY[{Joined(items.Select(item => item is ArrayExpr inner ? ArrayOf(inner.Items, type, modifier) : Item(item, TypeOf(item).IsArray ? type : type.Element!, modifier)))}]");
 
-    private Part Call(FunctionCallExpr x)
-    {
-        string name = x.Name.Name;
-        string Arguments(Func<int, SqlType> typeAt) => string.Join(", ", x.Arguments.Select((argument, i) => As(argument, typeAt(i)).Text));
-        switch (x.Name.Schema is null or "pg_catalog" ? name : null)
-        {
-            case { } when ValueKeywords.Contains(name):
-                return new Part(name.ToUpperInvariant() + (x.Arguments.Count == 0 ? "" : $"({Arguments(_ => SqlType.Int4)})"));
-            case "coalesce" or "greatest" or "least":
-                SqlType common = TypeOf(x);
-                return new Part($"{name.ToUpperInvariant()}({Arguments(_ => common)})");
-            case "nullif":
-                (SqlType left, SqlType right) = OperandTypes("=", TypeOf(x.Arguments[0]), TypeOf(x.Arguments[1]));
-                return new Part($"NULLIF({Arguments(i => i == 0 ? left : right)})");
-            case "extract" when x.Arguments is [LiteralExpr { Value.Kind: DatumKind.Text } field, var source] && field.Value.AsText.All(char.IsAsciiLetter):
-                return new Part($"EXTRACT({field.Value.AsText} FROM {Print(source).Text})");
-            case "nextval" or "currval" when x.Arguments is [LiteralExpr sequence]:
-                return new Part($"{name}({As(sequence, SqlType.RegClass).Text})");
-        }
-
-        IReadOnlyList<SqlType>? types = ParameterTypes(x);
-        string schema = x.Name.Schema is null or "pg_catalog" ? "" : Deparser.Identifier(x.Name.Schema) + ".";
-        return types is null ? Unprintable() : new Part($"{schema}{Deparser.Identifier(name)}({Arguments(i => types[i])})");
-    }
-
-    /// <summary>A call that was folded to a constant no longer tells its function, so that is looked up again.</summary>
-    private IReadOnlyList<SqlType>? ParameterTypes(FunctionCallExpr x)
-    {
-        ResolvedFunction? function = binder.BindPart(x, range) is BoundCall { Function: var called } && called.Name == x.Name.Name
-            ? called
-            : FunctionTable.BuiltIn.TryResolve(x.Name.Name, [.. x.Arguments.Select(TypeOf)]);
-        return function is not null && function.ArgumentTypes.Count >= x.Arguments.Count ? function.ArgumentTypes : null;
-    }
+    private Part Item(Expr item, SqlType type, int modifier) =>
+        modifier >= 0 || (item is RowExpr && type.IsUserDefined) ? Cast(item, type, modifier) : As(item, type);
 }

@@ -8,31 +8,24 @@ namespace Picodata.Sql.SystemViews;
 /// Prints a stored expression as PostgreSQL's catalogs show it: literals with their types, implicit casts written out, IN as ANY.
 /// ORMs parse that form, and compare it with their models.
 ///
-/// The syntax tree is printed, since the bound tree has its constants folded. The binder is asked for types only.
+/// The syntax tree is printed, since the bound tree has its constants folded. The binder's notes tell types and columns.
 /// An expression with a part that has no printed form here is shown as it was written.
 /// </summary>
-internal sealed partial class ExpressionText
+/// <param name="queries">Prints subqueries, and knows the names of columns.</param>
+/// <param name="bound">The catalog that the text was bound by.</param>
+/// <param name="context">Of the session that reads.</param>
+internal sealed partial class ExpressionText(QueryText queries, CatalogSnapshot bound, BindingNotes notes, EvaluationContext context, TextLayout layout)
 {
-    private readonly CatalogSnapshot catalog;
-    private readonly Binder binder;
-    private BoundRange? range;
-    private readonly EvaluationContext context;
-    private readonly bool isPretty;
-    private bool isWhole = true;
+    /// <summary>BETWEEN and IN print their operand several times, so nested ones could fill the memory.</summary>
+    private const int MostCharacters = 1 << 26;
 
-    private ExpressionText(CatalogSnapshot catalog, TableDef? table, EvaluationContext context, bool isPretty)
-    {
-        this.catalog = catalog;
-        binder = new Binder(catalog, FunctionTable.BuiltIn, context);
-        range = table is null ? null : Binder.TableSource(table).Range;
-        this.context = context;
-        this.isPretty = isPretty;
-    }
+    private readonly CatalogSnapshot catalog = context.System().Catalog;
+    private long characters;
 
     /// <summary>How tightly a printed part holds together. Pretty printing decides on parentheses by it.</summary>
-    private enum Precedence
+    internal enum Precedence
     {
-        Quantified,
+        Loose,
         Or,
         And,
         Operator,
@@ -47,28 +40,37 @@ internal sealed partial class ExpressionText
     /// <param name="isPretty">Leaves out the parentheses that PostgreSQL's pretty printing leaves out.</param>
     /// <returns>Null when the text cannot be printed so.</returns>
     public static string? TryPrint(string text, TableDef? table, EvaluationContext context, bool isPretty = false) =>
-        TryPrint(new ExpressionText(context.System().Catalog, table, context, isPretty), text);
+        TryPrint(text, table is null ? null : Binder.TableSource(table).Range, context, new TextLayout(isPretty), SqlType.Unknown);
 
     /// <summary>The same for the check of a domain over a type.</summary>
     public static string? TryPrintOfDomain(string text, SqlType values, EvaluationContext context, bool isPretty) =>
-        TryPrint(new ExpressionText(context.System().Catalog, null, context, isPretty) { range = new BoundRange("", [new RangeColumn("value", values)]) }, text);
+        TryPrint(text, new BoundRange("", [new RangeColumn("value", values)]), context, new TextLayout(isPretty), SqlType.Unknown);
 
-    private static string? TryPrint(ExpressionText printer, string text)
+    /// <summary>The same, or the text as it is.</summary>
+    public static string Print(string text, TableDef? table, EvaluationContext context, bool isPretty = false) => TryPrint(text, table, context, isPretty) ?? text;
+
+    /// <summary>A key of an index, without the COLLATE that is shown behind it.</summary>
+    public static string PrintKey(string text, TableDef table, EvaluationContext context, bool isPretty) =>
+        TryPrint(text, Binder.TableSource(table).Range, context, new TextLayout(isPretty), SqlType.Unknown, isKey: true) ?? text;
+
+    /// <summary>The default of a function's parameter, on one line.</summary>
+    public static string PrintDefault(string text, SqlType type, EvaluationContext context) => TryPrint(text, null, context, new TextLayout(isPretty: false, hasLines: false), type) ?? text;
+
+    /// <summary>Null when a text no longer binds, or has a part without a printed form: the catalogs stay readable.</summary>
+    public static string? Try(Func<string?> print)
     {
         try
         {
-            string? printed = SqlParser.ParseExpression($"ROW({text}\n)") is RowExpr list ? string.Join(", ", list.Items.Select(item => printer.Print(item).Text)) : null;
-            return printer.isWhole ? printed : null;
+            return print();
         }
-        catch (DbException error) when (error.SqlState[..2] is "42" or "22" or "0A" or "3F" or "54")
+        catch (DbException error) when (error.SqlState[..2] is "42" or "22" or "0A" or "3F" or "54" or "55")
         {
-            // The catalogs stay readable when an expression no longer binds.
             return null;
         }
     }
 
-    /// <summary>The same, or the text as it is.</summary>
-    public static string Print(string text, TableDef? table, EvaluationContext context, bool isPretty = false) => TryPrint(text, table, context, isPretty) ?? text;
+    /// <summary>Ends the printing; <see cref="Try"/> catches it.</summary>
+    public static DbException Unprintable() => new(SqlStates.FeatureNotSupported, "this has no form in PostgreSQL's definitions");
 
     /// <summary>The condition in brackets. One that is in brackets as a whole stays, so that dump after dump adds none.</summary>
     public static string Bracketed(string condition)
@@ -84,121 +86,95 @@ internal sealed partial class ExpressionText
         }
     }
 
-    private Part Print(Expr e)
+    private static string? TryPrint(string text, BoundRange? range, EvaluationContext context, TextLayout layout, SqlType type, bool isKey = false) => Try(() =>
     {
-        Execution.StackGuardEvaluator.Ensure();
-        return e switch
+        if (SqlParser.ParseExpression($"ROW({text}\n)") is not RowExpr list)
         {
-            LiteralExpr x => Literal(x),
-            ColumnExpr when range is { Alias: "" } => new Part("VALUE"),
-            ColumnExpr x => new Part(Deparser.Identifier(x.Parts[^1])),
-            CastExpr x => Cast(x),
-            FunctionCallExpr { IsStar: false, IsVariadic: false, ArgumentNames: null } x => Call(x),
-            ArrayExpr { Items.Count: > 0 } x when !x.Items.Any(item => item is ArrayExpr) => ArrayOf(x.Items, TypeOf(x).Element!),
-            UnaryExpr x => Group($"{x.Operator} {Operand(Print(x.Operand))}", Precedence.Operator),
-            BinaryExpr x => Binary(x.Operator, x.Left, x.Right),
-            LikeExpr { Kind: not LikeKind.SimilarTo, Escape: null } x => Binary((x.IsNegated ? "!~~" : "~~") + (x.Kind == LikeKind.ILike ? "*" : ""), x.Operand, x.Pattern),
-            AndExpr x => Junction("AND", Precedence.And, x.Terms),
-            OrExpr x => Junction("OR", Precedence.Or, x.Terms),
-            NotExpr x => Group($"NOT {Operand(As(x.Operand, SqlType.Bool), Precedence.And)}", Precedence.And),
-            IsExpr x => Group($"{Operand(Print(x.Operand))} IS {(x.IsNegated ? "NOT " : "")}{x.Test.ToString().ToUpperInvariant()}", Precedence.Operator),
-            IsDistinctExpr { IsNegated: true } x => Print(new NotExpr(x with { IsNegated = false })),
-            IsDistinctExpr x => Binary("=", x.Left, x.Right, "IS DISTINCT FROM"),
-            BetweenExpr { IsSymmetric: false } x => Print(Bounds(x)),
-            InListExpr { Items: [var only] } x => Binary(x.IsNegated ? "<>" : "=", x.Operand, only),
-            InListExpr x => In(x),
-            QuantifiedExpr { Array: { } array } x => Quantified(x, array),
-            CaseExpr { Operand: null } x => Case(x),
-            _ => Unprintable(),
-        };
-    }
+            return null;
+        }
 
-    private Part Unprintable()
-    {
-        isWhole = false;
-        return new Part("");
-    }
-
-    private SqlType TypeOf(Expr e) => binder.BindPart(e, range).Type;
-
-    /// <summary>Without pretty printing, every operation stands in parentheses of its own.</summary>
-    private Part Group(string text, Precedence precedence) => isPretty ? new Part(text, precedence) : new Part($"({text})");
+        var notes = new BindingNotes();
+        CatalogSnapshot catalog = context.System().Catalog;
+        new Binder(catalog, FunctionTable.BuiltIn, context) { Notes = notes }.BindPart(list, range);
+        var printer = new QueryText(catalog, notes, context, layout);
+        printer.OpenTable(range);
+        return layout.Finish(string.Join(", ", list.Items.Select(item => printer.Expressions.Assigned(isKey && item is CollateExpr key ? key.Operand : item, type).Text)));
+    });
 
     private static string Operand(Part part, Precedence least = Precedence.Atom) => part.Precedence < least ? $"({part.Text})" : part.Text;
 
-    private Part Binary(string name, Expr left, Expr right, string? words = null)
+    private static string Joined(IEnumerable<Part> parts) => string.Join(", ", parts.Select(part => part.Text));
+
+    private Part Print(Expr e)
     {
-        (SqlType leftType, SqlType rightType) = OperandTypes(name, TypeOf(left), TypeOf(right));
-        (Precedence own, Precedence leftLeast, Precedence rightLeast) = name switch
-        {
-            "+" or "-" => (Precedence.Sum, Precedence.Sum, Precedence.Product),
-            "*" or "/" or "%" => (Precedence.Product, Precedence.Product, Precedence.Atom),
-            _ => (Precedence.Operator, Precedence.Atom, Precedence.Atom),
-        };
-        return Group($"{Operand(As(left, leftType), leftLeast)} {words ?? name} {Operand(As(right, rightType), rightLeast)}", own);
+        Execution.StackGuardEvaluator.Ensure();
+        RunningStatement.ThrowIfCancelled();
+        Part part = PrintNode(e);
+        return (characters += part.Text.Length) <= MostCharacters ? part : throw Unprintable();
     }
 
-    /// <summary>The types that PostgreSQL's operator takes.</summary>
-    private static (SqlType Left, SqlType Right) OperandTypes(string name, SqlType left, SqlType right)
+    private Part PrintNode(Expr e) => e switch
     {
-        // varchar has no operators of its own
-        (left, right) = (left == SqlType.Varchar ? SqlType.Text : left, right == SqlType.Varchar ? SqlType.Text : right);
-        SqlType known = left == SqlType.Unknown ? right : left;
-        if ((left == SqlType.Unknown) != (right == SqlType.Unknown) && OperatorTable.TryResolve(name, known, known) is { } same && same.ArgumentTypes.All(type => type == known))
-        {
-            return (known, known);
-        }
+        LiteralExpr x => Literal(x),
+        ColumnExpr or ParameterExpr or StarExpr => Named(e),
+        CastExpr x => Cast(x),
+        CollateExpr x => Collated(Print(x.Operand), x),
+        FunctionCallExpr x => Call(x),
+        ArrayExpr x => ArrayOf(x.Items, TypeOf(x)),
+        RowExpr x => Row(x, null),
+        SubscriptExpr x => Subscript(x),
+        FieldExpr x => Field(x.Operand, x.Name),
+        UnaryExpr x => Group($"{x.Operator} {Operand(AsArgument(x.Operand, OperatorTable.ResolvePrefix(x.Operator, TypeOf(x.Operand)).ArgumentTypes[0]))}", Precedence.Operator),
+        BinaryExpr x => Binary(x.Operator, x.Left, x.Right),
+        LikeExpr x => Like(x),
+        AndExpr x => Junction(Precedence.And, x.Terms),
+        OrExpr x => Junction(Precedence.Or, x.Terms),
+        NotExpr x => Not(Assigned(x.Operand, SqlType.Bool)),
+        IsExpr x => Is(x),
+        IsDistinctExpr x => x.IsNegated ? Not(Distinct(x.Left, x.Right)) : Distinct(x.Left, x.Right),
+        BetweenExpr x => Between(x),
+        InListExpr x => In(x),
+        QuantifiedExpr { Array: { } array } x => Quantified(x, array),
+        QuantifiedExpr x => Compared(x.Left, x.Operator, x.IsAll, x.Query!),
+        InQueryExpr x => x.IsNegated ? Not(Compared(x.Operand, "=", false, x.Query)) : Compared(x.Operand, "=", false, x.Query),
+        ExistsExpr x => new Part($"(EXISTS ({queries.OfSubquery(x.Query)}))", Enclosed),
+        SubqueryExpr x => new Part($"({queries.OfSubquery(x.Query)})", Enclosed),
+        ArrayQueryExpr x => new Part($"ARRAY({queries.OfSubquery(x.Query)})", Enclosed),
+        CaseExpr x => Case(x),
+        DefaultExpr => new Part("DEFAULT"),
+        _ => throw Unprintable(),
+    };
 
-        if (OperatorTable.TryResolve(name, left, right) is not { } found)
-        {
-            return (left, right);
-        }
+    /// <summary>Of a subquery, which has its own parentheses. Pretty printing gives it another pair where it gives one to a comparison.</summary>
+    private Precedence Enclosed => layout.IsPretty ? Precedence.Operator : Precedence.Atom;
 
-        // PostgreSQL has operators for each pair of dates and timestamps, and for each pair of floats.
-        bool isPair = (left.Category == 'D' && right.Category == 'D' && name != "-") || (left.Kind == DatumKind.Double && right.Kind == DatumKind.Double);
-        return isPair ? (left, right) : (left == SqlType.Float4 ? left : found.ArgumentTypes[0], right == SqlType.Float4 ? right : found.ArgumentTypes[1]);
-    }
-
-    private Part Junction(string word, Precedence own, IReadOnlyList<Expr> terms)
-    {
-        // PostgreSQL's parser continues a chain that its first term has begun.
-        IReadOnlyList<Expr>? begun = own == Precedence.And ? (terms[0] as AndExpr)?.Terms : (terms[0] as OrExpr)?.Terms;
-        return begun is null
-            ? Group(string.Join($" {word} ", terms.Select(term => Operand(As(term, SqlType.Bool), own))), own)
-            : Junction(word, own, [.. begun, .. terms.Skip(1)]);
-    }
-
-    private static Expr Bounds(BetweenExpr x) => x.IsNegated
-        ? new OrExpr([new BinaryExpr("<", x.Operand, x.Low), new BinaryExpr(">", x.Operand, x.High)])
-        : new AndExpr([new BinaryExpr(">=", x.Operand, x.Low), new BinaryExpr("<=", x.Operand, x.High)]);
-
-    private Part In(InListExpr x)
-    {
-        if (x.Items.Any(item => binder.BindPart(item, range) is not BoundConstant))
-        {
-            return Unprintable();
-        }
-
-        SqlType own = TypeOf(x.Operand), element = CastTable.CommonType([own, .. x.Items.Select(TypeOf)], "IN");
-        (SqlType left, SqlType right) = OperandTypes("=", own, element);
-        Part array = ArrayOf(x.Items, element);
-        return Quantified(As(x.Operand, left), x.IsNegated ? "<> ALL" : "= ANY", ShowsCast(element, right) ? Converted(array, NameOf(right) + "[]") : array);
-    }
-
-    private Part Quantified(QuantifiedExpr x, Expr array)
-    {
-        (SqlType left, SqlType right) = OperandTypes(x.Operator, TypeOf(x.Left), TypeOf(array).Element ?? SqlType.Unknown);
-        return Quantified(As(x.Left, left), $"{x.Operator} {(x.IsAll ? "ALL" : "ANY")}", As(array, SqlType.ArrayOf(right)));
-    }
-
-    private Part Quantified(Part left, string words, Part array) => Group($"{Operand(left)} {words} ({array.Text})", Precedence.Quantified);
+    /// <summary>Without pretty printing, every operation stands in parentheses of its own.</summary>
+    private Part Group(string text, Precedence precedence) => layout.IsPretty ? new Part(text, precedence) : new Part($"({text})");
 
     private Part Case(CaseExpr x)
     {
-        SqlType type = TypeOf(x);
-        IEnumerable<string> whens = x.Whens.Select(when => $"\n    WHEN {As(when.When, SqlType.Bool).Text} THEN {As(when.Then, type).Text}");
-        return new Part($"\nCASE{string.Concat(whens)}\n    ELSE {(x.Else is null ? $"NULL::{NameOf(type)}" : As(x.Else, type).Text)}\nEND");
+        SqlType type = CommonType(x.Whens.Select(when => when.Then).Concat(x.Else is null ? [] : [x.Else]), hasOthers: x.Else is null);
+        string head = layout.Line("CASE");
+        layout.Indent += TextLayout.HalfStep;
+        string operand = x.Operand is null ? "" : " " + Output(x.Operand, SqlType.Text).Text;
+        string whens = string.Concat(x.Whens.Select(when => $"{layout.LineOrBlank("WHEN ")}{Assigned(when.When, TestedAs(when.When)).Text} THEN {As(when.Then, type).Text}"));
+        string otherwise = layout.LineOrBlank("ELSE ") + (x.Else is null ? $"NULL::{NameOf(type)}" : As(x.Else, type).Text);
+        layout.Indent -= TextLayout.HalfStep;
+        return new Part(head + operand + whens + otherwise + layout.LineOrBlank("END"));
+
+        SqlType TestedAs(Expr when) => x.Operand is null ? SqlType.Bool : OperandTypes("=", Types.DomainType.BaseOf(CommonType([x.Operand])), TypeOf(when)).Right;
     }
 
-    private readonly record struct Part(string Text, Precedence Precedence = Precedence.Atom);
+    /// <summary>A printed expression, with the marks of <see cref="TextLayout"/>.</summary>
+    internal readonly record struct Part(string Text, Precedence Precedence = Precedence.Atom)
+    {
+        /// <summary>The name of the column that it is; else null.</summary>
+        public string? Column { get; init; }
+
+        /// <summary>For a constant the same with its type, also where that is left out; else null.</summary>
+        public string? Typed { get; init; }
+
+        /// <summary>PostgreSQL has it as a call of a function, as most casts between numbers.</summary>
+        public bool IsCall { get; init; }
+    }
 }

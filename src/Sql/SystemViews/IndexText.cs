@@ -24,8 +24,9 @@ internal sealed class IndexText(TableDef table, TableIndex index, EvaluationCont
             return Identifier(table.Columns[ordinal].Name);
         }
 
-        string text = Shown(index.Keys[place].Text!);
-        return !text.StartsWith('(') && text.EndsWith(')') && SqlParser.ParseExpression(text) is FunctionCallExpr ? text : $"({text})";
+        string text = index.Keys[place].Text!;
+        text = reader is null ? text : ExpressionText.PrintKey(reader.System().Catalog.Shown(text), table, reader, isPretty);
+        return text.EndsWith(')') && SqlParser.ParseExpression(text) is FunctionCallExpr ? text : $"({text})";
     }
 
     private static string Options(IndexKey key) =>

@@ -150,7 +150,7 @@ internal static class InformationSchemaRows
                 .Set("table_catalog", scan.Database)
                 .Set("table_schema", relation.Schema)
                 .Set("table_name", relation.Name)
-                .Set("view_definition", relation is ViewDef view ? scan.Catalog.Shown(view.Text) : null)
+                .Set("view_definition", relation is ViewDef view ? Definitions.OfView(scan.Catalog, view, scan.Session.Evaluation) : null)
                 .Set("check_option", (relation as ViewDef)?.Options.CheckOption?.ToUpperInvariant() ?? "NONE")
                 .Yes("is_updatable", IsWritable(scan, relation))
                 .Yes("is_insertable_into", IsWritable(scan, relation))

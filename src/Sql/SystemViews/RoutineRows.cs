@@ -37,17 +37,17 @@ internal static class RoutineRows
             StoredTrigger? trigger = catalog.StoredRoutines.Triggers.FirstOrDefault(one => one.Oid == oid);
             return TextOrNull(trigger is null ? null : RoutineTexts.Definition(catalog, trigger, isPretty: arguments is [_, { AsBool: true }]));
         });
-        Add("pg_get_function_sqlbody", SqlType.Text, [SqlType.Oid_], (arguments, context) => TextOrNull(Find(arguments, context) is { HasStandardBody: true } function ? function.Body : null));
+        Add("pg_get_function_sqlbody", SqlType.Text, [SqlType.Oid_], (arguments, context) => TextOrNull(Find(arguments, context) is { HasStandardBody: true } function ? Definitions.OfBody(function, context) : null));
         Add("pg_get_function_arg_default", SqlType.Text, [SqlType.Oid_, SqlType.Int8], (arguments, context) =>
-            TextOrNull(Find(arguments, context)?.Parameters.ElementAtOrDefault((int)arguments[1].AsInt - 1)?.Default));
+            TextOrNull(RoutineTexts.Default(context, Find(arguments, context)?.Parameters.ElementAtOrDefault((int)arguments[1].AsInt - 1))));
         Add("pg_function_is_visible", SqlType.Bool, [SqlType.Oid_], (arguments, context) =>
             Datum.Bool(Find(arguments, context) is not { } function || context.System().Catalog.IsVisible(function)));
         Add("pg_trigger_depth", SqlType.Int4, [], (_, context) => Datum.Int(context.Feature<RoutineCalls>().TriggerDepth));
     }
 
     /// <summary>What a function of the pg_get_function family says when its first argument is a stored function; else what <paramref name="others"/> says.</summary>
-    public static ScalarBody OrStored(Func<CatalogSnapshot, StoredFunction, string?> text, ScalarBody others) => (arguments, context) =>
-        Find(arguments, context) is { } function ? TextOrNull(text(context.System().Catalog, function)) : others(arguments, context);
+    public static ScalarBody OrStored(Func<EvaluationContext, StoredFunction, string?> text, ScalarBody others) => (arguments, context) =>
+        Find(arguments, context) is { } function ? TextOrNull(text(context, function)) : others(arguments, context);
 
     public static IEnumerable<(uint Class, uint Oid, string? Text)> Comments(CatalogSnapshot catalog) =>
         catalog.StoredFunctions.Select(function => (OfFunctions, function.Oid, function.Comment))
@@ -57,11 +57,13 @@ internal static class RoutineRows
 
     private static IEnumerable<(TableDef Table, StoredTrigger Trigger)> Triggers(SystemScan scan) => scan.Tables().SelectMany(table => table.Triggers.Select(trigger => (table, trigger)));
 
+    private static string? Default(SystemScan scan, StoredParameter parameter) => scan.Session.Evaluation is { } reader ? RoutineTexts.Default(reader, parameter) : parameter.Default;
+
     private static Datum[] Function(SystemScan scan, StoredFunction function)
     {
         IReadOnlyList<StoredParameter> all = function.Parameters;
         SqlType? variadic = all.FirstOrDefault(parameter => parameter.Mode == 'v') is { } last ? StoredFunction.TypeOf(scan.Catalog, last.TypeOid) : null;
-        string[] defaults = [.. all.Select(parameter => parameter.Default).OfType<string>()];
+        string[] defaults = [.. all.Select(parameter => Default(scan, parameter)).OfType<string>()];
         RowBuilder row = scan.Row()
             .Set("oid", function.Oid)
             .Set("proname", function.Name)
@@ -184,7 +186,7 @@ internal static class RoutineRows
         .Yes("is_result", false)
         .Yes("as_locator", false)
         .Set("parameter_name", parameter.Name.Length == 0 ? null : parameter.Name)
-        .Set("parameter_default", parameter.Default)
+        .Set("parameter_default", Default(scan, parameter))
         .WithType(scan, parameter.TypeOid, "")
         .Done());
 

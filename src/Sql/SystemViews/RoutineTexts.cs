@@ -6,13 +6,14 @@ using Picodata.Sql.Routines;
 
 namespace Picodata.Sql.SystemViews;
 
-/// <summary>Stored functions and triggers as SQL text, in PostgreSQL's layout. Bodies and expressions are as they were written.</summary>
+/// <summary>Stored functions and triggers as SQL text, in PostgreSQL's layout. Bodies in quotes and the conditions of triggers are as they were written.</summary>
 internal static class RoutineTexts
 {
-    public static string Definition(CatalogSnapshot catalog, StoredFunction function)
+    public static string Definition(EvaluationContext reader, StoredFunction function)
     {
+        CatalogSnapshot catalog = reader.System().Catalog;
         var text = new StringBuilder($"CREATE OR REPLACE {function.Kind.ToUpperInvariant()} {Deparser.Qualified(catalog.SchemaName(function.SchemaOid), function.Name)}");
-        text.Append(CultureInfo.InvariantCulture, $"({Arguments(catalog, function, hasDefaults: true)})\n");
+        text.Append(CultureInfo.InvariantCulture, $"({Arguments(reader, function, hasDefaults: true)})\n");
         text.Append(function.IsProcedure ? "" : $" RETURNS {Result(catalog, function)}\n").Append(" LANGUAGE ").Append(function.Language).Append('\n');
         string options = (function.Volatility == Volatility.Volatile ? "" : " " + function.Volatility.ToString().ToUpperInvariant())
             + (function.Parallel == "unsafe" ? "" : " PARALLEL " + function.Parallel.ToUpperInvariant())
@@ -32,13 +33,18 @@ internal static class RoutineTexts
             quote += "x";
         }
 
-        return text.Append(function.HasStandardBody ? function.Body : $"AS {quote}${function.Body}{quote}$").Append('\n').ToString();
+        return text.Append(function.HasStandardBody ? Definitions.OfBody(function, reader) : $"AS {quote}${function.Body}{quote}$").Append('\n').ToString();
     }
 
-    public static string Arguments(CatalogSnapshot catalog, StoredFunction function, bool hasDefaults) =>
+    public static string Arguments(EvaluationContext reader, StoredFunction function, bool hasDefaults) =>
         string.Join(", ", function.Parameters.Where(parameter => parameter.Mode != 't').Select(parameter =>
-            parameter.Mode switch { 'o' => "OUT ", 'b' => "INOUT ", 'v' => "VARIADIC ", _ => function.IsProcedure ? "IN " : "" } + Parameter(catalog, parameter)
-            + (hasDefaults && parameter.Default is { } value ? " DEFAULT " + TextNames.Translate(value, catalog.OfTexts, catalog) : "")));
+            parameter.Mode switch { 'o' => "OUT ", 'b' => "INOUT ", 'v' => "VARIADIC ", _ => function.IsProcedure ? "IN " : "" } + Parameter(reader.System().Catalog, parameter)
+            + (hasDefaults && Default(reader, parameter) is { } value ? " DEFAULT " + value : "")));
+
+    /// <summary>Null for none.</summary>
+    public static string? Default(EvaluationContext reader, StoredParameter? parameter) => parameter?.Default is { } text && reader.System().Catalog is var catalog
+        ? ExpressionText.PrintDefault(catalog.Shown(text), StoredFunction.TypeOf(catalog, parameter.TypeOid), reader)
+        : null;
 
     /// <summary>Null for a procedure.</summary>
     public static string? Result(CatalogSnapshot catalog, StoredFunction function) => function.IsProcedure ? null

@@ -276,11 +276,11 @@ internal static class FunctionDdl
     }
 
     /// <summary>Binds a statement of a function in SQL; the binder tells what it has met.</summary>
-    public static (BoundStatement Statement, Binder Binder) BindInBody(CatalogSnapshot catalog, EvaluationContext evaluation, CalledFunction called, RoutineSql sql)
+    public static (BoundStatement Statement, Binder Binder) BindInBody(CatalogSnapshot catalog, EvaluationContext evaluation, CalledFunction called, RoutineSql sql, BindingNotes? notes = null)
     {
         VariableType?[] inputs = [.. called.Parameters.Where((_, i) => called.Function.Parameters[i].IsInput)];
         var variables = new VariableBindings(sql.Names, inputs, inputs.Length, NameConflict.UseColumn);
-        var binder = new Binder(catalog, FunctionTable.BuiltIn, evaluation, variables.ParameterTypes) { Variables = variables };
+        var binder = new Binder(catalog, FunctionTable.BuiltIn, evaluation, variables.ParameterTypes) { Variables = variables, Notes = notes };
         return (binder.Bind(sql.Statement), binder);
     }
 
