@@ -217,13 +217,13 @@ internal sealed partial class AlterTable
         switch (action)
         {
             case AddColumnAction add:
-                AddColumn(add);
+                ViewMeanings.Keep(context, table, null, () => AddColumn(add));
                 break;
             case DropColumnAction drop:
                 DropColumn(drop);
                 break;
             case RenameColumnAction rename:
-                RenameColumn(rename);
+                ViewMeanings.Keep(context, table, rename, () => RenameColumn(rename));
                 break;
             case RenameAction rename:
                 context.CheckFree(DdlContext.NewName(new ObjectName([rename.NewName])));
@@ -451,7 +451,6 @@ internal sealed partial class AlterTable
 
         TriggerDdl.Follow(context, table, ordinal, rename.NewName);
         PolicyDdl.Follow(context, table, ordinal, rename.NewName);
-        ViewDdl.FollowColumn(context, table, ordinal, rename.NewName);
         MoveComment(rename.Column, rename.NewName);
         context.PutTable(table, table.Name, Array.ConvertAll(
             Changed(ordinal, column => column with { Name = rename.NewName }),

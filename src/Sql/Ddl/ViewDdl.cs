@@ -96,25 +96,6 @@ internal static class ViewDdl
         return used;
     }
 
-    /// <summary>A column gets another name: views that use it read it under the old one.</summary>
-    public static void FollowColumn(DdlContext context, Relation table, int ordinal, string newName)
-    {
-        foreach ((ViewDef view, IReadOnlyList<NamedSource> sources) in Naming(context, table))
-        {
-            HashSet<int> used = UsedColumns((BoundQuery)TryBind(context.BinderOfTexts(), view)!, table);
-            if (used.Contains(ordinal))
-            {
-                string text = WithSources(view.Text, sources, (source, written) =>
-                    $"(SELECT {Columns(source)} FROM {written}){(source.Alias is null ? $" AS {Deparser.Identifier(source.Name.Name)}" : "")}");
-                Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, text, view.Columns);
-            }
-
-            // names given by position need all columns
-            string Columns(NamedSource source) => string.Join(", ", table.Columns.Where((column, i) => used.Contains(i) || (source.ColumnAliases.Count > 0 && !column.IsHidden)).Select(column =>
-                ReferenceEquals(column, table.Columns[ordinal]) ? $"{Deparser.Identifier(newName)} AS {Deparser.Identifier(column.Name)}" : Deparser.Identifier(column.Name)));
-        }
-    }
-
     /// <summary>Writes a view, with the options that it has.</summary>
     public static void Put(DdlContext context, uint id, string name, uint owner, string text, IReadOnlyList<ColumnDef> columns)
     {

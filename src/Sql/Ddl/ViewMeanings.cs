@@ -34,9 +34,19 @@ internal static class ViewMeanings
             if (reader.Used.Contains(renamed) || Read(context, reader.View, relation)?.Meaning.SequenceEqual(reader.Meaning) != true)
             {
                 ViewDef view = reader.View;
-                string text = ViewDdl.WithSources(view.Text, reader.Sources, (source, name) => WithOldName(source, $"({Mark}SELECT {Columns(reader, source)} FROM {name})"));
-                ViewDdl.Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, text, view.Columns);
+                ViewDdl.Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, WithSubqueries(reader), view.Columns);
             }
+        }
+
+        // ONLY moves into the subquery; blanks keep the positions
+        string WithSubqueries(Reader reader)
+        {
+            const string only = "ONLY";
+            NamedSource[] alone = Array.FindAll(reader.Sources, source =>
+                source.Position < source.Name.Position && reader.View.Text.AsSpan(source.Position - 1).StartsWith(only, StringComparison.OrdinalIgnoreCase));
+            string text = alone.Aggregate(reader.View.Text, (rest, source) => rest.Remove(source.Position - 1, only.Length).Insert(source.Position - 1, new string(' ', only.Length)));
+            return ViewDdl.WithSources(
+                text, reader.Sources, (source, name) => WithOldName(source, $"({Mark}SELECT {Columns(reader, source)} FROM {(alone.Contains(source) ? only + " " : "")}{name})"));
         }
 
         // names given by position need all columns

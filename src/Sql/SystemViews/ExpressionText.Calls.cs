@@ -29,8 +29,10 @@ internal sealed partial class ExpressionText
 
         if (x.Arguments is [var only] && !FunctionTable.BuiltIn.Exists(x.Name.Name) && !x.Name.Name.StartsWith("json", StringComparison.Ordinal))
         {
-            // the name of a type
-            return Cast(only, Declared(new TypeName(x.Name, [])).Type, -1);
+            // the name of a type, which PostgreSQL has as a function where the cast is one
+            SqlType type = Declared(new TypeName(x.Name, [])).Type;
+            Part cast = Cast(only, type, -1);
+            return cast.IsCall && TypeOf(only) != type ? cast with { Text = $"{FunctionName(x.Name.Name, CatalogOids.PgCatalog)}({Print(only).Text})" } : cast;
         }
 
         SqlType[] types = ParameterTypes(x);
@@ -77,7 +79,8 @@ internal sealed partial class ExpressionText
                 (Part left, Part right) = Operands("=", x.Arguments[0], x.Arguments[1]);
 
                 // the first argument gives the type of the result, which a cast must not change
-                return new Part($"NULLIF({(TypeOf(x) == SqlType.Varchar || OperandTypes("=", TypeOf(x.Arguments[0]), TypeOf(x.Arguments[1])).Left == TypeOf(x) ? left : As(x.Arguments[0], TypeOf(x))).Text}, {right.Text})");
+                bool isKept = TypeOf(x) == SqlType.Varchar || OperandTypes("=", TypeOf(x.Arguments[0]), TypeOf(x.Arguments[1])).Left == TypeOf(x);
+                return new Part($"NULLIF({(isKept ? left : As(x.Arguments[0], TypeOf(x))).Text}, {right.Text})");
             case "grouping":
                 return new Part($"GROUPING({Joined(x.Arguments.Select(Print))})");
             default:
@@ -100,7 +103,7 @@ internal sealed partial class ExpressionText
         {
             "extract" => $"EXTRACT({Deparser.Identifier(((LiteralExpr)x.Arguments[0]).Value.AsText)} FROM {a[1].Text})",
             "timezone" => $"({Operand(a[1])} AT TIME ZONE {Operand(a[0])})",
-            "overlaps" => $"(({Joined(a[..2])}) OVERLAPS ({Joined(a[2..])}))",
+            "overlaps" => $"(({Operand(a[0])}, {Operand(a[1])}) OVERLAPS ({Operand(a[2])}, {Operand(a[3])}))",
             "position" => $"POSITION(({a[1].Text}) IN ({a[0].Text}))",
             "overlay" => $"OVERLAY({a[0].Text} PLACING {a[1].Text} FROM {a[2].Text}{Behind(3, " FOR ")})",
             "substring" => types[1].IsInteger ? $"SUBSTRING({a[0].Text} FROM {a[1].Text}{Behind(2, " FOR ")})" : $"SUBSTRING({a[0].Text} SIMILAR {a[1].Text} ESCAPE {a[2].Text})",
@@ -163,12 +166,13 @@ internal sealed partial class ExpressionText
         {
             "nextval" or "currval" or "setval" when place == 0 => SqlType.RegClass,
             "min" or "max" => given == SqlType.Varchar || given == SqlType.NameType || given == SqlType.Unknown ? SqlType.Text : given,
-            "generate_series" => taken,
+            "generate_series" or "mod" or "gcd" or "lcm" => taken,
+            "length" or "char_length" or "character_length" when given == SqlType.Bpchar => given,
             _ when declared == SqlType.AnyCompatible || declared == SqlType.AnyCompatibleArray => taken,
             _ when declared == SqlType.Any || (declared.Category == 'P' && given != SqlType.Unknown) => SqlType.Any,
 
             // functions may take wider integers here than in PostgreSQL
-            _ when taken.IsInteger => given.IsInteger ? given : given == SqlType.Unknown && taken == SqlType.Int8 ? SqlType.Int4 : taken,
+            _ when taken.IsInteger => given.IsInteger && (given != SqlType.Int2 || taken != SqlType.Int4) ? given : given == SqlType.Unknown && taken == SqlType.Int8 ? SqlType.Int4 : taken,
             _ => function.Kind == FunctionKind.Aggregate && own.Length == 1 && given.Category == 'N' ? given : taken,
         };
     }

@@ -17,7 +17,7 @@ internal sealed partial class ExpressionText
 
         // varchar has no operators of its own
         (left, right) = (left == SqlType.Varchar && !right.IsArray ? InPlaceOfVarchar(right) : left, right == SqlType.Varchar && !left.IsArray ? InPlaceOfVarchar(left) : right);
-        if (left.IsInteger && right.IsInteger)
+        if (left.IsInteger && right.IsInteger && name != "^")
         {
             SqlType wider = left.Length > right.Length ? left : right;
             return name is "%" or "&" or "|" or "#" ? (wider, wider) : (left, right);
@@ -39,7 +39,8 @@ internal sealed partial class ExpressionText
         bool IsPair(Func<SqlType, bool> isOfKind) => isOfKind(left) && isOfKind(right);
 
         SqlType Taken(SqlType own, SqlType taken, SqlType other) =>
-            (own.IsInteger && taken.IsInteger && !other.IsArray) || (own == SqlType.Float4 && other.Category == 'N' && name != "^") ? own : taken;
+            (own.IsInteger && taken.IsInteger && !other.IsArray && other != SqlType.Inet && (own != SqlType.Int2 || taken != SqlType.Int4))
+            || (own == SqlType.Float4 && other.Category == 'N' && name != "^") ? own : taken;
     }
 
     private static IEnumerable<(Expr Left, Expr Right)>? Pairs(Expr left, Expr right) => (left, right) is (RowExpr first, RowExpr second)
@@ -167,7 +168,10 @@ internal sealed partial class ExpressionText
         Part items = right.Category == 'P' ? Print(array) : As(array, SqlType.ArrayOf(right));
 
         // without a cast a subquery would be read as the rows to compare with
-        return Quantified(As(x.Left, left), x.Operator, x.IsAll, array is SubqueryExpr && TypeOf(array).Element == right ? new Part($"{items.Text}::{NameOf(TypeOf(array))}") : items);
+        bool isQuery = IsSubquery(array) && items.Text.EndsWith(')');
+        return Quantified(As(x.Left, left), x.Operator, x.IsAll, isQuery ? new Part($"{items.Text}::{NameOf(TypeOf(array))}") : items);
+
+        static bool IsSubquery(Expr e) => e is SubqueryExpr || (e is CastExpr cast && IsSubquery(cast.Operand));
     }
 
     private Part Quantified(Part left, string name, bool isAll, Part array) => Group($"{Operand(left)} {name} {(isAll ? "ALL" : "ANY")} ({array.Text})", Precedence.Loose);

@@ -98,6 +98,12 @@ internal sealed partial class ExpressionText
     private Part Converted(Part part, SqlType from, SqlType to, int modifier = -1)
     {
         bool isCall = (modifier >= 0 && !to.IsArray) || IsCastByFunction(from, to);
+        if (layout.IsPretty && isCall && !IsCastByFunction(from, to) && from != to && part.Precedence != Precedence.Atom)
+        {
+            // PostgreSQL converts and then cuts, and gives parentheses to both steps
+            part = new Part(Operand(part), Precedence.Loose);
+        }
+
         return layout.IsPretty
             ? new Part($"{Operand(part)}::{NameOf(to, modifier)}", isCall || part.Precedence == Precedence.Atom ? Precedence.Atom : Precedence.Loose) { IsCall = isCall }
             : new Part($"({part.Text})::{NameOf(to, modifier)}") { IsCall = isCall };

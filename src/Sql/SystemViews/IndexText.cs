@@ -26,7 +26,7 @@ internal sealed class IndexText(TableDef table, TableIndex index, EvaluationCont
 
         string text = index.Keys[place].Text!;
         text = reader is null ? text : ExpressionText.PrintKey(reader.System().Catalog.Shown(text), table, reader, isPretty);
-        return text.EndsWith(')') && SqlParser.ParseExpression(text) is FunctionCallExpr ? text : $"({text})";
+        return !text.StartsWith('(') && text.EndsWith(')') && SqlParser.ParseExpression(text) is FunctionCallExpr ? text : $"({text})";
     }
 
     private static string Options(IndexKey key) =>

@@ -76,6 +76,11 @@ internal static class Definitions
     private static CatalogSnapshot Unrestricted(CatalogSnapshot catalog) =>
         catalog.Along(new SearchPath(catalog.Path.Database, catalog.Path.Named, catalog.Path.Temporary, fallback: catalog.Path.Fallback));
 
-    private static bool HaveSameColumns(BoundStatement kept, BoundStatement printed) =>
-        (kept.ResultColumns ?? []).Select(column => NarrowIntegers.Wide(column.Type)).SequenceEqual((printed.ResultColumns ?? []).Select(column => NarrowIntegers.Wide(column.Type)));
+    /// <summary>Some functions give varchar here where PostgreSQL casts their argument and gives text.</summary>
+    private static bool HaveSameColumns(BoundStatement kept, BoundStatement printed)
+    {
+        return (kept.ResultColumns ?? []).Select(Widest).SequenceEqual((printed.ResultColumns ?? []).Select(Widest));
+
+        static SqlType Widest(ResultColumn column) => column.Type == SqlType.Varchar || column.Type == SqlType.NameType ? SqlType.Text : NarrowIntegers.Wide(column.Type);
+    }
 }

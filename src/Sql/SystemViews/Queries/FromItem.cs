@@ -44,6 +44,9 @@ internal sealed class FromItem(TableSource source, string? writtenName, IReadOnl
     /// <summary>The table or view; null for other items.</summary>
     public Relation? Relation { get; init; }
 
+    /// <summary>The table is read without its partitions.</summary>
+    public bool IsOnly { get; init; }
+
     /// <summary>The alias that the user gave it, not one that keeps the old name of a table.</summary>
     public string? Alias { get; init; }
 

@@ -81,18 +81,17 @@ internal sealed partial class QueryText
         _ => null,
     };
 
-    /// <param name="read">The places of the relation's columns that the query has in its range, in that order; null for all.</param>
-    private static FromItem RelationItem(TableSource source, string? alias, Relation relation, BoundRange range, int[]? read = null)
+    private static FromItem RelationItem(TableSource source, string? alias, Read read, BoundRange range)
     {
         var columns = new List<FromColumn>();
-        foreach ((int ordinal, ColumnDef column) in relation.Columns.Index().Where(column => !column.Item.IsHidden))
+        foreach ((int ordinal, ColumnDef column) in read.Relation.Columns.Index().Where(column => !column.Item.IsHidden))
         {
-            int place = read is null ? ordinal : Array.IndexOf(read, ordinal);
+            int place = read.Ordinals is null ? ordinal : Array.IndexOf(read.Ordinals, ordinal);
             bool hasAlias = place >= 0 && range.Columns.Take(place).Count(before => !before.IsHidden) < source.ColumnAliases.Count;
             columns.Add(new FromColumn(column.Name, place < 0 ? null : range.ValueOf(place)) { Alias = hasAlias ? range.Columns[place].Name : null });
         }
 
-        return new FromItem(source, range.Alias, columns) { Relation = relation, Alias = alias };
+        return new FromItem(source, range.Alias, columns) { Relation = read.Relation, IsOnly = read.IsOnly, Alias = alias };
     }
 
     private FromItem ItemOf(TableSource source)
@@ -109,36 +108,37 @@ internal sealed partial class QueryText
             throw Unprintable();
         }
 
-        if (Renamed(source) is var (relation, read))
+        if (ReadBy(source) is { } read)
         {
-            return RelationItem(source, ViewMeanings.IsMarked(ViewText, (source as NamedSource)?.Name.Position ?? source.Position) ? null : source.Alias, relation, leaf.Range, read);
+            return RelationItem(source, ViewMeanings.IsMarked(ViewText, (source as NamedSource)?.Name.Position ?? source.Position) ? null : source.Alias, read, leaf.Range);
         }
 
         // PostgreSQL 15 needs an alias for a subquery; this is the one of later versions
         return new FromItem(source, leaf.Range.Alias is "" ? "unnamed_subquery" : leaf.Range.Alias, ColumnsOf(leaf.Range)) { Alias = source.Alias };
     }
 
-    /// <summary>
-    /// The relation that a source reads, also through the subqueries that keep its columns as the view knew them, and the places of those columns,
-    /// null for all. Null for other sources.
-    /// </summary>
-    private (Relation Relation, int[]? Read)? Renamed(TableSource source)
+    /// <summary>The relation that a source reads, also through the subqueries that keep its columns as the view knew them; null for other sources.</summary>
+    private Read? ReadBy(TableSource source)
     {
         if (RelationOf(notes.Sources[source]) is { } relation)
         {
-            return (relation, null);
+            return new Read(relation, ((NamedSource)source).Name.IsOnly);
         }
 
         if (source is not QuerySource { Query: var query } || !IsBare(query)
             || query.Body is not SelectBody { From: [var inner], Where: null, IsDistinct: false, GroupBy.Count: 0, Having: null } select
-            || !ViewMeanings.IsMarked(ViewText, select.Position) || Renamed(inner) is not var (below, read))
+            || !ViewMeanings.IsMarked(ViewText, select.Position) || ReadBy(inner) is not { } below)
         {
             return null;
         }
 
         BoundRange range = ((BoundLeaf)notes.Sources[inner]).Range;
-        int[] places = [.. select.Items.Select(item => item.Expr is ColumnExpr && notes.Values[item.Expr] is BoundColumn column && column.Range == range ? read?[column.Column] ?? column.Column : -1)];
-        return places.Contains(-1) ? null : (below, places);
+        int[] places =
+        [
+            .. select.Items.Select(item =>
+                item.Expr is ColumnExpr && notes.Values[item.Expr] is BoundColumn column && column.Range == range ? below.Ordinals?[column.Column] ?? column.Column : -1),
+        ];
+        return places.Contains(-1) ? null : below with { Ordinals = places };
     }
 
     private FromItem JoinItem(JoinSource join)
@@ -165,4 +165,7 @@ internal sealed partial class QueryText
 
         static FromColumn Side(FromItem side, BoundExpression value) => side.Columns.FirstOrDefault(column => value.Equals(column.Value)) ?? throw Unprintable();
     }
+
+    /// <param name="Ordinals">Of the relation's columns that the query has in its range, in that order; null for all.</param>
+    private sealed record Read(Relation Relation, bool IsOnly = false, int[]? Ordinals = null);
 }

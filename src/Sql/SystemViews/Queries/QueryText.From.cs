@@ -20,7 +20,7 @@ internal sealed partial class QueryText
         string columns = IsRenamed(item) || (item is { Relation: null, Sides: null } && item.Source.ColumnAliases.Count > 0) ? ColumnList(item) : "";
         return item switch
         {
-            { Relation: { } relation } => RelationName(relation) + AliasOf(item, relation.Name, " ", columns),
+            { Relation: { } relation } => RelationName(item) + AliasOf(item, relation.Name, " ", columns),
             { Source: NamedSource common } => Identifier(common.Name.Name) + AliasOf(item, common.Name.Name, " ", columns),
             { Source: QuerySource inner } => $"{(inner.IsLateral ? "LATERAL " : "")}({Print(inner.Query, new Outputs(AreNamed: true))}) {Identifier(item.Name!)}{columns}",
             { Source: JoinSource join } => item.Alias is not null ? $"({Join(item, join)}) {Identifier(item.Name!)}{columns}" : layout.IsPretty ? Join(item, join) : $"({Join(item, join)})",
@@ -33,8 +33,12 @@ internal sealed partial class QueryText
         item.Alias is null && item.Name == ownName && columns.Length == 0 ? "" : before + Identifier(item.Name!) + columns;
 
     /// <summary>With its schema where the path does not lead to it, or a common table has its name.</summary>
-    private string RelationName(Relation relation) =>
-        levels.Exists(level => level.With?.Tables.Any(table => table.Name == relation.Name) == true) ? Qualified(relation.Schema, relation.Name) : catalog.Written(relation);
+    private string RelationName(FromItem item)
+    {
+        Relation relation = item.Relation!;
+        bool isHidden = levels.Exists(level => level.With?.Tables.Any(table => table.Name == relation.Name) == true);
+        return (item.IsOnly ? "ONLY " : "") + (isHidden ? Qualified(relation.Schema, relation.Name) : catalog.Written(relation));
+    }
 
     private string Join(FromItem item, JoinSource join)
     {

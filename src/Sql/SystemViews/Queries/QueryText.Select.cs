@@ -24,7 +24,7 @@ internal sealed partial class QueryText
         string distinct = select.DistinctOn.Count > 0 ? $" DISTINCT ON ({string.Join(", ", select.DistinctOn.Select(SortKey).Distinct())})" : select.IsDistinct ? " DISTINCT" : "";
         string groups = string.Join(", ", GroupItems(select.GroupBy, key => Expressions.Key(KeyOf(key, targets))));
         string windows = string.Join(", ", level.Windows.Select(window => $"{Identifier(window.Name)} AS {window.Text}"));
-        return $"{layout.Lead}{(select.IsReturn ? "RETURN" : "SELECT")}{distinct}{List(targets, outputs)}{From(" FROM ", level.Roots)}{Where(select.Where)}"
+        return $"{layout.Lead}{(select.IsReturn ? "RETURN" + layout.Outputs([targets[0].Part.Text]) : "SELECT" + distinct + List(targets, outputs))}{From(" FROM ", level.Roots)}{Where(select.Where)}"
             + (groups.Length == 0 ? "" : layout.Clause(" GROUP BY ", 1) + (select.IsGroupByDistinct ? "DISTINCT " : "") + groups)
             + (select.Having is null ? "" : layout.Clause(" HAVING ", 0) + Expressions.Assigned(select.Having, SqlType.Bool).Text)
             + (windows.Length == 0 ? "" : layout.Clause(" WINDOW ", 1) + windows)

@@ -11,7 +11,8 @@ internal sealed partial class QueryText
     /// <summary>A statement of a function's body. The result has the marks of <see cref="TextLayout"/>.</summary>
     public string OfBody(Statement statement, BoundStatement bound) => Print(statement, bound, new Outputs(AreNamed: false));
 
-    private static FromItem Written(ObjectName name, string? alias, BoundTableSource target) => RelationItem(new NamedSource(name), alias, target.Table, target.Range);
+    private static FromItem Written(ObjectName name, string? alias, BoundTableSource target) =>
+        RelationItem(new NamedSource(name), alias, new Read(target.Table, name.IsOnly), target.Range);
 
     private static SqlType TypeOf(FromItem target, Identifier column) =>
         column.Part is null && target.Relation!.FindColumn(column.Name) is >= 0 and var ordinal ? target.Relation.Columns[ordinal].Type : throw Unprintable();
@@ -31,21 +32,21 @@ internal sealed partial class QueryText
     };
 
     private string Change(string verb, FromItem target, IReadOnlyList<TableSource> sources, WithClause? with, Func<FromItem, IEnumerable<FromItem>, string> rest) =>
-        Within([target, .. sources.Select(ItemOf)], with, level => Head(verb, target, " ") + rest(target, level.Roots.Skip(1)));
+        Within([target, .. sources.Select(ItemOf)], with, level => Head(verb, target) + rest(target, level.Roots.Skip(1)));
 
     /// <summary>A target cannot have a list of names for its columns.</summary>
-    private string Head(string verb, FromItem target, string beforeAlias)
+    private string Head(string verb, FromItem target)
     {
         layout.Indent += TextLayout.Step;
-        return IsRenamed(target) ? throw Unprintable() : $"{layout.Lead}{verb} {RelationName(target.Relation!)}{AliasOf(target, target.Relation!.Name, beforeAlias)}";
+        return IsRenamed(target) ? throw Unprintable() : $"{layout.Lead}{verb} {RelationName(target)}{AliasOf(target, target.Relation!.Name, " AS ")}";
     }
 
     private string Insert(InsertStatement insert, BoundInsert bound, Outputs outputs)
     {
         FromItem target = Written(insert.Table, insert.Alias, bound.Target);
-        FromItem[] excluded = bound.Conflict?.Excluded is { } range ? [RelationItem(target.Source, range.Alias, bound.Target.Table, range)] : [];
+        FromItem[] excluded = bound.Conflict?.Excluded is { } range ? [RelationItem(target.Source, range.Alias, new Read(bound.Target.Table), range)] : [];
         return Within([target, .. excluded], insert.With, level =>
-            $"{Head("INSERT INTO", target, " AS ")} {NewRows(insert, target)}{(insert.OnConflict is { } conflict ? Conflict(conflict, level) : "")}{Returning(insert.Returning, outputs)}");
+            $"{Head("INSERT INTO", target)} {NewRows(insert, target)}{(insert.OnConflict is { } conflict ? Conflict(conflict, level) : "")}{Returning(insert.Returning, outputs)}");
     }
 
     private string NewRows(InsertStatement insert, FromItem target)

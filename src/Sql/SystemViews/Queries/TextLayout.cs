@@ -88,11 +88,16 @@ internal sealed class TextLayout(bool isPretty, bool hasLines = true, int width 
         }
     }
 
-    private string Item(char kind, string text) => hasLines && width >= 0 ? $"{Mark}{kind}{(char)(Blanks(Indent - Step) + HalfStep)}{text}{Mark}{End}" : text;
+    private string Item(char kind, string text) => hasLines ? $"{Mark}{kind}{(char)(Blanks(Indent - Step) + HalfStep)}{text}{Mark}{End}" : text;
 
     private StringBuilder Place(OpenItem place, string item)
     {
         StringBuilder text = place.Before;
+        if (width < 0)
+        {
+            return text.Append(item);
+        }
+
         if (item.StartsWith('\n'))
         {
             TrimEnd(text);
