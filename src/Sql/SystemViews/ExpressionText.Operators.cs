@@ -169,7 +169,7 @@ internal sealed partial class ExpressionText
 
         // without a cast a subquery would be read as the rows to compare with
         bool isQuery = IsSubquery(array) && items.Text.EndsWith(')');
-        return Quantified(As(x.Left, left), x.Operator, x.IsAll, isQuery ? new Part($"{items.Text}::{NameOf(TypeOf(array))}") : items);
+        return Quantified(As(x.Left, left), x.Operator, x.IsAll, isQuery ? new Part($"{(array is CastExpr ? Operand(items) : items.Text)}::{NameOf(TypeOf(array))}") : items);
 
         static bool IsSubquery(Expr e) => e is SubqueryExpr || (e is CastExpr cast && IsSubquery(cast.Operand));
     }

@@ -102,7 +102,7 @@ select * from {{r_natural|r_bare|r_listed|r_above}};
 
 -- functions
 create table log (id int primary key, word varchar(9) default 'none', n bigint);
-create function b_return(a text, b int[] default '{1}', c numeric default 1, d text default null) returns text return case when a = 'x' then a || b[1] else (select max(word) from log where n = c) end;
+create function b_return(a text, b int[] default '{1}', c numeric default 1, d text default null) returns text return case when a = 'x' then a || b[1] else (select max(word::text) from log where n = c) end;
 create function b_block(a int, b int) returns int begin atomic select 1; select a + $2 from log where id = a; return a; end;
 create function b_unnamed(int, pair) returns text return $1 + ($2).n;
 create procedure b_writes(a int, w text) begin atomic insert into log values (a, 'w'); insert into log as l (id, n) values (1, 2), (3, default) on conflict (id) do update set n = excluded.n + l.n where l.n > 0 returning id; insert into log select id + 10 from visit on conflict do nothing; insert into log default values; update log set word = w, (id, n) = (log.id, 1) from visit v where v.id = log.id; update log l set n = default; with gone as (delete from log l using visit where visit.id = l.id returning l.*) select count(*) from gone; end;

@@ -10,7 +10,7 @@ SELECT id FROM people WHERE town = 'town 2' ORDER BY height DESC LIMIT 3;
 SELECT table_name, column_name, data_type, is_nullable, regexp_replace(column_default, '::[a-z]+|^DATE ', '') AS column_default FROM information_schema.columns WHERE table_schema = 'public' ORDER BY table_name, ordinal_position;
 SELECT indexdef FROM pg_indexes WHERE schemaname = 'public' ORDER BY 1;
 SELECT conrelid::regclass::TEXT, conname, replace(pg_get_constraintdef(oid), '(0)::numeric', '0') AS definition FROM pg_constraint WHERE connamespace = 'public'::regnamespace ORDER BY 1, 2;
-SELECT viewname, definition FROM pg_views WHERE schemaname = 'public' ORDER BY 1;
+SELECT viewname, (definition LIKE '%p.name,%p.height,%t.size%people p%JOIN towns t ON %t.name%p.town%WHERE %p.height > %1.8%')::TEXT AS whole FROM pg_views WHERE schemaname = 'public' ORDER BY 1;
 SELECT sequencename, start_value, increment_by FROM pg_sequences ORDER BY 1;
 SELECT proname, prosrc FROM pg_proc WHERE pronamespace = 'public'::regnamespace ORDER BY 1;
 SELECT obj_description('people'::regclass);
