@@ -54,10 +54,6 @@ internal static class UserTypeRows
     /// <summary>A kept text as the session must write it.</summary>
     public static string? Shown(CatalogSnapshot catalog, string? text) => text is null ? null : TextNames.Translate(text, catalog.OfTexts, catalog);
 
-    /// <summary>The types of users that a kept text names.</summary>
-    public static IEnumerable<UserType> TypesIn(CatalogSnapshot catalog, string text) =>
-        TextNames.In(text).Where(name => name.Kind == NameKind.Type).Select(name => catalog.FindUserType(name.Schema, name.Name)?.Definition).OfType<UserType>().Distinct();
-
     /// <summary>A domain's default as PostgreSQL prints it, where a bare literal has its type; null when it has none.</summary>
     public static string? DefaultOf(SystemScan scan, DomainType domain)
     {
@@ -191,13 +187,9 @@ internal static class UserTypeRows
             }
         }
 
-        foreach ((UserType domain, uint oid, CheckDef check) in Checks(scan.Catalog))
+        foreach ((UserType domain, uint oid, _) in Checks(scan.Catalog))
         {
             yield return Depends(ConstraintCatalog, oid, 0, domain.Type.Oid, "a");
-            foreach (UserType named in TypesIn(scan.Catalog.OfTexts, check.Text).Where(named => named != domain))
-            {
-                yield return Depends(ConstraintCatalog, oid, 0, named.Type.Oid, "n");
-            }
         }
 
         IEnumerable<(uint Oid, IReadOnlyList<ColumnDef> Columns)> owners =
