@@ -33,7 +33,7 @@ internal sealed class GrowthRun(string root)
         ("exists or", 2_000, "select count(*) from (select * from wide limit @N) t where n = -1 or exists (select 1 from (select * from wide limit @N) u where u.n = t.id + 5000000)"),
         ("not exists or", 2_000, "select count(*) from (select * from wide limit @N) t where n = -1 or not exists (select 1 from (select * from wide limit @N) u where u.n = t.id)"),
         ("in or", 5_000, "select count(*) from (select * from wide limit @N) t where n = -1 or id in (select n from wide limit @N)"),
-        ("not in", 5_000, "select count(*) from (select * from wide limit @N) t where id not in (select n from wide where n is not null limit @N)"),
+        ("not in", 5_000, "select count(*) from (select * from wide limit @N) t where id not in (select id * 2 from wide limit @N)"),
         ("scalar subquery by index", 5_000, "select sum((select n from wide w where w.id = g)) from generate_series(1, @N) g"),
         ("lateral", 5_000, "select count(*) from generate_series(1, @N) g, lateral (select * from wide where id = g) x"),
         ("recursive", 5_000, "with recursive t(i) as (select 1 union all select i + 1 from t where i < @N) select count(*) from t"),
