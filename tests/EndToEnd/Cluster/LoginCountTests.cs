@@ -18,10 +18,7 @@ public sealed class LoginCountTests : IDisposable
         await ScenarioCluster.WaitAsync(second, "SELECT count(*) FROM _pico_user WHERE name = 'alice'", "1");
 
         // The question above ran at the primary. The second instance takes sessions of its own once its rows have come.
-        for (var watch = System.Diagnostics.Stopwatch.StartNew(); await LogInAsync(second, "T0psecret!") is { Length: > 0 } state;)
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), state);
-        }
+        await UntilLoggedInAsync(second);
 
         foreach (InstanceProcess instance in new[] { second, first, second, first, second, first })
         {
@@ -34,10 +31,15 @@ public sealed class LoginCountTests : IDisposable
         foreach (InstanceProcess instance in new[] { second, first })
         {
             // a session may still hear of the past, or of a change of roles: the next one goes on
-            for (var watch = System.Diagnostics.Stopwatch.StartNew(); await LogInAsync(instance, "T0psecret!") is { Length: > 0 } state;)
-            {
-                Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), state);
-            }
+            await UntilLoggedInAsync(instance);
+        }
+    }
+
+    private static async Task UntilLoggedInAsync(InstanceProcess instance)
+    {
+        for (var watch = System.Diagnostics.Stopwatch.StartNew(); await LogInAsync(instance, "T0psecret!") is { Length: > 0 } state;)
+        {
+            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), state);
         }
     }
 
