@@ -11,6 +11,7 @@ update w_plain set {{twice = 1|a = 1|v = id|v = 1, v = 2|(v, k) = (twice, k) whe
 update w_plain p set v = o.a from w o where o.id = p.k + 1 and p.k < 3 returning p.*, o.t, p::text;
 insert into {{w_cascaded|w_barrier|w_local|w_plain|w_alias}} {{values (20)|values (21, 30)|(v, k) values (0, 22)|select 23, 2|values (24, 1, 2)|default values}} returning k, v;
 insert into {{w_plain|w_cascaded}} as x values (20, 3) on conflict (k) do {{nothing|update set v = x.twice / 2|update set v = excluded.twice}} returning *;
+insert into w_cascaded values ({{3|25}}, 0) {{on conflict do nothing|returning k}};
 delete from {{w_barrier|w_local|w_plain|w_alias}} where k > 20 returning k, v;
 with gone as (delete from w_plain where k = 2 returning *) insert into w_local select k, v from gone returning *;
 select * from w;

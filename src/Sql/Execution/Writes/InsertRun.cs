@@ -128,7 +128,7 @@ internal sealed class InsertRun : WriteRun
     private Task? Write()
     {
         shape.Target.Generate(row, [], [], Context);
-        shape.Target.Check(row, Context);
+        shape.Target.CheckNew(row, Context);
         shape.Target.WriteTuple(row, tuple, Context.Transaction);
         if (pending is not null)
         {

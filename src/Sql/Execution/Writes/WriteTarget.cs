@@ -27,6 +27,7 @@ internal sealed class WriteTarget
     private readonly SqlType?[] narrow;
     private readonly CheckShape[] checks;
     private readonly CheckShape[] guards;
+    private readonly CheckShape[] views;
     private readonly KeyWatch? keys;
     private readonly (int Ordinal, Evaluator Value)[] generated;
 
@@ -42,11 +43,12 @@ internal sealed class WriteTarget
         Route = route;
         keys = KeyWatch.Of(table, route);
         Triggers = TableTriggers.Of(table, route);
-        this.checks = [.. checks.Where(check => check.Kind is CheckKind.Constraint or CheckKind.View)];
+        this.checks = [.. checks.Where(check => check.Kind == CheckKind.Constraint)];
+        views = [.. checks.Where(check => check.Kind == CheckKind.View)];
         guards = [.. checks.Where(check => check.Kind is CheckKind.NewRow or CheckKind.TakenRow or CheckKind.ChangedRow or CheckKind.TakenThroughView)];
         generated = [.. checks.Where(check => check.Kind == CheckKind.Generated).Select(check => (table.Columns.First(column => column.Name == check.Name).Ordinal, check.Condition))];
         isWatched = table.IsEmptiedAtCommit || table.Indexes.Any(index => index.IsDeferrable);
-        hidesValues = guards.Length > 0 || checks.Any(check => check.Kind == CheckKind.View);
+        hidesValues = guards.Length > 0 || views.Length > 0;
         TableIndex primary = table.PrimaryIndex
             ?? throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"table \"{table.Name}\" has no primary key in storage yet");
         codecs = [.. table.Columns.Select(TableCodecs.Of)];
@@ -76,7 +78,7 @@ internal sealed class WriteTarget
 
     public ColumnCodec[] KeyCodecs => keyCodecs;
 
-    public bool HasChecks => checks.Length + guards.Length + generated.Length > 0 || Route is not null;
+    public bool HasChecks => checks.Length + guards.Length + views.Length + generated.Length > 0 || Route is not null;
 
     /// <summary>The whole row as a tuple.</summary>
     public void WriteTuple(Datum[] row, TupleWriter writer, Transaction transaction)
@@ -90,9 +92,13 @@ internal sealed class WriteTarget
         }
     }
 
-    /// <summary>Notes a new row for the end of the statement: the columns that it has outgrown, and checks that wait.</summary>
+    /// <summary>
+    /// Notes a new row for the end of the statement: the columns that it has outgrown, and checks that wait. Check options of views are asked here,
+    /// because they do not concern a row that ON CONFLICT leaves out.
+    /// </summary>
     public void NoteInserted(Datum[] row, ReadOnlySpan<byte> tuple, ExecutionContext context)
     {
+        CheckViews(row, context);
         for (int i = 0; i < narrow.Length; i++)
         {
             NoteWidth(i, row[i], context);
@@ -229,8 +235,15 @@ internal sealed class WriteTarget
         }
     }
 
-    /// <summary>Policies, NOT NULL and CHECK over a whole new row.</summary>
-    public void Check(Datum[] row, ExecutionContext context, CheckKind kind = CheckKind.NewRow)
+    /// <summary>Policies, NOT NULL, CHECK and check options over the whole new version of a row.</summary>
+    public void Check(Datum[] row, ExecutionContext context, CheckKind kind)
+    {
+        CheckNew(row, context, kind);
+        CheckViews(row, context);
+    }
+
+    /// <summary>Policies, NOT NULL and CHECK over a whole row that is going to be inserted.</summary>
+    public void CheckNew(Datum[] row, ExecutionContext context, CheckKind kind = CheckKind.NewRow)
     {
         Partition? leaf = Route?.Place(row, context, !hidesValues);
         Guard(kind, row, context);
@@ -254,6 +267,18 @@ internal sealed class WriteTarget
         Partition? leaf = Route?.Place(row, context, !hidesValues);
         Guard(CheckKind.NewRow, row, context);
         CheckConstraints(row, leaf, context);
+        CheckViews(row, context);
+    }
+
+    private void CheckViews(Datum[] row, ExecutionContext context)
+    {
+        foreach (CheckShape view in views)
+        {
+            if (!view.Condition.Holds(row, context))
+            {
+                throw new DbException("44000", $"new row violates check option for view \"{view.Name}\"");
+            }
+        }
     }
 
     private void CheckLeaf(Datum[] row, Partition? leaf, ExecutionContext context)
@@ -284,13 +309,7 @@ internal sealed class WriteTarget
 
         foreach (CheckShape check in checks)
         {
-            Truth truth = check.Leaf is null || check.Leaf == leaf ? check.Condition.Test(row, context) : Truth.True;
-            if (check.Kind == CheckKind.View && truth != Truth.True)
-            {
-                throw new DbException("44000", $"new row violates check option for view \"{check.Name}\"");
-            }
-
-            if (truth == Truth.False)
+            if ((check.Leaf is null || check.Leaf == leaf) && check.Condition.Test(row, context) == Truth.False)
             {
                 TableDef named = leaf?.Table ?? Table;
                 throw new DbException(SqlStates.CheckViolation, $"new row for relation \"{named.Name}\" violates check constraint \"{check.Name}\"", FailingRow(row, context))
