@@ -55,7 +55,10 @@ async Task<int> CompareAsync(int calls, int generated, int features, int seed)
     var judge = new Judge(options.GetValueOrDefault("--accepted") ?? Path.Combine(InstanceProcess.Root, "tests", "Compare", "accepted.txt"));
     using var folder = new TempDirectory();
     await using PostgresPeer? peer = options.ContainsKey("--postgres") ? null : await PostgresPeer.StartAsync(FindInitdb());
-    using InstanceProcess? instance = options.ContainsKey("--product") ? null : await InstanceProcess.StartAsync(folder.Sub("instance"));
+
+    // neither server waits for the disk
+    File.WriteAllText(folder.Sub("config.yaml"), "cluster:\n  name: demo\n  tier:\n    default:\n      wal_mode: write\n");
+    using InstanceProcess? instance = options.ContainsKey("--product") ? null : await InstanceProcess.StartAsync(folder.Sub("instance"), "--config", folder.Sub("config.yaml"));
     Task<Sessions> OpenAsync() => Sessions.OpenAsync(instance?.AdminSocket ?? options["--product"], peer?.Socket ?? options["--postgres"], interrupted.Token);
 
     foreach (string file in files)
