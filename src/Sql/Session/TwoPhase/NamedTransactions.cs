@@ -101,19 +101,26 @@ internal sealed class NamedTransactions(Database database, AdvisoryLocks advisor
         }
     }
 
-    /// <summary>Makes one busy; 42704, 55000.</summary>
-    public NamedTransaction Take(string name)
+    /// <summary>42704 when there is none.</summary>
+    public NamedTransaction Find(string name)
     {
         lock (gate)
         {
-            NamedTransaction named = byName.GetValueOrDefault(name) ?? throw NoSuch(name);
-            if (named.IsBusy)
+            return byName.GetValueOrDefault(name) ?? throw NoSuch(name);
+        }
+    }
+
+    /// <summary>Makes one busy; 55000 when it is, 42704 when it has ended meanwhile.</summary>
+    public void Take(NamedTransaction named)
+    {
+        lock (gate)
+        {
+            if (!ReferenceEquals(Find(named.Record.Name), named) || named.IsBusy)
             {
-                throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"prepared transaction with identifier \"{name}\" is busy");
+                throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"prepared transaction with identifier \"{named.Record.Name}\" is busy");
             }
 
             named.IsBusy = true;
-            return named;
         }
     }
 

@@ -184,10 +184,11 @@ public sealed partial class SqlSession
         RequireAlone(command);
         RequirePrimary(command);
         await new StatementThread(engine.Options.Shards is { HasSpread: true } ? engine.WaitingThreads : null, mayStay: false);
-        NamedTransaction named = engine.Named.Take(name);
+        NamedTransaction named = engine.Named.Find(name);
+        CheckMayEnd(named, commits);
+        engine.Named.Take(named);
         try
         {
-            CheckMayEnd(named, commits);
             using var end = new NamedEnd(engine, named.Record);
             if (!end.HasRecord)
             {
