@@ -127,10 +127,11 @@ public sealed partial class Binder
             : NumberedColumn([range], x) ?? throw Error(SqlStates.UndefinedColumn, $"column {alias}.{name} does not exist", x.Position);
     }
 
-    /// <summary>What a table has without having it as a column: tableoid, the same for all its rows, and the bucket of each row.</summary>
+    /// <summary>What a table has without having it as a column: tableoid, which tells partitions apart, and the bucket of each row.</summary>
     private BoundExpression? SystemColumn(BoundRange range, string name) => name switch
     {
         _ when range.Join is not null => null,
+        "tableoid" when LeafOid(range) is { } leaf => leaf,
         "tableoid" when range.Columns.FirstOrDefault(c => c.TableOid != 0) is { } column => new BoundConstant(Datum.Int(column.TableOid), SqlType.Oid_),
         BucketFunction.Column => BucketFunction.ColumnOf(range, catalog),
         RowVersion.Column => RowVersion.ColumnOf(range),

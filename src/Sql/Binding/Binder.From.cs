@@ -66,7 +66,7 @@ public sealed partial class Binder
         target.Add(range, source.Position);
         return relation switch
         {
-            TableDef table => Guard(new BoundTableSource(range, table) { IndexedBy = FindIndexedBy(table, source.IndexedBy, source.Position) }, PolicyCommand.Select),
+            TableDef table => Guard(new BoundTableSource(range, table) { IndexedBy = FindIndexedBy(table, source.IndexedBy, source.Position), Policy = RowsOf(table, source.Name, range) }, PolicyCommand.Select),
             VirtualTableDef virtualTable => new BoundVirtualSource(range, virtualTable),
             SequenceDef sequence => new BoundVirtualSource(range, SystemViews.SequenceRows.AsTable(sequence)),
             _ => throw Error(SqlStates.WrongObjectType, $"\"{name}\" cannot be read", source.Position),

@@ -38,8 +38,8 @@ public sealed partial class Binder
 
         catalog.CheckDatabase(name);
         Relation relation = catalog.GetRelation(name.Schema, name.Name, position);
-        return relation.Oid != newTable || name.Schema is not null ? relation
-            : catalog.Path.Searched.Select(schema => catalog.RelationIn(schema.Oid, name.Name)).FirstOrDefault(other => other is not null && other != relation) ?? relation;
+        return Reached(name, relation.Oid != newTable || name.Schema is not null ? relation
+            : catalog.Path.Searched.Select(schema => catalog.RelationIn(schema.Oid, name.Name)).FirstOrDefault(other => other is not null && other != relation) ?? relation);
     }
 
     /// <summary>The range that a qualifier means; a schema before its name tells tables of one name apart. Null when there is none.</summary>

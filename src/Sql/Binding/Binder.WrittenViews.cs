@@ -55,7 +55,7 @@ public sealed partial class Binder
             BoundRange range = MakeRange(named, table.Name, RangeColumns(table));
             range.Table = table;
             range.SchemaOid = named.Alias is null ? table.SchemaOid : 0;
-            return new WrittenRelation(new BoundTableSource(range, table) { IndexedBy = FindIndexedBy(table, named.IndexedBy, named.Position) }, range);
+            return new WrittenRelation(new BoundTableSource(range, table) { IndexedBy = FindIndexedBy(table, named.IndexedBy, named.Position), Policy = RowsOf(table, named.Name, range) }, range);
         }
 
         if (relation is not ViewDef view || named.IndexedBy is not null)

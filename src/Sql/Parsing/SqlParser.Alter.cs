@@ -78,9 +78,7 @@ public sealed partial class SqlParser
     private Statement ParseAlterTable(ObjectKind kind, int position)
     {
         bool ifExists = AcceptIfExists();
-        Accept(Keyword.Only);
-        ObjectName name = ParseObjectName();
-        Accept(TokenKind.Star);
+        ObjectName name = ParseTableName();
         var actions = new List<AlterAction>();
         do
         {
@@ -132,7 +130,7 @@ public sealed partial class SqlParser
             return new SetSchemaAction(Name());
         }
 
-        return (AlterAction?)ParseRowSecurity() ?? ParseTriggerSwitch() ?? ParseTableSetting() ?? (AlterAction?)ParseMark() ?? ParseIgnoredAction();
+        return (AlterAction?)ParseRowSecurity() ?? ParseTriggerSwitch() ?? ParsePartitionAction() ?? ParseTableSetting() ?? (AlterAction?)ParseMark() ?? ParseIgnoredAction();
     }
 
     private AlterAction ParseAddAction()

@@ -110,7 +110,7 @@ public sealed partial class SqlParser
         var likes = new List<LikeClause>();
         if (IsWord("partition"))
         {
-            return Unsupported("CREATE TABLE ... PARTITION OF");
+            return ParsePartitionOf(new CreateTableStatement(name, ifNotExists, [], []) { Position = position, IsTemporary = isTemporary, IsUnlogged = isUnlogged });
         }
 
         bool hasTypes = false;
@@ -131,7 +131,7 @@ public sealed partial class SqlParser
 
         var statement = new CreateTableStatement(name, ifNotExists, columns, constraints) { Position = position, IsTemporary = isTemporary, IsUnlogged = isUnlogged, Likes = likes };
         statement = ParseTableTail(statement);
-        if (Word == Keyword.As && !(hasTypes && columns.Count + likes.Count > 0))
+        if (Word == Keyword.As && statement.PartitionBy is null && !(hasTypes && columns.Count + likes.Count > 0))
         {
             _at++;
             statement = statement with { AsQuery = ParseQuery() };
@@ -190,7 +190,11 @@ public sealed partial class SqlParser
             {
                 statement = statement with { Distribution = ParseDistribution(position) };
             }
-            else if (IsWord("partition") || IsWord("inherits"))
+            else if (IsWord("partition") && statement.PartitionBy is null)
+            {
+                statement = statement with { PartitionBy = ParsePartitionBy() };
+            }
+            else if (IsWord("inherits"))
             {
                 throw ErrorAt(position, $"{Label().ToUpperInvariant()} is not supported", Core.SqlStates.FeatureNotSupported);
             }
@@ -268,8 +272,7 @@ public sealed partial class SqlParser
         bool ifNotExists = AcceptIfNotExists();
         string? name = Word == Keyword.On && !ifNotExists ? null : ParseObjectName().Name;
         Expect(Keyword.On);
-        Accept(Keyword.Only);
-        ObjectName table = ParseObjectName();
+        ObjectName table = ParseTableName();
         string? method = Accept(Keyword.Using) ? Label() : null;
         List<IndexItem> items = ParseIndexItems();
         List<Identifier> include = AcceptWord("include") ? ParenthesizedNames() : [];

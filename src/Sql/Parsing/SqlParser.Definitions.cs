@@ -132,8 +132,7 @@ public sealed partial class SqlParser
             return new SetParametersAction(ParseStorageParameters(), isReset);
         }
 
-        string? missing = IsWord("attach") || IsWord("detach") ? "PARTITION"
-            : IsWord("inherit") || (IsWord("no") && IsWord(in Peek(1), "inherit")) ? "INHERIT"
+        string? missing = IsWord("inherit") || (IsWord("no") && IsWord(in Peek(1), "inherit")) ? "INHERIT"
             : IsWord("of") ? "a table OF a type"
             : null;
         return missing is null ? null : throw Unsupported(Position, missing);

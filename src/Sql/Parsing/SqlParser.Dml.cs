@@ -153,9 +153,7 @@ public sealed partial class SqlParser
     {
         int position = Position;
         Expect(Keyword.Update);
-        Accept(Keyword.Only);
-        ObjectName table = ParseObjectName();
-        Accept(TokenKind.Star);
+        ObjectName table = ParseTableName();
         string? alias = ParseDmlAlias();
         string? index = Word == Keyword.Indexed ? ParseIndexedBy() : null;
         Expect(Keyword.Set);
@@ -177,9 +175,7 @@ public sealed partial class SqlParser
         int position = Position;
         Expect(Keyword.Delete);
         Expect(Keyword.From);
-        Accept(Keyword.Only);
-        ObjectName table = ParseObjectName();
-        Accept(TokenKind.Star);
+        ObjectName table = ParseTableName();
         string? alias = ParseDmlAlias();
         string? index = Word == Keyword.Indexed ? ParseIndexedBy() : null;
         IReadOnlyList<TableSource> sources = Accept(Keyword.Using) ? ParseSources() : NoSources;

@@ -8,9 +8,7 @@ public sealed partial class SqlParser
         int position = Position;
         ExpectWord("merge");
         Expect(Keyword.Into);
-        Accept(Keyword.Only);
-        ObjectName table = ParseObjectName();
-        Accept(TokenKind.Star);
+        ObjectName table = ParseTableName();
         string? alias = ParseDmlAlias();
         Expect(Keyword.Using);
         TableSource source = ParseSource();

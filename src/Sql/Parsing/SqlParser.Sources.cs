@@ -155,16 +155,14 @@ public sealed partial class SqlParser
             return ParseRowsFrom(position);
         }
 
-        Accept(Keyword.Only);
         bool isSpecialValue = Word is Keyword.Current_Date or Keyword.Current_Time or Keyword.Current_Timestamp or Keyword.Current_User or Keyword.Current_Role
             or Keyword.Current_Catalog or Keyword.Session_User or Keyword.User or Keyword.LocalTime or Keyword.LocalTimestamp;
-        if (isSpecialValue || IsFunctionSource())
+        if (isSpecialValue || (Word != Keyword.Only && IsFunctionSource()))
         {
             return ParseFunctionSource(position);
         }
 
-        ObjectName name = ParseObjectName();
-        Accept(TokenKind.Star);
+        ObjectName name = ParseTableName();
         TableSource named = WithAlias(new NamedSource(name) { Position = position });
         return Word == Keyword.Indexed ? (NamedSource)named with { IndexedBy = ParseIndexedBy() } : named;
     }

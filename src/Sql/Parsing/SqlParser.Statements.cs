@@ -311,9 +311,7 @@ public sealed partial class SqlParser
         var tables = new List<ObjectName>();
         do
         {
-            Accept(Keyword.Only);
-            tables.Add(ParseObjectName());
-            Accept(TokenKind.Star);
+            tables.Add(ParseTableName());
         }
         while (Accept(TokenKind.Comma));
         bool restarts = AcceptWords("restart", "identity");
@@ -391,9 +389,7 @@ public sealed partial class SqlParser
         var tables = new List<ObjectName>();
         do
         {
-            Accept(Keyword.Only);
-            tables.Add(ParseObjectName());
-            Accept(TokenKind.Star);
+            tables.Add(ParseTableName());
         }
         while (Accept(TokenKind.Comma));
         string mode = "access exclusive";

@@ -79,7 +79,7 @@ public sealed partial class SqlSession
     private IEnumerable<RelationAccess> RelationsToLock(ObjectName name)
     {
         CatalogSnapshot catalog = Catalog.Catalog;
-        return catalog.GetRelation(name.Schema, name.Name, name.Position) switch
+        return catalog.Reached(catalog.GetRelation(name.Schema, name.Name, name.Position)) switch
         {
             TableDef table => [new RelationAccess(table, false, false)],
             ViewDef view => new Binder(catalog.OfTexts, FunctionTable.BuiltIn, evaluation)

@@ -30,7 +30,6 @@ internal static class DeparseFunctions
         });
         Routines();
         AddOverloads("pg_get_ruledef", T, [[O], [O, B]], (_, _) => Datum.Null);
-        Add("pg_get_partkeydef", T, [O], (_, _) => Datum.Null);
         Add("pg_get_statisticsobjdef", T, [O], (_, _) => Datum.Null);
         Add("pg_get_statisticsobjdef_columns", T, [O], (_, _) => Datum.Null);
     }

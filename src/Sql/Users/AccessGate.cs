@@ -27,7 +27,7 @@ internal sealed record AccessObject(AccessClass Class, long Id, string Name, uin
 
     public static AccessObject Of(Relation relation) => relation switch
     {
-        TableDef table => new(AccessClass.Table, table.SpaceId, table.Name, table.Owner),
+        TableDef table => new(AccessClass.Table, (table.Partition?.Table ?? table).SpaceId, table.Name, table.Owner),
         SequenceDef sequence => new(AccessClass.Sequence, sequence.Oid, sequence.Name, sequence.Owner) { Filled = sequence.FilledSpaces, IsOwnerUnknown = sequence.IsOwnerUnknown },
         _ => new(AccessClass.View, relation.Oid, relation.Name, relation.Owner),
     };

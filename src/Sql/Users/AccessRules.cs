@@ -167,7 +167,7 @@ internal static class AccessRules
         [typeof(LockTableStatement)] = [AccessCommand.LockForReading, AccessCommand.LockForWriting],
         [typeof(CallStatement)] = [AccessCommand.Call],
 
-        [typeof(CreateTableStatement)] = [AccessCommand.Create, AccessCommand.Reference, AccessCommand.Select],
+        [typeof(CreateTableStatement)] = [AccessCommand.Create, AccessCommand.Alter, AccessCommand.Reference, AccessCommand.Select],
         [typeof(CreateIndexStatement)] = [AccessCommand.CreateIndex],
         [typeof(CreateViewStatement)] = [AccessCommand.Create, AccessCommand.Replace],
         [typeof(CreateSequenceStatement)] = [AccessCommand.Create, AccessCommand.Alter],

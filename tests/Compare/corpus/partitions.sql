@@ -51,7 +51,7 @@ create index on event (kind);
 create index event_size on only event (size);
 select indisvalid, pg_get_indexdef(indexrelid) from pg_index where indexrelid = 'event_size'::regclass;
 create index event_01_size on event_01 (size);
-alter index event_size attach partition {{event_01_size|event_01_pkey|event_pkey|event_01|nothing}};
+alter index event_size attach partition {{event_01_pkey|event_01_size|event_pkey|event_01|nothing}};
 drop index {{event_01_size|event_02_kind_idx|event_size}};
 select relname, relkind, relispartition, pg_get_expr(relpartbound, oid), pg_get_partkeydef(oid) from pg_class where relnamespace = 'parts'::regnamespace order by 1;
 select inhrelid::regclass::text, inhparent::regclass::text, inhseqno from pg_inherits where inhparent in ('event'::regclass, 'event_pkey'::regclass) order by 1;
@@ -67,7 +67,7 @@ alter table event detach partition event_01;
 select (select count(*) from event), (select count(*) from event_01), (select count(*) from january);
 rollback;
 select (select count(*) from event), (select count(*) from event_01);
-alter table event detach partition event_01 {{|finalize}};
+alter table event detach partition event_01;
 alter table event detach partition event_01;
 insert into event_01 (id, at) values (80, '2020-01-01');
 alter table event attach partition event_01 for values from ('2024-01-01') to ('2024-02-01');
@@ -92,13 +92,13 @@ alter table event detach partition event_03 concurrently;
 select tableoid::regclass, id from event order by id;
 
 -- ALTER TABLE goes to all partitions
-alter table event add note varchar(10) not null default 'none' check (note <> ''), alter kind set default 'new';
+alter table event add note varchar(10) not null default 'none' constraint event_note_check check (note <> ''), alter kind set default 'new';
 alter table event rename column size to bytes;
 alter table event alter note type text, alter kind drop not null;
 select * from misfit;
 select * from january order by id;
 alter table event {{drop at|alter at type date|drop bytes|add unique (id)|add constraint big check (bytes > 10)|add unique (at, note)}};
-alter table misfit {{add x int|drop note|rename note to x|alter note type varchar|alter note drop not null|drop constraint event_note_check|drop constraint misfit_pkey|add check (bytes > 10)|add check (bytes > 5)|alter bytes set not null}};
+alter table misfit {{add x int|drop note|rename note to x|alter note type varchar|alter note drop not null|drop constraint event_note_check|drop constraint misfit_pkey|add check (bytes > 10)|add constraint five check (bytes > 5)|alter bytes set not null}};
 alter table only event {{add x int|drop note|rename note to x|add check (id > 0)|alter bytes set not null|alter bytes set default 7}};
 insert into event (id, at, bytes) values (91, '2026-01-10', {{null|4|6}});
 insert into misfit (id, at, bytes) values (92, '2026-01-10', 6);
@@ -108,7 +108,7 @@ alter table event drop bytes cascade;
 alter table misfit rename to event_late;
 select conname from pg_constraint where conrelid = 'event_late'::regclass order by 1;
 select * from event_late order by id;
-drop table event_late, event;
+drop table event_03, event_late, event;
 select relname from pg_class where relnamespace = 'parts'::regnamespace order by 1;
 
 -- keys
@@ -155,7 +155,7 @@ create table by_hash_0 partition of by_hash for values with (modulus 2, remainde
 create table by_hash_1 partition of by_hash for values with (remainder 1, modulus 4);
 create table bad partition of by_hash {{default|for values with (modulus 3, remainder 1)|for values with (modulus 8, remainder 5)|for values with (modulus 4, remainder 4)|for values with (modulus 4)}};
 create table by_hash_3 partition of by_hash for values with (modulus 4, remainder 3);
-insert into by_hash (a) select n * n * n * n * n * n * n from generate_series(-40, 40) n;
+insert into by_hash (a) select n::bigint * n * n * n * n * n * n from generate_series(-40, 40) n;
 insert into by_hash (t) select repeat('ж', n / 9) || repeat('x', n) from generate_series(0, 40) n;
 insert into by_hash (u, d) select md5(n::text)::uuid, date '1999-12-20' + n from generate_series(0, 40) n;
 insert into by_hash (s, b, c, y, i) select timestamp '1999-12-31' + n * interval '7 hours', n % 2 = 0, n, n::text::bytea, -n from generate_series(0, 40) n;

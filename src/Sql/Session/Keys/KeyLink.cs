@@ -26,8 +26,13 @@ internal sealed class KeyLink
 
     public KeyLink(CatalogSnapshot catalog, ForeignKey key)
     {
-        Key = key;
         Child = catalog.FindTableBySpace(key.Space)!;
+        if (catalog.PartitionOf(Child) is { Parent: not null } leaf)
+        {
+            (Child, key) = (leaf.Reached, ReachedTables.InRoot(leaf, key));
+        }
+
+        Key = key;
         Parent = catalog.FindTableBySpace(key.ParentSpace)!;
         index = key.IndexIn(Parent) ?? throw NoIndex(Parent);
         indexCodecs = TableCodecs.OfKey(Parent, index);
