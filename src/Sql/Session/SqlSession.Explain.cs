@@ -21,6 +21,11 @@ public sealed partial class SqlSession
             throw new DbException(SqlStates.FeatureNotSupported, "EXPLAIN of this statement is not supported", position: explain.Position);
         }
 
+        if (explain.Target is ExecuteStatement execute && (execute.Arguments.Count > 0 || explain.Has("analyze")))
+        {
+            parameters = Arguments(execute.Arguments, FindStatement(execute.Name).ParameterTypes, $"prepared statement \"{execute.Name}\"");
+        }
+
         SqlType?[] declared = planned.Declared.Length > 0 ? planned.Declared : new SqlType?[planned.Statement.ParameterCount];
         long start = engine.Time.GetTimestamp();
         CachedPlan plan = MakePlan(planned.Statement, declared, Catalog);
