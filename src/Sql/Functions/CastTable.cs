@@ -30,6 +30,9 @@ public static class CastTable
 
     private static readonly System.Collections.Concurrent.ConcurrentDictionary<(uint Source, uint Target), Cast?> Derived = new();
 
+    /// <summary>The casts that are not derived, in no order.</summary>
+    internal static IEnumerable<Cast> Listed => Casts.Values;
+
     /// <summary>The cast from <paramref name="source"/> to <paramref name="target"/> that the context allows, or null. Same type: a cast without Apply.</summary>
     public static Cast? Find(SqlType source, SqlType target, CastContext context)
     {

@@ -3,9 +3,11 @@ using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.SystemViews;
 
-/// <summary>pg_type, pg_proc, pg_collation, pg_am, pg_language.</summary>
+/// <summary>pg_type, pg_proc, pg_cast, pg_collation, pg_am, pg_language.</summary>
 internal static class TypeRows
 {
+    private const int FirstCast = 11000;
+
     private static readonly Dictionary<uint, string[]> BuiltIn = PgTypeShapes.Types
         .Split('\n').Select(line => line.Split(' ')).ToDictionary(fields => uint.Parse(fields[0]));
 
@@ -21,8 +23,18 @@ internal static class TypeRows
         rows["pg_collation"] = Collations;
         rows["pg_am"] = AccessMethods;
         rows["pg_language"] = Languages;
+        rows["pg_cast"] = Casts;
         OperatorClasses.AddTo(rows);
     }
+
+    /// <summary>Their oids are below those of users' objects, or pg_dump would write them. The functions of casts are not in pg_proc.</summary>
+    private static IEnumerable<Datum[]> Casts(SystemScan scan) => CastTable.Listed.OrderBy(cast => (cast.Source.Oid, cast.Target.Oid)).Select((cast, number) => scan.Row()
+        .Set("oid", FirstCast + number)
+        .Set("castsource", cast.Source.Oid)
+        .Set("casttarget", cast.Target.Oid)
+        .Set("castcontext", cast.Context switch { CastContext.Implicit => "i", CastContext.Assignment => "a", _ => "e" })
+        .Set("castmethod", cast.Apply is null ? "b" : "f")
+        .Done());
 
     /// <summary>Input, output, receive and send functions of the types: oid, name, result, arguments.</summary>
     public static IReadOnlyList<(uint Oid, string Name, uint Result, uint[] Arguments)> TypeFunctions => TypeFunctionList;
