@@ -105,15 +105,16 @@ public class OrmTests
         return Path.Combine(project, "bin", "Debug", "net10.0", "Picodata.DotNet.dll");
     }
 
-    private protected virtual async Task OnServerAsync(TempDirectory directory, Func<InstanceProcess, Task> run)
+    /// <param name="run">Gets the instance, and the port that leads to it.</param>
+    private protected virtual async Task OnServerAsync(TempDirectory directory, Func<InstanceProcess, int, Task> run)
     {
         using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));
-        await run(instance);
+        await run(instance, instance.PgPort);
     }
 
-    private Task RunAsync(TempDirectory directory, string folder, params string[] command) => OnServerAsync(directory, async instance =>
+    private Task RunAsync(TempDirectory directory, string folder, params string[] command) => OnServerAsync(directory, async (instance, port) =>
     {
-        (int exitCode, string output, string errors) = await Peer.RunAsync("env", ["-C", folder, "timeout", SecondsMax, .. command], instance.ClientVariables);
+        (int exitCode, string output, string errors) = await Peer.RunAsync("env", ["-C", folder, "timeout", SecondsMax, .. command], instance.ClientVariablesAt(port));
         Assert.True(exitCode == 0 && output.EndsWith("done\n", StringComparison.Ordinal), $"ended with {exitCode}:\n{output}{errors}\n{instance.LogTail()}");
     });
 }

@@ -6,9 +6,11 @@ namespace Picodata.EndToEnd;
 [Trait("speed", "long")]
 public sealed class SpreadOrmTests : OrmTests
 {
-    private protected override async Task OnServerAsync(TempDirectory directory, Func<InstanceProcess, Task> run)
+    private protected override async Task OnServerAsync(TempDirectory directory, Func<InstanceProcess, int, Task> run)
     {
         await using ClusterProcesses cluster = await ClusterProcesses.StartTwoReplicasetsAsync(directory.Sub("c"));
-        await run(cluster["i1"]);
+        await using var relay = new SpreadingRelay(cluster);
+        await run(cluster["i1"], relay.Port);
+        Assert.True(relay.HasSpread);
     }
 }

@@ -81,7 +81,7 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
         }
     }
 
-    /// <summary>i1, the home, and i2, each a replicaset with buckets. More buckets may still be on their way to i2.</summary>
+    /// <summary>i1, the home, and i2, each a replicaset with buckets. A new table is spread within a second or so.</summary>
     public static async Task<ClusterProcesses> StartTwoReplicasetsAsync(string directory)
     {
         ClusterProcesses cluster = await StartAsync(directory, replicationFactor: 1, Apart(2));
@@ -96,6 +96,13 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
             await cluster.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>True when the table's rows are looked for at several replicasets.</summary>
+    public static async Task<bool> IsSpreadAsync(NpgsqlConnection connection, string table)
+    {
+        await using var explain = new NpgsqlCommand($"EXPLAIN (FORMAT JSON) SELECT * FROM {table}", connection);
+        return ((string)(await explain.ExecuteScalarAsync())!).Contains("\"Places\"", StringComparison.Ordinal);
     }
 
     /// <summary>Instances i1 .. iN, each in a region of its own.</summary>

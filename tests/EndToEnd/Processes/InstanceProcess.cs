@@ -66,14 +66,17 @@ internal sealed class InstanceProcess : IDisposable
         $"Host={Host.Trim('[', ']')};Port={PgPort};Username=admin;Password={AdminPassword};Database=postgres;Pooling=false;Timeout=30;Command Timeout=60;Include Error Detail=true";
 
     /// <summary>What leads libpq and most other drivers here, as admin.</summary>
-    public IReadOnlyDictionary<string, string> ClientVariables => new Dictionary<string, string>
+    public IReadOnlyDictionary<string, string> ClientVariables => ClientVariablesAt(PgPort);
+
+    /// <summary>The same by way of another port.</summary>
+    public IReadOnlyDictionary<string, string> ClientVariablesAt(int port) => new Dictionary<string, string>
     {
         ["PGHOST"] = Host.Trim('[', ']'),
-        ["PGPORT"] = $"{PgPort}",
+        ["PGPORT"] = $"{port}",
         ["PGUSER"] = "admin",
         ["PGPASSWORD"] = AdminPassword,
         ["PGDATABASE"] = "postgres",
-        ["DATABASE_URL"] = $"postgresql://admin:{AdminPassword}@{Host}:{PgPort}/postgres",
+        ["DATABASE_URL"] = $"postgresql://admin:{AdminPassword}@{Host}:{port}/postgres",
     };
 
     /// <summary>The repository's root.</summary>
