@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.SystemViews;
 
@@ -9,6 +10,11 @@ public sealed partial class Binder
     /// <summary>What these very names mean, whatever the catalog says.</summary>
     internal IReadOnlyList<(ObjectName Name, TableDef Table)> GivenTables { get; set; } = [];
 
+    /// <summary>Binds a value of FOR VALUES to the type of a part of the key; 42804.</summary>
+    internal BoundExpression BindBoundValue(Expr value, SqlType type, int modifier, string key) => CoerceStored(
+        BindExpression(value, new ExpressionFrame(new Scope(null), "partition bound")), type, modifier, value.Position,
+        $"specified value cannot be cast to type {TypeNames.Display(type)} for column \"{key}\"");
+
     /// <summary>ALTER TABLE and fragments mean the rows that are stored in a table's own space.</summary>
     private Relation Reached(ObjectName name, Relation relation) =>
         GivenTables.Count > 0 && GivenTables.FirstOrDefault(given => ReferenceEquals(given.Name, name)).Table is { } table ? table
@@ -19,7 +25,7 @@ public sealed partial class Binder
     private static BoundExpression? RowsOf(TableDef table, ObjectName name, BoundRange range) => table.Partition switch
     {
         null => null,
-        { IsLeaf: false } when name.IsOnly => new BoundConstant(Core.Datum.False, Core.SqlType.Bool),
+        { IsLeaf: false } when name.IsOnly => new BoundConstant(Datum.False, SqlType.Bool),
         var partition => partition.Router.Condition(partition, range),
     };
 
@@ -42,7 +48,7 @@ public sealed partial class Binder
         where leaf.IsLeaf
         from check in leaf.Table.Checks
         where table.Checks.All(inherited => inherited.Name != check.Name)
-        select new BoundCheck(check.Name, leaf.Over(BindTableExpression(SqlParser.ParseExpression(check.Text), TableSource(leaf.Table).Range, Core.SqlType.Bool), range)) { Leaf = leaf };
+        select new BoundCheck(check.Name, leaf.Over(BindTableExpression(SqlParser.ParseExpression(check.Text), TableSource(leaf.Table).Range, SqlType.Bool), range)) { Leaf = leaf };
 
     /// <summary>The unique indexes that ON CONFLICT can mean: the keys of each over the range, its name, and the index that does its work.</summary>
     private static IEnumerable<(IndexExpressions Keys, string Name, TableIndex Index)> Arbiters(TableDef table, BoundRange range)

@@ -87,6 +87,7 @@ internal sealed class CatalogLoader
         }
 
         loaded.Value = catalog;
+        catalog.ShareRowIds();
         return new CatalogState(catalog, UserCatalog.Load(transaction), SystemConfiguration.Load(transaction, tier), extras, schema.Version) { ExtraRows = extraRows, WidenedKeys = widenedKeys };
     }
 

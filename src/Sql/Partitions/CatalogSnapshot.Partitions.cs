@@ -27,6 +27,18 @@ public sealed partial class CatalogSnapshot
     /// <summary>The relation as statements read and write it.</summary>
     internal Relation Reached(Relation relation) => PartitionOf(relation)?.Reached ?? relation;
 
+    /// <summary>The last step of loading: who may write a partition draws the row ids of its root.</summary>
+    internal void ShareRowIds()
+    {
+        foreach (SequenceDef sequence in AllRelations.OfType<SequenceDef>())
+        {
+            if (FindRelation(sequence.OwnerTableOid) is TableDef { PartitionKey: not null } root && root.Columns.ElementAtOrDefault(sequence.OwnerColumnNumber - 1) is { IsHidden: true })
+            {
+                sequence.FilledSpaces.AddRange(PartitionOf(root)?.Tree.Select(partition => partition.Table.SpaceId) ?? []);
+            }
+        }
+    }
+
     private Dictionary<uint, Partition> MakePartitions()
     {
         TableDef[] tables = [.. bySpace.Values.Where(table => table.IsInTree).OrderBy(table => table.Oid)];

@@ -65,9 +65,6 @@ internal sealed class Partition
 
     private IReadOnlyList<BoundExpression> OwnKeys => field ??= IndexExpressions.Bind(catalog, Table, Table.PartitionKey!).Keys;
 
-    /// <summary>The value as keys are compared: blanks at the end of a <c>char(n)</c> do not count.</summary>
-    public static Datum Comparable(in Datum value, SqlType type) => type == SqlType.Bpchar && !value.IsNull ? Datum.Text(value.AsText.TrimEnd(' ')) : value;
-
     /// <summary>The partition key over a range that has the root's columns.</summary>
     public BoundExpression[] KeysOver(BoundRange range) => [.. OwnKeys.Select(key => Over(key, range))];
 

@@ -5,9 +5,14 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
-/// <summary>One value of a bound.</summary>
+/// <summary>One value of a bound or of a key.</summary>
+/// <param name="Value">As it is compared: blanks at the end of a <c>char(n)</c> do not count.</param>
+/// <param name="Written">As it is stored and shown.</param>
 /// <param name="Infinity">-1 for MINVALUE, 1 for MAXVALUE, else 0.</param>
-internal readonly record struct BoundValue(Datum Value, int Infinity = 0);
+internal readonly record struct BoundValue(Datum Value, Datum Written, int Infinity)
+{
+    public static BoundValue Of(in Datum value, SqlType type) => new(type == SqlType.Bpchar && !value.IsNull ? Datum.Text(value.AsText.TrimEnd(' ')) : value, value, 0);
+}
 
 /// <summary>Which rows of its parent a partition has, in the types of the parent's key.</summary>
 /// <param name="Values">Those of a list, or the lower end of a range, which belongs to it.</param>
@@ -58,7 +63,7 @@ internal sealed record PartitionBound(BoundKind Kind, BoundValue[] Values, Bound
             {
                 output.WriteArrayHead(2);
                 output.WriteInt64(values[i].Infinity);
-                CodecOf(types, i).Write(values[i].Value, output);
+                CodecOf(types, i).Write(values[i].Written, output);
             }
         }
 
@@ -80,7 +85,7 @@ internal sealed record PartitionBound(BoundKind Kind, BoundValue[] Values, Bound
         {
             reader.ReadArrayHead();
             int infinity = (int)reader.ReadInt64();
-            values[i] = new BoundValue(CodecOf(types, i).Read(ref reader), infinity);
+            values[i] = BoundValue.Of(CodecOf(types, i).Read(ref reader), types[i % types.Count]) with { Infinity = infinity };
         }
 
         return values;

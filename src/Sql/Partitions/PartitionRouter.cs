@@ -58,7 +58,7 @@ internal sealed class PartitionRouter
         var key = new BoundValue[own.Length];
         for (int i = 0; i < key.Length; i++)
         {
-            key[i] = new BoundValue(Partition.Comparable(values[own[i]], parent.KeyTypes[i]));
+            key[i] = BoundValue.Of(values[own[i]], parent.KeyTypes[i]);
         }
 
         return key;

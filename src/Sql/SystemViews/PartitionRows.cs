@@ -12,6 +12,7 @@ internal static class PartitionRows
     {
         rows["pg_inherits"] = Inherits;
         rows["pg_partitioned_table"] = PartitionedTables;
+        UserTypeRows.Append(rows, "pg_depend", Dependencies);
     }
 
     public static void Register()
@@ -23,8 +24,16 @@ internal static class PartitionRows
             TextOrNull(Find(context, arguments.Oid(0)) is { } partition ? PartitionText.ConstraintOf(partition, context) : null));
         Add("pg_partition_root", relation, [relation], (arguments, context) =>
             MemberOf(context, arguments.Oid(0)) is { } member ? Datum.Int(member.Upwards.Last().Oid) : Datum.Null);
-        AddSet("pg_partition_ancestors", [relation], [("relid", relation)], (arguments, context) =>
-            (MemberOf(context, arguments.Oid(0))?.Upwards ?? []).Select(member => new[] { Datum.Int(member.Oid) }));
+        Add(new FunctionDef
+        {
+            Name = "pg_partition_ancestors",
+            Kind = FunctionKind.Set,
+            Parameters = [relation],
+            Result = relation,
+            Columns = [("relid", relation)],
+            Volatility = Volatility.Stable,
+            Set = (arguments, context) => (MemberOf(context, arguments.Oid(0))?.Upwards ?? []).Select(member => new[] { Datum.Int(member.Oid) }),
+        });
         AddSet("pg_partition_tree", [relation], [("relid", relation), ("parentrelid", relation), ("isleaf", SqlType.Bool), ("level", SqlType.Int4)], (arguments, context) =>
             Levels(MemberOf(context, arguments.Oid(0))));
     }
@@ -61,11 +70,32 @@ internal static class PartitionRows
 
     private static RowBuilder Inherited(RowBuilder row) => row.Set("conislocal", false).Set("coninhcount", 1).Set("connoinherit", false);
 
-    private static IEnumerable<Datum[]> Inherits(SystemScan scan) =>
+    private static IEnumerable<Member> WithParents(SystemScan scan) =>
         from partition in scan.Tables().Select(scan.Catalog.PartitionOf).OfType<Partition>()
         where partition.Parent is not null
         from member in partition.ParentIndexes.Keys.Select(index => new Member(partition, index)).Prepend(new Member(partition, null))
-        select scan.Row().Set("inhrelid", member.Oid).Set("inhparent", member.Parent!.Oid).Set("inhseqno", 1).Done();
+        select member;
+
+    private static IEnumerable<Datum[]> Inherits(SystemScan scan) =>
+        WithParents(scan).Select(member => scan.Row().Set("inhrelid", member.Oid).Set("inhparent", member.Parent!.Oid).Set("inhseqno", 1).Done());
+
+    /// <summary>By these pg_dump puts the parent's index first, and those of the partitions then need no hidden one while the dump is loaded.</summary>
+    private static IEnumerable<Datum[]> Dependencies(SystemScan scan)
+    {
+        const uint relations = 1259, constraints = 2606;
+        foreach (Member member in WithParents(scan))
+        {
+            Member parent = member.Parent!;
+            yield return Row(relations, member.Oid, parent.Oid, member.Index is null ? "a" : "P");
+            if (parent.Index is { } above && IndexRows.IsConstraint(parent.Partition.Table, above))
+            {
+                yield return Row(constraints, CatalogOids.IndexConstraint(member.Oid), CatalogOids.IndexConstraint(parent.Oid), "P");
+            }
+        }
+
+        Datum[] Row(uint catalog, uint oid, uint needed, string type) =>
+            scan.Row().Set("classid", catalog).Set("objid", oid).Set("refclassid", catalog).Set("refobjid", needed).Set("deptype", type).Done();
+    }
 
     private static IEnumerable<Datum[]> PartitionedTables(SystemScan scan) =>
         from parent in scan.Tables().Select(scan.Catalog.PartitionOf).OfType<Partition>()

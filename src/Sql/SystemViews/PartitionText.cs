@@ -35,7 +35,7 @@ internal static class PartitionText
     {
         < 0 => "MINVALUE",
         > 0 => "MAXVALUE",
-        _ => Literal(one.Value, parent.KeyTypes[i % parent.KeyTypes.Count], reader),
+        _ => Literal(one.Written, parent.KeyTypes[i % parent.KeyTypes.Count], reader),
     })) + ")";
 
     /// <summary>The condition for the rows of a partition, with those of the tables above it; null when it takes all.</summary>
@@ -131,7 +131,7 @@ internal static class PartitionText
         {
             SqlType type = parent.KeyTypes[place];
             int modifier = parent.Table.PartitionKey!.Keys[place] is { Text: null } key ? parent.Table.Columns[key.Ordinal].TypeModifier : -1;
-            string literal = Literal(value.Value, type, reader.Types);
+            string literal = Literal(value.Written, type, reader.Types);
             return literal.StartsWith('\'') || modifier >= 0 ? $"{literal}::{TypeModifier.Format(reader.System().Catalog, type.Oid, modifier)}" : literal;
         }
     }

@@ -145,7 +145,7 @@ internal sealed class PartitionAlter(DdlContext context, Partition named, bool i
         }
     }
 
-    /// <summary>An action on a partition has looked at its empty space: what partitions demand beyond the root is proved here. 23502, 23514.</summary>
+    /// <summary>An action on a partition has looked at its empty space: what partitions demand beyond the root is proved here. 23502, 23503, 23514.</summary>
     /// <param name="conversion">Null unless the action has changed values.</param>
     private void CheckRows(AlterTypeAction? conversion)
     {
@@ -166,6 +166,11 @@ internal sealed class PartitionAlter(DdlContext context, Partition named, bool i
                 {
                     throw TableRewrite.Violated(table, check.Name);
                 }
+            }
+
+            foreach (ForeignKey key in table.ForeignKeys.Where(key => key.Columns.Any(ordinal => table.Columns[ordinal].Name == conversion?.Column)))
+            {
+                ForeignKeyDdl.Prove(context, key, readsRows: !key.IsNotValid);
             }
         }
 

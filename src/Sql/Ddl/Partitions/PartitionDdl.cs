@@ -43,7 +43,8 @@ internal static class PartitionDdl
         {
             CheckOptions(statement, options, parent);
             int place = columns.FindIndex(column => column.Name == options.Name);
-            columns[place] = columns[place] with { Constraints = [.. columns[place].Constraints, .. options.Constraints.Where(one => one is not NotNullConstraint { IsNotNull: false })] };
+            IEnumerable<ColumnConstraint> inherited = columns[place].Constraints.Where(one => one is not DefaultConstraint || !options.Constraints.Any(own => own is DefaultConstraint));
+            columns[place] = columns[place] with { Constraints = [.. inherited, .. options.Constraints.Where(one => one is not NotNullConstraint { IsNotNull: false })] };
         }
 
         // the inherited check stands for one of its name that says the same

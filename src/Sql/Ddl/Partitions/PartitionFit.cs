@@ -45,6 +45,15 @@ internal static class PartitionFit
         }
     }
 
+    /// <summary>0A000 for a row trigger with transition tables in a tree.</summary>
+    public static void CheckTrigger(Relation relation, CreateTriggerStatement trigger)
+    {
+        if (relation is TableDef { IsInTree: true } table && trigger.Kind.HasFlag(TriggerKind.Row) && (trigger.OldRows ?? trigger.NewRows) is not null)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, $"ROW triggers with transition tables are not supported on {(table.PartitionKey is null ? "partitions" : "partitioned tables")}");
+        }
+    }
+
     /// <summary>0A000.</summary>
     public static DbException Referenced(TableDef partition, string hint) =>
         new(SqlStates.FeatureNotSupported, $"a foreign key that refers to partition \"{partition.Name}\" is not supported", hint: hint);

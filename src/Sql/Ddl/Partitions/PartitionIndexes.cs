@@ -128,14 +128,20 @@ internal static class PartitionIndexes
             throw new DbException(SqlStates.ObjectNotInPrerequisiteState, refusal, $"Index \"{own.Name}\" is not an index on any partition of table \"{table.Name}\".");
         }
 
-        if (IndexShapes.Below(PartitionDdl.Now(context, owner), index) is not { } attached || IndexShapes.Of(owner, own) != IndexShapes.Of(table, index))
+        Partition partition = PartitionDdl.Now(context, owner);
+        TableIndex? attached = IndexShapes.Below(partition, index);
+        bool isAlike = IndexShapes.Of(owner, own) == IndexShapes.Of(table, index), isTaken = partition.ParentIndexes.ContainsKey(own);
+        if (attached is null && !isTaken)
         {
             throw new DbException(SqlStates.InvalidObjectDefinition, refusal, "The index definitions do not match.");
         }
 
-        if (attached != own && !PartitionDdl.Now(context, owner).ParentIndexes.ContainsKey(own))
+        // among indexes of one shape it is all the same which stands for which
+        if (attached is null || !isTaken || !isAlike)
         {
-            throw new DbException(SqlStates.ObjectNotInPrerequisiteState, refusal, $"Another index is already attached for partition \"{owner.Name}\".");
+            throw new DbException(
+                SqlStates.ObjectNotInPrerequisiteState, refusal,
+                isTaken ? $"Index \"{own.Name}\" is already attached to another index." : $"Another index is already attached for partition \"{owner.Name}\".");
         }
     }
 

@@ -123,8 +123,8 @@ internal static class PartitionKeys
         {
             context.Evaluation.ThrowIfCancelled();
             values[i] = isRange && written[i] is ColumnExpr { Parts: [("minvalue" or "maxvalue") and var word] }
-                ? new BoundValue(Datum.Null, word == "minvalue" ? -1 : 1)
-                : new BoundValue(Evaluate(context, parent, isRange ? i : 0, written[i]));
+                ? new BoundValue(Datum.Null, Datum.Null, word == "minvalue" ? -1 : 1)
+                : Evaluate(context, parent, isRange ? i : 0, written[i]);
             if (isRange && values[i] is { Value.IsNull: true, Infinity: 0 })
             {
                 throw new DbException(SqlStates.InvalidObjectDefinition, "cannot specify NULL in range bound");
@@ -141,7 +141,7 @@ internal static class PartitionKeys
     }
 
     /// <summary>Computed once, in the session that makes the partition.</summary>
-    private static Datum Evaluate(DdlContext context, Partition parent, int place, Expr written)
+    private static BoundValue Evaluate(DdlContext context, Partition parent, int place, Expr written)
     {
         if (ColumnNames.In(written).Count > 0)
         {
@@ -150,7 +150,8 @@ internal static class PartitionKeys
 
         SqlType type = parent.KeyTypes[place];
         ColumnDef? column = parent.Table.Columns.ElementAtOrDefault(parent.Table.PartitionKey!.Keys[place].Ordinal);
-        BoundExpression value = context.Binder().BindConstantExpression(written, column?.DeclaredType ?? type, column?.TypeModifier ?? -1, column?.Name ?? "of the key");
+        string name = PartitionText.Keys(parent, context.Evaluation, isPretty: true).ElementAt(place);
+        BoundExpression value = context.Binder().BindBoundValue(written, column?.DeclaredType ?? type, column?.TypeModifier ?? -1, name);
         if (Conditions.HasSubquery(value) || ExpressionRewriter.Any(value, node => node is BoundParameter or BoundCall { Function.Definition.Stored: not null }))
         {
             throw new DbException(SqlStates.FeatureNotSupported, "cannot use subquery, parameter or function of a user in partition bound", position: written.Position);
@@ -159,6 +160,6 @@ internal static class PartitionKeys
         ExecutablePlan plan = ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [new PlanOutput("bound", value)]));
         using RowSource row = plan.Execute(new ExecutionContext(context.Transaction, context.Evaluation, new StatementMemory(0))).Rows!;
         row.MoveNext();
-        return Partition.Comparable(row.Current[0], type);
+        return BoundValue.Of(row.Current[0], type);
     }
 }

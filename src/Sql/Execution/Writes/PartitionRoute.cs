@@ -58,7 +58,7 @@ internal sealed class PartitionRoute(Partition named, Evaluator[] keys)
     private string FailingKey(Partition parent, Datum[] values, ExecutionContext context)
     {
         IEnumerable<string> texts = named.Router.KeyOf(parent, values)
-            .Select((part, i) => part.Value.IsNull ? "null" : TypeCodec.For(parent.KeyTypes[i]).ToText(part.Value, context.Evaluation.Types));
+            .Select((part, i) => part.Value.IsNull ? "null" : TypeCodec.For(parent.KeyTypes[i]).ToText(part.Written, context.Evaluation.Types));
         return $"Partition key of the failing row contains ({string.Join(", ", PartitionText.Keys(parent, context.Evaluation, isPretty: true))}) = ({string.Join(", ", texts)}).";
     }
 }

@@ -53,8 +53,15 @@ internal sealed partial class TableTriggers
             return false;
         }
 
-        return named.IsLeaf || LeafOf(row, pending) == leaf ? true : throw new DbException(
-            SqlStates.FeatureNotSupported, "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported",
-            $"Before executing the triggers, the row was to be in partition \"{leaf.Table.Schema}.{leaf.Table.Name}\".");
+        if (named.IsLeaf || LeafOf(row, pending) == leaf)
+        {
+            return true;
+        }
+
+        throw leaf.Table.Triggers.Any(trigger => trigger.Kind.HasFlag(TriggerKind.Row | TriggerKind.Before | TriggerKind.Insert))
+            ? new DbException(SqlStates.CheckViolation, $"new row for relation \"{leaf.Table.Name}\" violates partition constraint")
+            : new DbException(
+                SqlStates.FeatureNotSupported, "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported",
+                $"Before executing the triggers, the row was to be in partition \"{leaf.Table.Schema}.{leaf.Table.Name}\".");
     }
 }

@@ -46,6 +46,7 @@ public sealed class SpreadCorpusTests
     [InlineData("foreign-keys.txt")]
     [InlineData("integers.txt")]
     [InlineData("partial-indexes.txt")]
+    [InlineData("partitions.txt")]
     [InlineData("queries.txt")]
     [InlineData("routines.txt")]
     [InlineData("schemas.txt")]
