@@ -34,19 +34,19 @@ internal static class SpaceRows
         return row.Row();
     }
 
-    /// <summary>[space, id, name, type, {unique}, parts]; for NULLS NOT DISTINCT a seventh field, since Tarantool refuses options that it does not know.</summary>
+    /// <summary>[space, id, name, type, {unique}, parts].</summary>
     public static ReadOnlyMemory<byte> Index(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns, bool nullsAreEqual = false, bool isPartial = false)
     {
-        RowBuilder row = new RowBuilder(nullsAreEqual ? 7 : 6).Number(spaceId).Number(id).Text(name).Text("tree").Map(1).Text("unique").Bool(isUnique);
+        RowBuilder row = new RowBuilder(6).Number(spaceId).Number(id).Text(name).Text("tree").Map(nullsAreEqual ? 2 : 1).Text("unique").Bool(isUnique);
+        if (nullsAreEqual)
+        {
+            row.Text("dimension").Number(isPartial ? IndexDef.EqualNullsInPartial : IndexDef.EqualNulls);
+        }
+
         row.Array(parts.Count);
         foreach (IndexPart part in parts)
         {
             Part(row, part, columns[part.Ordinal]);
-        }
-
-        if (nullsAreEqual)
-        {
-            row.Map(2).Text("nulls_equal").Bool(true).Text("partial").Bool(isPartial);
         }
 
         return row.Row();

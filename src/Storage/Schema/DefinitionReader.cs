@@ -50,13 +50,19 @@ internal static class DefinitionReader
             IndexKind kind = ReadKind(reader.ReadString());
             bool isUnique = true;
             bool isFunctional = false;
+            long dimension = 0;
             if (fields > 4)
             {
-                ReadIndexOptions(ref reader, ref isUnique, ref isFunctional);
+                ReadIndexOptions(ref reader, ref isUnique, ref isFunctional, ref dimension);
             }
 
             List<KeyPart> parts = fields > 5 ? ReadParts(ref reader) : [];
-            bool nullsAreEqual = fields > 6 && ReadOwnOptions(ref reader, parts);
+            if (dimension == IndexDef.EqualNullsInPartial && parts.Count > 0)
+            {
+                parts[0] = parts[0] with { ExcludesNull = true };
+            }
+
+            bool nullsAreEqual = dimension is IndexDef.EqualNulls or IndexDef.EqualNullsInPartial;
             return new IndexDef(space, id, name, kind, isUnique || id == 0, parts) { Tuple = tuple.ToArray(), NullsAreEqual = nullsAreEqual };
         }
         catch (InvalidDataException e)
@@ -70,6 +76,7 @@ internal static class DefinitionReader
     {
         var reader = new MsgPackReader(index.Tuple.Span);
         bool isUnique = true, isFunctional = false;
+        long dimension = 0;
         if (reader.ReadArrayHead() > 4)
         {
             for (int i = 0; i < 4; i++)
@@ -77,7 +84,7 @@ internal static class DefinitionReader
                 reader.Skip();
             }
 
-            ReadIndexOptions(ref reader, ref isUnique, ref isFunctional);
+            ReadIndexOptions(ref reader, ref isUnique, ref isFunctional, ref dimension);
         }
 
         return isFunctional;
@@ -202,7 +209,7 @@ internal static class DefinitionReader
         return new FieldDef(name ?? throw new InvalidDataException("a field of the format has no name"), type, isNullable, map.ToArray());
     }
 
-    private static void ReadIndexOptions(ref MsgPackReader reader, ref bool isUnique, ref bool isFunctional)
+    private static void ReadIndexOptions(ref MsgPackReader reader, ref bool isUnique, ref bool isFunctional, ref long dimension)
     {
         for (int left = reader.ReadMapHead(); left > 0; left--)
         {
@@ -211,35 +218,16 @@ internal static class DefinitionReader
             {
                 isUnique = reader.ReadBoolean();
             }
+            else if (key == "dimension" && reader.TryReadInt64(out long number))
+            {
+                dimension = number;
+            }
             else
             {
                 isFunctional |= key == "func" && reader.PeekKind() == MsgPackKind.Integer;
                 reader.Skip();
             }
         }
-    }
-
-    /// <summary>The field behind those that Tarantool knows, for it refuses options that it does not. True when NULLs are equal.</summary>
-    private static bool ReadOwnOptions(ref MsgPackReader reader, List<KeyPart> parts)
-    {
-        bool nullsAreEqual = false;
-        for (int left = reader.TryReadMapHead(out int count) ? count : 0; left > 0; left--)
-        {
-            switch (reader.ReadString())
-            {
-                case "nulls_equal":
-                    nullsAreEqual = reader.ReadBoolean();
-                    break;
-                case "partial" when parts.Count > 0:
-                    parts[0] = parts[0] with { ExcludesNull = reader.ReadBoolean() };
-                    break;
-                default:
-                    reader.Skip();
-                    break;
-            }
-        }
-
-        return nullsAreEqual;
     }
 
     private static List<KeyPart> ReadParts(ref MsgPackReader reader)

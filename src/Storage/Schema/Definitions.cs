@@ -25,7 +25,13 @@ public sealed record KeyPart(int Field, FieldType Type, bool IsNullable = false,
 /// <summary>An index as <c>_index</c> has it. Index 0 is the primary key and always unique.</summary>
 public sealed record IndexDef(uint SpaceId, uint Id, string Name, IndexKind Kind, bool IsUnique, IReadOnlyList<KeyPart> Parts)
 {
-    /// <summary>Keys with NULL conflict as others do: <c>nulls_equal</c> in a seventh field of the row, which is our own.</summary>
+    /// <summary>
+    /// Values of the option <c>dimension</c> that stand for <see cref="NullsAreEqual"/>; with the second, a NULL in the first part is exempt.
+    /// Tarantool refuses options and fields of <c>_index</c> that it does not know, and heeds this one for R-trees only.
+    /// </summary>
+    public const long EqualNulls = -1, EqualNullsInPartial = -2;
+
+    /// <summary>Keys with NULL conflict as others do.</summary>
     public bool NullsAreEqual { get; init; }
 
     /// <summary>The row of <c>_index</c> (MessagePack array).</summary>
