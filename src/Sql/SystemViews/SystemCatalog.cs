@@ -38,6 +38,7 @@ public static class SystemCatalog
     {
         var rows = new Dictionary<string, RowSourceOfSystem>();
         RelationRows.AddTo(rows);
+        DroppedColumnRows.AddTo(rows);
         IndexRows.AddTo(rows);
         TypeRows.AddTo(rows);
         ServerRows.AddTo(rows);

@@ -72,6 +72,12 @@ insert into cache values ('k', 'v');
 select nextval('ticket'), nextval('ticket');
 alter table "Order" add constraint small check (amount < 2) not valid;
 
+-- A dropped column, and here the hidden row id, leave gaps in the numbers of columns.
+create table memo (a int, gone text, b int default 2);
+insert into memo values (1, 'x');
+alter table memo drop column gone;
+alter table memo add column c text default 'later';
+
 -- These have no second unique key, so their rows can be spread over replicasets.
 create table shelf (id int primary key, feels mood, label text);
 create table item (id int primary key, shelf int references shelf on delete cascade);
