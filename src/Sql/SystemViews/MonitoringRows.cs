@@ -81,13 +81,14 @@ internal static class MonitoringRows
     /// <summary>None for an engine on its own.</summary>
     private static IEnumerable<LogFigures> Figures(SystemScan scan) => scan.Session.Evaluation?.FindFeature<IClusterFacts>()?.Log is { } log ? [log] : [];
 
-    /// <summary>There are no buffers, and syncs are part of writing.</summary>
+    /// <summary>There are no buffers, and syncs are part of writing. The Prometheus exporter takes no NULL here.</summary>
     private static Datum[] Checkpoints(SystemScan scan, LogFigures log)
     {
         RowBuilder row = scan.Row()
             .Set("checkpoints_timed", log.Checkpoints.Timed)
             .Set("checkpoints_req", log.Checkpoints.Requested)
             .Set("checkpoint_write_time", Math.Round(log.Checkpoints.Writing.TotalMilliseconds))
+            .Set("checkpoint_sync_time", 0.0)
             .Set("stats_reset", RecoveryRows.Moment(log.Started));
         foreach (string column in (string[])["buffers_checkpoint", "buffers_clean", "maxwritten_clean", "buffers_backend", "buffers_backend_fsync", "buffers_alloc"])
         {

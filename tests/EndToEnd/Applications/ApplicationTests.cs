@@ -5,7 +5,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Applications;
 
 /// <summary>
-/// Runs the programs of tests/Applications, each of which drives a whole application and asserts its answers. They pass on PostgreSQL 15 as well.
+/// Runs the programs of tests/Applications, each of which drives a whole application and asserts its answers.
 /// .ci/install-applications installs the applications.
 /// </summary>
 [Trait("speed", "long")]

@@ -51,7 +51,7 @@ public sealed class ToolTests : IDisposable
             exporter.Kill();
         }
 
-        Assert.Equal("", await errors);
+        Assert.True((await errors).Length == 0, await errors);
         foreach (string metric in (string[])["pg_up 1", "pg_exporter_last_scrape_error 0", "pg_stat_bgwriter_checkpoints_req", "pg_stat_archiver_archived_count", "pg_stat_replication_pg_wal_lsn_diff{application_name=\"i2\""])
         {
             Assert.Contains("\n" + metric, metrics, StringComparison.Ordinal);
