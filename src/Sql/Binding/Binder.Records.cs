@@ -63,9 +63,10 @@ public sealed partial class Binder
                 frame.Place == FunctionsInFrom ? SqlStates.SyntaxError : SqlStates.FeatureNotSupported, $"could not determine row type for result of {name}", x.Position,
                 "Call it in FROM with a column definition list: AS t(a int, b text).");
         BoundExpression[] arguments = [defaults, CoerceTo(given[^1], json, -1, CastContext.Implicit, x.Position)];
+        SqlType declared = DomainOf(defaults) ?? defaults.Type;
         if (name.EndsWith("set", StringComparison.Ordinal))
         {
-            if (DomainType.IsIn(defaults.Type))
+            if (DomainType.IsIn(declared))
             {
                 throw Error(SqlStates.FeatureNotSupported, $"{name} is not supported for a type with domains", x.Position, "Call json_populate_record for each of json_array_elements.");
             }
@@ -76,6 +77,6 @@ public sealed partial class Binder
 
         RecordShape shape = ShapeOf(columns);
         ScalarBody row = (a, session) => a[1].IsNull ? a[0] : Datum.Record(new JsonRecords(name, columns, a[1], session.Types).One(a[0]), shape);
-        return Constrain(CallFunctions.Scalar(name, arguments, defaults.Type, row, columns), defaults.Type);
+        return Constrain(CallFunctions.Scalar(name, arguments, defaults.Type, row, columns), declared);
     }
 }

@@ -136,9 +136,6 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
             : null;
     }
 
-    IEnumerable<(uint Role, string Privilege)> ISystemAccess.GrantsOn(Relation relation) =>
-        transaction.Users.GrantsOn(AccessObject.Of(relation)).Select(grant => (grant.GranteeId, grant.Privilege));
-
     bool ISystemAccess.HasPolicies(TableDef table) => Reader.Count(table, Reader.Actor);
 
     bool ISystemAccess.HasPrivilege(string role, uint relationOid, string privilege)

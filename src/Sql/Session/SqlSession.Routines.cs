@@ -125,12 +125,6 @@ public sealed partial class SqlSession : IRoutineSession
         Wait(EndInsideAsync(commits, chains));
     }
 
-    IEnumerable<uint> SystemViews.ISystemAccess.Executors(uint functionId) =>
-        Catalog.Users.GrantsOn(new AccessObject(AccessClass.Routine, functionId, "", 0)).Where(grant => grant.Privilege == "execute").Select(grant => grant.GranteeId);
-
-    bool SystemViews.ISystemAccess.MayExecute(string role, uint oid) => Catalog.Catalog.StoredRoutines.Find(oid) is not { } function || IsPublic(function, Catalog.Users)
-        || (Catalog.Users.Find(role) is { } user && AccessGate.May(Catalog.Users, user.Id, AccessCommand.Call, function.AsObject));
-
     private static bool IsPublic(StoredFunction function, UserCatalog users) => users.Holds(UserCatalog.Public, "execute", "routine", function.Id);
 
     /// <summary>A statement that fails is taken back, so that the one around it can go on.</summary>

@@ -6,7 +6,7 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>A user or role.</summary>
 /// <param name="Id">Id in <c>_pico_user</c>.</param>
 /// <param name="Name">Name.</param>
-/// <param name="CanLogin">True for users, false for roles.</param>
+/// <param name="CanLogin">False for roles, and for users with NOLOGIN.</param>
 /// <param name="IsSuperuser">True for admin.</param>
 /// <param name="CanCreateRole">Holds CREATE USER or CREATE ROLE.</param>
 /// <param name="MemberOf">Ids of the roles that were granted to it.</param>
@@ -175,15 +175,6 @@ public interface ISystemAccess
 
     /// <summary>Users and rights as they are now; null without a session.</summary>
     internal UserCatalog? Users => null;
-
-    /// <summary>Who was granted what on a relation, or on all of its kind, in the words of <c>_pico_privilege</c>.</summary>
-    IEnumerable<(uint Role, string Privilege)> GrantsOn(Relation relation) => [];
-
-    /// <summary>Ids of the users and roles that were granted the right to execute a function.</summary>
-    IEnumerable<uint> Executors(uint functionId) => [];
-
-    /// <summary>True when the role may execute the function or procedure with this oid.</summary>
-    bool MayExecute(string role, uint oid) => true;
 
     /// <summary>True when policies of the table count for the user.</summary>
     bool HasPolicies(TableDef table) => false;

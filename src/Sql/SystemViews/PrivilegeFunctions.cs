@@ -101,7 +101,7 @@ internal static class PrivilegeFunctions
             : relation is null ? isOwner : asker.Context.System().HasPrivilege(asker.User.Name, oid, word), word => asker.MayGrant(relation is null ? null : AccessObject.Of(relation), word));
     }
 
-    /// <summary>False for a number that no column has; 42703 for such a name.</summary>
+    /// <summary>False for a dropped column, and for a number that no column has; 42703 for such a name.</summary>
     private static bool HasColumn(Relation relation, Datum column)
     {
         string[] system = ["ctid", "xmin", "cmin", "xmax", "cmax", "tableoid"];
@@ -111,7 +111,7 @@ internal static class PrivilegeFunctions
         }
 
         return relation.Columns.Any(one => one.Name == column.AsText) || system.Contains(column.AsText)
-            ? true
+            ? !column.AsText.StartsWith(ColumnDef.DroppedPrefix, StringComparison.Ordinal)
             : throw new DbException(SqlStates.UndefinedColumn, $"column \"{column.AsText}\" of relation \"{relation.Name}\" does not exist");
     }
 

@@ -19,6 +19,7 @@ internal static class ServerRows
         rows["pg_shadow"] = Users;
         rows["pg_group"] = Groups;
         rows["pg_auth_members"] = Members;
+        rows["pg_shdepend"] = RoleDependencies.Rows;
         rows["pg_default_acl"] = DefaultPrivilegeRows.Rows;
         rows["pg_stat_database"] = DatabaseStatistics;
     }

@@ -59,9 +59,19 @@ internal static class TypeRows
             yield return BuiltInType(scan, fields);
         }
 
+        var arrayNames = new HashSet<(uint, string)>();
         foreach (Relation relation in scan.Tables().Concat<Relation>(scan.Views()))
         {
-            yield return RowType(scan, relation);
+            yield return RowType(scan, relation).Set("typrelid", relation.Oid).Set("typarray", Sql.Types.CompositeType.RowArrayOid(relation.Oid)).Done();
+
+            // an array's name takes as many underscores as make it free
+            string name = "_" + relation.Name;
+            while (scan.Catalog.TypeIn(relation.SchemaOid, name) is not null || !arrayNames.Add((relation.SchemaOid, name)))
+            {
+                name = "_" + name;
+            }
+
+            yield return RowArrayType(scan, relation, name);
         }
     }
 
@@ -98,7 +108,20 @@ internal static class TypeRows
         .Set("rngmultitypid", family.Multirange.Oid)
         .Done());
 
-    private static Datum[] RowType(SystemScan scan, Relation relation) => scan.Row()
+    private static Datum[] RowArrayType(SystemScan scan, Relation relation, string name) => RowType(scan, relation)
+        .Set("oid", Sql.Types.CompositeType.RowArrayOid(relation.Oid))
+        .Set("typname", name)
+        .Set("typtype", "b")
+        .Set("typcategory", "A")
+        .Set("typelem", CatalogOids.RowType(relation.Oid))
+        .Set("typsubscript", 6179)
+        .Set("typinput", 750)
+        .Set("typoutput", 751)
+        .Set("typreceive", 2400)
+        .Set("typsend", 2401)
+        .Done();
+
+    private static RowBuilder RowType(SystemScan scan, Relation relation) => scan.Row()
         .Set("oid", CatalogOids.RowType(relation.Oid))
         .Set("typname", relation.Name)
         .Set("typnamespace", SystemScan.NamespaceOf(relation))
@@ -108,15 +131,13 @@ internal static class TypeRows
         .Set("typcategory", "C")
         .Set("typisdefined", true)
         .Set("typdelim", ",")
-        .Set("typrelid", relation.Oid)
         .Set("typinput", 2290)
         .Set("typoutput", 2291)
         .Set("typreceive", 2402)
         .Set("typsend", 2403)
         .Set("typalign", "d")
         .Set("typstorage", "x")
-        .Set("typtypmod", -1)
-        .Done();
+        .Set("typtypmod", -1);
 
     private static IEnumerable<Datum[]> Functions(SystemScan scan)
     {

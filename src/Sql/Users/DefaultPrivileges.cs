@@ -4,12 +4,12 @@ using Picodata.Sql.Parsing;
 namespace Picodata.Sql;
 
 /// <summary>
-/// ALTER DEFAULT PRIVILEGES: what is granted on an object when it is made. Kept as rows of <c>_pico_privilege</c> of the types <c>new table</c>, <c>new sequence</c>, <c>new routine</c>
-/// and <c>new schema</c>. The upper half of <c>object_id</c> is the owner of the future objects; the lower half is the oid of their schema, or of their database for all its schemas.
+/// ALTER DEFAULT PRIVILEGES: what is granted on an object when it is made. Kept as rows of <c>_pico_privilege</c> of the types <c>new table</c>, <c>new sequence</c>, <c>new routine</c>,
+/// <c>new schema</c> and <c>new type</c>. The upper half of <c>object_id</c> is the owner of the future objects; the lower half is the oid of their schema, or of their database for all its schemas.
 /// </summary>
 internal static class DefaultPrivileges
 {
-    public const string Tables = Prefix + "table", Sequences = Prefix + "sequence", Routines = Prefix + "routine", Schemas = Prefix + "schema";
+    public const string Tables = Prefix + "table", Sequences = Prefix + "sequence", Routines = Prefix + "routine", Schemas = Prefix + "schema", Types = Prefix + "type";
 
     /// <summary>A privilege of PUBLIC that stands for the lack of one: new functions are not for everybody to execute.</summary>
     public const string NoExecute = "no execute";
@@ -37,7 +37,7 @@ internal static class DefaultPrivileges
         uint[] owners = statement.Owners.Count == 0 ? [context.ActorId] : [.. statement.Owners.Select(name => ddl.NewOwner(name, statement.Position))];
         uint[] places = statement.Schemas.Count == 0 ? [ddl.Catalog.Database.Oid] : [.. statement.Schemas.Select(name => ddl.Catalog.GetSchema(name, statement.Position).Oid)];
         UserEntry[] grantees = [.. grant.Grantees.Select(name => ddl.Role(name, statement.Position))];
-        (string type, string[] privileges) = Stored(grant, grantees);
+        (string type, string[] privileges) = Stored(grant);
 
         // as with OWNER TO, who has the owner's role decides
         context.Gate.RequireNothing();
@@ -50,8 +50,17 @@ internal static class DefaultPrivileges
         foreach ((PrivilegeEntry entry, UserEntry grantee) in changes)
         {
             ddl.Evaluation.ThrowIfCancelled();
-            bool isBuiltIn = statement.Schemas.Count == 0 && entry is { GranteeId: UserCatalog.Public, Privilege: "execute" };
-            UserStatements.Change(context, grant.IsRevoke != isBuiltIn, isBuiltIn ? entry with { Privilege = NoExecute } : entry, grantee, null);
+
+            // PUBLIC has these without a row
+            bool isBuiltIn = statement.Schemas.Count == 0 && grantee.Id == UserCatalog.Public && type is Routines or Types;
+            if (!isBuiltIn || type == Routines)
+            {
+                UserStatements.Change(context, grant.IsRevoke != isBuiltIn, isBuiltIn ? entry with { Privilege = NoExecute } : entry, grantee, null);
+            }
+            else if (grant.IsRevoke)
+            {
+                throw UserStatements.TypesAreOpen(grant);
+            }
         }
 
         return "ALTER DEFAULT PRIVILEGES";
@@ -113,15 +122,15 @@ internal static class DefaultPrivileges
 
     private static bool NumbersHidden(CatalogSnapshot catalog, Relation relation) => relation is SequenceDef sequence && sequence.OwnerColumnIn(catalog) is { IsHidden: true };
 
-    /// <summary>The type and the privileges of the rows. Types take no row: everybody may use them.</summary>
-    private static (string Type, string[] Privileges) Stored(GrantStatement grant, UserEntry[] grantees)
+    /// <summary>The type and the privileges of the rows. Nothing follows from those about types: everybody may use them.</summary>
+    private static (string Type, string[] Privileges) Stored(GrantStatement grant)
     {
         (string type, string noun, string[] words) = grant.Kind switch
         {
             ObjectKind.Table => (Tables, "relation", (string[])["select", "insert", "update", "delete", "truncate", "references", "trigger", "read", "write"]),
             ObjectKind.Sequence => (Sequences, "sequence", ["usage", "select", "update"]),
             ObjectKind.Schema => (Schemas, "schema", ["usage", "create"]),
-            ObjectKind.Type => ("", "type", ["usage"]),
+            ObjectKind.Type => (Types, "type", ["usage"]),
             _ => (Routines, "function", ["execute"]),
         };
         if (grant.Privileges.FirstOrDefault(word => word != "all" && !words.Contains(word)) is { } other)
@@ -129,11 +138,6 @@ internal static class DefaultPrivileges
             throw new DbException(SqlStates.InvalidGrantOperation, $"invalid privilege type {other.ToUpperInvariant()} for {noun}");
         }
 
-        return (type, type switch
-        {
-            "" => grant.IsRevoke && grantees.Any(grantee => grantee.Id == UserCatalog.Public) ? throw UserStatements.TypesAreOpen(grant) : [],
-            Schemas or Routines => grant.Privileges.Contains("all") ? words : [.. grant.Privileges],
-            _ => [.. UserStatements.Stored(grant)],
-        });
+        return (type, type is Tables or Sequences ? [.. UserStatements.Stored(grant)] : grant.Privileges.Contains("all") ? words : [.. grant.Privileges]);
     }
 }

@@ -29,12 +29,20 @@ create constraint trigger ds_soon after insert on ds_child for each row execute 
 select conpfeqop[1]::regoperator from pg_constraint where conname = 'ds_child_a_fkey';
 select conname from pg_trigger join pg_constraint c on c.oid = tgconstraint where tgname = 'ds_late';
 
+-- dropped columns
+create table ds_gaps (a int primary key, b text, c int, d int);
+alter table ds_gaps drop b, drop c;
+select attnum, attname, attisdropped, atttypid from pg_attribute where attrelid = 'ds_gaps'::regclass and attnum > 0 order by 1;
+drop table ds_gaps;
+
 -- types
 create table _ds (a int);
+select a.typname, a.typtype, a.typcategory, a.typrelid, a.typelem = t.oid, a.oid::regtype from pg_type t join pg_type a on a.oid = t.typarray where t.typname = '{{ds|_ds|ds_child}}' and t.typtype = 'c';
 create domain ds_count as int check (value >= 0);
 select pg_typeof({{null|'a'|coalesce(1::ds_count, 2::ds_count)|coalesce(1::ds_count, 2)|least(1::ds_count, 2::ds_count)|case when a > 0 then 1::ds_count else 2::ds_count end}}) from (values (1)) v(a);
 create type ds_pair as (low int, high int);
 create domain ds_ordered as ds_pair check ((value).low <= (value).high);
+select json_populate_record(row(1, 2)::ds_ordered, '{"low": {{0|3}} }')::text;
 select * from (values (1, 'a')) n(a, b), lateral (values ({{n.*|0, n.*|(n).*}})) v;
 create function ds_nothing() returns void language sql as $$ delete from ds where a < 0 $$;
 select x, x is null from (select {{ds_nothing()|pg_advisory_xact_lock(1)|pg_advisory_unlock_all()|pg_sleep(0)}} as x offset 0) s;
