@@ -23,6 +23,9 @@ public sealed class TwoPhaseTests : IDisposable
         await cluster["i1"].ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
         await cluster.UntilAsync("the table is spread", async () => await cluster.AskAsync(
             "SELECT count(DISTINCT current_replicaset_name) = 2 AND bool_and(state = 'active' AND target_replicaset_name IS NULL) FROM _pico_bucket") is true);
+
+        // the owner compiles its code for the first statement, and on a busy machine is given up meanwhile
+        await ScenarioCluster.PatientlyAsync(cluster["i3"], "UPDATE t SET v = 1 WHERE id <= 100");
         await PrepareAsync(cluster["i3"]);
         string backup = Path.Combine(directory.Sub("shelf"), (string)(await cluster["i1"].ScalarAsync($"BACKUP TO '{directory.Sub("shelf")}'"))!);
         foreach (string replicaset in (string[])["default_1", "default_2"])
