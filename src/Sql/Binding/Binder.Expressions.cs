@@ -168,8 +168,9 @@ public sealed partial class Binder
         // A function with one scalar column is its value, as PostgreSQL has it: select g from generate_series(1, 3) g.
         var fields = new List<BoundExpression>();
         var names = new List<string>();
-        for (int i = 0; i < range.Columns.Count; i++)
+        for (int place = 0; place < range.Columns.Count; place++)
         {
+            int i = range.Table.OrdinalAt(place);
             if (!range.Columns[i].IsHidden)
             {
                 fields.Add(range.ValueOf(i));

@@ -60,6 +60,7 @@ public sealed partial class Binder
             return BindOrShareView(view, source, target);
         }
 
+        CheckAliases(relation, source);
         BoundRange range = MakeRange(source, name, RangeColumns(relation));
         range.Table = relation as TableDef;
         range.SchemaOid = source.Alias is null ? relation.SchemaOid : 0;

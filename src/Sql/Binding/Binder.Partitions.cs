@@ -29,6 +29,17 @@ public sealed partial class Binder
         var partition => partition.Router.Condition(partition, range),
     };
 
+    /// <summary>0A000 for aliases that would go to other columns than the partition has at their places.</summary>
+    private static void CheckAliases(Relation relation, NamedSource source)
+    {
+        if (source.ColumnAliases.Count > 0 && relation is TableDef { Partition.Order: not null })
+        {
+            throw Error(
+                SqlStates.FeatureNotSupported, $"column aliases are not supported for partition \"{relation.Name}\", whose columns are in another order than its table's",
+                source.Position, "give them to a subquery");
+        }
+    }
+
     /// <summary>The oid of each row's leaf; null for a range of another table. The hidden indexes of a root read it over the catalog's own definition.</summary>
     private BoundCall? LeafOid(BoundRange range)
     {

@@ -188,8 +188,9 @@ public sealed partial class Binder
 
         string alias = star.Qualifier[^1];
         BoundRange range = FindRange(scope, star.Qualifier, star.Qualifier.Count) ?? throw Error(SqlStates.UndefinedTable, $"missing FROM-clause entry for table \"{alias}\"", star.Position);
-        for (int i = 0; i < range.Columns.Count; i++)
+        for (int place = 0; place < range.Columns.Count; place++)
         {
+            int i = range.Table.OrdinalAt(place);
             if (!range.Columns[i].IsHidden)
             {
                 targets.Add(MakeTarget(Positioned(range.ValueOf(i), star.Position), range.Columns[i].Name));

@@ -113,7 +113,7 @@ public sealed partial class Binder
         {
             StarExpr star when IsOfVariable(star, scope) => FieldsOfVariable(star),
             StarExpr { Qualifier.Count: > 0 } star when FindRange(scope, star.Qualifier, star.Qualifier.Count) is { } range =>
-                range.Columns.Where(column => !column.IsHidden).Select(column => (Expr)new ColumnExpr([.. star.Qualifier, column.Name]) { Position = star.Position }),
+                range.Columns.Select((_, place) => range.Columns[range.Table.OrdinalAt(place)]).Where(column => !column.IsHidden).Select(column => (Expr)new ColumnExpr([.. star.Qualifier, column.Name]) { Position = star.Position }),
             FieldStarExpr { Operand: ColumnExpr or ParameterExpr } row when FieldsOf(BindExpression(row.Operand, new ExpressionFrame(scope, "VALUES"))) is { } fields =>
                 fields.Select(field => (Expr)new FieldExpr(row.Operand, field.Name)),
             _ => [item],

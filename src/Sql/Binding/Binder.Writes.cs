@@ -61,7 +61,7 @@ public sealed partial class Binder
     {
         if (statement.Columns.Count == 0)
         {
-            return Enumerable.Range(0, table.Columns.Count).Where(i => !table.Columns[i].IsHidden).ToArray();
+            return Enumerable.Range(0, table.Columns.Count).Select(table.OrdinalAt).Where(i => !table.Columns[i].IsHidden).ToArray();
         }
 
         var columns = new int[statement.Columns.Count];

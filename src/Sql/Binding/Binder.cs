@@ -94,7 +94,7 @@ public sealed partial class Binder
 
     /// <summary>A table as a FROM item: its columns at their ordinals, hidden ones included.</summary>
     public static BoundTableSource TableSource(TableDef table, string? alias = null, TableIndex? indexedBy = null) =>
-        new(new BoundRange(alias ?? table.Name, RangeColumns(table)), table) { IndexedBy = indexedBy };
+        new(new BoundRange(alias ?? table.Name, RangeColumns(table)) { Table = table.Partition is null ? null : table }, table) { IndexedBy = indexedBy };
 
     private static RangeColumn[] RangeColumns(Relation relation)
     {

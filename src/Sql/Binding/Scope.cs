@@ -85,8 +85,9 @@ internal sealed class Scope(Scope? parent)
 
     private void AddColumns(BoundRange range)
     {
-        for (int i = 0; i < range.Columns.Count; i++)
+        for (int place = 0; place < range.Columns.Count; place++)
         {
+            int i = range.Table.OrdinalAt(place);
             RangeColumn column = range.Columns[i];
             Columns.Add(new ScopeColumn(column.Name, range.ValueOf(i), column.IsHidden, column));
         }

@@ -6,7 +6,7 @@ namespace Picodata.Sql;
 /// A partitioned table or a partition, in its tree, as one catalog has it. Immutable; what needs binding is made when it is first asked for.
 ///
 /// 1. All rows of a tree are in the space of its root. The other tables have a definition and an empty space.
-/// 2. All tables of a tree have the same visible columns in the same order. Their hidden ones differ, and so do their ordinals.
+/// 2. All tables of a tree have the same visible columns. Their order and their hidden ones may differ, and so their ordinals.
 /// 3. Every row belongs to a leaf. Which one is computed from the row, and stored nowhere.
 /// </summary>
 internal sealed class Partition
@@ -21,6 +21,8 @@ internal sealed class Partition
     {
         (this.catalog, Table, Parent, Root) = (catalog, table, parent, parent?.Root ?? this);
         ownOrdinals = OrdinalsIn(table, Root.Table);
+        int[] visible = [.. Enumerable.Range(0, ownOrdinals.Length).Where(ordinal => ownOrdinals[ordinal] >= 0)];
+        Order = visible.SequenceEqual(visible.OrderBy(OwnOrdinal)) ? null : [.. Enumerable.Range(0, ownOrdinals.Length).OrderBy(OwnOrdinal)];
         Children = [.. children[table.SpaceId].Select(child => new Partition(catalog, child, this, children))];
     }
 
@@ -33,6 +35,9 @@ internal sealed class Partition
 
     /// <summary>In the order of their oids.</summary>
     public IReadOnlyList<Partition> Children { get; }
+
+    /// <summary>All of the root's ordinals, in the order that the table has its columns in; null when that is the root's.</summary>
+    public int[]? Order { get; }
 
     public bool IsLeaf => Table.PartitionKey is null;
 
@@ -63,6 +68,16 @@ internal sealed class Partition
     /// <summary>The root's ordinals of the columns that are NOT NULL here, and not there.</summary>
     public int[] NotNull => field ??= [.. Root.Table.Columns.Where(column => column.IsNullable && OwnOrdinal(column.Ordinal) is >= 0 and var own && !Table.Columns[own].IsNullable).Select(column => column.Ordinal)];
 
+    /// <summary>The root's foreign keys as the catalogs list them for a partition. Their ids count down from the highest.</summary>
+    public IEnumerable<ForeignKey> InheritedKeys => Parent is null ? [] : Root.Table.ForeignKeys.Select(key => key with
+    {
+        Space = Table.SpaceId,
+        Id = ForeignKey.MostOfTable - 1 - key.Id,
+        Name = ForeignKeyDdl.HasConstraint(Table, key.Name) ? $"{Table.Name}_{string.Join('_', key.Columns.Select(ordinal => Root.Table.Columns[ordinal].Name))}_fkey" : key.Name,
+        Columns = [.. key.Columns.Select(OwnOrdinal)],
+        SetColumns = [.. key.SetColumns.Select(OwnOrdinal)],
+    });
+
     private IReadOnlyList<BoundExpression> OwnKeys => field ??= IndexExpressions.Bind(catalog, Table, Table.PartitionKey!).Keys;
 
     /// <summary>The partition key over a range that has the root's columns.</summary>
@@ -92,8 +107,14 @@ internal sealed class Partition
     /// <summary>While ALTER TABLE goes through a tree, a column may be missing in some tables, or have another name there.</summary>
     private static int[] OrdinalsIn(TableDef table, TableDef root)
     {
-        var own = new Queue<ColumnDef>(table.Columns.Where(column => !column.IsHidden));
-        bool byPlace = own.Count == root.Columns.Count(column => !column.IsHidden);
-        return [.. root.Columns.Select(column => column.IsHidden ? -1 : byPlace ? own.Dequeue().Ordinal : table.FindColumn(column.Name))];
+        int renamed = table.Columns.FirstOrDefault(column => !column.IsHidden && root.FindColumn(column.Name) < 0)?.Ordinal ?? -1;
+        return [.. root.Columns.Select(column => column.IsHidden ? -1 : table.FindColumn(column.Name) is >= 0 and var own ? own : renamed)];
     }
+}
+
+/// <summary>A partition may have its columns in another order than the rows do.</summary>
+internal static class ColumnOrder
+{
+    /// <summary>The ordinal of the column that <c>*</c> has at a place, hidden columns counted.</summary>
+    public static int OrdinalAt(this TableDef? table, int place) => table?.Partition?.Order?[place] ?? place;
 }

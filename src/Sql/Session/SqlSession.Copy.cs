@@ -177,7 +177,7 @@ public sealed partial class SqlSession
     {
         if (copy.Columns.Count == 0)
         {
-            return [.. Enumerable.Range(0, table.Columns.Count).Where(i => table.Columns[i] is { IsHidden: false, GeneratedText: null })];
+            return [.. Enumerable.Range(0, table.Columns.Count).Select(table.OrdinalAt).Where(i => table.Columns[i] is { IsHidden: false, GeneratedText: null })];
         }
 
         var ordinals = new List<int>();

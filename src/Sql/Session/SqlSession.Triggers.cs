@@ -143,7 +143,11 @@ public sealed partial class SqlSession
         CreateFunctionStatement create => RunDdlAsync(statement, context => FunctionDdl.Create(context, create)),
         AlterFunctionStatement alter => RunDdlAsync(statement, context => FunctionChanges.Alter(context, alter)),
         DropStatement { Kind: ObjectKind.Function or ObjectKind.Procedure or ObjectKind.Routine } drop => RunDdlAsync(statement, context => FunctionChanges.Drop(context, drop)),
-        CreateTriggerStatement create => RunDdlAsync(statement, context => Done("CREATE TRIGGER", () => TriggerDdl.Create(context, create))),
+        CreateTriggerStatement create => RunDdlAsync(statement, context => Done("CREATE TRIGGER", () =>
+        {
+            TriggerDdl.Create(context, create);
+            PartitionFit.CheckTriggers(context, create.Table);
+        })),
         RenameTriggerStatement rename => RunDdlAsync(statement, context => Done("ALTER TRIGGER", () => TriggerDdl.Rename(context, rename))),
         DropTriggerStatement drop => RunDdlAsync(statement, context => Done("DROP TRIGGER", () => TriggerDdl.Drop(context, drop))),
         CommentStatement { Kind: "trigger" } comment => RunDdlAsync(statement, context => Done("COMMENT", () => TriggerDdl.Comment(context, comment))),

@@ -109,7 +109,7 @@ internal static class DeparseFunctions
                 }
             }
 
-            if (table.ForeignKeys.FirstOrDefault(key => key.Oid == oid) is { } foreign)
+            if (table.ForeignKeys.Concat(catalog.PartitionOf(table)?.InheritedKeys ?? []).FirstOrDefault(key => key.Oid == oid) is { } foreign)
             {
                 return ForeignKeyRows.Definition(catalog, foreign);
             }

@@ -10,11 +10,11 @@ internal static class ForeignKeyRows
 
     /// <summary>Rows of pg_constraint.</summary>
     /// <param name="begin">Fills the columns that all constraints have.</param>
-    public static IEnumerable<Datum[]> Constraints(SystemScan scan, TableDef table, Func<ForeignKey, RowBuilder> begin)
+    public static IEnumerable<Datum[]> Constraints(SystemScan scan, IEnumerable<ForeignKey> keys, Func<ForeignKey, RowBuilder> begin)
     {
-        foreach (ForeignKey key in table.ForeignKeys)
+        foreach (ForeignKey key in keys)
         {
-            TableDef parent = ParentOf(scan.Catalog, key);
+            TableDef table = scan.Catalog.FindTableBySpace(key.Space)!, parent = ParentOf(scan.Catalog, key);
             (uint Across, uint OfParent, uint OfChild)[] equalities =
                 [.. key.ParentColumns.Zip(key.Columns, (referred, own) => EqualityOperators.OfKey(parent.Columns[referred].Type, table.Columns[own].Type))];
             RowBuilder row = begin(key)

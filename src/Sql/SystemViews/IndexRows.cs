@@ -121,7 +121,8 @@ internal static class IndexRows
                     .Done();
             }
 
-            foreach (Datum[] row in ForeignKeyRows.Constraints(scan, table, key => Constraint(scan, table, key.Oid, key.Name, "f")))
+            RowBuilder Begin(ForeignKey key) => Constraint(scan, table, key.Oid, key.Name, "f");
+            foreach (Datum[] row in ForeignKeyRows.Constraints(scan, table.ForeignKeys, Begin).Concat(PartitionRows.InheritedKeys(scan, table, Begin)))
             {
                 yield return row;
             }

@@ -68,6 +68,15 @@ internal static class PartitionRows
     public static RowBuilder OfCheck(this RowBuilder row, SystemScan scan, TableDef table, CheckDef check) =>
         scan.Catalog.PartitionOf(table)?.Parent?.Table.Checks.Any(above => above.Name == check.Name) == true ? Inherited(row) : row;
 
+    /// <summary>The rows of pg_constraint for the foreign keys that a partition has from its root.</summary>
+    /// <param name="begin">Fills the columns that all constraints have.</param>
+    public static IEnumerable<Datum[]> InheritedKeys(SystemScan scan, TableDef table, Func<ForeignKey, RowBuilder> begin) =>
+        scan.Catalog.PartitionOf(table) is not { Parent: { } parent } partition ? [] : ForeignKeyRows.Constraints(scan, partition.InheritedKeys, key =>
+        {
+            ForeignKey above = key with { Space = parent.Table.SpaceId, Id = parent.Parent is null ? ForeignKey.MostOfTable - 1 - key.Id : key.Id };
+            return Inherited(begin(key)).Set("conparentid", above.Oid);
+        });
+
     private static RowBuilder Inherited(RowBuilder row) => row.Set("conislocal", false).Set("coninhcount", 1).Set("connoinherit", false);
 
     private static IEnumerable<Member> WithParents(SystemScan scan) =>

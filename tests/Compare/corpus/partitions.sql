@@ -149,6 +149,22 @@ drop type mood cascade;
 select relname from pg_class where relnamespace = 'parts'::regnamespace order by 1;
 drop table sale, sale_east;
 
+-- columns in another order
+create table wide (a int primary key, b text, c numeric default 0) partition by list (a);
+create table turned (gone int, c numeric default 1, a int not null, b text check (b <> 'no'));
+alter table turned drop gone;
+insert into turned values (1.5, 1, 'one');
+alter table wide attach partition turned for values in (1, 2, 3);
+insert into turned values (2.5, 2, 'two') returning *;
+insert into wide values (3, '{{no|three}}') returning *;
+insert into turned as t values (2.5, 2, 'two') on conflict (a) do update set b = 'other' where t is distinct from excluded;
+alter table wide add d int default 4;
+alter table wide rename b to e;
+select *, t.*, t from {{wide|turned}} t order by t.a;
+alter table wide detach partition turned;
+select * from turned order by a;
+drop table wide, turned;
+
 -- hashes are PostgreSQL's
 create table by_hash (a bigint, t text, u uuid, d date, s timestamp, b bool, c char(9), y bytea, i smallint) partition by hash (a, t, u, d, s, b, c, y, i);
 create table by_hash_0 partition of by_hash for values with (modulus 2, remainder 0);
@@ -202,6 +218,7 @@ update orders_b set customer = 2;
 alter table orders attach partition orders_b for values from (10) to (20);
 insert into orders_a values (1, 5, {{9|1}});
 insert into line values (1, 5);
+select conname, conislocal, pg_get_constraintdef(oid), (select p.conrelid::regclass from pg_constraint p where p.oid = c.conparentid) from pg_constraint c where conrelid = 'orders_a'::regclass order by 1;
 alter table orders detach partition orders_a;
 drop table orders_a;
 truncate orders_a;
@@ -224,6 +241,7 @@ create trigger b_after after insert or update or delete on moved for each row ex
 create trigger c_statement after insert or update or truncate on moved execute function note();
 create trigger d_own after insert or delete on moved_2 for each row execute function note();
 create trigger e_own after update or truncate on moved_2 execute function note();
+create trigger bad after insert on moved{{|_1}} referencing new table as news for each row execute function note();
 insert into moved values (1);
 insert into moved_1 values (1);
 update moved set a = 2;

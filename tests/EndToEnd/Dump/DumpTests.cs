@@ -82,7 +82,8 @@ public sealed partial class DumpTests : IDisposable
     /// <summary>With a password that the product's rules take.</summary>
     private static async Task<string> StrongSampleAsync() => (await SampleAsync()).Replace("'weak,", "'N0t weak,", StringComparison.Ordinal);
 
-    private static async Task<string> SampleAsync() => await File.ReadAllTextAsync(Path.Combine(Folder, "roles.sql")) + await File.ReadAllTextAsync(Path.Combine(Folder, "shop.sql"));
+    private static async Task<string> SampleAsync() =>
+        await File.ReadAllTextAsync(Path.Combine(Folder, "roles.sql")) + await File.ReadAllTextAsync(Path.Combine(Folder, "shop.sql")) + await File.ReadAllTextAsync(Path.Combine(Folder, "visits.sql"));
 
     private static async Task CarryAsync(Dictionary<string, string> from, Dictionary<string, string> to)
     {

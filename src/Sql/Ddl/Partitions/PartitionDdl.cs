@@ -105,6 +105,7 @@ internal static class PartitionDdl
         DropHiddenIndexes(context, table);
         bool hasRows = PartitionContent.HasRow(context, context.Catalog.FindTableBySpace(table.SpaceId)!);
         Link(context, Now(context, named), table, bound);
+        PartitionFit.CheckTriggers(context, attach.Partition);
         if (hasRows)
         {
             MoveIn(context, Now(context, table));

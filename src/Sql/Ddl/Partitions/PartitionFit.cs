@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Routines;
 using Picodata.Sql.SystemViews;
 using Picodata.Sql.Types;
 
@@ -37,20 +38,32 @@ internal static class PartitionFit
         {
             throw Referenced(table, $"drop constraint {key.Name}, and make it refer to table {parent.Root.Table.Name}");
         }
-
-        if (table.Triggers.FirstOrDefault(trigger => trigger.Kind.HasFlag(TriggerKind.Row) && (trigger.OldRows ?? trigger.NewRows) is not null) is { } withRows)
-        {
-            throw new DbException(
-                SqlStates.FeatureNotSupported, $"trigger \"{withRows.Name}\" prevents table \"{table.Name}\" from becoming a partition", "ROW triggers with transition tables are not supported on partitions.");
-        }
     }
 
-    /// <summary>0A000 for a row trigger with transition tables in a tree.</summary>
-    public static void CheckTrigger(Relation relation, CreateTriggerStatement trigger)
+    /// <summary>Behind CREATE TRIGGER and ATTACH PARTITION: 0A000 for a trigger, on the named table or below it, that would see other rows than it asks for.</summary>
+    public static void CheckTriggers(DdlContext context, ObjectName name)
     {
-        if (relation is TableDef { IsInTree: true } table && trigger.Kind.HasFlag(TriggerKind.Row) && (trigger.OldRows ?? trigger.NewRows) is not null)
+        if (context.Find(name) is not TableDef { IsInTree: true } table)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"ROW triggers with transition tables are not supported on {(table.PartitionKey is null ? "partitions" : "partitioned tables")}");
+            return;
+        }
+
+        PartitionDdl.Lock(context, table);
+        context.Reload();
+        foreach ((Partition partition, StoredTrigger trigger) in PartitionDdl.Now(context, table).Tree.SelectMany(below => below.Table.Triggers.Select(trigger => (below, trigger))))
+        {
+            (bool isOfRows, bool hasTables) = (trigger.Kind.HasFlag(TriggerKind.Row), (trigger.OldRows ?? trigger.NewRows) is not null);
+            if (isOfRows && hasTables)
+            {
+                throw new DbException(SqlStates.FeatureNotSupported, $"ROW triggers with transition tables are not supported on {(partition.IsLeaf ? "partitions" : "partitioned tables")}");
+            }
+
+            if ((isOfRows || hasTables) && partition.Order is not null)
+            {
+                throw new DbException(
+                    SqlStates.FeatureNotSupported, $"trigger \"{trigger.Name}\" is not supported: partition \"{partition.Table.Name}\" has its columns in another order than \"{partition.Root.Table.Name}\"",
+                    hint: "put the trigger on the partitioned table");
+            }
         }
     }
 
@@ -108,13 +121,6 @@ internal static class PartitionFit
             {
                 throw new DbException(SqlStates.DatatypeMismatch, fault);
             }
-        }
-
-        if (!SystemScan.ColumnsOf(parent).Select(column => column.Name).SequenceEqual(SystemScan.ColumnsOf(table).Select(column => column.Name)))
-        {
-            throw new DbException(
-                SqlStates.FeatureNotSupported, $"a partition whose columns are in another order than those of \"{parent.Name}\" is not supported",
-                hint: $"make it with CREATE TABLE ... (LIKE {Deparser.Identifier(parent.Name)} INCLUDING ALL), and copy the rows");
         }
     }
 
