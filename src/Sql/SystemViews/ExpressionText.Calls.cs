@@ -79,7 +79,7 @@ internal sealed partial class ExpressionText
                 (Part left, Part right) = Operands("=", x.Arguments[0], x.Arguments[1]);
 
                 // the first argument gives the type of the result, which a cast must not change
-                bool isKept = TypeOf(x) == SqlType.Varchar || OperandTypes("=", TypeOf(x.Arguments[0]), TypeOf(x.Arguments[1])).Left == TypeOf(x);
+                bool isKept = OperandTypes("=", TypeOf(x.Arguments[0]), TypeOf(x.Arguments[1])).Left == TypeOf(x);
                 return new Part($"NULLIF({(isKept ? left : As(x.Arguments[0], TypeOf(x))).Text}, {right.Text})");
             case "grouping":
                 return new Part($"GROUPING({Joined(x.Arguments.Select(Print))})");
@@ -125,7 +125,8 @@ internal sealed partial class ExpressionText
 
         // a key that is also an argument is converted as that is
         string order = Ordered(x.OrderBy, key => Key(Array.FindIndex(given, argument => IsSame(argument, key)) is >= 0 and var at ? parts[at] : Output(key, SqlType.Text)));
-        return $"{FunctionName(x.Name.Name, CatalogOids.PgCatalog)}({(x.IsDistinct ? "DISTINCT " : "")}{(x.IsStar ? "*" : string.Join(", ", arguments))}"
+        string name = x.Name.Schema == "information_schema" ? Deparser.Qualified(x.Name.Schema, x.Name.Name) : FunctionName(x.Name.Name, CatalogOids.PgCatalog);
+        return $"{name}({(x.IsDistinct ? "DISTINCT " : "")}{(x.IsStar ? "*" : string.Join(", ", arguments))}"
             + (order.Length == 0 ? ")" : x.IsWithinGroup ? $") WITHIN GROUP (ORDER BY {order})" : $" ORDER BY {order})")
             + (x.Filter is null ? "" : $" FILTER (WHERE {Assigned(x.Filter, SqlType.Bool).Text})") + (x.Over is null ? "" : " OVER " + Over(x.Over));
 
@@ -172,6 +173,7 @@ internal sealed partial class ExpressionText
             _ when declared == SqlType.Any || (declared.Category == 'P' && given != SqlType.Unknown) => SqlType.Any,
 
             // functions may take wider integers here than in PostgreSQL
+            _ when taken.Element?.IsInteger == true && given.Element?.IsInteger == true => given,
             _ when taken.IsInteger => given.IsInteger && (given != SqlType.Int2 || taken != SqlType.Int4) ? given : given == SqlType.Unknown && taken == SqlType.Int8 ? SqlType.Int4 : taken,
             _ => function.Kind == FunctionKind.Aggregate && own.Length == 1 && given.Category == 'N' ? given : taken,
         };

@@ -19,6 +19,7 @@ internal sealed partial class ExpressionText
         (ColumnExpr name, BoundRow { Names: not null } row) => new Part(queries.WholeRow(name.Parts[^1], row).Text),
         (StarExpr star, BoundRow { Names: not null } row) => new Part(queries.WholeRow(star.Qualifier[^1], row).Text),
         (_, BoundColumn { Range.Alias: "" }) when queries.IsInTable => new Part("VALUE"),
+        (ColumnExpr { Parts: [.., "tableoid" or "ctid" or "xmin"] } name, not BoundColumn) => queries.SystemColumn(name),
         (_, var value) => queries.Column(value),
     };
 
@@ -29,7 +30,7 @@ internal sealed partial class ExpressionText
         foreach (Expr item in row.Items)
         {
             fields.AddRange(item is StarExpr or FieldStarExpr ? Spread(item).Select(field => field.Part)
-                : type?.Fields[fields.Count] is { } wanted ? [Item(item, wanted.Type, wanted.TypeModifier)]
+                : type?.Fields[fields.Count] is { } wanted ? [Item(item, wanted.DeclaredType, wanted.Domain is null ? wanted.TypeModifier : -1)]
                 : [Output(item, SqlType.Unknown)]);
         }
 

@@ -68,6 +68,9 @@ internal sealed partial class ExpressionText
     {
         RowExpr => SqlType.Record,
         CollateExpr x => TypeOf(x.Operand),
+
+        // PostgreSQL has these for text alone
+        FunctionCallExpr { Name: { Schema: null, Name: "min" or "max" or "nullif" } } when notes.Values.GetValueOrDefault(e)?.Type == SqlType.Varchar => SqlType.Text,
         _ => notes.Values.GetValueOrDefault(e)?.Type ?? (e as LiteralExpr)?.Type ?? (e is DefaultExpr ? SqlType.Unknown : throw Unprintable()),
     };
 
@@ -84,6 +87,7 @@ internal sealed partial class ExpressionText
         _ when type == SqlType.Unknown || e is DefaultExpr => Print(e),
         _ when type.Category == 'P' => Untouched(e),
         RowExpr row when type.Definition is CompositeType composite => Row(row, composite),
+        ColumnExpr or StarExpr when notes.Values.GetValueOrDefault(e) is BoundRow => Print(e),
         LiteralExpr literal when literal.Type == SqlType.Unknown => Typed(literal, isShown ? type : DomainType.BaseOf(type), -1),
         ArrayExpr array when type.IsArray && !notes.Values.ContainsKey(e) => ArrayOf(array.Items, type),
         _ => !isShown || DeclaredTypeOf(e) == type ? Print(e) : Converted(Print(e), DeclaredTypeOf(e), type),

@@ -36,6 +36,14 @@ internal sealed partial class QueryText
         throw Unprintable();
     }
 
+    /// <summary>What a table has without having it as a column. A bare name is that of the query's only table.</summary>
+    public Part SystemColumn(ColumnExpr column)
+    {
+        string name = column.Parts[^1];
+        FromItem[] meant = column.Parts.Count == 1 ? [.. levels[^1].Items] : [.. levels.SelectMany(level => level.Items).Where(item => item.WrittenName == column.Parts[^2])];
+        return meant is [{ Sides: null } table] ? new Part(IsInTable ? name : Qualified(table.Name!, name)) { Column = name } : throw Unprintable();
+    }
+
     /// <summary>The whole row of a FROM item, and whether that is a table or view.</summary>
     public (string Text, bool IsOfRelation) WholeRow(string writtenName, BoundRow row)
     {
