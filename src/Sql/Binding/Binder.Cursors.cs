@@ -28,8 +28,9 @@ public sealed partial class Binder
         return keyed;
     }
 
-    private static BoundExpression BindCurrentOf(string cursor, BoundTableSource target) => Conditions.Join(
-        [.. target.KeyColumns.Select((key, part) => new BoundComparison(ComparisonOperator.Equal, key, CursorKey(cursor, target.Table, part, key.Type)))])!;
+    private static BoundExpression BindCurrentOf(string cursor, BoundTableSource target) => target.Table.View is not null
+        ? throw Error(SqlStates.FeatureNotSupported, "WHERE CURRENT OF on a view is not implemented", 0)
+        : Conditions.Join([.. target.KeyColumns.Select((key, part) => new BoundComparison(ComparisonOperator.Equal, key, CursorKey(cursor, target.Table, part, key.Type)))])!;
 
     /// <summary>The session is asked when the statement runs: plans outlive cursors.</summary>
     private static BoundCall CursorKey(string cursor, TableDef table, int part, SqlType type)

@@ -23,7 +23,8 @@ public sealed partial class Binder
     }
 
     /// <summary>For each column whether it can be written; null when rows cannot even be deleted.</summary>
-    internal static bool[]? WritableColumns(CatalogSnapshot catalog, Relation? relation)
+    /// <param name="instead">The events whose INSTEAD OF triggers count.</param>
+    internal static bool[]? WritableColumns(CatalogSnapshot catalog, Relation? relation, TriggerKind instead = TriggerKind.None)
     {
         if (relation is not ViewDef)
         {
@@ -32,7 +33,7 @@ public sealed partial class Binder
 
         try
         {
-            var binder = new Binder(catalog.OfTexts, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default));
+            var binder = new Binder(catalog.OfTexts, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default)) { AskedEvents = instead };
             WrittenRelation written = binder.WriteTarget(new NamedSource(new ObjectName([relation.Schema, relation.Name])), "update", false);
             return [.. relation.Columns.Select((_, i) => written.OrdinalOf(i) >= 0)];
         }
@@ -66,6 +67,11 @@ public sealed partial class Binder
         if (openViews.Contains(view))
         {
             throw Error(SqlStates.InvalidObjectDefinition, $"infinite recursion detected in rules for relation \"{view.Name}\"", 0);
+        }
+
+        if (WriteInstead(view, named, verb) is { } instead)
+        {
+            return instead;
         }
 
         using KeptText kept = InKeptText();

@@ -246,6 +246,9 @@ public sealed class BoundTableSource(BoundRange range, TableDef table) : BoundLe
     /// <summary>The columns of its primary key, in the key's order.</summary>
     public IEnumerable<BoundColumn> KeyColumns => Table.PrimaryIndex!.Parts.Select(part => new BoundColumn(Range, part.Ordinal, Range.Columns[part.Ordinal].Type));
 
+    /// <summary>For UPDATE and DELETE of a view with INSTEAD OF triggers: its rows, under the same range. Else null.</summary>
+    internal BoundSubquerySource? ViewRows { get; init; }
+
     /// <summary>INDEXED BY, or null.</summary>
     public TableIndex? IndexedBy { get; init; }
 

@@ -245,6 +245,9 @@ public sealed class TableDef : Relation
     /// <summary>In the order of their names, in which they fire.</summary>
     internal IReadOnlyList<Routines.StoredTrigger> Triggers { get; init; } = [];
 
+    /// <summary>The view that it stands for (<see cref="Routines.ViewTriggers"/>); null for a table.</summary>
+    internal ViewDef? View { get; init; }
+
     /// <summary>PARTITION BY, with <c>range</c>, <c>list</c> or <c>hash</c> as its method; null for a table that is not partitioned.</summary>
     internal IndexDefinition? PartitionKey { get; init; }
 

@@ -121,7 +121,7 @@ internal static class ViewDdl
             MemberVersions.Require(context.Transaction, "a view with parameters");
         }
 
-        if (options.CheckOption is not null && Binder.WritableColumns(context.Catalog, view)?.Contains(true) != true)
+        if (options.CheckOption is not null && Binder.WritableColumns(context.Catalog, view, TriggerKind.Instead)?.Contains(true) != true)
         {
             throw new DbException(SqlStates.FeatureNotSupported, "WITH CHECK OPTION is supported only on automatically updatable views");
         }
@@ -143,6 +143,7 @@ internal static class ViewDdl
             throw new DbException(SqlStates.DuplicateColumn, $"column \"{rename.NewName}\" of relation \"{view.Name}\" already exists");
         }
 
+        TriggerDdl.Follow(context, Routines.ViewTriggers.TableOf(context.Catalog, view), ordinal, rename.NewName);
         PolicyDdl.Follow(context, view, ordinal, rename.NewName);
         ColumnDef[] columns = [.. view.Columns.Select(column => column.Ordinal == ordinal ? column with { Name = rename.NewName } : column)];
         ViewMeanings.Keep(context, view, rename, () => Put(context, view.Oid - CatalogOids.View(0), view.Name, view.Owner, view.Text, columns));

@@ -12,6 +12,8 @@ internal sealed partial class PlanCompiler
         query = null;
         switch (root)
         {
+            case WriteNode { Table.View: not null } write:
+                return InsteadOf(write);
             case InsertNode insert:
                 return Insert(insert);
             case UpdateNode update:

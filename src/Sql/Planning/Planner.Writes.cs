@@ -202,18 +202,28 @@ public sealed partial class Planner
     /// <summary>The query that finds the rows to change: the target joined with FROM or USING; its row holds the primary key.</summary>
     private (Built Source, int[] KeySlots) PlanWriteSource(BoundTableSource target, BoundSource? others, BoundExpression? where, IReadOnlyList<BoundTarget>? returning)
     {
+        if (target.ViewRows is not null)
+        {
+            return PlanViewSource(target, others, where, returning);
+        }
+
         BoundColumn[] keys = target.Table.PrimaryIndex!.Parts.Select(p => new BoundColumn(target.Range, p.Ordinal, target.Range.Columns[p.Ordinal].Type)).ToArray();
         foreach (BoundColumn key in keys)
         {
             CountColumn(key, 1);
         }
 
+        Built source = PlanWritten(target, others, where, returning);
+        return (source, keys.Select(k => source.Layout.Find(k)).ToArray());
+    }
+
+    private Built PlanWritten(BoundSource target, BoundSource? others, BoundExpression? where, IReadOnlyList<BoundTarget>? returning)
+    {
         CollectOptional(where);
         CollectSubqueriesOnly(returning);
         BoundSource from = others is null ? target : new BoundJoin(JoinKind.Cross, target, others, null);
         CollectJoins(from);
         CollectLeaves(from);
-        FromPlan plan = PlanFrom(from, where is null ? [] : [where], null);
-        return (plan.Built, keys.Select(k => plan.Built.Layout.Find(k)).ToArray());
+        return PlanFrom(from, where is null ? [] : [where], null).Built;
     }
 }

@@ -70,7 +70,9 @@ internal static class CatalogFunctions
             TextOrNull(context.System().Comment(context.System().Catalog.FindRelation("pg_catalog", arguments[1].AsText)?.Oid ?? 0, arguments.Oid(0), 0)));
     }
 
-    private static bool[]? Writable(EvaluationContext context, uint oid) => Binder.WritableColumns(context.System().Catalog, context.System().Catalog.FindRelation(oid));
+    /// <summary>What can be written by one event, of the relation in the first argument. The last argument says whether INSTEAD OF triggers count.</summary>
+    private static bool[]? Writable(EvaluationContext context, ReadOnlySpan<Datum> arguments, Parsing.TriggerKind kind) =>
+        Binder.WritableColumns(context.System().Catalog, context.System().Catalog.FindRelation(arguments.Oid(0)), arguments[^1].AsBool ? kind : Parsing.TriggerKind.None);
 
     private static void Lookups()
     {
@@ -154,9 +156,11 @@ internal static class CatalogFunctions
         Add("pg_relation_is_publishable", SqlType.Bool, [SqlType.RegClass], (arguments, context) =>
             Datum.Bool(context.System().Catalog.FindRelation(arguments.Oid(0)) is TableDef { IsSystem: false }));
         Add("pg_column_is_updatable", SqlType.Bool, [SqlType.RegClass, I, SqlType.Bool], (arguments, context) =>
-            Datum.Bool(Writable(context, arguments.Oid(0))?.ElementAtOrDefault((int)arguments[1].AsInt - 1) == true));
+            Datum.Bool(Writable(context, arguments, Parsing.TriggerKind.Update)?.ElementAtOrDefault((int)arguments[1].AsInt - 1) == true
+                && Writable(context, arguments, Parsing.TriggerKind.Delete) is not null));
         Add("pg_relation_is_updatable", SqlType.Int4, [SqlType.RegClass, SqlType.Bool], (arguments, context) =>
-            Datum.Int(Writable(context, arguments.Oid(0)) is not { } columns ? 0 : columns.Contains(true) ? 28 : 16));
+            Datum.Int((Writable(context, arguments, Parsing.TriggerKind.Update)?.Contains(true) == true ? 4 : 0)
+                + (Writable(context, arguments, Parsing.TriggerKind.Insert)?.Contains(true) == true ? 8 : 0) + (Writable(context, arguments, Parsing.TriggerKind.Delete) is null ? 0 : 16)));
         AddSet("_pg_expandarray", [SqlType.AnyArray], [("x", SqlType.Int4), ("n", SqlType.Int4)], (arguments, _) => Expand(arguments[0]));
     }
 

@@ -154,9 +154,9 @@ internal static class InformationSchemaRows
                 .Set("check_option", (relation as ViewDef)?.Options.CheckOption?.ToUpperInvariant() ?? "NONE")
                 .Yes("is_updatable", IsWritable(scan, relation))
                 .Yes("is_insertable_into", IsWritable(scan, relation))
-                .Yes("is_trigger_updatable", false)
-                .Yes("is_trigger_deletable", false)
-                .Yes("is_trigger_insertable_into", false)
+                .Yes("is_trigger_updatable", Sql.Routines.ViewTriggers.HasInstead(scan.Catalog, relation, Parsing.TriggerKind.Update))
+                .Yes("is_trigger_deletable", Sql.Routines.ViewTriggers.HasInstead(scan.Catalog, relation, Parsing.TriggerKind.Delete))
+                .Yes("is_trigger_insertable_into", Sql.Routines.ViewTriggers.HasInstead(scan.Catalog, relation, Parsing.TriggerKind.Insert))
                 .Done();
         }
     }

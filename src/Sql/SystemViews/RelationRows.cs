@@ -37,7 +37,8 @@ internal static class RelationRows
 
         foreach (ViewDef view in scan.Views())
         {
-            yield return Class(scan, view).Set("reltype", CatalogOids.RowType(view.Oid)).Set("relhasrules", true).Set("reloptions", view.Options.AsArray()).Set("reltuples", -1.0).Done();
+            yield return Class(scan, view).Set("reltype", CatalogOids.RowType(view.Oid)).Set("relhasrules", true).Set("reloptions", view.Options.AsArray()).Set("reltuples", -1.0)
+                .Set("relhastriggers", scan.Catalog.StoredRoutines.TriggersOf(view.Oid).Length > 0).Done();
         }
 
         foreach (SequenceDef sequence in scan.Sequences())

@@ -51,11 +51,12 @@ internal static class RoutineRows
 
     public static IEnumerable<(uint Class, uint Oid, string? Text)> Comments(CatalogSnapshot catalog) =>
         catalog.StoredFunctions.Select(function => (OfFunctions, function.Oid, function.Comment))
-            .Concat(catalog.Relations.OfType<TableDef>().SelectMany(table => table.Triggers).Select(trigger => (OfTriggers, trigger.Oid, trigger.Comment)));
+            .Concat(catalog.Relations.OfType<TableDef>().Concat(ViewTriggers.Tables(catalog)).SelectMany(table => table.Triggers).Select(trigger => (OfTriggers, trigger.Oid, trigger.Comment)));
 
     private static StoredFunction? Find(ReadOnlySpan<Datum> arguments, EvaluationContext context) => context.System().Catalog.StoredRoutines.Find(arguments.Oid(0));
 
-    private static IEnumerable<(TableDef Table, StoredTrigger Trigger)> Triggers(SystemScan scan) => scan.Tables().SelectMany(table => table.Triggers.Select(trigger => (table, trigger)));
+    private static IEnumerable<(TableDef Table, StoredTrigger Trigger)> Triggers(SystemScan scan) =>
+        scan.Tables().Concat(ViewTriggers.Tables(scan.Catalog)).SelectMany(table => table.Triggers.Select(trigger => (table, trigger)));
 
     private static string? Default(SystemScan scan, StoredParameter parameter) => scan.Session.Evaluation is { } reader ? RoutineTexts.Default(reader, parameter) : parameter.Default;
 
@@ -125,7 +126,7 @@ internal static class RoutineRows
         .Set("tgnewtable", trigger.NewRows)
         .Done();
 
-    /// <summary>A trigger goes with its table and needs its function; a function needs its schema and its types.</summary>
+    /// <summary>A trigger goes with its table and needs its function; a function needs its schema, its types and what an SQL-standard body names.</summary>
     private static IEnumerable<Datum[]> Dependencies(SystemScan scan)
     {
         foreach ((TableDef table, StoredTrigger trigger) in Triggers(scan))
@@ -140,6 +141,15 @@ internal static class RoutineRows
             foreach (uint type in function.Parameters.Select(parameter => parameter.TypeOid).Append(function.ResultOid).Distinct().Where(oid => oid >= CatalogOids.FirstUser))
             {
                 yield return Row(OfFunctions, function.Oid, OfTypes, type, "n");
+            }
+
+            if (function.HasStandardBody && scan.Session.Evaluation is { } reader)
+            {
+                (List<uint> relations, List<uint> functions) = Definitions.NamedInBody(function, scan.Catalog, reader);
+                foreach ((uint kind, uint oid) in relations.Select(one => (OfRelations, one)).Concat(functions.Select(one => (OfFunctions, one))).Distinct())
+                {
+                    yield return Row(OfFunctions, function.Oid, kind, oid, "n");
+                }
             }
         }
 

@@ -124,6 +124,7 @@ internal static class AccessRules
 
         // a trigger runs with the rights of whoever writes the table
         new(AccessCommand.ChangeTriggers, AccessClass.Table, AccessRight.Own),
+        new(AccessCommand.ChangeTriggers, AccessClass.View, AccessRight.Own),
         new(AccessCommand.ChangeOwner, AccessClass.Routine, AccessRight.Own),
         new(AccessCommand.Call, AccessClass.Routine, AccessRight.Execute),
         new(AccessCommand.Grant, AccessClass.Table, AccessRight.Own),

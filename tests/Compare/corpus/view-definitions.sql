@@ -19,7 +19,7 @@ create function anyrow() returns record language sql as 'select 1, ''r''::text';
 
 -- expressions
 create view e_literals as select 1 as a, -1 as b, 1.50 as c, 3000000000 as d, 'it''s' as e, null as f, true as g, date '2020-1-2' as h, interval '90 min' as i, b'101' as j, '{1,2}'::int[] as k, 'abcdef'::varchar(3) as l, 1.25::numeric(4, 1) as m, null::int as n, 'sad'::mood as o, 'k'::code as p, '5'::int as q, 2 + 2;
-create view e_operators as select id + 1 as a, (id + 1) * 2 as b, id - (id - 1) as c, -id as d, pay * id as e, score % 2 as f, name || note as g, name || id as h, rate * 2 as i, born + 1 as j, seen - interval '1 day' as k, seen > born as l, tags || 'c'::text as m, doc -> 'a' ->> 'b' as n, id / 2.0 as o, sign = 'x' as p, key = 'k1' as q, feel > 'sad' as r from person;
+create view e_operators as select id + 1 as a, (id + 1) * 2 as b, id - (id - 1) as c, -id as d, pay * id as e, score % 2 as f, name || note as g, name || id as h, rate * 2 as i, born + 1 as j, seen - interval '1 day' as k, seen > born as l, tags || 'c'::text as m, doc -> 'a' ->> 'b' as n, id / 2.0 as o, sign = 'x' as p, key = 'k1' as q, feel > 'sad' as s from person;
 create view e_conditions as select not ok as a, not (ok and id > 1) as b, ok or id > 1 and note is null as c, (ok or id > 1) and note is not null as d, ok is not true as e, id is distinct from score as f, id is not distinct from 1 as g, id between 1 and 2.5 as h, id not between symmetric 2 and 1 as i, note is distinct from null as j from person;
 create view e_lists as select id in (1, 2) as a, id not in (1) as b, id in (1, 2, score) as c, note in ('a', 'b') as d, score in (1, 2) as e, id = any (array[1, 2]) as f, note <> all (tags) as g, id = any ('{1}') as h, feel in ('sad', 'glad') as i from person;
 create view e_varchar_list as select name in ('Ann', 'Cy') as a from person;
@@ -84,7 +84,7 @@ insert into one values (1, 2, 3);
 insert into other values (1, 4);
 create view r_natural as select * from one natural join other;
 create view r_bare as select b, d, (select count(*) from other where d > c) as n from one, other;
-create view r_listed as select * from (one cross join other) j (p, q, r, s, t);
+create view r_listed as select * from (one cross join other) j (p, q, u, s, t);
 create view r_plain as select a, b from one o where c > 0;
 create view r_above as select * from r_plain;
 alter table other add column b int default 9, add column c int default 9;
@@ -100,6 +100,13 @@ alter table other set schema aside;
 select viewname, definition from pg_views where viewname like 'r\_%' and schemaname = 'shown' order by 1;
 select * from {{r_natural|r_bare|r_listed|r_above}};
 
+create table gap (a int primary key, b text, c int);
+create view r_gap as select a, c, tableoid is null as none from only gap;
+alter table gap drop column b;
+alter table gap rename column c to b;
+select pg_get_viewdef('r_gap');
+select attnum, attname, attisdropped from pg_attribute where attrelid = 'gap'::regclass and attnum > 0 order by 1;
+
 -- functions
 create table log (id int primary key, word varchar(9) default 'none', n bigint);
 create function b_return(a text, b int[] default '{1}', c numeric default 1, d text default null) returns text return case when a = 'x' then a || b[1] else (select max(word::text) from log where n = c) end;
@@ -107,6 +114,7 @@ create function b_block(a int, b int) returns int begin atomic select 1; select 
 create function b_unnamed(int, pair) returns text return $1 + ($2).n;
 create procedure b_writes(a int, w text) begin atomic insert into log values (a, 'w'); insert into log as l (id, n) values (1, 2), (3, default) on conflict (id) do update set n = excluded.n + l.n where l.n > 0 returning id; insert into log select id + 10 from visit on conflict do nothing; insert into log default values; update log set word = w, (id, n) = (log.id, 1) from visit v where v.id = log.id; update log l set n = default; with gone as (delete from log l using visit where visit.id = l.id returning l.*) select count(*) from gone; end;
 select pg_get_functiondef(oid), pg_get_function_sqlbody(oid), pg_get_function_arguments(oid), pg_get_function_arg_default(oid, 2) from pg_proc where pronamespace = 'shown'::regnamespace and prosqlbody is not null order by proname;
+select distinct objid::regproc::text, refobjid::regclass::text from pg_depend where classid = 'pg_proc'::regclass and refclassid = 'pg_class'::regclass and objid::regproc::text like 'b\_%' order by 1, 2;
 select parameter_name, parameter_default from information_schema.parameters where specific_schema = 'shown' and parameter_default is not null order by 1;
 
 -- indexes and checks

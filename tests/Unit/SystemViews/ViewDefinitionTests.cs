@@ -28,7 +28,7 @@ public sealed class ViewDefinitionTests
         foreach (string view in views)
         {
             string text = await client.LinesAsync($"select pg_get_viewdef('shown.{view}', {pretty})");
-            Assert.Matches("^ (SELECT|WITH|VALUES) |^\\( SELECT ", text);
+            Assert.Matches(@"^[ (\n]+(SELECT|WITH|VALUES)\s", text);
             await client.RunAsync($"create view aside.again as {text}");
             Assert.Equal(await RowsAsync($"shown.{view}"), await RowsAsync("aside.again"));
             if (!SettleLater.Contains(view))

@@ -22,7 +22,7 @@ internal sealed class FunctionMembers : ISchemaMembers
             }
         }
 
-        foreach (TableDef table in context.Catalog.Relations.OfType<TableDef>())
+        foreach (TableDef table in context.Catalog.Relations.OfType<TableDef>().Concat(ViewTriggers.Tables(context.Catalog)))
         {
             foreach (StoredTrigger trigger in table.Triggers.Where(trigger => trigger.When is not null))
             {

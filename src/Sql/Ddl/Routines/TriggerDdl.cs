@@ -15,13 +15,13 @@ internal static class TriggerDdl
             throw new DbException(SqlStates.WrongObjectType, $"\"{statement.Table.Name}\" is a table", "Tables cannot have INSTEAD OF triggers.");
         }
 
-        if (context.Find(statement.Table) is ViewDef)
-        {
-            throw new DbException(SqlStates.FeatureNotSupported, "triggers on views are not supported", hint: "a simple view can be written, and fires the triggers of its table");
-        }
-
         TableDef table = Begin(context, statement.Table);
         MemberVersions.Require(context.Transaction, "CREATE TRIGGER");
+        if (table.View is not null)
+        {
+            CheckOfView(statement);
+        }
+
         CheckKind(statement);
         string? when = statement.When is null ? null : CheckCondition(context, table, statement);
         StoredFunction function = FunctionOf(context, statement.Function);
@@ -66,7 +66,7 @@ internal static class TriggerDdl
 
     public static void Drop(DdlContext context, DropTriggerStatement statement)
     {
-        if (statement.IfExists && context.Find(statement.Table) is not TableDef)
+        if (statement.IfExists && context.Find(statement.Table) is not (TableDef or ViewDef))
         {
             context.Notice(SqlStates.SuccessfulCompletion, context.Find(statement.Table) is null ? $"relation \"{statement.Table}\" does not exist, skipping" : Skipping());
             return;
@@ -109,7 +109,8 @@ internal static class TriggerDdl
         context.Writer.Delete(SystemSpaces.Schema, trigger.Key);
     }
 
-    public static string Describe(CatalogSnapshot catalog, StoredTrigger trigger) => $"trigger {trigger.Name} on table {catalog.Written(catalog.FindRelation(trigger.RelationOid)!)}";
+    public static string Describe(CatalogSnapshot catalog, StoredTrigger trigger) =>
+        $"trigger {trigger.Name} on {(catalog.FindRelation(trigger.RelationOid) is ViewDef ? "view" : "table")} {catalog.Written(catalog.FindRelation(trigger.RelationOid)!)}";
 
     // ---- the table is changed
 
@@ -168,11 +169,22 @@ internal static class TriggerDdl
     private static TableDef Begin(DdlContext context, ObjectName name)
     {
         context.LockCatalog();
-        return context.Table(name, AccessCommand.ChangeTriggers);
+        if (context.Find(name) is not ViewDef view)
+        {
+            return context.Table(name, AccessCommand.ChangeTriggers);
+        }
+
+        context.Gate.Require(AccessCommand.ChangeTriggers, view);
+        return ViewTriggers.TableOf(context.Catalog, view);
     }
 
     private static TableDef Renew(DdlContext context, StoredTrigger trigger)
     {
+        if (context.Catalog.FindRelation(trigger.RelationOid) is ViewDef view)
+        {
+            return ViewTriggers.TableOf(context.Catalog, view);
+        }
+
         var table = (TableDef)context.Catalog.FindRelation(trigger.RelationOid)!;
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
         context.PutTable(table, table.Name, table.Columns);
@@ -209,6 +221,25 @@ internal static class TriggerDdl
             : columns.Take(i).Any(other => other.Name == column.Name) ? throw new DbException(SqlStates.DuplicateColumn, $"column \"{column.Name}\" specified more than once")
             : column.Name),
     ];
+
+    private static void CheckOfView(CreateTriggerStatement trigger)
+    {
+        bool isInstead = trigger.Kind.HasFlag(TriggerKind.Instead), isOfRows = trigger.Kind.HasFlag(TriggerKind.Row);
+        string? detail = isOfRows && !isInstead ? "Views cannot have row-level BEFORE or AFTER triggers."
+            : trigger.Kind.HasFlag(TriggerKind.Truncate) ? "Views cannot have TRUNCATE triggers."
+            : (trigger.OldRows ?? trigger.NewRows) is not null ? "Triggers on views cannot have transition tables."
+            : null;
+        if (detail is not null)
+        {
+            throw new DbException(SqlStates.WrongObjectType, $"\"{trigger.Table.Name}\" is a view", detail);
+        }
+
+        string? rule = !isOfRows ? "must be FOR EACH ROW" : trigger.When is not null ? "cannot have WHEN conditions" : trigger.Columns.Count > 0 ? "cannot have column lists" : null;
+        if (isInstead && rule is not null)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, $"INSTEAD OF triggers {rule}");
+        }
+    }
 
     private static void CheckKind(CreateTriggerStatement trigger)
     {

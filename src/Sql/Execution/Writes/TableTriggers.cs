@@ -54,13 +54,12 @@ internal sealed partial class TableTriggers
     {
         this.table = table;
         this.route = route;
-        calls = [.. table.Triggers.Select(trigger => new TriggerCall(trigger, table))];
+        calls = [.. table.Triggers.Select(trigger => new TriggerCall(trigger, (Relation?)table.View ?? table))];
         visible = [.. Enumerable.Range(0, table.Columns.Count).Where(ordinal => !table.Columns[ordinal].IsHidden)];
-        Decoder = RowDecoder.InPlace(table, Enumerable.Range(0, table.Columns.Count));
     }
 
     /// <summary>Of the whole row.</summary>
-    public RowDecoder Decoder { get; }
+    public RowDecoder Decoder => field ??= RowDecoder.InPlace(table, Enumerable.Range(0, table.Columns.Count));
 
     /// <summary>Null for a table without triggers.</summary>
     public static TableTriggers? Of(TableDef table, PartitionRoute? route = null) => table.Triggers.Count == 0 ? null : new TableTriggers(table, route);
@@ -97,7 +96,7 @@ internal sealed partial class TableTriggers
         }
     }
 
-    /// <summary>Fires the BEFORE triggers for a row, which may change the new one. False when one says that the row is to be left out.</summary>
+    /// <summary>Fires the BEFORE triggers for a row, or the INSTEAD OF triggers of a view, which may change the new one. False when one says that the row is to be left out.</summary>
     /// <param name="old">Null for INSERT.</param>
     /// <param name="row">Null for DELETE.</param>
     public bool Before(TriggerKind kind, Datum[]? old, Datum[]? row, AssignmentShape[] assigned, PendingTriggers pending) =>
@@ -108,7 +107,8 @@ internal sealed partial class TableTriggers
     {
         foreach (TriggerCall call in calls)
         {
-            if (!call.Trigger.Kind.HasFlag(TriggerKind.Row | TriggerKind.Before) || !Concerns(call.Trigger, kind, assigned, pending) || !IsFor(leaf, call.Trigger))
+            if (!call.Trigger.Kind.HasFlag(TriggerKind.Row | (table.View is null ? TriggerKind.Before : TriggerKind.Instead))
+                || !Concerns(call.Trigger, kind, assigned, pending) || !IsFor(leaf, call.Trigger))
             {
                 continue;
             }

@@ -26,11 +26,35 @@ internal static class Definitions
     public static string OfBody(StoredFunction function, EvaluationContext context)
     {
         CatalogSnapshot catalog = context.System().Catalog;
-        SchemaDef?[] own = [catalog.FindSchema(function.SchemaOid), catalog.FindSchema("public")];
         return function.Settings.Any(setting => setting.Name == "search_path") ? function.Body
             : ExpressionText.Try(() => Print(function, catalog, context))
-                ?? ExpressionText.Try(() => Print(function, catalog.Along(new SearchPath(catalog.Path.Database, [.. own.OfType<SchemaDef>()])), context))
+                ?? ExpressionText.Try(() => Print(function, NearFunction(function, catalog), context))
                 ?? function.Body;
+    }
+
+    /// <summary>The relations and functions that a body names: pg_dump has to make them first. None when it does not bind.</summary>
+    public static (List<uint> Relations, List<uint> Functions) NamedInBody(StoredFunction function, CatalogSnapshot catalog, EvaluationContext context)
+    {
+        (List<uint> relations, List<uint> functions) = (new List<uint>(), new List<uint>());
+        ExpressionText.Try(() =>
+        {
+            CatalogSnapshot near = NearFunction(function, catalog);
+            foreach (RoutineSql sql in function.Parsed.Statements)
+            {
+                Binder binder = FunctionDdl.BindInBody(near, context, CalledFunction.Of(function, near, type => type), sql).Binder;
+                relations.AddRange(binder.Accesses.Where(access => access.Relation is TableDef { IsSystem: false } or ViewDef).Select(access => access.Relation.Oid));
+                functions.AddRange(binder.Called.Select(called => called.Oid).Where(oid => oid != function.Oid));
+            }
+
+            return null;
+        });
+        return (relations, functions);
+    }
+
+    private static CatalogSnapshot NearFunction(StoredFunction function, CatalogSnapshot catalog)
+    {
+        SchemaDef?[] own = [catalog.FindSchema(function.SchemaOid), catalog.FindSchema("public")];
+        return catalog.Along(new SearchPath(catalog.Path.Database, [.. own.OfType<SchemaDef>()]));
     }
 
     private static string? Print(ViewDef view, EvaluationContext context, TextLayout layout)

@@ -47,10 +47,13 @@ internal sealed partial class QueryText
         {
             targets.AddRange(item.Expr is StarExpr or FieldStarExpr
                 ? Expressions.Spread(item.Expr).Select(column => new Target(column.Part, column.Name))
-                : [new Target(Expressions.Output(item.Expr, outputs.Types?.ElementAtOrDefault(targets.Count) ?? SqlType.Text), Binder.NameOf(item))]);
+                : [new Target(Expressions.Output(item.Expr, outputs.Types?.ElementAtOrDefault(targets.Count) ?? SqlType.Text), NameOf(item))]);
         }
 
         return targets;
+
+        // the binder calls TRUE "bool", and PostgreSQL 15 does not name it
+        string NameOf(SelectItem item) => !outputs.AreNamed && item is { Alias: null, Expr: LiteralExpr } ? Unnamed : Binder.NameOf(item);
     }
 
     private string List(List<Target> targets, Outputs outputs) => layout.Outputs(targets.Select((target, i) =>
