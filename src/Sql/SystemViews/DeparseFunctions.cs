@@ -109,6 +109,11 @@ internal static class DeparseFunctions
                 }
             }
 
+            if (table.Triggers.FirstOrDefault(trigger => trigger.Oid == oid) is { Deferral: { } deferral })
+            {
+                return "TRIGGER" + ForeignKeyRows.Words(deferral);
+            }
+
             if (table.ForeignKeys.Concat(catalog.PartitionOf(table)?.InheritedKeys ?? []).FirstOrDefault(key => key.Oid == oid) is { } foreign)
             {
                 return ForeignKeyRows.Definition(catalog, foreign);

@@ -5,8 +5,6 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>information_schema: tables, columns, views, schemata, sequences, routines, roles and privileges.</summary>
 internal static class InformationSchemaRows
 {
-    private static readonly string[] TablePrivileges = ["INSERT", "SELECT", "UPDATE", "DELETE", "TRUNCATE", "REFERENCES", "TRIGGER"];
-
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
     {
         rows["information_schema.tables"] = Tables;
@@ -134,8 +132,8 @@ internal static class InformationSchemaRows
         row.Set("identity_generation", column.Identity == IdentityKind.Always ? "ALWAYS" : "BY DEFAULT")
             .Set("identity_start", sequence?.Start.ToString())
             .Set("identity_increment", sequence?.Increment.ToString())
-            .Set("identity_maximum", sequence?.Maximum.ToString())
-            .Set("identity_minimum", sequence?.Minimum.ToString())
+            .Set("identity_maximum", sequence is null ? null : $"{scan.Described(sequence).Maximum}")
+            .Set("identity_minimum", sequence is null ? null : $"{scan.Described(sequence).Minimum}")
             .Yes("identity_cycle", sequence?.IsCycle ?? false);
     }
 
@@ -182,8 +180,8 @@ internal static class InformationSchemaRows
                 .Set("sequence_catalog", scan.Database)
                 .Set("sequence_schema", sequence.Schema)
                 .Set("sequence_name", sequence.Name)
-                .Set("data_type", SystemScan.TypeOf(sequence).DisplayName)
-                .Set("numeric_precision", SystemScan.TypeOf(sequence).Length * 8)
+                .Set("data_type", sequence.Type.DisplayName)
+                .Set("numeric_precision", sequence.Type.Length * 8)
                 .Set("numeric_precision_radix", 2)
                 .Set("numeric_scale", 0)
                 .Set("start_value", sequence.Start.ToString())
@@ -243,25 +241,18 @@ internal static class InformationSchemaRows
     {
         foreach (Relation relation in TablesAndViews(scan).Where(relation => relation is TableDef or ViewDef))
         {
-            string owner = scan.RoleName(relation.Owner);
-            foreach (RoleEntry role in scan.Session.Roles)
+            foreach ((uint grantor, uint role, string privilege, bool isGrantable) in AccessLists.Granted(scan, relation))
             {
-                foreach (string privilege in TablePrivileges)
-                {
-                    if (role.Name == owner || (!role.IsSuperuser && scan.Session.HasPrivilege(role.Name, relation.Oid, privilege)))
-                    {
-                        yield return scan.Row()
-                            .Set("grantor", owner)
-                            .Set("grantee", role.Name)
-                            .Set("table_catalog", scan.Database)
-                            .Set("table_schema", SystemScan.SchemaOf(relation))
-                            .Set("table_name", relation.Name)
-                            .Set("privilege_type", privilege)
-                            .Yes("is_grantable", role.Name == owner)
-                            .Yes("with_hierarchy", privilege == "SELECT")
-                            .Done();
-                    }
-                }
+                yield return scan.Row()
+                    .Set("grantor", scan.RoleName(grantor))
+                    .Set("grantee", role == UserCatalog.Public ? "PUBLIC" : scan.RoleName(role))
+                    .Set("table_catalog", scan.Database)
+                    .Set("table_schema", SystemScan.SchemaOf(relation))
+                    .Set("table_name", relation.Name)
+                    .Set("privilege_type", privilege)
+                    .Yes("is_grantable", isGrantable)
+                    .Yes("with_hierarchy", privilege == "SELECT")
+                    .Done();
             }
         }
     }

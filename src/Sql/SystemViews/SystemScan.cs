@@ -102,8 +102,6 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
         return SequenceNotes.Fits(type, Math.Min(minimum, sequence.Start), Math.Max(maximum, sequence.Start)) ? (type, minimum, maximum) : (sequence.Type, sequence.Minimum, sequence.Maximum);
     }
 
-    public static SqlType TypeOf(SequenceDef sequence) => sequence.Type;
-
     public string RoleName(uint id)
     {
         _roleNames ??= Session.Roles.ToDictionary(role => role.Id, role => role.Name);

@@ -6,6 +6,7 @@ comment on sequence ds_small is 'up to a hundred';
 alter sequence ds_small rename to ds_few;
 alter sequence ds_few {{increment 2|no maxvalue|as integer|maxvalue 70000}}; select data_type, maximum_value from information_schema.sequences where sequence_name = 'ds_few';
 select seqtypid::regtype, seqmin, seqmax, obj_description(seqrelid, 'pg_class') from pg_sequence where seqrelid = '{{ds_few|ds_wide|ds_a_seq|ds_b_seq}}'::regclass;
+select identity_minimum, identity_maximum from information_schema.columns where table_name = 'ds' order by ordinal_position;
 alter table ds alter a type bigint; select data_type, max_value from pg_sequences where sequencename = 'ds_a_seq';
 drop sequence ds_few, ds_wide;
 create sequence ds_few; select data_type, obj_description('ds_few'::regclass, 'pg_class') from pg_sequences where sequencename = 'ds_few';
@@ -26,6 +27,7 @@ create table ds_child (a int references ds, d text references ds (d));
 create function ds_check() returns trigger language plpgsql as $$ begin return null; end $$;
 create constraint trigger ds_late after insert on ds_child deferrable initially deferred for each row execute function ds_check();
 create constraint trigger ds_soon after insert on ds_child for each row execute function ds_check();
+select conname, contype, condeferrable, condeferred, connoinherit, conpfeqop, conppeqop, conffeqop, pg_get_constraintdef(oid) from pg_constraint where conrelid = 'ds_child'::regclass order by 1;
 select conpfeqop[1]::regoperator from pg_constraint where conname = 'ds_child_a_fkey';
 select conname from pg_trigger join pg_constraint c on c.oid = tgconstraint where tgname = 'ds_late';
 

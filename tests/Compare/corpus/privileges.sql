@@ -30,6 +30,7 @@ select has_sequence_privilege('{{pv_reader|pv_team}}', 'pv.s', '{{usage|update|s
 select has_function_privilege('{{pv_owner|pv_reader}}', {{'pv.f()'|'lower(text)'|7::oid}}, '{{execute|execute with grant option}}');
 select has_function_privilege('pv.f()', 'select');
 select has_schema_privilege('{{pv_owner|pv_reader}}', 'pv', '{{usage|usage with grant option}}');
+select grantee, privilege_type, is_grantable from information_schema.table_privileges where table_schema = 'pv' order by table_name, 1, 2;
 set role pv_reader; select nextval('pv.s'); reset role;
 revoke all on pv.s, pv.t from pv_reader;
 select has_sequence_privilege('pv_reader', 'pv.s', 'usage'), has_table_privilege('pv_reader', 'pv.t', 'select');
@@ -47,6 +48,7 @@ grant select on pv.t to pv_team;
 reset role;
 select relacl::text from pg_class where oid = 'pv.t'::regclass;
 select proacl::text from pg_proc where oid = 'pv.f'::regproc;
+select grantor, grantee, privilege_type, is_grantable from information_schema.table_privileges where table_schema = 'pv' and table_name = 't' order by 1, 2, 3;
 select has_table_privilege('{{pv_deputy|pv_team}}', 'pv.t', '{{select|select with grant option|update with grant option}}');
 revoke select on pv.t from pv_team; select has_table_privilege('pv_team', 'pv.t', 'select');
 revoke {{|grant option for}} select on pv.t from pv_reader;
