@@ -103,6 +103,7 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
             HttpAddress = config.HttpAdvertise,
             Version = ProgramVersion.Text,
             OwnsTopology = false,
+            Unguessable = new SystemRandom(),
         };
         return SqlEngine.OpenAsync(database, settle?.Invoke(options) ?? options, TimeProvider.System, Random.Shared, loggers.CreateLogger("Sql"), stop);
     }

@@ -78,6 +78,9 @@ public sealed record SqlEngineOptions
     /// <summary>True on a replicaset that has no rows of sharded tables.</summary>
     public bool HoldsGlobalRowsOnly { get; init; }
 
+    /// <summary>Gives the bytes of random uuids, which applications use as secrets. Thread-safe. Null: they follow from the engine's seed.</summary>
+    public Random? Unguessable { get; init; }
+
     /// <summary>A command works on files on which no instance runs: prepared transactions stay what they are, and hold no locks.</summary>
     public bool IsOffline { get; init; }
 

@@ -76,7 +76,7 @@ public sealed partial class SqlSession : ISqlSession
         {
             Time = engine.Time,
             Random = new Xoroshiro(engine.Random),
-            Chance = new Xoroshiro(engine.Random),
+            Chance = engine.Options.Unguessable ?? new Xoroshiro(engine.Random),
             Settings = this,
             ColumnWidened = TellWidened,
             PendingChecks = pendingChecks,
