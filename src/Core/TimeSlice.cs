@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace Picodata.Core;
 
 /// <summary>
@@ -7,10 +5,10 @@ namespace Picodata.Core;
 /// wait at each of them until every long one has used up the time that the kernel gives it. Used by one thread at a time.
 /// </summary>
 /// <param name="isCrowded">True while more statements run than there are cores. Otherwise a statement keeps its share of the machine.</param>
-public sealed class TimeSlice(Func<bool> isCrowded)
+public sealed class TimeSlice(TimeProvider time, Func<bool> isCrowded)
 {
-    /// <summary>5 ms and 0.5 ms, in ticks of the stopwatch. A statement that ends within its first slice never yields.</summary>
-    private static readonly long First = Stopwatch.Frequency / 200, Next = Stopwatch.Frequency / 2000;
+    /// <summary>5 ms and 0.5 ms, in ticks of the clock. A statement that ends within its first slice never yields.</summary>
+    private readonly long first = time.TimestampFrequency / 200, next = time.TimestampFrequency / 2000;
 
     private long end;
 
@@ -20,10 +18,10 @@ public sealed class TimeSlice(Func<bool> isCrowded)
     /// <summary>To be called now and then by a statement that computes.</summary>
     public void YieldIfOver()
     {
-        long now = Stopwatch.GetTimestamp();
+        long now = time.GetTimestamp();
         if (end == 0)
         {
-            end = now + First;
+            end = now + first;
         }
         else if (now > end)
         {
@@ -32,7 +30,7 @@ public sealed class TimeSlice(Func<bool> isCrowded)
                 Thread.Yield();
             }
 
-            end = Stopwatch.GetTimestamp() + Next;
+            end = time.GetTimestamp() + next;
         }
     }
 }

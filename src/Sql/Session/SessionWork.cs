@@ -22,7 +22,7 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
     private static readonly TimeSpan TellPreparedAfter = TimeSpan.FromSeconds(5);
 
     private readonly Lock gate = new();
-    private readonly RunningStatement.Ending ending = new() { Slice = new TimeSlice(engine.Seats.OutnumberCores) };
+    private readonly RunningStatement.Ending ending = new() { Slice = new TimeSlice(engine.Time, engine.Seats.OutnumberCores) };
     private CancellationTokenSource source = new();
     private CancelReason reason;
     private ITimer? limit;
