@@ -21,7 +21,7 @@ public static class UnusedClauses
         [UnusedClause.Deferrable] = "DEFERRABLE has no effect here: this constraint is checked row by row",
         [UnusedClause.Extension] = "CREATE EXTENSION has no effect here: gen_random_uuid, uuid_generate_v3, _v4, _v5, digest and hmac are built in, other generators and ciphers are missing",
         [UnusedClause.Freeze] = "FREEZE has no effect here",
-        [UnusedClause.NoInherit] = "NO INHERIT has no effect here: tables have no children",
+        [UnusedClause.NoInherit] = "NO INHERIT has no effect here: partitions get all checks, and INHERITS is not supported",
         [UnusedClause.NotValid] = "NOT VALID has no effect here: the rows that are there are checked",
         [UnusedClause.OperatorClass] = "operator classes have no effect here: there is one order for each type",
         [UnusedClause.Reindex] = "REINDEX has nothing to do here: indexes are built anew at every start",
