@@ -118,7 +118,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         var beginning = new NewBeginning(here, member, peers, news);
         entry = new InstanceEntry(here, member, rows, discovery, beginning, peers);
         moved = new MovedStart(here, member, peers, beginning, recovery);
-        Router = new SessionRouter(here.Network, member.HomePrimaryAddress, () => sql.IsOpen && member.IsHome, sessions.StayAsync, cancel => here.Changes.Next.WaitAsync(cancel), here.Time) { WhyNobody = sessions.WhyNobody };
+        Router = new SessionRouter(here.Network, member.HomePrimaryAddress, () => sql.IsOpen && member.IsHome, sessions.StayAsync, () => here.Changes.Next, here.Time) { WhyNobody = sessions.WhyNobody };
     }
 
     /// <inheritdoc cref="InstanceContext.ClientMemory"/>

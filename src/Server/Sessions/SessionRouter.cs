@@ -13,9 +13,9 @@ namespace Picodata.Server;
 /// <param name="primary">The place where sessions run now, by the newest catalog: null when none is known.</param>
 /// <param name="runsHere">True while this instance runs them.</param>
 /// <param name="stay">Completes when a session that must run here can begin; throws when it cannot.</param>
-/// <param name="changed">Completes at the next change of either.</param>
+/// <param name="changed">Completes at the next change of either. Most sessions never wait for it, so asking must leave nothing behind.</param>
 internal sealed class SessionRouter(
-    IPeerNetwork network, Func<string?> primary, Func<bool> runsHere, Func<SessionPlace, CancellationToken, ValueTask> stay, Func<CancellationToken, Task> changed, TimeProvider time) : ISessionRouter
+    IPeerNetwork network, Func<string?> primary, Func<bool> runsHere, Func<SessionPlace, CancellationToken, ValueTask> stay, Func<Task> changed, TimeProvider time) : ISessionRouter
 {
     public const string Service = "session";
 
@@ -38,7 +38,7 @@ internal sealed class SessionRouter(
         string reason = "no primary is known";
         while (true)
         {
-            Task next = changed(either.Token);
+            Task next = changed();
             if (runsHere())
             {
                 return null;
