@@ -124,6 +124,12 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
             throw new ConfigException($"nothing was restored: {wish.Name} is UNLOGGED, and backups do not hold rows of such tables");
         }
 
+        // its own space is empty, and only that was read from the backup
+        if (await past.ScalarAsync($"SELECT pg_partition_root(oid) FROM pg_class WHERE oid = {Text(wish.From.Sql)}::regclass AND relispartition", cancel) is { } root)
+        {
+            throw new ConfigException($"nothing was restored: {wish.Name} is a partition, and its rows are those of {root}. Restore that table with --table and --as, and take the rows from there");
+        }
+
         HashSet<string> tiers = [.. (await cluster.QueryAsync("SELECT name FROM _pico_tier", cancel))[0].Rows.Select(row => row[0]!)];
         List<(string Name, string Statement)> types = await MissingTypesAsync(cluster, wish, cancel);
         string[] steps = [.. types.Select(type => type.Statement), .. script[0].Rows.Select(row => InTier(row[0]!, tiers)), .. HiddenTable.Hide(wish.To, Mark)];
