@@ -21,6 +21,11 @@ public sealed partial class SqlSession
             throw new DbException(SqlStates.FeatureNotSupported, "EXPLAIN of this statement is not supported", position: explain.Position);
         }
 
+        if (explain.Facets.FirstOrDefault(facet => facet is { Name: "format", Value: "yaml" or "xml" }).Value is { } format)
+        {
+            AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"FORMAT {format.ToUpperInvariant()} has no effect here: plans are given as text, or as JSON");
+        }
+
         if (explain.Target is ExecuteStatement execute && (execute.Arguments.Count > 0 || explain.Has("analyze")))
         {
             parameters = Arguments(execute.Arguments, FindStatement(execute.Name).ParameterTypes, $"prepared statement \"{execute.Name}\"");
