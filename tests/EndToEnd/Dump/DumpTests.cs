@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Npgsql;
+using Picodata.EndToEnd.Interop;
 using Xunit;
 
 namespace Picodata.EndToEnd.Dump;
@@ -71,8 +72,13 @@ public sealed partial class DumpTests : IDisposable
         await Peer.PicodataAsync(0, "restore", "--path", backup, "--instance-dir", directory.Sub("new"));
         using InstanceProcess restored = await InstanceProcess.StartAsync(directory.Sub("new"));
         Assert.Equal(before, await ContentAsync(restored));
+        await Tarantool.CopyAsync(restored.Directory, directory.Sub("copy"));
         await restored.ScalarAsync("DELETE FROM shelf WHERE upper(label) = 'S7' AND feels = 'sad'");
         Assert.Equal(196L, await restored.ScalarAsync("SELECT count(*) FROM item"));
+
+        restored.Kill();
+        using InstanceProcess copy = await InstanceProcess.StartAsync(directory.Sub("copy"));
+        Assert.Equal(before, await ContentAsync(copy));
 
         // Spread rows come in any order. A crash skips values of sequences, and empties unlogged tables.
         static async Task<string[]> ContentAsync(InstanceProcess instance) =>

@@ -2,8 +2,8 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using Picodata.Core;
 using Picodata.Sql;
-using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.SystemViews;
 using Picodata.Unit.Sql.Execution;
 
 namespace Picodata.Unit.Reference;
@@ -137,8 +137,8 @@ internal sealed class SqlReference(SqlClient client)
         List("**Aggregates:** ", await NamesAsync(Functions + "'a'"));
         List("**Window functions:** ", await NamesAsync(Functions + "'w'"));
 
-        // pg_proc also has the functions that read and write types, which nobody can call
-        List("**Others:** ", [.. (await NamesAsync(Functions + "'f'")).Intersect(FunctionTable.BuiltIn.All.Select(function => function.Name))]);
+        // pg_proc also has the functions that read and write types, which are not for users
+        List("**Others:** ", [.. (await NamesAsync(Functions + "'f'")).Except(TypeRows.TypeFunctions.Select(function => function.Name))]);
         page.Append("\n## Catalogs and settings\n");
         foreach (string schema in (string[])["pg_catalog", "information_schema"])
         {
