@@ -125,7 +125,7 @@ internal sealed class TableLoad(PgClient past, Func<CancellationToken, Task<PgCl
         }
 
         // its own space is empty, and only that was read from the backup
-        if (await past.ScalarAsync($"SELECT pg_partition_root(oid) FROM pg_class WHERE oid = {Text(wish.From.Sql)}::regclass AND relispartition", cancel) is { } root)
+        if (await past.ScalarAsync($"SELECT CASE WHEN relispartition THEN pg_partition_root(oid) END FROM pg_class WHERE oid = {Text(wish.From.Sql)}::regclass", cancel) is { } root)
         {
             throw new ConfigException($"nothing was restored: {wish.Name} is a partition, and its rows are those of {root}. Restore that table with --table and --as, and take the rows from there");
         }
