@@ -21,7 +21,7 @@ insert into event (at, size, kind) values {{('2024-03-01', 1, 'x')|(null, 1, 'x'
 insert into event (id, at, size, kind) values (50, '2024-01-03', 100, null);
 select tableoid::regclass, at, kind, size from {{event|event_01|event_02|event_old|only event|only event_01|event *}} order by at;
 select count(*) from event_01 a full join event_02 b on a.size + 1 = b.size;
-select size, e from event_02 e where id > 0 order by 1;
+select size, e::text from event_02 e where id > 0 order by 1;
 update event set at = at + interval '1 month' where size = 2 returning tableoid::regclass, at;
 update event set at = '2024-02-20' where id = 50 and at = '2024-01-03';
 update event set size = size + 1 where id = 50 and at = '2024-01-03' returning size;
@@ -160,7 +160,7 @@ insert into wide values (3, '{{no|three}}') returning *;
 insert into turned as t values (2.5, 2, 'two') on conflict (a) do update set b = 'other' where t is distinct from excluded;
 alter table wide add d int default 4;
 alter table wide rename b to e;
-select *, t.*, t from {{wide|turned}} t order by t.a;
+select *, t.*, t::text from {{wide|turned}} t order by t.a;
 alter table wide detach partition turned;
 select * from turned order by a;
 drop table wide, turned;
