@@ -36,7 +36,7 @@ internal static class HiddenTable
     public static async Task<IReadOnlyList<TableName>> FindAsync(PgClient cluster, string mark, CancellationToken cancel)
     {
         IReadOnlyList<PgResult> found = await cluster.QueryAsync(
-            $"SELECT relname, nspname FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = relnamespace WHERE relkind = 'r' AND obj_description(c.oid, 'pg_class') = {Text(mark)}", cancel);
+            $"SELECT relname, nspname FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = relnamespace WHERE relkind IN ('r', 'p') AND obj_description(c.oid, 'pg_class') = {Text(mark)}", cancel);
         return [.. found[0].Rows.Select(row => new TableName(row[0]!, row[1]!))];
     }
 
