@@ -11,9 +11,8 @@ return CommandEnd.HasEnoughFiles() ? await CommandEnd.RunAsync(() => Commands.Ru
 /// <summary>All that the program can be told to do.</summary>
 internal static class Commands
 {
-    public static Task<int> RunAsync(string[] args)
+    public static RootCommand Create()
     {
-        ForgetEmptyVariables();
         var root = new RootCommand("Picodata.NET: a distributed in-memory SQL database whose data survives");
         root.Subcommands.Add(RunCommand.Create());
         root.Subcommands.Add(AdminCommand.Create());
@@ -30,6 +29,13 @@ internal static class Commands
             version.Aliases.Add("-V");
         }
 
+        return root;
+    }
+
+    public static Task<int> RunAsync(string[] args)
+    {
+        ForgetEmptyVariables();
+        RootCommand root = Create();
         ParseResult parsed;
         try
         {

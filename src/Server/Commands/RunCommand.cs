@@ -69,7 +69,7 @@ internal static class RunCommand
         return command;
     }
 
-    private static string HelpName(ConfigKind kind) => kind switch
+    public static string HelpName(ConfigKind kind) => kind switch
     {
         ConfigKind.Address => "HOST:PORT",
         ConfigKind.AddressList => "HOST:PORT,...",

@@ -21,7 +21,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
     /// <summary>Environment variables, the documented one first.</summary>
     public string[] Environment { get; init; } = [];
 
-    /// <summary>One line for --help.</summary>
+    /// <summary>One line for --help and for the reference.</summary>
     public string Help { get; init; } = "";
 
     /// <summary>Key of an older release, still accepted in files but left out of <c>config default</c>; names the present key.</summary>
@@ -43,7 +43,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
             Flags = ["--init-replication-factor"], Environment = ["PICODATA_INIT_REPLICATION_FACTOR"],
             Help = "Instances in a replicaset of a new cluster",
         },
-        new("cluster.default_bucket_count", ConfigKind.Unsigned, "3000"),
+        new("cluster.default_bucket_count", ConfigKind.Unsigned, "3000") { Help = "Buckets of a tier that names no number; fixed when the cluster begins" },
         new("cluster.round_trip", ConfigKind.Unsigned, "0")
         {
             Flags = ["--init-round-trip"], Environment = ["PICODATA_INIT_ROUND_TRIP"],
@@ -51,7 +51,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         },
         new("cluster.shredding", ConfigKind.Bool, "false")
         {
-            Flags = ["--shredding"], Environment = ["PICODATA_SHREDDING"], Help = "Overwrite removed .snap and .xlog files before they are unlinked",
+            Flags = ["--shredding"], Environment = ["PICODATA_SHREDDING"], Help = "Accepted with a warning: removed files are not overwritten",
         },
         new("instance.instance_dir", ConfigKind.Path, ".")
         {
@@ -101,7 +101,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         },
         new("instance.share_dir", ConfigKind.Path, "/usr/share/picodata/")
         {
-            Flags = ["--share-dir", "--plugin-dir"], Environment = ["PICODATA_SHARE_DIR"], Help = "Directory of plugins",
+            Flags = ["--share-dir", "--plugin-dir"], Environment = ["PICODATA_SHARE_DIR"], Help = "Accepted with a warning: there are no plugins",
         },
         new("instance.admin_socket", ConfigKind.Path, null)
         {
@@ -130,7 +130,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         {
             Flags = ["--peer"], Environment = ["PICODATA_PEER"], Help = "Instances to discover the cluster by, HOST:PORT[,HOST:PORT...]",
         },
-        new("instance.boot_timeout", ConfigKind.Unsigned, "7200"),
+        new("instance.boot_timeout", ConfigKind.Unsigned, "7200") { Help = "Seconds that a start waits for other instances without progress, before the process ends" },
         new("instance.audit", ConfigKind.Text, null)
         {
             Flags = ["--audit"], Environment = ["PICODATA_AUDIT_LOG"], Help = "Destination of the audit log: file:PATH, pipe:COMMAND, or syslog: (default: none)",
@@ -147,7 +147,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         {
             Flags = ["--log"], Environment = ["PICODATA_LOG"], Help = "file:PATH (or a bare path), pipe:COMMAND (or | COMMAND); default: standard error",
         },
-        new("instance.log.format", ConfigKind.LogFormat, "plain"),
+        new("instance.log.format", ConfigKind.LogFormat, "plain") { Help = "plain, or json: one object in each line" },
         new("instance.memtx.memory", ConfigKind.Size, "64M")
         {
             Flags = ["--memtx-memory"], Environment = ["PICODATA_MEMTX_MEMORY"], Help = "Memory for rows and indexes of users, SIZE with K, M, G or T",
@@ -165,7 +165,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
             Flags = ["--client-memory"], Environment = ["PICODATA_CLIENT_MEMORY"],
             Help = "Memory for what clients send and get, and for what their statements hold, SIZE with K, M, G or T (default: half of what rows leave)",
         },
-        new("instance.iproto.enabled", ConfigKind.Bool, "true"),
+        new("instance.iproto.enabled", ConfigKind.Bool, "true") { Help = "Only true is accepted: instances need the port" },
         new("instance.iproto.listen", ConfigKind.Address, "127.0.0.1:3301")
         {
             Flags = ["--iproto-listen", "--listen", "-l"], Environment = ["PICODATA_IPROTO_LISTEN", "PICODATA_LISTEN"],
@@ -176,19 +176,19 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
             Flags = ["--iproto-advertise", "--advertise"], Environment = ["PICODATA_IPROTO_ADVERTISE", "PICODATA_ADVERTISE"],
             Help = "Address announced to other instances (default: the one listened on)",
         },
-        new("instance.iproto.tls.enabled", ConfigKind.Bool, "false"),
-        new("instance.iproto.tls.cert_file", ConfigKind.Path, null),
-        new("instance.iproto.tls.key_file", ConfigKind.Path, null),
-        new("instance.iproto.tls.ca_file", ConfigKind.Path, null),
-        new("instance.iproto.tls.password_file", ConfigKind.Path, null),
-        new("instance.http.enabled", ConfigKind.Bool, "true"),
+        new("instance.iproto.tls.enabled", ConfigKind.Bool, "false") { Help = "Mutual TLS between instances; all of a cluster use it, or none" },
+        new("instance.iproto.tls.cert_file", ConfigKind.Path, null) { Help = "Certificate (PEM) that other instances are shown, with those between it and its root" },
+        new("instance.iproto.tls.key_file", ConfigKind.Path, null) { Help = "Private key (PEM) of that certificate" },
+        new("instance.iproto.tls.ca_file", ConfigKind.Path, null) { Help = "Certificates (PEM) that have signed those of the other instances" },
+        new("instance.iproto.tls.password_file", ConfigKind.Path, null) { Help = "File with the password of an encrypted key" },
+        new("instance.http.enabled", ConfigKind.Bool, "true") { Help = "Open the HTTP port" },
         new("instance.http.listen", ConfigKind.Address, "127.0.0.1:5327")
         {
             Flags = ["--http-listen"], Environment = ["PICODATA_HTTP_LISTEN"], Help = "Address for health probes and metrics, HOST:PORT",
         },
-        new("instance.http.advertise", ConfigKind.Address, null),
-        new("instance.http.kubernetes_probes", ConfigKind.Bool, "true"),
-        new("instance.pgproto.enabled", ConfigKind.Bool, "true"),
+        new("instance.http.advertise", ConfigKind.Address, null) { Help = "HTTP address that the cluster shows (default: the one listened on)" },
+        new("instance.http.kubernetes_probes", ConfigKind.Bool, "true") { Help = "Answer the routes under /api/v1/health" },
+        new("instance.pgproto.enabled", ConfigKind.Bool, "true") { Help = "Open the port for PostgreSQL clients" },
         new("instance.pgproto.listen", ConfigKind.Address, "127.0.0.1:4327")
         {
             Flags = ["--pg-listen"], Environment = ["PICODATA_PG_LISTEN"], Help = "Address for PostgreSQL clients, HOST:PORT",
@@ -197,11 +197,11 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         {
             Flags = ["--pg-advertise"], Environment = ["PICODATA_PG_ADVERTISE"], Help = "Address announced to PostgreSQL clients (default: the one listened on)",
         },
-        new("instance.pgproto.tls.enabled", ConfigKind.Bool, "false"),
-        new("instance.pgproto.tls.cert_file", ConfigKind.Path, null),
-        new("instance.pgproto.tls.key_file", ConfigKind.Path, null),
-        new("instance.pgproto.tls.ca_file", ConfigKind.Path, null),
-        new("instance.pgproto.tls.password_file", ConfigKind.Path, null),
+        new("instance.pgproto.tls.enabled", ConfigKind.Bool, "false") { Help = "Require TLS of PostgreSQL clients" },
+        new("instance.pgproto.tls.cert_file", ConfigKind.Path, null) { Help = "Certificate (PEM) that clients are shown, with those between it and its root (default: server.crt in the working directory)" },
+        new("instance.pgproto.tls.key_file", ConfigKind.Path, null) { Help = "Private key (PEM) of that certificate (default: server.key in the working directory)" },
+        new("instance.pgproto.tls.ca_file", ConfigKind.Path, null) { Help = "Certificates (PEM) that must have signed a client's (default: clients need none)" },
+        new("instance.pgproto.tls.password_file", ConfigKind.Path, null) { Help = "File with the password of an encrypted key" },
         new("instance.iproto_listen", ConfigKind.Address, null) { ReplacedBy = "instance.iproto.listen" },
         new("instance.iproto_advertise", ConfigKind.Address, null) { ReplacedBy = "instance.iproto.advertise" },
         new("instance.iproto_tls.enabled", ConfigKind.Bool, null) { ReplacedBy = "instance.iproto.tls.enabled" },
@@ -221,13 +221,13 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
     /// <summary>Keys under <c>cluster.tier.NAME</c>.</summary>
     public static readonly IReadOnlyList<ConfigParameter> OfTier =
     [
-        new("replication_factor", ConfigKind.Byte, null),
-        new("bucket_count", ConfigKind.Unsigned, null),
-        new("can_vote", ConfigKind.Bool, "true"),
-        new("replication_mode", ConfigKind.ReplicationMode, "sync"),
-        new("wal_mode", ConfigKind.WalMode, "fsync"),
-        new("survive", ConfigKind.Text, null),
-        new("min_in_sync", ConfigKind.Byte, "1"),
+        new("replication_factor", ConfigKind.Byte, null) { Help = "Instances in each replicaset (default: cluster.default_replication_factor)" },
+        new("bucket_count", ConfigKind.Unsigned, null) { Help = "Buckets of its sharded tables; 0: it holds none of their rows (default: cluster.default_bucket_count)" },
+        new("can_vote", ConfigKind.Bool, "true") { Help = "Its instances may vote in the catalog's elections" },
+        new("replication_mode", ConfigKind.ReplicationMode, "sync") { Help = "sync: a commit waits for all members that are in sync; async: a failover may lose the last commits" },
+        new("wal_mode", ConfigKind.WalMode, "fsync") { Help = "fsync: a commit waits for the disk; write: a power loss may take the last commits" },
+        new("survive", ConfigKind.Text, null) { Help = "The one key of the failure domain in which partners must differ (default: all keys)" },
+        new("min_in_sync", ConfigKind.Byte, "1") { Help = "Writes are refused while fewer members are in sync; ALTER SYSTEM changes it later" },
     ];
 
     public static ConfigParameter? Find(string path) => All.Concat(OriginalKeys.All).FirstOrDefault(parameter => parameter.Path == path);
