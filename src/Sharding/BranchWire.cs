@@ -59,7 +59,7 @@ internal enum BranchCall : byte
     /// <summary>Sent while RUN or CONTINUE of a fragment is on its way: nobody wants the rows, so that call is to fail soon. Nothing when it has ended.</summary>
     Stop = 7,
 
-    /// <summary>Other statements run inside of the running one, until RESUME. Since 0.1.1, as the functions that need it.</summary>
+    /// <summary>Other statements run inside of the running one, until RESUME. Since 0.2.0, as the functions that need it.</summary>
     Suspend = 8,
 
     Resume = 9,
@@ -106,13 +106,13 @@ internal enum BranchCall : byte
     /// <summary>Space, then primary keys.</summary>
     Take = 30,
 
-    /// <summary>Nothing. Known since version 0.1.1 of the program, as is the isolation level that needs it.</summary>
+    /// <summary>Nothing. Known since version 0.2.0 of the program, as is the isolation level that needs it.</summary>
     Certify = 31,
 
     /// <summary>Booleans.</summary>
     Decided = 32,
 
-    /// <summary>Nothing; answered as a scan. Since 0.1.1, as PREPARE TRANSACTION, which needs it.</summary>
+    /// <summary>Nothing; answered as a scan. Since 0.2.0, as PREPARE TRANSACTION, which needs it.</summary>
     Writes = 33,
 
     Prepared = 64,

@@ -58,7 +58,8 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
     /// <summary>Runs this program; what it does is in the audit log already. Throws <see cref="IOException"/> with what it said when it fails.</summary>
     public async Task RunToolAsync(string[] arguments, CancellationToken cancel)
     {
-        var start = new ProcessStartInfo(Environment.ProcessPath!, [.. arguments, "--audit", ""]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+        ProcessStartInfo start = ProgramFiles.Again([.. arguments, "--audit", ""]);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         foreach (string name in start.Environment.Keys.Where(name => name.StartsWith("PICODATA_", StringComparison.Ordinal)).ToArray())
         {
             start.Environment.Remove(name);

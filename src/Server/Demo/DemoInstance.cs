@@ -33,15 +33,12 @@ internal sealed class DemoInstance : IDisposable
     {
         string log = directory + ".log";
         (int pg, int iproto) = Ports.GetOrAdd(directory, static _ => (FreePort(), FreePort()));
-        var start = new ProcessStartInfo(
-            Environment.ProcessPath!,
+        ProcessStartInfo start = ProgramFiles.Again(
             [
                 "run", "--instance-dir", directory, "--pg-listen", $"127.0.0.1:{pg}", "--iproto-listen", $"127.0.0.1:{iproto}", "--memtx-memory", "512M",
                 "-c", "instance.http.enabled=false", "--log", log, .. options,
-            ])
-        {
-            WorkingDirectory = Path.GetDirectoryName(directory)!,
-        };
+            ]);
+        start.WorkingDirectory = Path.GetDirectoryName(directory)!;
         foreach (string name in start.Environment.Keys.Where(name => name.StartsWith("PICODATA_", StringComparison.Ordinal)).ToArray())
         {
             start.Environment.Remove(name);

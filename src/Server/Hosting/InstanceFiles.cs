@@ -77,7 +77,15 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
             ReplicasetUuid = replicaset,
         };
         using var progress = new RecoveryProgress(Console.Error, !Console.IsErrorRedirected);
-        return await Database.OpenAsync(options, Environment with { OnRecoveryProgress = progress.Report }, stop);
+        void Tell(long done, long total)
+        {
+            progress.Report(done, total);
+            SystemdNotices.Own?.Recovering(done, total);
+        }
+
+        Database database = await Database.OpenAsync(options, Environment with { OnRecoveryProgress = Tell }, stop);
+        SystemdNotices.Own?.Recovered();
+        return database;
     }
 
     /// <summary>The engine; makes the system tables where there are none.</summary>

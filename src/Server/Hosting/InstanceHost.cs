@@ -51,7 +51,8 @@ internal sealed class InstanceHost
         host.Announce(warnings);
         PrepareThreads();
         using var stop = new StopSignal(cancel);
-        using PosixSignalRegistration hangup = Hangup.Hear(() => host.reloading?.Run());
+        using CancellationTokenRegistration stopping = stop.Token.Register(static () => SystemdNotices.Own?.Stopping());
+        using PosixSignalRegistration hangup = Hangup.Hear(() => SystemdNotices.Reload(() => host.reloading?.Run() ?? true));
         try
         {
             return await host.ServeAsync(recovery, stop.Token);
@@ -109,6 +110,7 @@ internal sealed class InstanceHost
     {
         for (RecoveryChoice? choice = recovery; ; )
         {
+            SystemdNotices.Own?.Starting();
             (int exitCode, choice) = await ServeOnceAsync(choice, stop);
             if (choice is null)
             {
@@ -243,6 +245,8 @@ internal sealed class InstanceHost
         {
             log.LogInformation("admin has no password yet, and psql needs one: say ALTER USER \"admin\" WITH PASSWORD '...' in the admin console");
         }
+
+        SystemdNotices.Own?.Ready(name);
     }
 
     private static async Task UntilStopped(Task end, CancellationToken stop)

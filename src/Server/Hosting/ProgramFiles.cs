@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Security.Cryptography;
@@ -19,7 +20,11 @@ internal static class ProgramFiles
     /// </summary>
     public static string Sha256 => Sum.Value;
 
-    /// <param name="withProgram">The program was asked for; it needs the .NET runtime where it is unpacked.</param>
+    /// <summary>How this program is started once more. Behind <c>dotnet tool run</c> the process is <c>dotnet</c>, which must be told the assembly.</summary>
+    public static ProcessStartInfo Again(IEnumerable<string> arguments) =>
+        new(Environment.ProcessPath!, Path.GetFileName(Environment.ProcessPath) == "dotnet" ? arguments.Prepend(typeof(ProgramFiles).Assembly.Location) : arguments);
+
+    /// <param name="withProgram">The program was asked for; unless it came with its own .NET runtime, it needs one where it is unpacked.</param>
     /// <param name="shareDirectory">Goes in whenever it has files.</param>
     public static IReadOnlyList<BackedFolder> ToBackUp(bool withProgram, string? shareDirectory) =>
     [

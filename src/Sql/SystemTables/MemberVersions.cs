@@ -11,7 +11,7 @@ namespace Picodata.Sql;
 internal static class MemberVersions
 {
     /// <summary>The first version that keeps attributes of users, and policies of tables.</summary>
-    private static readonly Version Needed = new(0, 1, 1);
+    private static readonly Version Needed = new(0, 2, 0);
 
     /// <summary>0A000 while a member does not know the type of one of the columns.</summary>
     public static void RequireTypes(Transaction transaction, IEnumerable<ColumnDef> columns)
