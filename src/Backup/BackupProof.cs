@@ -10,22 +10,29 @@ namespace Picodata.Backup;
 /// <param name="By">Name of the instance on whose machine.</param>
 public sealed record BackupProof(DateTimeOffset At, double Seconds, string By)
 {
+    /// <summary>Endings of the file's name: <c>NAME.verified</c> says the same of reading every byte, which proves less.</summary>
+    public const string Restored = ".restored", Verified = ".verified";
+
     private const int MaxLength = 1 << 16;
 
-    public void Write(IFileSystem files, string backup)
+    /// <summary>What a verification has found; null when the backup was whole.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Damage { get; init; }
+
+    public void Write(IFileSystem files, string backup, string ending = Restored)
     {
-        Remove(files, backup);
-        using IFile file = files.Create(PathOf(backup));
+        Remove(files, backup, ending);
+        using IFile file = files.Create(PathOf(backup, ending));
         file.Write(0, JsonSerializer.SerializeToUtf8Bytes(this, ProofJson.Default.BackupProof));
         file.Sync();
     }
 
     /// <summary>Null when there is none that can be read.</summary>
-    public static BackupProof? Read(IFileSystem files, string backup)
+    public static BackupProof? Read(IFileSystem files, string backup, string ending = Restored)
     {
-        if (!files.FileExists(PathOf(backup)))
+        if (!files.FileExists(PathOf(backup, ending)))
             return null;
-        using IFile file = files.OpenRead(PathOf(backup));
+        using IFile file = files.OpenRead(PathOf(backup, ending));
         byte[] bytes = new byte[Math.Min(file.Length, MaxLength)];
         try
         {
@@ -40,11 +47,17 @@ public sealed record BackupProof(DateTimeOffset At, double Seconds, string By)
     /// <summary>For backups that go.</summary>
     internal static void Remove(IFileSystem files, string backup)
     {
-        if (files.FileExists(PathOf(backup)))
-            files.Delete(PathOf(backup));
+        Remove(files, backup, Restored);
+        Remove(files, backup, Verified);
     }
 
-    private static string PathOf(string backup) => Path.TrimEndingDirectorySeparator(backup) + ".restored";
+    private static void Remove(IFileSystem files, string backup, string ending)
+    {
+        if (files.FileExists(PathOf(backup, ending)))
+            files.Delete(PathOf(backup, ending));
+    }
+
+    private static string PathOf(string backup, string ending) => Path.TrimEndingDirectorySeparator(backup) + ending;
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]

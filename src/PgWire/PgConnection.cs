@@ -251,7 +251,7 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
             NegotiateVersion(startup);
         }
 
-        if (service.Options.TrustedUser is null)
+        if (service.Options is { TrustedUser: null, IsProved: false })
         {
             await AuthenticateAsync(opened).ConfigureAwait(false);
         }

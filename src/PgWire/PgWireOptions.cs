@@ -38,6 +38,12 @@ public sealed record PgWireOptions
     /// </summary>
     public string? TrustedUser { get; init; }
 
+    /// <summary>
+    /// Whoever connects has proved the user of the start-up packet already, and is asked for nothing. Only for connections that the process makes to itself.
+    /// Unlike those of <see cref="TrustedUser"/>, these sessions are ordinary ones.
+    /// </summary>
+    public bool IsProved { get; init; }
+
     /// <summary>Where sessions run when not in this process; null: always here.</summary>
     public ISessionRouter? Router { get; init; }
 }

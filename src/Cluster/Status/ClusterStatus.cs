@@ -159,6 +159,15 @@ public static class ClusterStatus
         }
     }
 
+    /// <summary>How many buckets a replicaset has, and how many are on their way to it and from it.</summary>
+    public static (long Here, long Coming, long Going) BucketsOf(ClusterModel model, ReplicasetRow row)
+    {
+        BucketRow[] buckets = [.. model.Buckets.Where(bucket => bucket.Tier == row.Tier)], moving = [.. buckets.Where(bucket => bucket.State == BucketAssignment.Sending)];
+        long here = buckets.Where(bucket => bucket.CurrentReplicaset == row.Name).Sum(bucket => bucket.Count);
+        long coming = moving.Where(bucket => bucket.Owner == row.Name).Sum(bucket => bucket.Count), going = moving.Where(bucket => bucket.CurrentReplicaset == row.Name && bucket.Owner != row.Name).Sum(bucket => bucket.Count);
+        return (here, coming, going);
+    }
+
     /// <summary>Who owns how much of the sharded tables, and what is on its way; nothing while all of it is at the home, and to stay there.</summary>
     private static void AppendBuckets(StringBuilder text, ClusterModel model)
     {
@@ -170,9 +179,7 @@ public static class ClusterStatus
         text.Append(CultureInfo.InvariantCulture, $"\n BUCKETS{(model.Rebalances ? "" : $" (they stay where they are: {ClusterModel.RebalancerKey} is false)")}\n\n");
         foreach (ReplicasetRow row in model.Replicasets.Values.Where(row => row.State != ReplicasetState.Expelled && model.Tiers[row.Tier].BucketCount > 0))
         {
-            BucketRow[] buckets = [.. model.Buckets.Where(bucket => bucket.Tier == row.Tier)], moving = [.. buckets.Where(bucket => bucket.State == BucketAssignment.Sending)];
-            long here = buckets.Where(bucket => bucket.CurrentReplicaset == row.Name).Sum(bucket => bucket.Count);
-            long coming = moving.Where(bucket => bucket.Owner == row.Name).Sum(bucket => bucket.Count), going = moving.Where(bucket => bucket.CurrentReplicaset == row.Name && bucket.Owner != row.Name).Sum(bucket => bucket.Count);
+            (long here, long coming, long going) = BucketsOf(model, row);
             text.Append(CultureInfo.InvariantCulture, $" {row.Name}: {here} of {model.Tiers[row.Tier].BucketCount}, weight {row.Weight}")
                 .Append(coming > 0 ? string.Create(CultureInfo.InvariantCulture, $", {coming} are coming") : "")
                 .Append(going > 0 ? string.Create(CultureInfo.InvariantCulture, $", {going} are leaving") : "")

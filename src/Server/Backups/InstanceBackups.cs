@@ -9,20 +9,27 @@ internal sealed class InstanceBackups
     private readonly InstanceContext here;
     private readonly BackupConfigurations configurations;
     private readonly BackupMaker maker;
-    private readonly BackupShelfView shelf;
 
     public InstanceBackups(InstanceContext here, Membership member, InstanceRows rows, SqlInRole sql, InstanceSessions sessions)
     {
         this.here = here;
         configurations = new BackupConfigurations(here, member);
         maker = new BackupMaker(here, member, rows, configurations) { Parameter = name => sql.IsOpen ? sql.Parameter(name) : null };
-        shelf = new BackupShelfView(here);
+        Shelf = new BackupShelfView(here);
+        Trial = new TrialRestore(here, member, rows);
         Missing = new MissingBackup(here, member, rows);
-        Schedule = new ScheduledBackups(here, member, sql, sessions, new TrialRestore(here, member, rows)) { Maker = maker, Missing = Missing };
+        Schedule = new ScheduledBackups(here, member, sql, sessions, Trial) { Maker = maker, Missing = Missing };
         Archive = new LogArchive(here, member, rows);
     }
 
     public ScheduledBackups Schedule { get; }
+
+    public BackupShelfView Shelf { get; }
+
+    public TrialRestore Trial { get; }
+
+    /// <inheritdoc cref="BackupMaker.TellProgress"/>
+    public Sql.SystemViews.BackupProgress? Progress => maker.TellProgress();
 
     public MissingBackup Missing { get; }
 
@@ -41,7 +48,7 @@ internal sealed class InstanceBackups
     {
         MakeBackup = coordinator is null ? null : (wish, limit) => maker.MakeAsync(coordinator, wish, limit),
         BackupProgress = maker.TellProgress,
-        Backups = shelf.List,
+        Backups = Shelf.List,
         CheckParameter = BackupSchedule.Check,
         RecoveryWindow = here.Config.ArchiveDir is null ? null : Archive.TellWindow,
     };

@@ -90,7 +90,7 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
         }
 
         await AuditedWork.RunAsync(
-            here.Audit, restores ? "restore_on_trial" : "backup_verify", InstanceAudit.Admin, [("backup", directory)], () => restores ? trial.RunAsync(directory, cancel) : trial.RunToolAsync(["backup", "verify", directory], cancel));
+            here.Audit, restores ? "restore_on_trial" : "backup_verify", InstanceAudit.Admin, [("backup", directory)], () => restores ? trial.RunAsync(directory, cancel) : trial.VerifyAsync(directory, null, cancel));
     }
 
     Task IScheduledBackups.PruneAsync(long keep, CancellationToken cancel)

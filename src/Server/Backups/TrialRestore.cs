@@ -7,7 +7,54 @@ namespace Picodata.Server;
 /// <summary>Restores a backup on trial, by a process of its own: what that needs of memory and processor it loses first.</summary>
 internal sealed class TrialRestore(InstanceContext here, Membership member, InstanceRows rows)
 {
+    /// <summary>The schedule and the page have the same directory for their trials.</summary>
+    private readonly SemaphoreSlim turn = new(1, 1);
+
     public async Task RunAsync(string directory, CancellationToken cancel)
+    {
+        await turn.WaitAsync(cancel);
+        try
+        {
+            await RestoreAsync(directory, cancel);
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
+    /// <summary>Reads every byte and row of a backup, and notes beside it what came of that. Throws <see cref="IOException"/> with the findings when it is damaged.</summary>
+    /// <param name="progress">Is told percent.</param>
+    public async Task VerifyAsync(string directory, Action<int>? progress, CancellationToken cancel)
+    {
+        const string Finding = "DAMAGED ";
+        long begun = here.Time.GetTimestamp();
+        try
+        {
+            await RunToolAsync(progress is null ? ["backup", "verify", directory] : ["backup", "verify", directory, "--progress"], cancel, progress);
+            NoteVerified(directory, begun, null);
+        }
+        catch (IOException failed) when (failed.Message.IndexOf(Finding, StringComparison.Ordinal) is >= 0 and var first)
+        {
+            NoteVerified(directory, begun, failed.Message[first..].Replace(Finding, "", StringComparison.Ordinal));
+            throw;
+        }
+    }
+
+    private void NoteVerified(string directory, long begun, string? damage)
+    {
+        try
+        {
+            var proof = new BackupProof(here.Time.GetUtcNow(), Math.Round(here.Time.GetElapsedTime(begun).TotalSeconds, 1), member.Self.Name) { Damage = damage?[..Math.Min(damage.Length, 2000)] };
+            proof.Write(here.Reachable, directory, BackupProof.Verified);
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            here.Log.LogWarning("the verification of backup {Backup} could not be noted beside it: {Reason}", directory, refused.Message);
+        }
+    }
+
+    private async Task RestoreAsync(string directory, CancellationToken cancel)
     {
         string trial = Path.Combine(PlaceOfTrials, $"restore-trial-{member.Identity.ClusterUuid:N}.part"); // others may have the same shelf
         RemoveTrial(trial);
@@ -56,7 +103,8 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
     }
 
     /// <summary>Runs this program; what it does is in the audit log already. Throws <see cref="IOException"/> with what it said when it fails.</summary>
-    public async Task RunToolAsync(string[] arguments, CancellationToken cancel)
+    /// <param name="progress">Is told the percent that the program shows.</param>
+    public async Task RunToolAsync(string[] arguments, CancellationToken cancel, Action<int>? progress = null)
     {
         ProcessStartInfo start = ProgramFiles.Again([.. arguments, "--audit", ""]);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
@@ -72,7 +120,7 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
 
         using Process process = Hangup.Start(start);
         process.StandardInput.Close();
-        Task<string> output = process.StandardOutput.ReadToEndAsync(CancellationToken.None), errors = process.StandardError.ReadToEndAsync(CancellationToken.None);
+        Task<string> output = process.StandardOutput.ReadToEndAsync(CancellationToken.None), errors = ReadErrorsAsync(process.StandardError, progress);
         try
         {
             await process.WaitForExitAsync(cancel);
@@ -87,5 +135,24 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
         {
             throw new IOException($"`picodata {string.Join(' ', arguments)}` says: {(await output + await errors).Trim()}");
         }
+    }
+
+    /// <summary>All but the lines of <see cref="RecoveryProgress"/>.</summary>
+    private static async Task<string> ReadErrorsAsync(StreamReader errors, Action<int>? progress)
+    {
+        var rest = new List<string>();
+        while (await errors.ReadLineAsync() is { } line)
+        {
+            if (progress is not null && line.Split(' ', StringSplitOptions.RemoveEmptyEntries) is [_, var number, "%", ..] && int.TryParse(number, out int percent))
+            {
+                progress(percent);
+            }
+            else
+            {
+                rest.Add(line);
+            }
+        }
+
+        return string.Join('\n', rest);
     }
 }

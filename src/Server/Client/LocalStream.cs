@@ -8,11 +8,12 @@ internal sealed class LocalStream : SocketLikeStream
 {
     private readonly Stream incoming, outgoing;
 
-    public LocalStream(PgConnectionService service)
+    /// <param name="remoteAddress">Of the client on whose behalf the session runs; null for the instance's own.</param>
+    public LocalStream(PgConnectionService service, string? remoteAddress = null)
     {
         Pipe there = new(), back = new();
         (incoming, outgoing) = (back.Reader.AsStream(), there.Writer.AsStream());
-        Served = service.RunAsync(new PipeStream(new Ends(there.Reader, back.Writer)), null, CancellationToken.None);
+        Served = service.RunAsync(new PipeStream(new Ends(there.Reader, back.Writer)), remoteAddress, CancellationToken.None);
     }
 
     /// <summary>Completes when the service is done with the connection.</summary>

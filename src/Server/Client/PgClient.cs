@@ -19,7 +19,7 @@ internal sealed class PgServerException(string sqlState, string message, string?
 internal sealed record PgResult(IReadOnlyList<(string Name, uint TypeOid)>? Columns, IReadOnlyList<string?[]> Rows, string Tag);
 
 /// <summary>
-/// The client side of the PostgreSQL protocol as far as commands need it: simple queries and COPY as admin, where nobody asks for a password. Not thread-safe.
+/// The client side of the PostgreSQL protocol as far as commands need it: simple queries and COPY, where nobody asks for a password. Not thread-safe.
 /// </summary>
 internal sealed class PgClient : IDisposable
 {
@@ -30,6 +30,9 @@ internal sealed class PgClient : IDisposable
     private byte[] buffer = new byte[64 << 10];
     private int start, end;
     private bool isCopying;
+
+    /// <summary>The error of the present exchange: a FATAL one is followed by the end of the connection.</summary>
+    private PgServerException? error;
 
     private PgClient(Stream stream)
     {
@@ -63,13 +66,13 @@ internal sealed class PgClient : IDisposable
         return await BeginAsync(new NetworkStream(socket, ownsSocket: true), cancel);
     }
 
-    /// <summary>Begins a session over a stream, which it owns.</summary>
-    public static async Task<PgClient> BeginAsync(Stream stream, CancellationToken cancel, string database = "admin")
+    /// <summary>Begins a session over a stream, which it owns. When the server refuses it, the <see cref="IOException"/> has the server's error inside.</summary>
+    public static async Task<PgClient> BeginAsync(Stream stream, CancellationToken cancel, string database = "admin", string user = "admin", string application = "picodata admin")
     {
         var client = new PgClient(stream);
         try
         {
-            await client.StartAsync(database, cancel);
+            await client.StartAsync(database, user, application, cancel);
         }
         catch
         {
@@ -110,9 +113,9 @@ internal sealed class PgClient : IDisposable
         }
 
         isCopying = false;
-        PgServerException? error = type == 'E' ? ReadError(message.Span) : null;
+        PgServerException? failure = type == 'E' ? ReadError(message.Span) : null;
         await ReadResultsAsync(cancel);
-        return error is null ? default : throw error;
+        return failure is null ? default : throw failure;
     }
 
     /// <summary>Sends data of COPY FROM, cut anywhere.</summary>
@@ -159,9 +162,9 @@ internal sealed class PgClient : IDisposable
         return head;
     }
 
-    private async Task StartAsync(string database, CancellationToken cancel)
+    private async Task StartAsync(string database, string user, string application, CancellationToken cancel)
     {
-        byte[] parameters = Encoding.UTF8.GetBytes($"user\0admin\0database\0{database}\0application_name\0picodata admin\0\0");
+        byte[] parameters = Encoding.UTF8.GetBytes($"user\0{user}\0database\0{database}\0application_name\0{application}\0\0");
         byte[] startup = new byte[8 + parameters.Length];
         BinaryPrimitives.WriteInt32BigEndian(startup, startup.Length);
         BinaryPrimitives.WriteInt32BigEndian(startup.AsSpan(4), 196608);
@@ -176,7 +179,7 @@ internal sealed class PgClient : IDisposable
         var results = new List<PgResult>();
         IReadOnlyList<(string, uint)>? columns = null;
         var rows = new List<string?[]>();
-        PgServerException? error = null;
+        error = null;
         while (true)
         {
             (char type, ReadOnlyMemory<byte> message) = await ReadMessageAsync(cancel);
@@ -236,7 +239,7 @@ internal sealed class PgClient : IDisposable
         while (end < count)
         {
             int read = await stream.ReadAsync(buffer.AsMemory(end), cancel);
-            end += read > 0 ? read : throw new IOException("the instance closed the connection");
+            end += read > 0 ? read : throw new IOException("the instance closed the connection", error);
         }
     }
 

@@ -15,8 +15,8 @@ internal static class BackupCommand
         var command = new Command("backup", "Make backups, look at them, verify and delete them");
         command.Subcommands.Add(Make());
         command.Subcommands.Add(List());
-        command.Subcommands.Add(OnBackup("show", "Show what a backup holds", Show));
-        command.Subcommands.Add(OnBackup("verify", "Read every byte and every row of a backup, without a server; exit code 1 when there is damage", Verify, "backup_verify"));
+        command.Subcommands.Add(OnBackup("show", "Show what a backup holds", _ => Show));
+        command.Subcommands.Add(Verify());
         command.Subcommands.Add(Cat());
         command.Subcommands.Add(Delete());
         command.Subcommands.Add(Prune());
@@ -24,6 +24,16 @@ internal static class BackupCommand
         command.Subcommands.Add(ArchiveCommands.Window());
         command.Subcommands.Add(ArchiveCommands.Log());
         BucketOptions.AddTo(command);
+        return command;
+    }
+
+    private static Command Verify()
+    {
+        var progress = new Option<bool>("--progress") { Description = "Show how far it is, also when the standard error is no terminal" };
+        Command command = OnBackup(
+            "verify", "Read every byte and every row of a backup, without a server; exit code 1 when there is damage",
+            parsed => (files, directory, keys, cancel) => Verify(files, directory, keys, parsed.GetValue(progress) || !Console.IsErrorRedirected, cancel), "backup_verify");
+        command.Options.Add(progress);
         return command;
     }
 
@@ -223,7 +233,7 @@ internal static class BackupCommand
     }
 
     /// <param name="audited">What the audit log calls it; null for what only looks.</param>
-    private static Command OnBackup(string name, string description, Func<IFileSystem, string, BackupKeys, CancellationToken, int> action, string? audited = null)
+    private static Command OnBackup(string name, string description, Func<ParseResult, Func<IFileSystem, string, BackupKeys, CancellationToken, int>> action, string? audited = null)
     {
         var command = new Command(name, description);
         var directory = new Argument<string>("BACKUP") { Description = "Directory of the backup, or its address s3://BUCKET/PREFIX/NAME" };
@@ -242,7 +252,7 @@ internal static class BackupCommand
             Task<int> RunAsync()
             {
                 using var stop = new StopSignal(cancel);
-                return Task.FromResult(action(BucketOptions.Files(parsed, stop.Token), backup, BackupKeyOptions.Read(parsed), stop.Token));
+                return Task.FromResult(action(parsed)(BucketOptions.Files(parsed, stop.Token), backup, BackupKeyOptions.Read(parsed), stop.Token));
             }
         });
         return command;
@@ -290,9 +300,9 @@ internal static class BackupCommand
         }
     }
 
-    private static int Verify(IFileSystem files, string directory, BackupKeys keys, CancellationToken cancel)
+    private static int Verify(IFileSystem files, string directory, BackupKeys keys, bool showsProgress, CancellationToken cancel)
     {
-        using var progress = new RecoveryProgress(Console.Error, !Console.IsErrorRedirected);
+        using var progress = new RecoveryProgress(Console.Error, showsProgress);
         BackupCheck check = BackupCheck.Run(files, directory, (done, total) => progress.Report("verifying", done, total), cancel, keys: keys);
         progress.Dispose();
         foreach (string finding in check.Damage)

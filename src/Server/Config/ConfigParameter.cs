@@ -184,10 +184,19 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("instance.http.enabled", ConfigKind.Bool, "true") { Help = "Open the HTTP port" },
         new("instance.http.listen", ConfigKind.Address, "127.0.0.1:5327")
         {
-            Flags = ["--http-listen"], Environment = ["PICODATA_HTTP_LISTEN"], Help = "Address for health probes and metrics, HOST:PORT",
+            Flags = ["--http-listen"], Environment = ["PICODATA_HTTP_LISTEN"], Help = "Address for the page of the cluster, health probes and metrics, HOST:PORT",
         },
         new("instance.http.advertise", ConfigKind.Address, null) { Help = "HTTP address that the cluster shows (default: the one listened on)" },
-        new("instance.http.kubernetes_probes", ConfigKind.Bool, "true") { Help = "Answer the routes under /api/v1/health" },
+        new("instance.http.kubernetes_probes", ConfigKind.Bool, "true") { Help = "Answer the probes live, ready and startup under /api/v1/health" },
+        new("instance.http.page", ConfigKind.Bool, null)
+        {
+            Help = "Serve the page of the cluster and the routes with a log-in (default: yes, unless the PostgreSQL port demands TLS or client certificates and this port does not)",
+        },
+        new("instance.http.tls.enabled", ConfigKind.Bool, "false") { Help = "HTTPS for all routes, metrics and probes too" },
+        new("instance.http.tls.cert_file", ConfigKind.Path, null) { Help = "Certificate (PEM) that browsers are shown, with those between it and its root" },
+        new("instance.http.tls.key_file", ConfigKind.Path, null) { Help = "Private key (PEM) of that certificate" },
+        new("instance.http.tls.ca_file", ConfigKind.Path, null) { Help = "Certificates (PEM) that must have signed a client's (default: clients need none)" },
+        new("instance.http.tls.password_file", ConfigKind.Path, null) { Help = "File with the password of an encrypted key" },
         new("instance.pgproto.enabled", ConfigKind.Bool, "true") { Help = "Open the port for PostgreSQL clients" },
         new("instance.pgproto.listen", ConfigKind.Address, "127.0.0.1:4327")
         {
@@ -210,6 +219,10 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("instance.iproto_tls.ca_file", ConfigKind.Path, null) { ReplacedBy = "instance.iproto.tls.ca_file" },
         new("instance.listen", ConfigKind.Address, null) { ReplacedBy = "instance.iproto.listen" },
         new("instance.http_listen", ConfigKind.Address, null) { ReplacedBy = "instance.http.listen" },
+        new("instance.https.enabled", ConfigKind.Bool, null) { ReplacedBy = "instance.http.tls.enabled" },
+        new("instance.https.cert_file", ConfigKind.Path, null) { ReplacedBy = "instance.http.tls.cert_file" },
+        new("instance.https.key_file", ConfigKind.Path, null) { ReplacedBy = "instance.http.tls.key_file" },
+        new("instance.https.password_file", ConfigKind.Path, null) { ReplacedBy = "instance.http.tls.password_file" },
         new("instance.pg.listen", ConfigKind.Address, null) { ReplacedBy = "instance.pgproto.listen" },
         new("instance.pg.advertise", ConfigKind.Address, null) { ReplacedBy = "instance.pgproto.advertise" },
         new("instance.pg.ssl", ConfigKind.Bool, null) { ReplacedBy = "instance.pgproto.tls.enabled" },

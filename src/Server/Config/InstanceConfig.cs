@@ -129,6 +129,20 @@ internal sealed class InstanceConfig
 
     public bool KubernetesProbes => values["instance.http.kubernetes_probes"].Text == "true";
 
+    /// <summary>Files of HTTPS, or null when it is not enabled.</summary>
+    public (string Certificate, string Key, string? Ca, string? Password)? HttpTls => values["instance.http.tls.enabled"].Text != "true" ? null
+        : (HttpTlsFile("cert_file"), HttpTlsFile("key_file"), Text("instance.http.tls.ca_file"), Text("instance.http.tls.password_file"));
+
+    /// <summary>Why the HTTP port serves monitoring only; null when it serves the page. Unasked, it is no easier way in than the PostgreSQL port.</summary>
+    public string? WhyNoPage => Text("instance.http.page") switch
+    {
+        "true" => null,
+        "false" => "switched off by `instance.http.page`",
+        _ when PgEnabled && TlsEnabled && (HttpTls is null || (TlsClientCaFile is not null && HttpTls?.Ca is null)) =>
+            "switched off, because the PostgreSQL port demands TLS or a client's certificate and the HTTP port does not: set `instance.http.tls` alike, or `instance.http.page: true`",
+        _ => null,
+    };
+
     public string IprotoAdvertise => Text("instance.iproto.advertise") ?? values["instance.iproto.listen"].Text;
 
     public string HttpAdvertise => Text("instance.http.advertise") ?? values["instance.http.listen"].Text;
@@ -197,6 +211,10 @@ internal sealed class InstanceConfig
         ? Path.GetFullPath(file)
         : throw new ConfigException($"`instance.iproto.tls.{name}` is missing: TLS between instances needs cert_file, key_file and ca_file");
 
+    private string HttpTlsFile(string name) => Text("instance.http.tls." + name) is { } file
+        ? Path.GetFullPath(file)
+        : throw new ConfigException($"`instance.http.tls.{name}` is missing: HTTPS needs cert_file and key_file");
+
     private string? TierSetting(string name) => tiers[Tier].GetValueOrDefault(name);
 
     private void Check()
@@ -229,7 +247,7 @@ internal sealed class InstanceConfig
             }
         }
 
-        _ = (IprotoTls, BackupDir, ArchiveDir, Buckets);
+        _ = (IprotoTls, HttpTls, BackupDir, ArchiveDir, Buckets);
         CheckListeners();
     }
 

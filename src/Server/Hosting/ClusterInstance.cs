@@ -113,6 +113,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         var peers = new PeerLooks(here);
         status = new StatusDesk(here, member, peers) { Note = async cancel => await backups.Missing.AskAsync(cancel) + sql.DescribeOldPasswords() };
         Gauges = new InstanceGauges(here, member, rows, status, backups);
+        Page = new ClusterPage(here, member, rows, new InstanceSql(sql, Sessions, logins), backups, new InstanceKnowledge(status, facts));
         recovery = new RecoveryDesk(here, member, rows, news);
         discovery = new PeerDiscovery(here, member);
         var beginning = new NewBeginning(here, member, peers, news);
@@ -132,6 +133,9 @@ internal sealed class ClusterInstance : IAsyncDisposable
 
     /// <summary>The engine while this instance is primary.</summary>
     public SwitchedEngine Sessions { get; } = new();
+
+    /// <summary>What the page for the cluster asks.</summary>
+    public ClusterPage Page { get; }
 
     /// <summary>What monitoring asks.</summary>
     public InstanceGauges Gauges { get; }
@@ -329,6 +333,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.AddService(BranchService.Service, spread.ServeAsync);
         services.Add(GlobalRows.CurrentProcedure, global.AnswerCurrentAsync);
         backups.Serve();
+        Page.Serve();
         sessions.OpenDoors();
         services.AddService(SessionRouter.Service, sessions.ServeAsync);
     }

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace Picodata.Server;
 
 /// <summary>
-/// Probes and metrics over HTTP, at Picodata's paths. Open before the instance has recovered or found its cluster, and while a majority is missing: a process that waits
+/// The HTTP port: probes and metrics at Picodata's paths, and the other <see cref="HttpRoutes"/>. Open before the instance has recovered or found its cluster, and while a majority is missing: a process that waits
 /// is alive, and must not be killed for it.
 /// </summary>
 internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics, bool hasProbes)
@@ -22,18 +22,24 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
     /// <summary>Clients are served; false before and behind that.</summary>
     public bool IsServing { get; set; }
 
-    /// <summary>Listens; throws <see cref="ConfigException"/> when the address is taken. Disposing of the result closes the port.</summary>
-    public async Task<WebApplication> OpenAsync((string Host, int Port) listen, ILoggerFactory loggers, CancellationToken stop)
+    /// <summary>Listens; throws <see cref="ConfigException"/> when the address is taken, or the certificate cannot be used. Disposing of the result closes the port.</summary>
+    public async Task<WebApplication> OpenAsync(InstanceConfig config, ILoggerFactory loggers, CancellationToken stop)
     {
+        (string Host, int Port) listen = config.HttpListen;
+        HttpTls? tls = config.HttpTls is { } files ? new HttpTls(files, instance.Reloading) : null;
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Services.AddSingleton(loggers);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Listen(ListenAddress.Of(listen.Host, listen.Port), options => options.Protocols = HttpProtocols.Http1);
+            kestrel.Listen(ListenAddress.Of(listen.Host, listen.Port), options =>
+            {
+                options.Protocols = HttpProtocols.Http1;
+                tls?.Protect(options);
+            });
         });
         WebApplication door = builder.Build();
-        door.Run(AnswerAsync);
+        door.Run(new HttpDispatch(instance.Page, config.WhyNoPage, AnswerAsync, loggers.CreateLogger("Http")).AnswerAsync);
         try
         {
             await door.StartAsync(stop);

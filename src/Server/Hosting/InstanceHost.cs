@@ -143,7 +143,7 @@ internal sealed class InstanceHost
         using var socket = new SocketPath(config.AdminSocket);
         ListenAddress.Check(config.Doors);
         var http = new HttpDoor(instance, metrics, config.KubernetesProbes);
-        await using WebApplication? monitoring = config.HttpEnabled ? await http.OpenAsync(config.HttpListen, loggers, stop) : null;
+        await using WebApplication? monitoring = config.HttpEnabled ? await http.OpenAsync(config, loggers, stop) : null;
         try
         {
             await instance.StartAsync(stop);
@@ -238,6 +238,11 @@ internal sealed class InstanceHost
         {
             (string host, int port) = config.PgListen;
             log.LogInformation("ready; connect with: psql -h {Host} -p {Port} -U admin", host, port);
+        }
+
+        if (config.HttpEnabled)
+        {
+            log.LogInformation("page of the cluster: {Where}", config.WhyNoPage ?? $"{(config.HttpTls is null ? "http" : "https")}://{config.HttpAdvertise}/");
         }
 
         log.LogInformation("admin console: picodata admin {Socket}", config.AdminSocket);

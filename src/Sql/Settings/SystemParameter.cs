@@ -59,7 +59,7 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("sql_preemption", SystemParameterType.Bool, "false") { WithoutEffect = OwnThreads },
         new("sql_preemption_interval_us", SystemParameterType.Unsigned, "500") { Min = 1, WithoutEffect = OwnThreads },
         new("sql_preemption_opcode_max", SystemParameterType.Unsigned, "1024") { Min = 1, WithoutEffect = OwnThreads },
-        new("jwt_secret", SystemParameterType.Text, "") { WithoutEffect = "there is no web page to log in to" },
+        new("jwt_secret", SystemParameterType.Text, "") { WithoutEffect = "tokens of the page are random and signed with nothing, and its log-in cannot be switched off" },
         new("sql_motion_row_max", SystemParameterType.Unsigned, "5000") { Help = "Most rows that a statement moves between replicasets; the default and 0 limit nothing" },
         new("read_preference", SystemParameterType.Text, "leader") { Help = "What new sessions with forward = off read: leader is current, replica and any may lag" },
         new("sql_storage_cache_count_max", SystemParameterType.Unsigned, "50") { Min = 1, WithoutEffect = PlansOfSessions },

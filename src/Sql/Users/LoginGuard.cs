@@ -41,6 +41,15 @@ internal sealed class LoginGuard
         }
     }
 
+    /// <param name="max">0: never locked.</param>
+    public bool IsLocked(string user, long max)
+    {
+        lock (gate)
+        {
+            return max > 0 && failures.GetValueOrDefault(user) >= max;
+        }
+    }
+
     public void Unlock(string user)
     {
         lock (gate)

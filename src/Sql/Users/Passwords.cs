@@ -26,12 +26,21 @@ internal static partial class Passwords
         "md5" + Convert.ToHexStringLower(MD5.HashData(Encoding.UTF8.GetBytes(password + user)));
 
     /// <param name="salt">16 random bytes.</param>
-    public static string Scram(string password, ReadOnlySpan<byte> salt)
+    public static string Scram(string password, ReadOnlySpan<byte> salt, int iterations = ScramIterations)
     {
-        byte[] salted = Rfc2898DeriveBytes.Pbkdf2(Encoding.UTF8.GetBytes(Normalized(password)), salt, ScramIterations, HashAlgorithmName.SHA256, 32);
+        byte[] salted = Rfc2898DeriveBytes.Pbkdf2(Encoding.UTF8.GetBytes(Normalized(password)), salt, iterations, HashAlgorithmName.SHA256, 32);
         byte[] storedKey = SHA256.HashData(HMACSHA256.HashData(salted, "Client Key"u8));
         byte[] serverKey = HMACSHA256.HashData(salted, "Server Key"u8);
-        return $"SCRAM-SHA-256${ScramIterations}:{Convert.ToBase64String(salt)}${Convert.ToBase64String(storedKey)}:{Convert.ToBase64String(serverKey)}";
+        return $"SCRAM-SHA-256${iterations}:{Convert.ToBase64String(salt)}${Convert.ToBase64String(storedKey)}:{Convert.ToBase64String(serverKey)}";
+    }
+
+    /// <summary>Whether a password is the one of which <paramref name="stored"/> is kept, in either form.</summary>
+    public static bool Fits(string stored, string user, string password)
+    {
+        string made = stored.Split('$', ':') is [_, var iterations, var salt, _, _]
+            ? Scram(password, Convert.FromBase64String(salt), int.Parse(iterations, System.Globalization.CultureInfo.InvariantCulture))
+            : Md5(user, password);
+        return CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(made), Encoding.UTF8.GetBytes(stored));
     }
 
     /// <summary>

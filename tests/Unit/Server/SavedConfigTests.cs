@@ -76,7 +76,7 @@ public sealed class SavedConfigTests : IDisposable
     [InlineData("/home/ann/Касса", "~bob/data", "line 7: .*a path of this machine")]
     [InlineData("/home/ann/Касса", "''", "line 7: .*is empty")]
     [InlineData("  log:", "  wal_dir: /mnt/wal\n  log:", "move the files there")]
-    [InlineData("  log:", "    tls: {enabled: yes}\n  log:", "HTTPS is not supported")]
+    [InlineData("  log:", "    tls: {enabled: yes}\n  log:", "HTTPS needs cert_file and key_file")]
     [InlineData("  log:", "  ldap: {enabled: true}\n  log:", "LDAP is not supported")]
     public void What_is_in_doubt_is_refused(string usual, string typed, string message) => Assert.Matches(message, Refusal(Sample.Replace(usual, typed)));
 

@@ -1,0 +1,95 @@
+using System.Globalization;
+using static Picodata.Server.RouteAccess;
+
+namespace Picodata.Server;
+
+/// <summary>All that the HTTP port answers. docs/reference/http.md is written from this table.</summary>
+internal static class HttpRoutes
+{
+    public static readonly IReadOnlyList<HttpRoute> OfMonitoring =
+    [
+        Probe("/metrics", "Metrics in Prometheus's text format."),
+        Probe("/api/v1/health/live", "200 while the process runs."),
+        Probe("/api/v1/health/ready", "200 when clients may be sent here; else 503 with a `reason`."),
+        Probe("/api/v1/health/startup", "As `ready`, once the replicaset has had all its members; 200 from then on."),
+    ];
+
+    /// <summary>Made at the first request that is not monitoring's.</summary>
+    public static IReadOnlyList<HttpRoute> OfPage => field ??= [.. OfPicodata(), .. Own(), .. Files()];
+
+    /// <summary>The routes that Picodata has too.</summary>
+    public static IReadOnlyList<HttpRoute> OfPicodata() =>
+    [
+        Get("/api/v1/config", Anybody, "Whether a log-in is needed: always.", _ => Task.FromResult(new ConfigAnswer(true))),
+        Post("/api/v1/session", Anybody, "Logs in. Failures count towards `auth_login_attempt_max`.", (HttpCall call, Credentials said) => call.Page.Sessions.LogInAsync(said, call.Address, call.Cancel)),
+        Get("/api/v1/session", Token, "New tokens for the `refresh` token.", async call => (await call.Page.Sessions.UseAsync(call.Authorization, TokenPurpose.Refresh, call.Cancel)).Tokens!),
+        Get("/api/v1/cluster", User, "Counts and memory of the cluster. Memory is that of the primaries, in bytes; `capacityUsage` is percent.", call => call.Page.Original.ClusterAsync(call.Cancel)),
+        Get("/api/v1/tiers", User, "Tiers, replicasets and instances. `isLeader` is the primary of a replicaset, `state` is that of its primary.", call => call.Page.Original.TiersAsync(call.Cancel)),
+        Get("/api/v1/memory", User, "Memory by tier and replicaset.", call => call.Page.Original.MemoryAsync(call.Cancel)),
+        Get(
+            "/api/v1/instance/{uuid}", User, "One instance; 503 when it does not answer. Paths are empty for all but admin. `replication` is keyed by `raftId`.",
+            call => call.Page.Original.InstanceAsync(call.Part, call.Visitor!.IsAdmin, call.Cancel)),
+        Get(
+            "/api/v1/health/status", User,
+            "This instance: `healthy`, `degraded` or `broken`. `commitedIndex` and `persistedIndex` repeat `appliedIndex`; `compactedIndex`, `limboOwner`, `pinned` and `garbage` are 0.",
+            call => Task.FromResult(call.Page.Original.Health(call.Cancel))),
+    ];
+
+    /// <summary>What the page needs beyond.</summary>
+    public static IReadOnlyList<HttpRoute> Own() =>
+    [
+        new("DELETE", "/api/v1/session", Token, "Logs out: all tokens of the `auth` token's session end. 204.", LogOutAsync),
+        Get("/api/v1/picture", User, "The cluster as this instance sees it now, and what each loss would cost. Needs neither leader nor primary.", call => call.Page.Pictures.GetAsync(call.Cancel)),
+        Get(
+            "/api/v1/backups", User, "Backups, the moments that can be restored, and work in progress. `directory`, `archive` and `job` are for admin.",
+            call => call.Page.Home.ListBackupsAsync(call.Order(HomeWork.ListBackups), call.Cancel)),
+        Post(
+            "/api/v1/backups", Admin, "Begins a `BACKUP`, and answers at once. `job` of the list tells its end. 409 while another job runs.",
+            async (HttpCall call, BackupRequest wish) => (await AskAsync(call, call.Order(wish.Incremental ? HomeWork.BackUpChanges : HomeWork.BackUp))).Job!),
+        Post(
+            "/api/v1/backups/{name}/verify", Admin, "Begins to verify a backup; with `restore` it is restored on trial too.",
+            async (HttpCall call, VerifyRequest wish) => (await AskAsync(call, call.Order(wish.Restore ? HomeWork.RestoreOnTrial : HomeWork.Verify) with { Backup = call.Part })).Job!),
+        Get("/api/v1/activity", User, "`pg_stat_activity` of the home's primary, as the user sees it in SQL.", async call => (await AskAsync(call, call.Order(HomeWork.ListSessions))).Sessions!),
+        Post(
+            "/api/v1/activity/{pid}/cancel", User, "`pg_cancel_backend`. With `start`, only when that is the session's `statementStart` still.",
+            (HttpCall call, SignalWish wish) => SignalAsync(call, HomeWork.Cancel, wish)),
+        Post(
+            "/api/v1/activity/{pid}/terminate", User, "`pg_terminate_backend`. With `start`, only when that is its `sessionStart`.",
+            (HttpCall call, SignalWish wish) => SignalAsync(call, HomeWork.Terminate, wish)),
+    ];
+
+    /// <summary>The page itself.</summary>
+    public static IReadOnlyList<HttpRoute> Files() =>
+    [
+        new("GET", "/", Anybody, "The page.", call => SiteFiles.WriteAsync(call.Context, "index.html")),
+        new("GET", "/page/{file}", Anybody, "Its scripts and styles.", call => SiteFiles.WriteAsync(call.Context, call.Part)),
+        new("GET", "/login", Anybody, "An address of Picodata's page: leads to `/`.", LeadToPageAsync),
+        new("GET", "/nodes", Anybody, "The same.", LeadToPageAsync),
+    ];
+
+    private static HttpRoute Probe(string path, string purpose) => new("GET", path, Monitoring, purpose, call => call.Monitoring(call.Context));
+
+    private static HttpRoute Get<TAnswer>(string path, RouteAccess access, string purpose, Func<HttpCall, Task<TAnswer>> answer) =>
+        new("GET", path, access, purpose, async call => await call.WriteAsync(await answer(call))) { Gives = typeof(TAnswer) };
+
+    private static HttpRoute Post<TBody, TAnswer>(string path, RouteAccess access, string purpose, Func<HttpCall, TBody, Task<TAnswer>> answer) =>
+        new("POST", path, access, purpose, async call => await call.WriteAsync(await answer(call, await call.ReadAsync<TBody>()))) { Takes = typeof(TBody), Gives = typeof(TAnswer) };
+
+    private static Task<HomeAnswer> AskAsync(HttpCall call, HomeOrder order) => call.Page.Home.AskAsync(order, call.Cancel);
+
+    private static async Task<SignalAnswer> SignalAsync(HttpCall call, HomeWork work, SignalWish wish) => int.TryParse(call.Part, NumberStyles.None, CultureInfo.InvariantCulture, out int pid)
+        ? (await AskAsync(call, call.Order(work) with { Pid = pid, Start = wish.Start })).Signal!
+        : throw HttpRefusal.BadRequest($"\"{call.Part}\" is no number of a session");
+
+    private static async Task LogOutAsync(HttpCall call)
+    {
+        await call.Page.Sessions.UseAsync(call.Authorization, TokenPurpose.LogOut, call.Cancel);
+        call.Context.Response.StatusCode = 204;
+    }
+
+    private static Task LeadToPageAsync(HttpCall call)
+    {
+        call.Context.Response.Redirect("./");
+        return Task.CompletedTask;
+    }
+}
