@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Picodata.Core;
 using Picodata.Storage.Files;
 
@@ -12,6 +13,15 @@ internal sealed class BranchLink(Stream stream, long number, TimeProvider time, 
     private readonly BranchFrames frames = new(stream);
     private volatile string? end;
 
+    /// <summary>Of the call that was begun, when its statement is traced.</summary>
+    private Activity? span;
+
+    /// <summary>The owner's.</summary>
+    public required string Replicaset { get; init; }
+
+    /// <summary>The owner has asked for <see cref="BranchCall.Trace"/>.</summary>
+    public bool TakesTraces { get; set; }
+
     public long Number => number;
 
     /// <summary>False when the stream is known to have ended.</summary>
@@ -21,7 +31,19 @@ internal sealed class BranchLink(Stream stream, long number, TimeProvider time, 
     public bool IsOver => end is not null;
 
     /// <summary>Begins a frame; it goes with the next call.</summary>
-    public MsgPackWriter Open(BranchCall kind) => frames.Open(kind);
+    public MsgPackWriter Open(BranchCall kind)
+    {
+        if (BranchWire.IsAnswered(kind) && Traces.Current is { } parent)
+        {
+            span = Traces.Begin($"call {kind}", ActivityKind.Client, parent.Context)?.SetTag("picodata.peer.replicaset", Replicaset);
+            if (TakesTraces && span?.Id is { } traceParent)
+            {
+                frames.Open(BranchCall.Trace).WriteString(traceParent);
+            }
+        }
+
+        return frames.Open(kind);
+    }
 
     /// <summary>Sends what was begun. A failure is that of the next call.</summary>
     public async ValueTask SendAsync()
@@ -46,7 +68,27 @@ internal sealed class BranchLink(Stream stream, long number, TimeProvider time, 
     /// Sends what was begun and gives the answer. <see cref="PeerFailure.Unreachable"/>: nothing was sent; <see cref="PeerFailure.Unknown"/>: nobody knows whether the call was done. A cancelled call ends the stream.
     /// </summary>
     /// <param name="stop">Asks the owner to end the call soon (<see cref="BranchCall.Stop"/>), whose answer is waited for still.</param>
-    public async ValueTask<BranchReply> CallAsync(CancellationToken cancel, CancellationToken stop = default)
+    public ValueTask<BranchReply> CallAsync(CancellationToken cancel, CancellationToken stop = default) => span is { } traced ? CallTracedAsync(traced, cancel, stop) : AskAsync(cancel, stop);
+
+    private async ValueTask<BranchReply> CallTracedAsync(Activity traced, CancellationToken cancel, CancellationToken stop)
+    {
+        span = null;
+        try
+        {
+            return await AskAsync(cancel, stop).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is DbException or PeerException or OperationCanceledException)
+        {
+            Traces.Fail(traced, failure);
+            throw;
+        }
+        finally
+        {
+            traced.Stop();
+        }
+    }
+
+    private async ValueTask<BranchReply> AskAsync(CancellationToken cancel, CancellationToken stop)
     {
         if (end is { } reason)
             throw new PeerException(PeerFailure.Unreachable, reason);

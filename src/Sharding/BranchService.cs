@@ -25,6 +25,8 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
     /// <summary>Gives the instance's SQL engine, for fragments; null as long as there is none.</summary>
     public Func<IFragments?> Fragments { get; init; } = () => null;
 
+    public BranchCounters Counters { get; init; } = new();
+
     /// <summary>Serves one stream until it ends.</summary>
     public async Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
     {
@@ -37,7 +39,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
         try
         {
             var frames = new BranchFrames(stream);
-            var serving = new BranchStream(prepared, frames, waitDefinitions, term => CheckTerm(asked, term), time, ending) { Fragments = Fragments };
+            var serving = new BranchStream(prepared, frames, waitDefinitions, term => CheckTerm(asked, term), time, ending) { Fragments = Fragments, Counters = Counters };
             if (asked.IsHandshake)
                 await ShakeAsync(asked, older, frames, serving, ending.Token).ConfigureAwait(false);
             await serving.RunAsync().ConfigureAwait(false);
@@ -121,7 +123,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
         log.LogInformation("{Coordinator} coordinates here in term {Term}; {Committed} of {Count} transactions that were prepared were committed", asked.Name, asked.Term, committed.Count, open.Count);
         lock (gate)
             isSettled = asked.IsOfSameHandshake(known!);
-        await frames.SendAsync(default(BranchReply), cancel).ConfigureAwait(false);
+        await frames.SendAsync(new BranchReply(Traces.IsOn ? BranchWire.TakesTraces : 0, 0, 0, default), cancel).ConfigureAwait(false);
     }
 
     private async ValueTask<bool> SettleAsync(HashSet<Guid> committed, CancellationToken cancel)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Picodata.Core;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -20,11 +21,16 @@ internal sealed class BranchStream(
     private DbException? problem;
     private Task? commit;
 
+    /// <summary>The coordinator's span of the next call.</summary>
+    private ActivityContext? caller;
+
     /// <summary>Ends the rows that are being made.</summary>
     private CancellationTokenSource making = new();
 
     /// <summary>Gives the owner's SQL engine.</summary>
     public required Func<IFragments?> Fragments { get; init; }
+
+    public required BranchCounters Counters { get; init; }
 
     private Branch Running => branch ?? throw new InvalidDataException("a call without a branch");
 
@@ -36,7 +42,7 @@ internal sealed class BranchStream(
             while (await frames.ReadAsync(ending.Token).ConfigureAwait(false))
             {
                 await PoolThread.Reach;
-                await TakeAsync(frames.Kind, frames.Body).ConfigureAwait(false);
+                await (caller is { } parent ? TakeTracedAsync(parent, frames.Kind, frames.Body) : TakeAsync(frames.Kind, frames.Body)).ConfigureAwait(false);
             }
         }
         finally
@@ -84,9 +90,24 @@ internal sealed class BranchStream(
         return task.IsCompleted;
     }
 
+    private async ValueTask TakeTracedAsync(ActivityContext parent, BranchCall call, ReadOnlyMemory<byte> body)
+    {
+        caller = null;
+        Activity? span = Traces.Current = Traces.Begin($"serve {call}", ActivityKind.Server, parent);
+        try
+        {
+            await TakeAsync(call, body).ConfigureAwait(false);
+        }
+        finally
+        {
+            span?.Stop();
+        }
+    }
+
     private async ValueTask TakeAsync(BranchCall call, ReadOnlyMemory<byte> body)
     {
         bool isAnswered = BranchWire.IsAnswered(call);
+        long began = isAnswered ? time.GetTimestamp() : 0;
         try
         {
             if (isAnswered && problem is { } earlier)
@@ -97,6 +118,7 @@ internal sealed class BranchStream(
             BranchReply reply = await WaitAsync(DoAsync(call, body)).ConfigureAwait(false);
             if (!isAnswered)
                 return;
+            Counters.Count(call, hasFailed: false, time.GetElapsedTime(began));
             await frames.SendAsync(reply, ending.Token).ConfigureAwait(false);
             if (commit is { } end)
             {
@@ -107,6 +129,12 @@ internal sealed class BranchStream(
         }
         catch (DbException failure)
         {
+            Counters.Count(call, hasFailed: true, time.GetElapsedTime(began));
+            if (Traces.Current is { } span)
+            {
+                Traces.Fail(span, failure);
+            }
+
             if (isAnswered)
                 await frames.SendAsync(failure, ending.Token).ConfigureAwait(false);
             else
@@ -127,6 +155,9 @@ internal sealed class BranchStream(
             case BranchCall.Begin:
                 await LeaveAsync().ConfigureAwait(false);
                 Begin(new MsgPackReader(body.Span));
+                return default;
+            case BranchCall.Trace:
+                caller = ActivityContext.TryParse(new MsgPackReader(body.Span).ReadString(), null, isRemote: true, out ActivityContext parent) ? parent : null;
                 return default;
             case BranchCall.Stop:
                 return default; // what it was meant for has ended

@@ -13,7 +13,7 @@ namespace Picodata.Sharding;
 /// A handshake: a stream that is opened with a number that no other has had. The owner ends all older streams with their branches, and sends
 ///   PREPARED        UUIDs of the transactions that are prepared; the coordinator answers
 ///   DECIDED         for each of them whether it was committed; the owner ends them so, and when all is acknowledged by its in-sync set, sends
-///   DONE            from then on streams with that number are taken, and this one is the first.
+///   DONE            from then on streams with that number are taken, and this one is the first. Its first number is <see cref="TakesTraces"/> when the owner wants TRACE.
 ///
 /// A stream serves one branch after the other. Kinds of calls are those of <see cref="BranchCall"/>; answers:
 ///   DONE            three numbers, then raw bytes: see <see cref="BranchReply"/>
@@ -29,6 +29,9 @@ internal static class BranchWire
     public const string Service = "branch";
 
     public const int Version = 1, NotShaken = 1001, MostBytes = 256 << 20;
+
+    /// <summary>An owner that traces nothing says 0, as does one that is too old to know TRACE.</summary>
+    public const long TakesTraces = 1;
 
     public static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(1), Silence = TimeSpan.FromSeconds(4);
 
@@ -63,6 +66,9 @@ internal enum BranchCall : byte
     Suspend = 8,
 
     Resume = 9,
+
+    /// <summary>The traceparent of the call that follows. Only to an owner that has asked for it in the handshake.</summary>
+    Trace = 10,
 
     /// <summary>As <see cref="Statement"/>, with a view. From here on calls are answered.</summary>
     View = 16,

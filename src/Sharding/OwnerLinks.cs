@@ -21,6 +21,9 @@ internal sealed class OwnerLinks(string replicaset, IPeerNetwork network, Owners
     private long valid;
     private bool isClosed;
 
+    /// <summary>What the owner has said in the last handshake. Streams of earlier ones are given up.</summary>
+    private volatile bool takesTraces;
+
     /// <summary>A stream for one branch, to be given back by <see cref="Return"/>.</summary>
     public async ValueTask<BranchLink> TakeAsync(CancellationToken cancel)
     {
@@ -126,7 +129,8 @@ internal sealed class OwnerLinks(string replicaset, IPeerNetwork network, Owners
         MsgPackWriter answer = link.Open(BranchCall.Decided);
         foreach (bool isCommitted in decided)
             answer.WriteBoolean(isCommitted);
-        await link.CallAsync(cancel).ConfigureAwait(false);
+        BranchReply done = await link.CallAsync(cancel).ConfigureAwait(false);
+        link.TakesTraces = takesTraces = done.First == BranchWire.TakesTraces;
         if (decided.Length > 0)
             log.LogInformation("{Owner} had {Count} prepared transactions, {Committed} of them were committed", replicaset, decided.Length, decided.Count(isCommitted => isCommitted));
     }
@@ -138,7 +142,11 @@ internal sealed class OwnerLinks(string replicaset, IPeerNetwork network, Owners
         using var limit = new CancellationTokenSource(BranchWire.Silence, options.Time);
         using var all = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
         Stream stream = await network.OpenAsync(address, BranchWire.Service, opening, all.Token).ConfigureAwait(false);
-        var link = new BranchLink(stream, number, options.Time, () => options.AddressOf(replicaset) is not { } now || now == address, lost => GiveUp(lost.Number));
+        var link = new BranchLink(stream, number, options.Time, () => options.AddressOf(replicaset) is not { } now || now == address, lost => GiveUp(lost.Number))
+        {
+            Replicaset = replicaset,
+            TakesTraces = !isHandshake && takesTraces,
+        };
         lock (gate)
         {
             if (!isClosed)

@@ -19,6 +19,8 @@ public enum IsolationLevel { ReadCommitted, RepeatableRead, Serializable }
 /// </summary>
 public sealed partial class Database : IAsyncDisposable
 {
+    private const string DurableSpan = "wait for log and replicas";
+
     private readonly StorageEnvironment environment;
     private readonly IDisposable directoryLock;
     private readonly CommitPipeline pipeline;
@@ -93,14 +95,14 @@ public sealed partial class Database : IAsyncDisposable
     /// there was taken back because the log could not be written.
     /// </summary>
     public ValueTask WaitDurableAsync(long lsn, CancellationToken cancel) =>
-        answers is { } gate ? WaitAnswerableAsync(gate, lsn, cancel) : pipeline.WaitDurableAsync(lsn, cancel);
+        Traces.Waiting(DurableSpan, answers is { } gate ? WaitAnswerableAsync(gate, lsn, cancel) : pipeline.WaitDurableAsync(lsn, cancel));
 
     /// <summary>
     /// As <see cref="WaitDurableAsync"/>, for who has almost nothing left to do: what follows runs on the thread that completes many such
     /// waits, or on the log's own. It must be a matter of microseconds, and never wait for anything.
     /// </summary>
     public ValueTask WaitDurableBrieflyAsync(long lsn) =>
-        answers is { IsOpen: false } closed ? WaitAnswerableAsync(closed, lsn, CancellationToken.None) : pipeline.WaitDurableBrieflyAsync(lsn);
+        Traces.Waiting(DurableSpan, answers is { IsOpen: false } closed ? WaitAnswerableAsync(closed, lsn, CancellationToken.None) : pipeline.WaitDurableBrieflyAsync(lsn));
 
     /// <summary>True when rows that rest on commits up to <paramref name="lsn"/> may be shown now; else <see cref="WaitDurableAsync"/> tells when.</summary>
     public bool MayAnswer(long lsn) => lsn <= pipeline.DurableNumber && (answers is not { } gate || gate.IsOpen);

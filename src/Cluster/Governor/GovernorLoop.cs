@@ -18,6 +18,9 @@ public sealed record GovernorTools(
 {
     /// <summary>Ends the own leadership so that another voter takes it; null when that cannot be done.</summary>
     public Func<CancellationToken, ValueTask>? Resign { get; init; }
+
+    /// <summary>Told of each step that was done, for monitoring.</summary>
+    public Action? StepDone { get; init; }
 }
 
 /// <summary>
@@ -207,6 +210,7 @@ public sealed class GovernorLoop(string self, GovernorTools tools)
                 if (complained.TryRemove(step.Subject, out _) || step is not GovernorStep.ConfirmVersions)
                 {
                     tools.Log.LogInformation("governor: {Step}", step);
+                    tools.StepDone?.Invoke();
                 }
 
                 return;

@@ -4,7 +4,7 @@ using Picodata.Core;
 namespace Picodata.Sql;
 
 /// <summary>Prepared statements of a session by name; the memory that they take is the session's until they are closed.</summary>
-internal sealed class KeptStatements(MemoryShare memory)
+internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
 {
     /// <summary>A text, its tree and its plan, for each character; and what the shortest takes.</summary>
     private const int BytesOfCharacter = 16, LeastBytes = 1024;
@@ -27,6 +27,7 @@ internal sealed class KeptStatements(MemoryShare memory)
         Remove(statement.Name);
         memory.Take(SizeOf(statement));
         byName.Add(statement.Name, statement);
+        counts.Count(SqlEvent.StatementOpened);
     }
 
     public bool Remove(string name)
@@ -37,12 +38,14 @@ internal sealed class KeptStatements(MemoryShare memory)
         }
 
         memory.GiveBack(SizeOf(statement));
+        counts.Count(SqlEvent.StatementClosed);
         return true;
     }
 
     public void Clear()
     {
         memory.GiveBack(byName.Values.Sum(SizeOf));
+        counts.Count(SqlEvent.StatementClosed, byName.Count);
         byName.Clear();
     }
 

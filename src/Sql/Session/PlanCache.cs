@@ -59,6 +59,9 @@ internal sealed class CachedPlan
     /// <summary>Of the tables whose rows it writes or locks.</summary>
     public uint[] LockedSpaces => field ??= [.. Bound.Accesses.Where(access => access.Writes || access.Locks).Select(access => access.Relation).OfType<TableDef>().Select(table => table.SpaceId)];
 
+    /// <summary>It changes rows of a user's global table.</summary>
+    public bool WritesGlobalTable { get; init; }
+
     /// <summary>Which tag its completion has.</summary>
     public required string Tag { get; init; }
 
@@ -107,8 +110,10 @@ internal sealed class PlanCache
 
     private readonly ConcurrentDictionary<string, CachedPlan> plans = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, CachedPlan>.AlternateLookup<ReadOnlySpan<char>> bySpan;
+    private readonly SqlStripe? counts;
 
-    public PlanCache() => bySpan = plans.GetAlternateLookup<ReadOnlySpan<char>>();
+    /// <param name="counts">Null for the cache of a single session.</param>
+    public PlanCache(SqlStripe? counts = null) => (bySpan, this.counts) = (plans.GetAlternateLookup<ReadOnlySpan<char>>(), counts);
 
     public CachedPlan? Find(ReadOnlySpan<char> key, CatalogState catalog, RowPolicies reader)
     {
@@ -131,21 +136,35 @@ internal sealed class PlanCache
     {
         if (plans.Count >= MostPlans)
         {
-            plans.Clear();
+            Clear();
         }
 
-        plans[key] = plan;
+        Put(key, plan);
         if (plan.IsPersonal)
         {
-            plans[Personal(key, plan.Reader!.Actor)] = plan;
+            Put(Personal(key, plan.Reader!.Actor), plan);
         }
     }
 
-    public void Clear() => plans.Clear();
+    public void Clear()
+    {
+        counts?.Count(SqlEvent.PlanEvicted, plans.Count);
+        plans.Clear();
+    }
+
+    private void Put(string key, CachedPlan plan)
+    {
+        counts?.Count(SqlEvent.PlanAdded);
+        if (!plans.TryAdd(key, plan))
+        {
+            counts?.Count(SqlEvent.PlanEvicted);
+            plans[key] = plan;
+        }
+    }
 }
 
 /// <summary>One plan cache for each combination of the settings that literals depend on.</summary>
-internal sealed class PlanCaches
+internal sealed class PlanCaches(SqlStripe counts)
 {
     private const int MostCaches = 64;
 
@@ -155,9 +174,19 @@ internal sealed class PlanCaches
     {
         if (caches.Count >= MostCaches && !caches.ContainsKey(settings))
         {
-            caches.Clear();
+            Clear();
         }
 
-        return caches.GetOrAdd(settings, _ => new PlanCache());
+        return caches.GetOrAdd(settings, static (_, counts) => new PlanCache(counts), counts);
+    }
+
+    public void Clear()
+    {
+        foreach (PlanCache cache in caches.Values)
+        {
+            cache.Clear();
+        }
+
+        caches.Clear();
     }
 }

@@ -38,20 +38,32 @@ public sealed partial class SqlEngine : IFragments
     private ExecutablePlan PlanOf(Fragment asked, CatalogState catalog)
     {
         string key = $"{asked.Sql}\u0002{string.Join(',', asked.Types.Select(type => type.Oid))}{string.Concat(asked.Brought.Select(rows => $"\u0002{string.Join(',', rows.Types.Select(type => type.Oid))}"))}";
+        SqlStripe counts = Options.Counters.For(0);
         if (fragments.TryGetValue(key, out FragmentPlan? kept) && ReferenceEquals(kept.Catalog, catalog))
         {
+            counts.Count(SqlEvent.FragmentFound);
             return kept.Plan;
         }
 
+        counts.Count(kept is null ? SqlEvent.FragmentMissed : SqlEvent.FragmentStale);
         ExecutablePlan plan = ExecutablePlan.Compile(PlanFragment(catalog.Catalog, asked.Sql, asked.Types, [.. asked.Brought.Select(rows => rows.Types)]));
         if (fragments.Count >= MostFragments)
         {
-            fragments.Clear();
+            ForgetFragments();
         }
 
-        fragments[key] = new FragmentPlan(catalog, plan);
+        counts.Count(SqlEvent.FragmentAdded);
+        var made = new FragmentPlan(catalog, plan);
+        if (!fragments.TryAdd(key, made))
+        {
+            counts.Count(SqlEvent.FragmentEvicted);
+            fragments[key] = made;
+        }
+
         return plan;
     }
+
+    private void ForgetFragments() => Options.Counters.For(0).Count(SqlEvent.FragmentEvicted, fragments.Keys.Count(key => fragments.TryRemove(key, out _)));
 
     /// <summary>The plan of a fragment for this instance's rows.</summary>
     internal PlanNode PlanFragment(CatalogSnapshot catalog, string sql, IReadOnlyList<SqlType> types, IReadOnlyList<SqlType[]> brought)

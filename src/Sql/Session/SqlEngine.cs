@@ -30,6 +30,7 @@ public sealed partial class SqlEngine : ISqlEngine
         Log = log;
         random.NextBytes(secret);
         initial = database.Options;
+        Plans = new PlanCaches(options.Counters.For(0));
         Named = new NamedTransactions(database, AdvisoryLocks);
         WaitingThreads = new WaitingThreads(options.MaxSessions + SessionsOfAdmin);
     }
@@ -44,7 +45,7 @@ public sealed partial class SqlEngine : ISqlEngine
 
     internal ILogger Log { get; }
 
-    internal PlanCaches Plans { get; } = new();
+    internal PlanCaches Plans { get; }
 
     internal StatisticsCache Statistics { get; } = new();
 
@@ -216,5 +217,7 @@ public sealed partial class SqlEngine : ISqlEngine
         }
 
         Named.Close();
+        Plans.Clear();
+        ForgetFragments();
     }
 }

@@ -105,6 +105,9 @@ public sealed record SqlEngineOptions
     /// <summary>pg_reload_conf: reads certificates anew; false when some could not be used. Null where there are none.</summary>
     public Func<bool>? Reload { get; init; }
 
+    /// <summary>Where sessions count what they do, for monitoring.</summary>
+    public SqlCounters Counters { get; init; } = new();
+
     /// <summary>Null where nobody audits.</summary>
     public Core.IAuditLog? Audit { get; init; }
 

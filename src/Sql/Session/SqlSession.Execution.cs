@@ -46,6 +46,7 @@ public sealed partial class SqlSession
         bool isShared = planned.CacheKey is not null && !transaction.HasDdl;
         if (isShared && Plans.Find(planned.CacheKey, catalog, Reader) is { } found && !ReferenceEquals(found, planned.Plan) && !found.HasOldStatistics)
         {
+            counts.Count(SqlEvent.PlanFound);
             return planned.Plan = found;
         }
 
@@ -65,6 +66,7 @@ public sealed partial class SqlSession
 
     private CachedPlan MakePlan(Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog, bool isOfKey = false, VariableBindings? variables = null)
     {
+        counts.Count(SqlEvent.PlanMade);
         ReadPreference.Of(statement, []);
         AccessGate.CommandsOf(statement);
         var binder = new Binder(isOfKey || variables?.IsKeptText == true ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn, evaluation, declared)
@@ -93,6 +95,7 @@ public sealed partial class SqlSession
             ClusterTable = bound.Accesses.Where(access => access.Writes).Select(access => access.Relation).OfType<TableDef>().FirstOrDefault(table => table.IsSystem && IsOpenToAdministrators(table)),
             IsBrief = !callsRoutines && BriefPlans.IsBrief(root),
             CallsRoutines = callsRoutines,
+            WritesGlobalTable = bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { IsSystem: false, Distribution.Kind: DistributionKind.Global } }),
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
@@ -148,6 +151,7 @@ public sealed partial class SqlSession
                 continue;
             }
 
+            clock.Runs(plan.Plan.IsWrite || plan.Bound.HasWritingCtes, isLocal: context.Spread is null);
             PrepareCalls(plan, context);
             await ReachRows;
             int told = notices.Count;
@@ -167,6 +171,7 @@ public sealed partial class SqlSession
                         AuditWrite(plan.Catalog);
                     }
 
+                    CountRun(plan);
                     return (plan, LimitRows(plan, parameters, outcome));
                 }
 
@@ -175,6 +180,14 @@ public sealed partial class SqlSession
 
             TakeBackRun(plan, told);
             await work.WaitLockAsync(outcome.Wait).ConfigureAwait(false);
+        }
+    }
+
+    private void CountRun(CachedPlan plan)
+    {
+        if (plan.WritesGlobalTable || engine.IsStandby)
+        {
+            counts.Count(engine.IsStandby ? SqlEvent.ReplicaRead : SqlEvent.GlobalWrite);
         }
     }
 

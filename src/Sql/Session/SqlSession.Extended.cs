@@ -53,6 +53,7 @@ public sealed partial class SqlSession
         }
 
         CachedPlan? cached = transaction.HasDdl ? null : Plans.Find(key, Catalog, Reader);
+        counts.Count(SqlEvent.PlanFound, cached is null ? 0 : 1);
         isParsing = true;
         Statement statement = cached?.Statement ?? SqlParser.ParseStatement(sql);
         isParsing = false;
@@ -174,6 +175,7 @@ public sealed partial class SqlSession
         var portal = new Portal(portalName, prepared, parameters as Datum[] ?? [.. parameters], formats) { Columns = Revalidate(prepared, formats), Stamp = transaction.Stamp };
         prepared.Runs++;
         portals[portalName] = portal;
+        counts.Count(SqlEvent.PortalOpened);
         return portal;
     }
 
@@ -213,6 +215,15 @@ public sealed partial class SqlSession
     public async ValueTask ExecuteAsync(IPortal portal, int maxRows, ISessionOutput output, CancellationToken cancel)
     {
         var own = (Portal)portal;
+        if (own.State == PortalState.New)
+        {
+            clock.Begin();
+        }
+        else
+        {
+            clock.Resume();
+        }
+
         work.Begin(own.Statement.Text);
         try
         {
@@ -233,6 +244,7 @@ public sealed partial class SqlSession
         finally
         {
             work.End();
+            clock.Pause();
         }
     }
 
@@ -450,6 +462,7 @@ public sealed partial class SqlSession
         {
             if (!transaction.InBlock)
             {
+                clock.Resume();
                 if (transaction.HasBegun || settings.Mark > 0 || portals.Count > 0)
                 {
                     await BeforeCommitAsync().ConfigureAwait(false);
@@ -465,6 +478,7 @@ public sealed partial class SqlSession
         }
         finally
         {
+            clock.End();
             TellClient(output);
         }
     }

@@ -170,6 +170,7 @@ public sealed partial class SqlSession
         UtilityResult result = await CollectAsync(planned, parameters).ConfigureAwait(false);
         var keys = new CursorKeys(((BoundQuery)planned.Plan!.Bound).CursorTables, result.Rows);
         var prepared = new PreparedStatement("", sql, planned) { Columns = [.. result.Columns!.SkipLast(keys.Width)] };
+        counts.Count(SqlEvent.PortalOpened);
         portals[declare.Name] = new Portal(declare.Name, prepared, [], declare.IsBinary ? [1] : [])
         {
             Stamp = transaction.Stamp,

@@ -13,6 +13,7 @@ public sealed partial class SqlSession
     /// <inheritdoc/>
     public async ValueTask SimpleQueryAsync(string sql, ISessionOutput output, CancellationToken cancel)
     {
+        clock.Begin();
         work.Begin(sql);
         try
         {
@@ -40,6 +41,7 @@ public sealed partial class SqlSession
         finally
         {
             work.End();
+            clock.End();
             TellClient(output);
         }
     }
@@ -67,6 +69,7 @@ public sealed partial class SqlSession
     {
         // what the parser says has its position in characters already
         Exception told = work.Told(error, isParsing ? null : sql);
+        clock.Fail();
         AuditDenial(told);
         isParsing = false;
         AbortTransaction();
@@ -183,6 +186,10 @@ public sealed partial class SqlSession
         {
             await Reach;
             planned = NormalizedPlan();
+        }
+        else
+        {
+            counts.Count(SqlEvent.PlanFound);
         }
 
         if (planned is null || planned.Plan!.WantsConstants || !TryTakeLiterals(planned.Plan, out Datum[] parameters))

@@ -36,6 +36,8 @@ public sealed partial class SqlSession : ISqlSession
     private readonly SessionTransaction transaction;
     private readonly SessionSequences sequences;
     private readonly SessionWork work;
+    private readonly SqlStripe counts;
+    private readonly StatementClock clock;
     private ExecutionContext? reusedContext;
     private PlanCache plans = null!;
 
@@ -57,7 +59,9 @@ public sealed partial class SqlSession : ISqlSession
         this.options = options;
         Memory = engine.MemoryFor(user, options);
         memory = new StatementMemory(0, Memory);
-        statements = new KeptStatements(Memory);
+        counts = engine.Options.Counters.For(processId);
+        clock = new StatementClock(counts, engine.Time);
+        statements = new KeptStatements(Memory, counts);
         ProcessId = processId;
         DatabaseOid = database;
         settings.SetFixed("read_preference", engine.Parameter("read_preference").AsText);
@@ -188,6 +192,7 @@ public sealed partial class SqlSession : ISqlSession
     {
         if (portals.Remove(name, out Portal? portal))
         {
+            counts.Count(SqlEvent.PortalClosed);
             Close(portal);
         }
     }
@@ -204,6 +209,7 @@ public sealed partial class SqlSession : ISqlSession
         }
 
         isDisposed = true;
+        clock.End();
         engine.Forget(this);
         CloseAllPortals(true);
         GiveUpTransaction();

@@ -1,0 +1,63 @@
+using System.Text;
+using Picodata.Core;
+
+namespace Picodata.Sql.Parsing;
+
+/// <summary>What may be shown of a statement to people who must not see the data.</summary>
+/// <param name="Operation">Its first keyword in upper case; <c>SQL</c> when it begins with none.</param>
+/// <param name="Text">
+/// The first statement of the text without comments, and with <c>?</c> for each literal. Null unless it reads or writes rows: other statements take secrets and values as bare words too.
+/// </param>
+public readonly record struct StatementShape(string Operation, string? Text)
+{
+    private const int LongestText = 2048;
+
+    /// <summary>Never throws, whatever the text is.</summary>
+    public static StatementShape Of(string sql)
+    {
+        string operation = "SQL";
+        try
+        {
+            var lexer = new Lexer(sql);
+            Token first = lexer.Next();
+            if (first.Kind == TokenKind.Word && first.Keyword != default)
+            {
+                operation = sql[first.Start..first.End].ToUpperInvariant();
+            }
+
+            // where such a string ends depends on the session's settings
+            bool isAmbiguous = sql.Contains("\\'", StringComparison.Ordinal);
+            bool isOfRows = operation is "SELECT" or "INSERT" or "UPDATE" or "DELETE" or "MERGE" or "WITH" or "VALUES" or "CALL";
+            return new StatementShape(operation, isOfRows && !isAmbiguous ? WithoutLiterals(sql, ref lexer, first) : null);
+        }
+        catch (DbException)
+        {
+            return new StatementShape(operation, null);
+        }
+    }
+
+    private static string WithoutLiterals(string sql, ref Lexer lexer, Token first)
+    {
+        var text = new StringBuilder();
+        int end = first.Start;
+        for (Token token = first; token.Kind is not (TokenKind.End or TokenKind.Semicolon); token = lexer.Next())
+        {
+            if (text.Length + token.Length > LongestText && (text.Length >= LongestText || !IsLiteral(token)))
+            {
+                return text.Append(" ...").ToString();
+            }
+
+            text.Append(token.Start > end ? " " : "").Append(IsLiteral(token) ? "?" : sql.AsSpan(token.Start, token.Length));
+            end = token.End;
+        }
+
+        return text.ToString();
+    }
+
+    private static bool IsLiteral(Token token) => token.Kind switch
+    {
+        TokenKind.Integer or TokenKind.Decimal or TokenKind.Float or TokenKind.String or TokenKind.EscapeString or TokenKind.DollarString or TokenKind.BitString => true,
+        TokenKind.Word => token.Keyword is Keyword.True or Keyword.False,
+        _ => false,
+    };
+}

@@ -1,0 +1,75 @@
+namespace Picodata.Sql;
+
+/// <summary>
+/// Times the statements of one session. A statement is a Query message, or the Execute messages of one portal. Outside of a block the Sync that commits it is part of it, but not the time
+/// that the client takes between the messages. Used by one thread at a time.
+/// </summary>
+internal sealed class StatementClock(SqlStripe counts, TimeProvider time)
+{
+    private long resumedAt;
+    private TimeSpan elapsed;
+    private StatementSort sort;
+    private bool isOpen, isRunning, isSorted;
+
+    /// <summary>A new statement runs. The one before has ended well.</summary>
+    public void Begin()
+    {
+        End();
+        isOpen = true;
+        Resume();
+    }
+
+    /// <summary>The open statement runs again. Does nothing when none is open.</summary>
+    public void Resume()
+    {
+        if (isOpen)
+        {
+            (isRunning, resumedAt) = (true, time.GetTimestamp());
+        }
+    }
+
+    /// <summary>The open statement waits for the client's next message.</summary>
+    public void Pause()
+    {
+        if (isRunning)
+        {
+            isRunning = false;
+            elapsed += time.GetElapsedTime(resumedAt);
+        }
+    }
+
+    /// <summary>A plan of the statement runs. With several, a write outweighs a read, and other replicasets outweigh both.</summary>
+    public void Runs(bool writes, bool isLocal)
+    {
+        bool staysLocal = isLocal && (!isSorted || sort != StatementSort.Other);
+        sort = !staysLocal ? StatementSort.Other : writes || sort == StatementSort.LocalWrite ? StatementSort.LocalWrite : StatementSort.LocalRead;
+        isSorted = true;
+    }
+
+    /// <summary>The open statement has ended well. Does nothing when none is open.</summary>
+    public void End()
+    {
+        if (isOpen)
+        {
+            Count(hasFailed: false);
+        }
+    }
+
+    /// <summary>The running statement has failed. When none runs, one has failed before it could: in Parse or Bind.</summary>
+    public void Fail()
+    {
+        if (!isRunning)
+        {
+            End();
+        }
+
+        Count(hasFailed: true);
+    }
+
+    private void Count(bool hasFailed)
+    {
+        Pause();
+        counts.Durations(sort, hasFailed).Observe(elapsed);
+        (isOpen, isSorted, sort, elapsed) = (false, false, StatementSort.Other, TimeSpan.Zero);
+    }
+}
