@@ -231,7 +231,7 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
         }
 
         service.TakeSlot(this);
-        var relay = new SessionRelay(opened.Input, opened.Output, upstream);
+        var relay = new SessionRelay(opened.Input, opened.Output, upstream, Traces.IsOn ? new TracedRelay(new TraceChoice(service.Options.TraceRatio)) : null);
         if (!await relay.RunAsync(opened.Packet, _openingCancel.Token).ConfigureAwait(false))
         {
             throw FatalException.Of(SqlStates.AdminShutdown, "terminating connection because the instance that ran the session has gone", hint: "connect again: another instance takes over");
@@ -279,8 +279,13 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
     private void OpenSession(StartupPacket startup)
     {
         string? trusted = service.Options.TrustedUser;
-        ISqlSession session = service.Engine.OpenSession(new SessionOptions(
-            trusted ?? startup.User, startup.Database, trusted is not null, connection.RemoteEndPoint?.ToString()) { MaxConnections = service.Options.MaxConnections });
+        var options = new SessionOptions(trusted ?? startup.User, startup.Database, trusted is not null, connection.RemoteEndPoint?.ToString()) { MaxConnections = service.Options.MaxConnections };
+        ISqlSession session = service.Engine.OpenSession(options);
+        if (Traces.IsOn)
+        {
+            session = new TracedSession(session, options, new TraceChoice(service.Options.TraceRatio));
+        }
+
         lock (_gate)
         {
             _session = session;

@@ -44,6 +44,9 @@ public sealed record PgWireOptions
     /// </summary>
     public bool IsProved { get; init; }
 
+    /// <summary>Share of the statements without a <c>traceparent</c> that get spans while <see cref="Core.Traces"/> are on, 0 to 1.</summary>
+    public double TraceRatio { get; init; }
+
     /// <summary>Where sessions run when not in this process; null: always here.</summary>
     public ISessionRouter? Router { get; init; }
 }

@@ -8,7 +8,7 @@
 //   Q  RowDescription, DataRow..., CommandComplete per statement, or ErrorResponse; then ReadyForQuery
 //   P B D E C    their answers; an error skips to Sync
 //   H            flushes          S  ends the implicit transaction, ReadyForQuery
-//   d c f        left over from a COPY that failed: ignored      F  refused, ReadyForQuery      X  close
+//   d c f        left over from a COPY that failed: ignored (f: see TracedRelay)      F  refused, ReadyForQuery      X  close
 //
 // Invariants
 // 1. Exactly one ReadyForQuery for each Query, FunctionCall and Sync; none for others; it tells the session's status.
@@ -216,6 +216,9 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             case (byte)'H':
                 new MessageParser(body.Span).End();
                 return _output.FlushAsync(default);
+            case (byte)'f' when session is TracedSession traced:
+                traced.Hear(body.Span);
+                return default;
             case (byte)'d' or (byte)'c' or (byte)'f':
                 return default;
             case (byte)'F':

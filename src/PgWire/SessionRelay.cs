@@ -4,17 +4,19 @@
 //
 // Invariants
 // 1. Every byte of one side reaches the other in order, or the connection ends: nothing is kept, repeated or made up,
-//    but the last message of invariant 3.
+//    but the last message of invariant 3, and what TracedRelay adds where traces are on.
 // 2. When the client goes, the stream is closed, and the session over there ends as if the client had closed its socket.
 // 3. When the stream goes first, the client gets FATAL 57P01 (behind whole messages only) and the connection is closed: what a
 //    statement in flight did is unknown to it, as with any server that goes away.
+using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 
 namespace Picodata.PgWire;
 
 /// <summary>Passes one connection through.</summary>
-internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, Stream upstream)
+/// <param name="traced">Null where traces are off.</param>
+internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, Stream upstream, TracedRelay? traced = null)
 {
     private readonly BackendFrames _frames = new();
 
@@ -23,7 +25,7 @@ internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, S
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         await upstream.WriteAsync(firstPacket, ending.Token).ConfigureAwait(false);
-        Task<bool> up = ForwardAsync(ending.Token);
+        Task<bool> up = traced is null ? ForwardAsync(ending.Token) : ForwardAsync(traced, ending.Token);
         Task down = ReturnAsync(ending.Token);
         Task first = await Task.WhenAny(up, down).ConfigureAwait(false);
         bool clientEnded = first == up;
@@ -32,6 +34,7 @@ internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, S
         await upstream.DisposeAsync().ConfigureAwait(false);
         bool clientFailed = await QuietlyAsync(up).ConfigureAwait(false);
         await QuietlyAsync(down).ConfigureAwait(false);
+        traced?.Close();
         cancel.ThrowIfCancellationRequested();
         return clientEnded || clientFailed || !_frames.MayEndWithError;
     }
@@ -55,6 +58,31 @@ internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, S
         }
     }
 
+    /// <summary>The same, with a look at each message.</summary>
+    private async Task<bool> ForwardAsync(TracedRelay spans, CancellationToken cancel)
+    {
+        const int keptBytes = 64 * 1024;
+        var copied = new ArrayBufferWriter<byte>();
+        while (true)
+        {
+            ReadResult read = await fromClient.ReadAsync(cancel).ConfigureAwait(false);
+            long taken = spans.Copy(read.Buffer, copied);
+            fromClient.AdvanceTo(read.Buffer.GetPosition(taken), read.Buffer.End);
+            if (taken > 0)
+            {
+                await upstream.WriteAsync(copied.WrittenMemory, cancel).ConfigureAwait(false);
+            }
+
+            if (read.IsCompleted || read.IsCanceled)
+            {
+                return true;
+            }
+
+            copied.ResetWrittenCount();
+            copied = copied.Capacity > keptBytes ? new ArrayBufferWriter<byte>() : copied;
+        }
+    }
+
     private async Task ReturnAsync(CancellationToken cancel)
     {
         while (true)
@@ -68,6 +96,7 @@ internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, S
 
             _frames.Pass(room.Span[..count]);
             toClient.Advance(count);
+            traced?.Answered(_frames.Rounds);
             FlushResult flushed = await toClient.FlushAsync(cancel).ConfigureAwait(false);
             if (flushed.IsCompleted)
             {
@@ -97,6 +126,9 @@ internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, S
         private int _headBytes;
         private long _rest;
 
+        /// <summary>ReadyForQuery messages so far.</summary>
+        public long Rounds { get; private set; }
+
         public bool MayEndWithError => _headBytes == 0 && _rest == 0 && _head[0] != (byte)'E';
 
         public void Pass(ReadOnlySpan<byte> bytes)
@@ -119,6 +151,7 @@ internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, S
                 {
                     _rest = BinaryPrimitives.ReadUInt32BigEndian(_head.AsSpan(1)) - 4;
                     _headBytes = 0;
+                    Rounds += _head[0] == (byte)'Z' ? 1 : 0;
                 }
             }
         }

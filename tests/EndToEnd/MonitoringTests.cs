@@ -33,10 +33,11 @@ public sealed class MonitoringTests : IDisposable
         (_, string text) = await GetAsync(door, "/metrics");
         foreach (string line in new[]
         {
-            """pico_instance_state{instance="default_1_1",state="Online"} 1""", """pico_raft_state{state="Leader"} 1""", """pico_replication_role{role="Primary"} 1""",
+            """pico_instance_state{instance="default_1_1",instance_name="default_1_1",state="Online",tier="default"} 1""",
+            """pico_raft_state{instance_name="default_1_1",state="Leader"} 1""", """pico_replication_role{role="Primary"} 1""",
             """pico_replicaset_in_sync{replicaset="default_1"} 1""", """pico_replicaset_missing_members{replicaset="default_1"} 1""", """pico_cluster_survives{loss="ZONE=A"} 0""",
-            """pico_replicaset_advice{replicaset="default_1",advice="replicaset default_1 has 1 of 2 members: start another instance of tier default that has none of ZONE=A"} 1""",
-            """pico_table_len{table="t"} 3""", """pico_files{kind="snap"} 1""", "pico_pgproto_connections_opened_total",
+            """pico_replicaset_advice{advice="replicaset default_1 has 1 of 2 members: start another instance of tier default that has none of ZONE=A",replicaset="default_1"} 1""",
+            """pico_table_len{engine="memtx",instance_name="default_1_1",table="t",table_kind="user",table_name="t"} 3""", """pico_files{kind="snap"} 1""", "pico_pgproto_connections_opened_total",
         })
         {
             Assert.Contains(line, text);

@@ -9,6 +9,7 @@ internal sealed class InstanceBackups
     private readonly InstanceContext here;
     private readonly BackupConfigurations configurations;
     private readonly BackupMaker maker;
+    private readonly BackupGauges gauges;
 
     public InstanceBackups(InstanceContext here, Membership member, InstanceRows rows, SqlInRole sql, InstanceSessions sessions)
     {
@@ -17,6 +18,7 @@ internal sealed class InstanceBackups
         maker = new BackupMaker(here, member, rows, configurations) { Parameter = name => sql.IsOpen ? sql.Parameter(name) : null };
         Shelf = new BackupShelfView(here);
         Trial = new TrialRestore(here, member, rows);
+        gauges = new BackupGauges(here, member, rows);
         Missing = new MissingBackup(here, member, rows);
         Schedule = new ScheduledBackups(here, member, sql, sessions, Trial) { Maker = maker, Missing = Missing };
         Archive = new LogArchive(here, member, rows);
@@ -46,16 +48,24 @@ internal sealed class InstanceBackups
     /// <param name="coordinator">Null where no backups are made.</param>
     public SqlEngineOptions Offer(SqlEngineOptions options, Coordinator? coordinator) => options with
     {
-        MakeBackup = coordinator is null ? null : (wish, limit) => maker.MakeAsync(coordinator, wish, limit),
+        MakeBackup = coordinator is null ? null : (wish, limit) => MakeAsync(coordinator, wish, limit),
         BackupProgress = maker.TellProgress,
         Backups = Shelf.List,
         CheckParameter = BackupSchedule.Check,
         RecoveryWindow = here.Config.ArchiveDir is null ? null : Archive.TellWindow,
     };
 
-    public void Measure(Gauges gauges)
+    public void Measure(Scrape scrape)
     {
-        Archive.Measure(gauges);
-        Schedule.Measure(gauges);
+        Archive.Measure(scrape);
+        Schedule.Measure(scrape);
+        gauges.Measure(scrape);
+    }
+
+    private async ValueTask<BackupAnswer> MakeAsync(Coordinator coordinator, BackupWish wish, CancellationToken cancel)
+    {
+        BackupAnswer made = await maker.MakeAsync(coordinator, wish, cancel);
+        gauges.Outdate();
+        return made;
     }
 }

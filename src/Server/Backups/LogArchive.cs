@@ -111,14 +111,14 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
         await target.EndAsync();
     }
 
-    public void Measure(Gauges gauges)
+    public void Measure(Scrape scrape)
     {
         if (archiver is { } target && rows.Data is { Node.Role: ReplicationRole.Primary })
         {
-            gauges.Set("pico_archive_lsn", "Everything up to this LSN is archived; 0 while that is not known", target.ArchivedLsn ?? 0);
-            gauges.Set("pico_archive_lag_seconds", "Age of the oldest commit that is not archived yet, at most", target.Exposure.TotalSeconds);
-            gauges.Set("pico_archive_gaps_total", "Parts of the log that could not be archived since the start: make a BACKUP behind each", target.Gaps);
-            gauges.Set("pico_archive_failures_total", "Failed attempts to write to the archive since the start", target.Failures);
+            scrape.Set("pico_archive_lsn", target.ArchivedLsn ?? 0);
+            scrape.Set("pico_archive_lag_seconds", target.Exposure.TotalSeconds);
+            scrape.Set("pico_archive_gaps_total", target.Gaps);
+            scrape.Set("pico_archive_failures_total", target.Failures);
         }
     }
 

@@ -102,12 +102,12 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
 
     void IScheduledBackups.Tell(AuditEvent what) => here.Audit.Tell(what);
 
-    public void Measure(Gauges gauges)
+    public void Measure(Scrape scrape)
     {
         if (schedule is { } slots)
         {
-            gauges.Set("pico_backup_overdue_seconds", "How late the scheduled backup is that is due: alarm on more than its usual length", slots.Overdue.TotalSeconds);
-            gauges.Set("pico_backup_schedule_failures_total", "Scheduled backups that failed, or could not be proved, since the start", slots.Failures);
+            scrape.Set("pico_backup_overdue_seconds", slots.Overdue.TotalSeconds);
+            scrape.Set("pico_backup_schedule_failures_total", slots.Failures);
         }
     }
 }

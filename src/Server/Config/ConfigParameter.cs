@@ -147,7 +147,18 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         {
             Flags = ["--log"], Environment = ["PICODATA_LOG"], Help = "file:PATH (or a bare path), pipe:COMMAND (or | COMMAND); default: standard error",
         },
-        new("instance.log.format", ConfigKind.LogFormat, "plain") { Help = "plain, or json: one object in each line" },
+        new("instance.log.format", ConfigKind.LogFormat, "plain")
+        {
+            Flags = ["--log-format"], Environment = ["PICODATA_LOG_FORMAT"], Help = "plain, or json: one object in each line",
+        },
+        new("instance.traces.endpoint", ConfigKind.Text, null)
+        {
+            Flags = ["--traces-endpoint"], Environment = ["PICODATA_TRACES_ENDPOINT"], Help = "Collector that takes traces of statements by OTLP over HTTP, http[s]://HOST:PORT[/PATH] (default: no traces)",
+        },
+        new("instance.traces.sample_ratio", ConfigKind.Number, "0.001")
+        {
+            Flags = ["--traces-sample-ratio"], Environment = ["PICODATA_TRACES_SAMPLE_RATIO"], Help = "Share of the statements without a traceparent that are traced, 0 to 1",
+        },
         new("instance.memtx.memory", ConfigKind.Size, "64M")
         {
             Flags = ["--memtx-memory"], Environment = ["PICODATA_MEMTX_MEMORY"], Help = "Memory for rows and indexes of users, SIZE with K, M, G or T",

@@ -107,6 +107,16 @@ internal sealed class InstanceConfig
 
     public bool LogsJson => values["instance.log.format"].Text == "json";
 
+    /// <summary>Where spans are posted; null: there are none. An address without a path gets OTLP's.</summary>
+    public Uri? TracesEndpoint => Text("instance.traces.endpoint") is not { Length: > 0 } text ? null
+        : Uri.TryCreate(text, UriKind.Absolute, out Uri? address) && address is { Scheme: "http" or "https", UserInfo: "" } ? (address.AbsolutePath == "/" ? new UriBuilder(address) { Path = "v1/traces" }.Uri : address)
+        : throw new ConfigException("invalid value for `instance.traces.endpoint`: expected http[s]://HOST:PORT[/PATH], such as http://127.0.0.1:4318; credentials go into OTEL_EXPORTER_OTLP_HEADERS");
+
+    /// <summary>Share of the statements that are traced although the application has not asked for it, 0 to 1.</summary>
+    public double TraceRatio => values["instance.traces.sample_ratio"].Text is var text && double.Parse(text, CultureInfo.InvariantCulture) is >= 0 and <= 1 and var ratio
+        ? ratio
+        : throw new ConfigException($"invalid value '{text}' for `instance.traces.sample_ratio`: expected a number between 0 and 1");
+
     public long MemtxMemory => ConfigText.Size("instance.memtx.memory", values["instance.memtx.memory"].Text);
 
     public long SystemMemory => ConfigText.Size("instance.memtx.system_memory", values["instance.memtx.system_memory"].Text);
@@ -247,7 +257,7 @@ internal sealed class InstanceConfig
             }
         }
 
-        _ = (IprotoTls, HttpTls, BackupDir, ArchiveDir, Buckets);
+        _ = (IprotoTls, HttpTls, BackupDir, ArchiveDir, Buckets, TracesEndpoint, TraceRatio);
         CheckListeners();
     }
 

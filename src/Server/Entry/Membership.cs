@@ -199,6 +199,7 @@ internal sealed class Membership(InstanceContext here, Func<HeartbeatReport> rep
         var tools = new GovernorTools(words, words, Desk, ledger!, new MemberCalls(here.Network, Timings), Timings, here.Time, here.Chance, here.Loggers.CreateLogger("Governor"))
         {
             Resign = words.ResignAsync,
+            StepDone = () => here.Files.Metrics.GovernorSteps.Add(),
         };
         return new GovernorLoop(Self.Name, tools).RunAsync(cancel);
     }

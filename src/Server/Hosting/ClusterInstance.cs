@@ -74,7 +74,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
             Loggers = loggers,
             Log = log,
             Files = files,
-            Network = new PeerNetwork(new PeerProof(cookie, tls), () => member!.Identity),
+            Network = new PeerNetwork(new PeerProof(cookie, tls), () => member!.Identity) { Counters = metrics.Peers },
             Audit = audit,
             Time = TimeProvider.System,
             Chance = new Chance(new Random()),
@@ -176,6 +176,11 @@ internal sealed class ClusterInstance : IAsyncDisposable
         Begin("scheduled backups", backups.Schedule.FollowAsync);
         backups.Archive.Begin();
     }
+
+    /// <summary>Has statements traced until the result is disposed of; null when the configuration names no collector. Behind <see cref="StartAsync"/>.</summary>
+    public IDisposable? BeginTraces() => here.Config.TracesEndpoint is { } endpoint
+        ? new TraceExport(endpoint, member.Identity.ClusterName, member.Self, here.Files.Metrics.TraceFailures, here.Loggers.CreateLogger("Traces"))
+        : null;
 
     /// <summary>Sessions of a client door end with the instance's reign.</summary>
     public void AddDoor(PgConnectionService door) => sql.Doors.Add(door);
@@ -297,7 +302,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
                 ServiceCookie.FileName, here.Files.Directory, host, number);
         }
 
-        var door = new PeerDoor(here.Services, cookie, () => member.Identity, here.Loggers.CreateLogger("Iproto"), ending.Token, tls);
+        var door = new PeerDoor(here.Services, cookie, () => member.Identity, here.Loggers.CreateLogger("Iproto"), ending.Token, tls) { Counters = here.Files.Metrics.Peers };
         try
         {
             port = await ClusterDoor.OpenAsync(listen, door, here.Loggers, stop);

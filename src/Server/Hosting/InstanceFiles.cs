@@ -41,6 +41,8 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
     /// <summary>True when the instance that was here ends, and a new one joins in its directory.</summary>
     public bool BeginsAnew => recovery.Follow is not null;
 
+    public InstanceMetrics Metrics => metrics;
+
     public string Directory => config.InstanceDir;
 
     /// <summary>What storage reaches the world with.</summary>
@@ -111,6 +113,7 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
             HttpAddress = config.HttpAdvertise,
             Version = ProgramVersion.Text,
             OwnsTopology = false,
+            Counters = metrics.Sql,
             Unguessable = new SystemRandom(),
         };
         return SqlEngine.OpenAsync(database, settle?.Invoke(options) ?? options, TimeProvider.System, Random.Shared, loggers.CreateLogger("Sql"), stop);

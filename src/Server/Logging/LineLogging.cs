@@ -66,6 +66,12 @@ internal sealed class LineLogging(LogDestination destination, LogLevel minimum, 
             writer.WriteString("message", message);
             writer.WriteNumber("pid", Environment.ProcessId);
             writer.WriteString("category", category);
+            if (Traces.Current is { } span)
+            {
+                writer.WriteString("trace_id", span.TraceId.ToHexString());
+                writer.WriteString("span_id", span.SpanId.ToHexString());
+            }
+
             foreach ((string name, object? value) in state as IEnumerable<KeyValuePair<string, object?>> ?? [])
             {
                 if (name != "{OriginalFormat}")

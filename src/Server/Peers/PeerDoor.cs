@@ -27,11 +27,14 @@ internal sealed record PeerIdentity(string ClusterName, Guid ClusterUuid, Guid I
 /// <param name="tls">Null: connections are as the network brings them.</param>
 internal sealed class PeerDoor(IPeerService service, string password, Func<PeerIdentity> identity, ILogger log, CancellationToken stopping, PeerTls? tls = null)
 {
+    public PeerCounters Counters { get; init; } = new();
+
     /// <summary>Serves one connection to its end. Never throws for what a peer does.</summary>
     public async Task RunAsync(ConnectionContext connection)
     {
-        await using var bytes = new PipeStream(connection.Transport);
+        await using var bytes = new PipeStream(connection.Transport, Counters);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping, connection.ConnectionClosed);
+        Counters.Accepted.Add();
         try
         {
             (Stream stream, PeerPass pass) = tls is null ? (bytes, PeerPass.None) : await tls.AcceptAsync(connection.Transport, bytes, ending.Token).ConfigureAwait(false);
@@ -46,6 +49,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         }
         finally
         {
+            Counters.Closed.Add();
             await connection.Transport.Output.CompleteAsync().ConfigureAwait(false);
             await connection.Transport.Input.CompleteAsync().ConfigureAwait(false);
         }
@@ -104,6 +108,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         private async Task AnswerAsync(Request request, CancellationToken cancel)
         {
             byte[] answer;
+            door.Counters.Requests.Add();
             try
             {
                 ReadOnlyMemory<byte>? value = await ActAsync(request, cancel).ConfigureAwait(false);
@@ -117,6 +122,10 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
             {
                 door.Log.LogError(failed, "call of {Procedure} by {Address} failed", request.Procedure, address);
                 answer = ErrorFrame(request.Sync, Iproto.OtherError, failed.Message);
+            }
+            finally
+            {
+                door.Counters.Answered.Add();
             }
 
             await SendAsync(answer, cancel).ConfigureAwait(false);

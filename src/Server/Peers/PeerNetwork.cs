@@ -15,10 +15,22 @@ internal sealed class PeerNetwork(PeerProof proof, Func<PeerIdentity> identity) 
     /// <summary>How long a peer may be silent that is to open a stream, or owes an answer. A first try of a line for calls gets a third, as others wait for it.</summary>
     public TimeSpan Patience { get; set; } = TimeSpan.FromSeconds(3);
 
+    public PeerCounters Counters { get; init; } = new();
+
     public async ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel)
     {
-        PeerLine line = await LineAsync(address, cancel).ConfigureAwait(false);
-        return await line.CallAsync(procedure, arguments, cancel).ConfigureAwait(false);
+        (long began, bool hasFailed) = (Stopwatch.GetTimestamp(), true);
+        try
+        {
+            PeerLine line = await LineAsync(address, cancel).ConfigureAwait(false);
+            ReadOnlyMemory<byte> answer = await line.CallAsync(procedure, arguments, cancel).ConfigureAwait(false);
+            hasFailed = false;
+            return answer;
+        }
+        finally
+        {
+            Counters.Called(procedure, hasFailed, Stopwatch.GetElapsedTime(began));
+        }
     }
 
     public async ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel)

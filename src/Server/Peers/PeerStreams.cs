@@ -42,7 +42,7 @@ internal abstract class SocketLikeStream : Stream
 }
 
 /// <summary>An accepted connection's two pipes as a stream. The pipes are not completed by it. One reader and one writer at a time.</summary>
-internal sealed class PipeStream(IDuplexPipe pipes) : SocketLikeStream
+internal sealed class PipeStream(IDuplexPipe pipes, PeerCounters? counters = null) : SocketLikeStream
 {
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -53,6 +53,7 @@ internal sealed class PipeStream(IDuplexPipe pipes) : SocketLikeStream
             int count = (int)Math.Min(available.Length, buffer.Length);
             available.Slice(0, count).CopyTo(buffer.Span);
             pipes.Input.AdvanceTo(available.GetPosition(count));
+            counters?.Received.Add(count);
             if (count > 0 || result.IsCompleted || buffer.IsEmpty) // TLS asks for nothing to hear that there is something
             {
                 return count;
@@ -62,6 +63,7 @@ internal sealed class PipeStream(IDuplexPipe pipes) : SocketLikeStream
 
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
+        counters?.Sent.Add(buffer.Length);
         FlushResult result = await pipes.Output.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
         if (result.IsCompleted)
         {

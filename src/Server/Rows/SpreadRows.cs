@@ -40,7 +40,11 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     }
 
     /// <summary>As the primary of another replicaset: its rows of spread tables, for the home's primary.</summary>
-    public BranchService ServeBranches(Database database) => branches = new BranchService(database, member.Identity.ClusterUuid, WaitDefinitionsAsync, here.Time, here.Loggers.CreateLogger("Sharding")) { Fragments = () => sql.Fragments };
+    public BranchService ServeBranches(Database database) => branches = new BranchService(database, member.Identity.ClusterUuid, WaitDefinitionsAsync, here.Time, here.Loggers.CreateLogger("Sharding"))
+    {
+        Fragments = () => sql.Fragments,
+        Counters = here.Files.Metrics.Branches,
+    };
 
     public Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         branches is { } serving
