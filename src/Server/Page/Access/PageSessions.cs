@@ -32,7 +32,7 @@ internal sealed class PageSessions(InstanceContext here, Membership member, Page
 {
     public const string Procedure = ".proc_page_session";
 
-    private static readonly TimeSpan IssuerLimit = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan IssuerLimit = TimeSpan.FromSeconds(10);
 
     private readonly SessionTable table = new(here.Time);
 
@@ -99,9 +99,11 @@ internal sealed class PageSessions(InstanceContext here, Membership member, Page
         {
             return await PeerJson.CallAsync<TokenUse, TokenVerdict>(here.Network, address, Procedure, use, IssuerLimit, cancel);
         }
-        catch (PeerException)
+        catch (PeerException failed)
         {
-            throw HttpRefusal.SessionEnded("the instance at which the session began does not answer");
+            // one that is only slow has the session still
+            const string Why = "the instance at which the session began does not answer";
+            throw failed.Failure == PeerFailure.Unknown ? HttpRefusal.Unavailable(Why) : HttpRefusal.SessionEnded(Why);
         }
     }
 

@@ -14,6 +14,7 @@ internal sealed class MemberLooks(InstanceContext here, Membership member, OwnLo
     private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(3);
 
     private Dictionary<string, Question> questions = [];
+    private long? askedAt;
 
     /// <summary>Who is silent for longer counts as not there.</summary>
     public static TimeSpan PatienceFor(ClusterTimings timings) => TimeSpan.FromMilliseconds(600) + (timings.RoundTrip * 3);
@@ -23,7 +24,7 @@ internal sealed class MemberLooks(InstanceContext here, Membership member, OwnLo
     {
         questions = model.Instances.Values.Where(row => !row.IsExpelled && row.Name != member.Self.Name).ToDictionary(row => row.Name, row => Ask(model, row));
         Task awaited = Task.WhenAll(questions.Values.Where(question => question.IsAwaited).Select(question => question.Answer));
-        await here.UntilAsync(awaited, PatienceFor(member.Timings), here.Ending);
+        await WaitAsync(awaited);
         var looks = new Dictionary<string, MemberLook?> { [member.Self.Name] = own.Look() };
         foreach ((string name, Question question) in questions)
         {
@@ -34,6 +35,20 @@ internal sealed class MemberLooks(InstanceContext here, Membership member, OwnLo
         }
 
         return looks;
+    }
+
+    /// <summary>Nobody is called silent because connections had to be made first, or because this process did not run.</summary>
+    private async Task WaitAsync(Task answers)
+    {
+        TimeSpan patience = PatienceFor(member.Timings) * (askedAt is { } last && here.Time.GetElapsedTime(last) < CallLimit ? 1 : 4);
+        long begun = here.Time.GetTimestamp();
+        await here.UntilAsync(answers, patience, here.Ending);
+        if (here.Time.GetElapsedTime(begun) > patience * 1.2)
+        {
+            await here.UntilAsync(answers, patience, here.Ending);
+        }
+
+        askedAt = here.Time.GetTimestamp();
     }
 
     private Question Ask(ClusterModel model, InstanceRow row)
