@@ -15,6 +15,7 @@ return verb switch
     "golden" => Golden(rest),
     "compare" => Compare(rest),
     "bench" => Run("dotnet", ["run", "--project", "bench", "-c", "Release", "--", .. rest]),
+    "pack" => Run("packaging/pack", rest),
     "cluster" => Cluster(rest),
     "sql" => Run("psql", ["-h", "127.0.0.1", "-p", "4327", "-U", "admin", .. rest]),
     "tidy" => TestRun("tests/Unit", "Unit", ["-class", "Picodata.Unit.TidyTests"]).Failed == 0 ? 0 : 1,
@@ -33,6 +34,7 @@ int Help()
           golden [--rewrite] the golden scripts; --rewrite accepts what the product prints now
           compare FILE.sql   puts each statement to the product and to PostgreSQL 15, and prints what differs
           bench [WHAT]       benchmarks side by side with PostgreSQL and Tarantool, as ratios
+          pack [x64|arm64]   the tool, archives, .deb, .rpm, Dockerfile, chart and role, into artifacts/packages
           cluster [N]        N instances (3) in artifacts/dev, each in a zone of its own, replication factor 2; Ctrl+C stops them
           sql [ARGS]         psql as admin to a local instance
           tidy               only the check of what the team agreed on

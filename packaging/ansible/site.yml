@@ -1,0 +1,6 @@
+---
+- name: A cluster of Picodata.NET
+  hosts: picodata
+  become: true
+  roles:
+    - picodata

@@ -1,0 +1,52 @@
+using Xunit;
+
+namespace Picodata.EndToEnd.Packages;
+
+/// <summary>Each kind of file in <c>packaging</c> is judged by the linter of its kind. The compose file and the chart meet their schemas in <see cref="ContainerTests"/>.</summary>
+[Trait("peer", "packaging")]
+public sealed class LinterTests : IDisposable
+{
+    private const string Chart = "helm/picodata --set image.repository=picodata,secretName=picodata";
+
+    private readonly TempDirectory directory = new();
+
+    public void Dispose() => directory.Dispose();
+
+    [Theory]
+    [InlineData("shellcheck ../.ci/install-packaging $(grep -rlE '^#!/.*sh$' .)")]
+    [InlineData("dockerfile-utils lint docker/Dockerfile | (! grep .)")]
+    [InlineData($"helm lint --strict {Chart}")]
+    [InlineData($"helm lint --strict {Chart} --set replicas=1,replicationFactor=1,onePerNode=false,storage.className=fast,env[0].name=A,env[0].value=b,podAnnotations.a=b")]
+    [InlineData("cp -r ansible ~; cd ~/ansible; ansible-lint --offline --strict --profile production")]
+    public async Task Sources_pass(string command)
+    {
+        using Terminal shell = SourcesShell();
+        await shell.RunAsync(command);
+    }
+
+    [Theory]
+    [InlineData("secretName=", "secretName")]
+    [InlineData("replicas=2", "replicas is below replicationFactor")]
+    [InlineData("memtxMemory=1Gi", "memtxMemory")]
+    [InlineData("replica=5", "replica")]
+    public async Task The_chart_refuses_wrong_values(string value, string said)
+    {
+        using Terminal shell = SourcesShell();
+        Assert.Contains(said, await shell.RefusedAsync($"helm template picodata {Chart} --set {value}"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("lintian --allow-root --fail-on error,warning picodata_*_amd64.deb")]
+    [InlineData("rpmlint --strict --rpmlintrc $SOURCES/rpm/picodata.rpmlintrc picodata-*.x86_64.rpm")]
+    public async Task Packages_pass(string command)
+    {
+        using Terminal shell = Terminal.In(await BuiltPackages.RequireAsync(), null, $"HOME={directory.Path}", $"SOURCES={InstanceProcess.Root}/packaging");
+        await shell.RunAsync($"nice {command}");
+    }
+
+    private Terminal SourcesShell()
+    {
+        BuiltPackages.RequireTools();
+        return Terminal.In(Path.Combine(InstanceProcess.Root, "packaging"), null, $"HOME={directory.Path}", $"KUBECONFIG={directory.Sub("none")}");
+    }
+}
