@@ -4,13 +4,21 @@ using Picodata.Core;
 namespace Picodata.Sql.Parsing;
 
 /// <summary>What may be shown of a statement to people who must not see the data.</summary>
-/// <param name="Operation">Its first keyword in upper case; <c>SQL</c> when it begins with none.</param>
+/// <param name="Operation">Its first word in upper case; <c>SQL</c> when that is none of the usual ones.</param>
 /// <param name="Text">
 /// The first statement of the text without comments, and with <c>?</c> for each literal. Null unless it reads or writes rows: other statements take secrets and values as bare words too.
 /// </param>
 public readonly record struct StatementShape(string Operation, string? Text)
 {
-    private const int LongestText = 2048;
+    private const int LongestText = 2048, LongestWord = 10;
+
+    private static readonly string[] OfRows = ["SELECT", "INSERT", "UPDATE", "DELETE", "MERGE", "WITH", "VALUES", "CALL"];
+
+    private static readonly string[] Others =
+    [
+        "ABORT", "ALTER", "ANALYZE", "BACKUP", "BEGIN", "CHECKPOINT", "CLOSE", "COMMENT", "COMMIT", "COPY", "CREATE", "DEALLOCATE", "DECLARE", "DISCARD", "DO", "DROP", "END", "EXECUTE", "EXPLAIN",
+        "FETCH", "GRANT", "LISTEN", "LOCK", "MOVE", "NOTIFY", "PREPARE", "RELEASE", "RESET", "REVOKE", "ROLLBACK", "SAVEPOINT", "SET", "SHOW", "START", "TABLE", "TRUNCATE", "UNLISTEN", "VACUUM",
+    ];
 
     /// <summary>Never throws, whatever the text is.</summary>
     public static StatementShape Of(string sql)
@@ -20,14 +28,12 @@ public readonly record struct StatementShape(string Operation, string? Text)
         {
             var lexer = new Lexer(sql);
             Token first = lexer.Next();
-            if (first.Kind == TokenKind.Word && first.Keyword != default)
-            {
-                operation = sql[first.Start..first.End].ToUpperInvariant();
-            }
+            string word = first.Length <= LongestWord ? sql[first.Start..first.End].ToUpperInvariant() : "";
+            bool isOfRows = OfRows.Contains(word);
+            operation = isOfRows || Others.Contains(word) ? word : operation;
 
             // where such a string ends depends on the session's settings
             bool isAmbiguous = sql.Contains("\\'", StringComparison.Ordinal);
-            bool isOfRows = operation is "SELECT" or "INSERT" or "UPDATE" or "DELETE" or "MERGE" or "WITH" or "VALUES" or "CALL";
             return new StatementShape(operation, isOfRows && !isAmbiguous ? WithoutLiterals(sql, ref lexer, first) : null);
         }
         catch (DbException)
