@@ -43,8 +43,9 @@ public sealed class BoardTests : IDisposable
         await BoardAsync(prometheus, instances[1]);
         await AlertsAsync(prometheus, fire: ["PicodataBackupOld"], rest: ["PicodataNoBackup"]);
 
-        // the primary, which also leads
+        // mostly the primary, and the leader; a lost replica leaves the in-sync set only when somebody writes
         cluster.First.Kill();
+        await ScenarioCluster.PatientlyAsync(instances[1], "INSERT INTO t DEFAULT VALUES");
         await AlertsAsync(prometheus, fire: ["PicodataInstanceLost", "PicodataNotScraped", "PicodataBackupOld", "PicodataReplicaOutOfSync"], rest: ["PicodataNoPrimary", "PicodataNoRaftLeader"]);
         await Condition.UntilAsync(async () => await prometheus.QueryAsync("""ALERTS{alertname="PicodataInstanceLost"}""") is [var one] && one.GetProperty("metric").GetProperty("name").GetString() == "i1" ? "" : "not i1 alone is lost");
         await cluster.First.StartAgainAsync();
