@@ -12,6 +12,11 @@ export function instancesOf(picture) {
   return picture.tiers.flatMap(tier => tier.replicasets.flatMap(set => set.instances));
 }
 
+/** @param {Picture} picture */
+export function hasMajority(picture) {
+  return picture.votersUp > picture.voters / 2;
+}
+
 /**
  * @param {Part} part
  * @param {Instance} instance
@@ -93,7 +98,7 @@ export function consequencesOf(picture, loss) {
   const votes = gone.filter(instance => instance.isVoter).length;
   return [
     loss.lost.length > 0 && t.lastCopy(list(loss.lost)),
-    loss.losesMajority && t.losesMajority,
+    loss.losesMajority && (hasMajority(picture) ? t.losesMajority : t.noOutlook),
     loss.shortened.length > 0 && t.shortened(list(loss.shortened)),
     refusing.length > 0 && t.refuses(list(refusing)),
     ...failovers.slice(0, 5).map(({ set, left }) => t.takesOver(set.name, left.map(one => one.name).join(t.or))),

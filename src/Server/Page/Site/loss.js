@@ -1,6 +1,6 @@
 // What is pointed at in the picture, and the panel that tells what its loss would cost.
-/** @import { Instance, Part, Picture } from './types.js' */
-import { consequencesOf, holds, instancesOf, isSame, kindsOfLoss, levelOf, nameOf } from './cluster.js';
+/** @import { Instance, Loss, Part, Picture } from './types.js' */
+import { consequencesOf, hasMajority, holds, instancesOf, isSame, kindsOfLoss, levelOf, nameOf } from './cluster.js';
 import { act, h, redraw } from './dom.js';
 import { facts, sign } from './parts.js';
 import { count, size, t } from './words.js';
@@ -47,22 +47,31 @@ export function pointer(part) {
 }
 
 /**
- * The sign of what its loss would cost; null for what is lost already.
+ * How bad its loss would be; null for what is lost already, and without a majority, when every loss is.
  * @param {Picture} picture
  * @param {Part} part
  */
 export function markOf(picture, part) {
   const loss = picture.losses.find(one => isSame(one, part));
-  return loss ? levelOf(picture, loss) : null;
+  return loss && hasMajority(picture) ? levelOf(picture, loss) : null;
+}
+
+/**
+ * A primary that is alone in sync needs no majority to go on.
+ * @param {Picture} picture
+ * @param {Loss} loss
+ */
+function costOf(picture, loss) {
+  return loss.losesMajority && loss.lost.length === 0 ? t.mayStop : t.costs[levelOf(picture, loss)];
 }
 
 /** @param {Picture} picture */
 function overview(picture) {
   return [
     h('h2', null, t.lossTitle),
-    h('ul.kinds', null, kindsOfLoss(picture).flatMap(kind => kind.costly.length === 0
+    !hasMajority(picture) ? h('p', null, t.noOutlook) : h('ul.kinds', null, kindsOfLoss(picture).flatMap(kind => kind.costly.length === 0
       ? kind.all.length > 0 && h('li', null, sign('ok'), h('b', null, t.anyOne(kind.name)), h('span', null, t.costs.ok))
-      : kind.costly.slice(0, 6).map(loss => h('li', null, sign(levelOf(picture, loss)), h('b', null, nameOf(loss)), h('span', null, t.costs[levelOf(picture, loss)]))))),
+      : kind.costly.slice(0, 6).map(loss => h('li', null, sign('warn'), h('b', null, nameOf(loss)), h('span', null, costOf(picture, loss)))))),
     h('p.quiet', null, t.lossHint),
   ];
 }
@@ -75,7 +84,7 @@ function details(instance) {
     ...Object.entries(instance.failureDomain).map(([label, value]) => /** @type {[string, string]} */ ([label.toLowerCase(), value])),
     [t.version, instance.version],
     instance.lsn !== null && ['LSN', count(instance.lsn)],
-    typeof instance.figures?.diskUsed === 'number' && [t.disk, size(instance.figures.diskUsed)],
+    typeof instance.figures?.diskUsed === 'number' && [t.files, size(instance.figures.diskUsed)],
     ['iproto', instance.binaryAddress],
     instance.pgAddress !== '' && ['PostgreSQL', instance.pgAddress],
     instance.httpAddress !== '' && ['HTTP', instance.httpAddress],
@@ -94,7 +103,7 @@ function cost(picture, part) {
   return [
     h('div.title', null, h('h2', null, loss ? t.ifLost(nameOf(part)) : nameOf(part)), kept && h('button.plain', { onclick: act(letGo) }, t.close)),
     h('div', { id: 'cost' }, loss && level
-      ? [h('p.cost', { class: level }, sign(level), t.costs[level]), h('ul.consequences', null, consequencesOf(picture, loss).map(line => h('li', null, line)))]
+      ? [h('p.cost', { class: level }, sign(level), costOf(picture, loss)), h('ul.consequences', null, consequencesOf(picture, loss).map(line => h('li', null, line)))]
       : h('p.quiet', null, t.alreadyDown)),
     instance && details(instance),
   ];

@@ -8,10 +8,9 @@ import { t } from './words.js';
 /**
  * A level as a shape, for colour alone is not seen by all.
  * @param {Level} level
- * @param {string} [meaning] For screen readers, where no text beside it says the same.
  */
-export function sign(level, meaning) {
-  return h('span.sign', meaning ? { class: level, role: 'img', 'aria-label': meaning, title: meaning } : { class: level, 'aria-hidden': true });
+export function sign(level) {
+  return h('span.sign', { class: level, 'aria-hidden': true });
 }
 
 /**
@@ -67,7 +66,8 @@ export function command(text) {
     redraw();
   }
 
-  return h('div.command', null, h('code', null, text), h('button', { type: 'button', onclick: copy }, copied === text ? t.copied : t.copy));
+  const words = text.split(' ').flatMap((word, index) => [index > 0 && ' ', h('span', null, word)]);
+  return h('div.command', null, h('code', null, words), h('button', { type: 'button', onclick: copy }, copied === text ? t.copied : t.copy));
 }
 
 /**

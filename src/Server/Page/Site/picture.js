@@ -34,7 +34,7 @@ function figure(name, value) {
 function figures(instance) {
   const { figures: held, lag } = instance;
   if (!held) {
-    return h('span.quiet', null, instance.answers ? t.tellsNothing : t.wasRole(t.roles[instance.role]));
+    return instance.answers ? h('span.quiet', null, t.tellsNothing) : figure(t.role, t.roles[instance.role]);
   }
 
   const share = held.memoryUsed / held.memoryLimit;
@@ -58,10 +58,11 @@ function card(picture, instance) {
   const [kind, role] = !instance.answers ? ['down', t.doesNotAnswer] : !instance.isUp ? ['Behind', instance.targetState] : [instance.role, t.roles[instance.role]];
   const classes = [!instance.answers && 'down', aimed && holds(aimed, instance) && 'aimed'];
   return h('button.card', { ...pointer(part), key: instance.name, 'data-instance': instance.name, class: classes.filter(Boolean).join(' ') },
-    h('span.top', null, h('b', null, instance.name), ' ', h('span.place', null, Object.values(instance.failureDomain).join(' · ')), ' ', mark && mark !== 'ok' && sign(mark, t.marks[mark])),
+    h('span.top', null, h('b', null, instance.name), ' ', h('span.place', null, Object.values(instance.failureDomain).join(' · ')), ' '),
     h('span.tags', null,
       h('span.tag', { class: kind }, role), ' ',
-      instance.isVoter && h('span.tag', { class: instance.name === picture.leader && 'leader' }, instance.name === picture.leader ? t.leads : t.voter), ' '),
+      instance.isVoter && h('span.tag', { class: instance.name === picture.leader && 'leader' }, instance.name === picture.leader ? t.leads : t.voter), ' ',
+      mark && mark !== 'ok' && h('span.tag.risk', { key: 'risk' }, t.marks[mark]), ' '),
     figures(instance),
     instance.trouble && h('span.trouble', { key: 'trouble' }, instance.trouble));
 }
@@ -117,9 +118,12 @@ function domainHead(picture, label, value) {
   const inside = instancesOf(picture).filter(instance => holds(part, instance));
   const mark = markOf(picture, part);
   const isDown = inside.every(instance => !instance.answers);
+
+  // red is for what has happened, not for what could
+  const level = isDown ? 'bad' : mark && (mark === 'ok' ? 'ok' : 'warn');
   return h('button.domain', { ...pointer(part), key: value, 'data-domain': value, class: isDown ? 'down' : isSame(pointed(), part) && 'aimed' },
     h('span', null, h('span.label', null, label.toLowerCase()), ' ', h('b', null, value)), ' ',
-    h('span.fate', { class: mark ?? 'bad' }, sign(mark ?? 'bad'), mark ? t.marks[mark] : isDown ? t.doesNotAnswer : t.alreadyDown));
+    h('span.fate', { class: level }, level && sign(level), isDown ? t.doesNotAnswer : mark ? t.marks[mark] : t.answers));
 }
 
 /**

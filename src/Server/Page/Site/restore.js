@@ -36,10 +36,13 @@ export function flawOf(seen, backup) {
   return backup.problem ?? backup.damage ?? (backup.continues !== null && (!parent || flawOf(seen, parent) !== null) ? t.needsDamaged : null);
 }
 
-/** @param {Shelf} seen */
+/**
+ * None while tables are spread over replicasets: the archive then promises no moment.
+ * @param {Shelf} seen
+ */
 function spansOf(seen) {
-  return (seen.window ?? []).flatMap(({ state, from, to, note }) =>
-    state === 'spread' || to === null ? [] : [{ state, from: Date.parse(from ?? to), to: Date.parse(to), note }]);
+  const all = seen.window?.some(span => span.state === 'spread') ? [] : seen.window ?? [];
+  return all.flatMap(({ from, to, ...rest }) => to === null ? [] : [{ ...rest, from: Date.parse(from ?? to), to: Date.parse(to) }]);
 }
 
 /**
@@ -58,7 +61,8 @@ function lineOf(seen) {
 export function windowView(seen) {
   const spans = lineOf(seen);
   if (seen.window !== null && spans.length === 0) {
-    return null;
+    const spread = seen.window.find(span => span.state === 'spread');
+    return spread && notice('warn', spread.note);
   }
 
   const first = Math.min(...spans.map(span => span.from)), last = Date.parse(seen.at);
@@ -79,7 +83,6 @@ export function windowView(seen) {
       h('div.ends', null, h('span', null, moment(first)), h('span', null, moment(last))),
       h('ul.legend', null, h('li.backup', null, t.backup.toLowerCase()), Object.entries(t.spans).map(([state, name]) => h('li', { class: state }, name))),
       ...spans.filter(span => span.state === 'gap').slice(-3).map(span => notice('warn', `${moment(span.from)} – ${moment(span.to)}`, h('p', null, span.note))),
-      ...seen.window.filter(span => span.state === 'spread').map(span => notice('warn', span.note)),
     ]);
 }
 
@@ -102,7 +105,12 @@ function sourceWords(seen, source) {
   }
 
   const span = lineOf(seen).find(one => one.state === 'reachable' && one.from <= wish.time && wish.time <= one.to);
-  return span ? [...all, '--to-time', new Date(Math.min(wish.time, span.last + 1)).toISOString().replace('.000Z', 'Z')] : t.inGap;
+  if (!span) {
+    return t.inGap;
+  }
+
+  // behind the last commit only its position names the moment
+  return [...all, ...wish.time < span.last ? ['--to-time', new Date(wish.time).toISOString().replace('.000Z', 'Z')] : ['--to-lsn', String(span.toLsn)]];
 }
 
 /** @param {Picture} picture */

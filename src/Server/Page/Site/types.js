@@ -83,7 +83,7 @@
  */
 
 /**
- * @typedef {{ state: 'reachable' | 'gap' | 'pending' | 'spread', from: string | null, to: string | null, note: string | null }} Span
+ * @typedef {{ state: 'reachable' | 'gap' | 'pending' | 'spread', from: string | null, to: string | null, toLsn: number | null, note: string | null }} Span
  * @typedef {{ id: string, kind: 'backup' | 'verify' | 'trial', backup: string | null, percent: number | null, ended: string | null, error: string | null, notes: string[] }} Job
  */
 

@@ -1,7 +1,7 @@
 // What the picture means, in a headline and a few lines: what has happened, whether clients are served, what to do.
 /** @import { Level, Picture, Replicaset } from './types.js' */
 /** @import { Leaf } from './dom.js' */
-import { holds, instancesOf, kindsOfLoss, labelsOf, nameOf, replicasetsOf, valuesOf } from './cluster.js';
+import { hasMajority, holds, instancesOf, kindsOfLoss, labelsOf, nameOf, replicasetsOf, valuesOf } from './cluster.js';
 import { h } from './dom.js';
 import { command, facts, quoted, sign } from './parts.js';
 import { list, moment, t } from './words.js';
@@ -81,32 +81,32 @@ function outlook(picture) {
  */
 export function verdictOf(picture) {
   const all = instancesOf(picture);
-  const hasMajority = picture.votersUp > picture.voters / 2;
+  const isQuorate = hasMajority(picture);
   const [level, service] = serviceOf(picture);
   const silent = silentParts(picture);
   const offline = all.filter(one => one.answers && !one.isUp).map(one => one.name);
   const full = all.filter(one => one.figures && one.figures.memoryUsed > 0.9 * one.figures.memoryLimit).map(one => one.name);
   const troubles = [
-    !hasMajority && t.noMajority(picture.seenBy, picture.votersUp, picture.voters),
+    !isQuorate && t.noMajority(picture.seenBy, picture.votersUp, picture.voters),
     ...replicasetLines(picture),
-    hasMajority && picture.leader === null && t.electing,
+    isQuorate && picture.leader === null && t.electing,
     offline.length > 0 && `${t.offline(list(offline))}.`,
     full.length > 0 && t.nearlyFull(list(full)),
     ...all.filter(one => one.trouble).slice(0, 3).map(one => `${one.name}: ${one.trouble}`),
     ...picture.advice.slice(0, 3),
   ].filter(line => line !== false);
   const own = all.find(one => one.name === picture.seenBy)?.binaryAddress ?? '';
-  const help = hasMajority && level !== 'bad' ? outlook(picture) : [
-    !hasMajority && silent.length > 0 && t.maybeCutOff(picture.seenBy),
-    (!hasMajority || replicasetsOf(picture).some(set => set.holdsRows && set.service === 'Lost'))
+  const help = isQuorate && level !== 'bad' ? outlook(picture) : [
+    !isQuorate && silent.length > 0 && t.maybeCutOff(picture.seenBy),
+    (!isQuorate || replicasetsOf(picture).some(set => set.holdsRows && set.service === 'Lost'))
       && h('div', null, t.lastResort, command(`picodata recover --plan --peer ${quoted(own)}`)),
   ];
   if (level === 'ok' && silent.length === 0 && troubles.length === 0) {
     return { level, headline: t.allWell, lines: help };
   }
 
-  const sentences = [silent.length > 0 && t.silent(list(silent), silent.length > 1), !hasMajority && t.majorityGone, service];
-  return { level: level === 'bad' || !hasMajority ? 'bad' : 'warn', headline: sentences.filter(Boolean).join('. '), lines: [...troubles, ...help] };
+  const sentences = [silent.length > 0 && t.silent(list(silent), silent.length > 1), !isQuorate && t.majorityGone, service];
+  return { level: level === 'bad' || !isQuorate ? 'bad' : 'warn', headline: sentences.filter(Boolean).join('. '), lines: [...troubles, ...help] };
 }
 
 /**

@@ -1,0 +1,138 @@
+// An administrator's night: i1 in zone A and i2 in zone B have the rows, i3 in zone C is the arbiter and serves the page.
+import assert from 'node:assert/strict';
+import { browser, faults, logIn, look, open, order } from './browser.js';
+
+const { PAGE_ADDRESS, PAGE_PASSWORD } = process.env;
+const page = await open(PAGE_ADDRESS);
+const sees = (selector, text, where = page) => where.locator(selector, { hasText: text }).first().waitFor();
+const press = name => page.getByRole('button', { name, exact: true }).first().click();
+const go = name => page.getByRole('link', { name }).click();
+
+async function comeIn() {
+  await logIn(page, 'admin', 'not the password');
+  await sees('.notice', 'Wrong user or password');
+  await look(page, 'login');
+  await logIn(page, 'admin', PAGE_PASSWORD);
+  await sees('.verdict', 'Survives the loss of any one zone or instance');
+  await sees('.headline', 'All is well');
+  assert.deepEqual(await page.locator('.domain b').allInnerTexts(), ['A', 'B', 'C']);
+  await sees('[data-instance=i2]', /Rows\s+20,000/);
+  await look(page, 'light');
+
+  await page.focus('[data-domain=A]');
+  await sees('.loss', /If zone A is lost.*Nothing is lost.*One copy is left/s);
+  await page.keyboard.press('Tab');
+  await sees('.loss', 'If zone B is lost');
+  await press('Light or dark');
+  await page.click('[data-instance=i1]');
+  await sees('.loss', /If i1 is lost.*One copy is left of default_1.*UUID/s);
+  await look(page, 'dark');
+  await page.keyboard.press('Escape');
+  await press('Light or dark');
+}
+
+/** Milliseconds from before the order until the headline names the zone. */
+async function timeToTell(verb) {
+  await sees('.headline', 'All is well');
+  await page.evaluate(() => {
+    window.told = new Promise(resolve => new MutationObserver(() => {
+      if (document.querySelector('.headline').textContent.startsWith('Zone A (i1) does not answer')) {
+        resolve(Date.now());
+      }
+    }).observe(document.body, { subtree: true, childList: true, characterData: true }));
+  });
+  const begun = Date.now();
+  await order(verb, 'i1');
+  await sees('.headline', 'Zone A (i1) does not answer');
+  return await page.evaluate(() => window.told) - begun;
+}
+
+async function loseZone() {
+  // a busy machine may spoil a try, but cannot make one faster
+  const times = [await timeToTell('kill')];
+  while (times.at(-1) >= 1000 && times.length < 8) {
+    await order('start', 'i1');
+    times.push(await timeToTell('kill'));
+  }
+
+  console.log(`the loss of a zone was told after ${times.join(', ')} ms`);
+  assert.ok(times.at(-1) < 1000);
+  await sees('.verdict', /Clients are served.*default_1: 1 of 2 copies in sync.*Would not survive the loss of: zone B, zone C/s);
+  await page.hover('[data-domain=B]');
+  await sees('.loss', /Service would stop.*The last copy in sync of default_1/s);
+  await look(page, 'zone-lost');
+}
+
+async function backUp() {
+  await go('Backups');
+  await press('Back up now');
+  await sees('.notice', 'The backup is made');
+  await press('Verify');
+  await sees('.notice', 'The backup is whole');
+  await press('Test restore');
+  await sees('.notice', 'all rows compared');
+  await sees('tr[data-backup]', /took \d/);
+
+  await order('sql', 'DELETE FROM orders WHERE id > 100');
+  await page.focus('.line input');
+  await page.keyboard.press('Home');
+  await sees('.command', /picodata restore --path \S+ --archive \S+ --to-(time|lsn) \S+ --instance-dir restored/);
+  await look(page, 'backups');
+  assert.equal(await order('run', await page.locator('.command code').textContent()), '0');
+}
+
+async function cancelStatement() {
+  await go('Sessions');
+  await order('begin', "SELECT pg_sleep(600), '<img src=x onerror=alert(1)>'");
+  await sees('.statement', '<img src=x onerror=alert(1)>');
+  await look(page, 'sessions');
+  await page.locator('tr', { hasText: 'pg_sleep' }).getByRole('button', { name: 'Cancel' }).click();
+  assert.equal(await order('end', ''), '57014');
+}
+
+async function onTelephone() {
+  const small = await open(PAGE_ADDRESS, { viewport: { width: 360, height: 740 }, locale: 'ru', colorScheme: 'dark', hasTouch: true });
+  await logIn(small, 'clerk', PAGE_PASSWORD);
+  await sees('.headline', 'не отвечает. Клиенты обслуживаются', small);
+  await look(small, 'narrow');
+  await small.tap('[data-domain=C]');
+  await sees('.loss', 'Пропадёт кворум', small);
+  await small.screenshot({ path: `${process.env.PAGE_PACKAGES}/screenshots/narrow-loss.png` });
+  await small.tap('a[href="#backups"]');
+  await sees('tr[data-backup]', 'полный', small);
+  assert.equal(await small.getByRole('button', { name: 'Сделать бэкап' }).count(), 0);
+  await look(small, 'narrow-backups');
+  await order('sql', 'DROP USER clerk');
+  await sees('.notice', 'Сессия завершена', small);
+  await small.close();
+}
+
+async function loseAll() {
+  await go('Cluster');
+  await order('kill', 'i2');
+  await sees('.verdict', /No majority. Clients are not served.*They are with i2.*picodata recover --plan/s);
+  await look(page, 'no-majority');
+  await page.reload();
+  await press('admin · Log out');
+  await logIn(page, 'admin', PAGE_PASSWORD);
+  await sees('.headline', 'No majority');
+  await go('Backups');
+  await sees('.notice', 'The primary does not answer');
+  await sees('.command', 'picodata restore');
+  await order('kill', 'i3');
+  await sees('.headline', 'i3 does not answer this page');
+}
+
+try {
+  for (const step of [comeIn, loseZone, backUp, cancelStatement, onTelephone, loseAll]) {
+    await step();
+    assert.deepEqual(faults, []);
+  }
+} catch (failure) {
+  console.log(`the page says:\n${await page.innerText('body')}\n${faults.join('\n')}`);
+  console.log(failure);
+  process.exitCode = 1;
+}
+
+await browser.close();
+process.exit();
