@@ -51,23 +51,15 @@ public sealed class PageTlsTests : IDisposable
         using var authority = new CertificateFiles(directory.Sub(""), "root");
         (string certificate, string key) = authority.Issue("server");
         string[] arguments = [.. PageClient.Listening(port), .. Tls("pgproto", certificate, key)];
-        using var instance = InstanceProcess.Planned(directory.Sub("i1"), arguments);
-        await StartAsync(instance, 1);
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), arguments);
         using PageClient client = new($"http://127.0.0.1:{port}"), later = new($"http://127.0.0.1:{port}");
         Assert.Equal(200, await client.StatusAsync("GET", "health/live"));
         Assert.Contains("instance.http.page: true", (string?)(await client.LogInAsync("admin")).Body["errorMessage"]);
 
         await instance.StopAsync();
         instance.Reconfigure([.. arguments, "-c", "instance.http.page=true"]);
-        await StartAsync(instance, 2);
+        await instance.StartAgainAsync();
         Assert.Equal(200, (await later.LogInAsync("admin")).Status);
-    }
-
-    /// <summary>The tests' own connections have no TLS, so the log tells when it is ready.</summary>
-    private static Task StartAsync(InstanceProcess instance, int starts)
-    {
-        instance.Launch();
-        return PageClient.UntilAsync("it is ready", () => Task.FromResult(File.Exists(instance.LogFile) && instance.LogLines().Count(line => line.Contains("page of the cluster")) == starts));
     }
 
     private static string[] Tls(string door, string certificate, string key) =>
