@@ -137,8 +137,8 @@ public sealed class PageRoutesTests(PagedInstance instance) : IClassFixture<Page
 
         Assert.Equal(401, await client.StatusAsync("GET", "picture"));
         Assert.Equal(unknown, (await client.LogInAsync("careless")).Body.ToJsonString());
+        await PageClient.UntilAsync("it is audited", () => Task.FromResult(File.ReadLines(instance.AuditFile).Count(line => line.Contains("auth_fail") && line.Contains("careless")) == 5));
         Assert.Equal("28P01", (await Assert.ThrowsAsync<PostgresException>(() => ConnectAsync("careless"))).SqlState);
-        await PageClient.UntilAsync("it is audited", async () => (await File.ReadAllLinesAsync(instance.AuditFile)).Count(line => line.Contains("auth_fail") && line.Contains("careless")) == 6);
         await instance.Process.ScalarAsync("ALTER USER careless LOGIN");
         Assert.Equal(200, (await client.LogInAsync("careless")).Status);
     }

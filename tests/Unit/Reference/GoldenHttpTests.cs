@@ -31,7 +31,7 @@ public sealed class GoldenHttpTests
         foreach (HttpRoute route in HttpRoutes.OfPage.Where(route => route.Gives is not null))
         {
             text.Append($"\n### {NameOf(route)}\n\n| in | fields |\n|---|---|\n");
-            text.AppendJoin("", (route.Takes is null ? [] : Rows("request", route.Takes)).Concat(Rows("answer" + Unwrap(route.Gives!).Mark, Unwrap(route.Gives!).Element)));
+            text.AppendJoin("", (route.Takes is null ? [] : Rows("request", route.Takes)).Concat(Rows("answer" + Unwrap(route.Gives!).Mark, Unwrap(route.Gives!).Element)).Distinct());
         }
 
         if (Environment.GetEnvironmentVariable("GOLDEN_REWRITE") == "1")

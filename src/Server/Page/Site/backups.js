@@ -126,13 +126,15 @@ function listView(seen, picture) {
     return seen.problem === null && h('div.panel', { key: 'none' }, h('p', null, t.noBackups), command("ALTER SYSTEM SET backup_schedule = '30 2 * * *';"));
   }
 
-  const shown = seen.backups.slice(showsAll ? 0 : -NEWEST).reverse();
+  // the one that is being made has the progress bar, and is no failure
+  const made = seen.backups.filter(backup => backup.name !== seen.progress?.name);
+  const shown = made.slice(showsAll ? 0 : -NEWEST).reverse();
   const showAll = act(() => {
     showsAll = true;
   });
   return h('div.panel.list', { key: 'list' },
     table([t.backup, t.age, t.size, t.verified, t.proved, t.actions], shown.map(backup => row(seen, picture, backup))),
-    shown.length < seen.backups.length && h('button.plain.more', { onclick: showAll }, t.showAll(seen.backups.length)));
+    shown.length < made.length && h('button.plain.more', { onclick: showAll }, t.showAll(made.length)));
 }
 
 /** @param {Picture} picture */

@@ -83,7 +83,7 @@ export const english = {
   services: { Serving: 'Serving', Starting: 'Starting', Failover: 'Failover', ReadOnly: 'Refuses writes', Stopped: 'Stopped', Lost: 'Out of reach' },
   roles: { Primary: 'primary', InSync: 'in sync', Behind: 'not in sync', Copying: 'being copied' },
   doesNotAnswer: 'does not answer',
-  role: 'Role',
+  role: 'Last role',
   files: 'Files',
   tellsNothing: 'Tells no figures.',
   voter: 'voter',

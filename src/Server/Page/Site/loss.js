@@ -81,7 +81,7 @@ function details(instance) {
   const state = instance.currentState === instance.targetState ? instance.currentState : `${instance.currentState} → ${instance.targetState}`;
   return facts('details', [
     [t.state, state],
-    ...Object.entries(instance.failureDomain).map(([label, value]) => /** @type {[string, string]} */ ([label.toLowerCase(), value])),
+    ...Object.entries(instance.failureDomain).map(([label, value]) => /** @type {[string, string]} */ ([label.charAt(0) + label.slice(1).toLowerCase(), value])),
     [t.version, instance.version],
     instance.lsn !== null && ['LSN', count(instance.lsn)],
     typeof instance.figures?.diskUsed === 'number' && [t.files, size(instance.figures.diskUsed)],

@@ -1,9 +1,11 @@
 // The moments that can be restored, as a line, and the command that restores what is chosen.
-/** @import { Backup, Picture, Shelf } from './types.js' */
+/** @import { Backup, Picture, Shelf, Span } from './types.js' */
 import { instancesOf } from './cluster.js';
 import { act, h, valueOf } from './dom.js';
 import { command, notice, quoted } from './parts.js';
 import { moment, t } from './words.js';
+
+/** @typedef {Omit<Span, 'from' | 'to'> & { from: number, to: number }} Stretch Its ends are in milliseconds since 1970. */
 
 const NEWEST = 'newest', MOMENT = 'moment';
 
@@ -42,7 +44,25 @@ export function flawOf(seen, backup) {
  */
 function spansOf(seen) {
   const all = seen.window?.some(span => span.state === 'spread') ? [] : seen.window ?? [];
-  return all.flatMap(({ from, to, ...rest }) => to === null ? [] : [{ ...rest, from: Date.parse(from ?? to), to: Date.parse(to) }]);
+  return all.flatMap(({ from, to, ...rest }) => to === null ? [] : withoutDamage(seen, { ...rest, from: Date.parse(from ?? to), to: Date.parse(to) }));
+}
+
+/**
+ * The server believes manifests. A stretch whose backup was found damaged is a gap up to the next good one.
+ * @param {Shelf} seen
+ * @param {Stretch} span
+ * @returns {Stretch[]}
+ */
+function withoutDamage(seen, span) {
+  const first = seen.backups.find(backup => backup.name === span.backup);
+  if (!first || flawOf(seen, first) === null) {
+    return [span];
+  }
+
+  const good = seen.backups.find(backup => backup.name > first.name && backup.cluster === first.cluster && flawOf(seen, backup) === null);
+  const from = Date.parse(good?.moment ?? '');
+  const gap = { ...span, state: /** @type {const} */ ('gap'), note: `${t.damaged}: ${first.name}` };
+  return from <= span.to ? [{ ...gap, to: from }, { ...span, from }] : [gap];
 }
 
 /**

@@ -81,7 +81,7 @@ export const russian = {
   services: { Serving: 'Работает', Starting: 'Запускается', Failover: 'Переключение', ReadOnly: 'Без записи', Stopped: 'Остановлен', Lost: 'Недоступен' },
   roles: { Primary: 'мастер', InSync: 'реплика', Behind: 'отстаёт', Copying: 'копируется' },
   doesNotAnswer: 'не отвечает',
-  role: 'Роль',
+  role: 'Последняя роль',
   files: 'Файлы',
   tellsNothing: 'Не сообщает показателей.',
   voter: 'голосует',

@@ -83,7 +83,7 @@
  */
 
 /**
- * @typedef {{ state: 'reachable' | 'gap' | 'pending' | 'spread', from: string | null, to: string | null, toLsn: number | null, note: string | null }} Span
+ * @typedef {{ state: 'reachable' | 'gap' | 'pending' | 'spread', from: string | null, to: string | null, toLsn: number | null, backup: string | null, note: string | null }} Span
  * @typedef {{ id: string, kind: 'backup' | 'verify' | 'trial', backup: string | null, percent: number | null, ended: string | null, error: string | null, notes: string[] }} Job
  */
 
@@ -98,7 +98,7 @@
  * @property {Backup[]} backups
  * @property {Span[] | null} window
  * @property {string | null} problem
- * @property {{ bytesDone: number, bytesTotal: number, secondsLeft: number | null } | null} progress
+ * @property {{ name: string, bytesDone: number, bytesTotal: number, secondsLeft: number | null } | null} progress
  * @property {Job | null} job
  */
 

@@ -71,7 +71,7 @@ function replicasetLines(picture) {
 function outlook(picture) {
   const kinds = kindsOfLoss(picture);
   const fatal = kinds.flatMap(kind => kind.costly).filter(loss => loss.lost.length > 0 || loss.losesMajority);
-  const safe = kinds.filter(kind => kind.costly.length === 0).map(kind => kind.name);
+  const safe = kinds.filter(kind => kind.all.length > 0 && kind.costly.length === 0).map(kind => kind.name);
   return [safe.length > 0 && t.survivesAny(safe.join(t.or)), fatal.length > 0 && t.nextLoss(list(fatal.map(nameOf)))];
 }
 
