@@ -26,6 +26,10 @@ public sealed class FreshCloneTests : IDisposable
             directory.Sub("clone"), null, $"PICODATA_PG_LISTEN=127.0.0.1:{port}", $"PICODATA_IPROTO_LISTEN=127.0.0.1:{Ports.Next()}", $"PICODATA_HTTP_LISTEN=127.0.0.1:{Ports.Next()}");
         shell.Start(start);
         Assert.Equal("1", await shell.UntilAsync($"PGPASSWORD=T0psecret {Peer.Require("psql")} -h 127.0.0.1 -p {port} -U admin -Atc 'SELECT 1'", TimeSpan.FromMinutes(30)));
+        shell.Dispose();
+
+        await shell.RunAsync("dotnet pack src/Server --disable-build-servers --output ../tool; dotnet tool install picodata --source ../tool --tool-path ../tool");
+        Assert.StartsWith(BuiltPackages.Version, await shell.RunAsync("../tool/picodata --version"), StringComparison.Ordinal);
         Assert.Equal("", await shell.RunAsync("git status --porcelain --untracked-files=no"));
     }
 }

@@ -39,6 +39,9 @@ public sealed class ServiceTests : IAsyncLifetime
         await BeginAsync();
         await Shell.RunAsync(NextRelease("picodata_*_amd64.deb", "/root"));
         await UpgradeAsync("apt-get install --yes /root/next.deb");
+        await machine.SqlAsync("DROP TABLE kept;");
+        await Shell.TypeAsync("Restoring");
+        Assert.Equal("1", await machine.SqlAsync("SELECT count(*) FROM kept;"));
         await RemoveAsync(() => Shell.TypeAsync("Removing"), () => Shell.TypeAsync("From a .deb"));
     }
 
