@@ -50,7 +50,7 @@ export async function look(page, name) {
   await page.evaluate(`window.axe || void function () { ${require('axe-core').source} }()`);
 
   // axe takes its time, and must not meet elements that are being exchanged
-  const { violations } = await page.evaluate(async () => {
+  const { violations, passes } = await page.evaluate(async () => {
     const app = document.getElementById('app'), still = app.cloneNode(true);
     const focused = document.activeElement;
     app.replaceWith(still);
@@ -66,5 +66,6 @@ export async function look(page, name) {
     }
   });
   assert.deepEqual(violations.map(({ id, nodes }) => `${name}, ${id}: ${nodes.map(node => `${node.html} ${node.failureSummary}`).join('\n')}`), []);
+  assert.ok(passes.find(rule => rule.id === 'color-contrast')?.nodes.length > 5, `axe has not seen ${name}`);
   assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${name} is wider than its window`);
 }

@@ -74,6 +74,9 @@ async function backUp() {
   await sees('tr[data-backup]', /took \d/);
 
   await order('sql', 'DELETE FROM orders WHERE id > 100');
+
+  // the line has whole seconds, and may be shorter than one at first
+  await page.waitForFunction(line => Number(line.max) > Number(line.min), await page.locator('.line input').elementHandle());
   await page.focus('.line input');
   await page.keyboard.press('Home');
   await sees('.command', /picodata restore --path \S+ --archive \S+ --to-(time|lsn) \S+ --instance-dir restored/);
