@@ -39,6 +39,7 @@ public sealed class ServiceTests : IAsyncLifetime
         await BeginAsync();
         await Shell.RunAsync(NextRelease("picodata_*_amd64.deb", "/root"));
         await UpgradeAsync("apt-get install --yes /root/next.deb");
+        await Shell.UntilAsync("picodata backup create /var/lib/picodata/data/admin.sock");
         await machine.SqlAsync("DROP TABLE kept;");
         await Shell.TypeAsync("Restoring");
         Assert.Equal("1", await machine.SqlAsync("SELECT count(*) FROM kept;"));
@@ -78,7 +79,7 @@ public sealed class ServiceTests : IAsyncLifetime
         await Shell.RunAsync("install -d -o picodata /mnt/backup");
         Assert.Contains("Read-only file system", await Shell.RefusedAsync("picodata backup create /var/lib/picodata/data/admin.sock --to /mnt/backup"), StringComparison.Ordinal);
         await Shell.TypeAsync("Backups, archive and logs elsewhere");
-        await Shell.UntilAsync("picodata backup verify /mnt/backup/2*; ls /mnt/archive/*");
+        await Shell.UntilAsync("ls /mnt/archive/*; picodata backup verify /mnt/backup/2*/");
 
         process = await machine.UnitAsync("MainPID");
         await Shell.RunAsync("logrotate --force /etc/logrotate.d/picodata; grep -q local_startup /var/log/picodata/audit.log.1");
