@@ -145,7 +145,7 @@ public sealed partial class Binder
         if (CastTable.Find(known, target, how) is null)
         {
             throw Error(
-                "42P08",
+                SqlStates.AmbiguousParameter,
                 $"inconsistent types {known.Name} and {target.Name} deduced for parameter ${parameter.Index + 1}",
                 position,
                 $"consider using transitive type casts through a common type, e.g. ${parameter.Index + 1}::{known.Name}::{target.Name}");

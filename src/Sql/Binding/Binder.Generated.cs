@@ -7,8 +7,6 @@ namespace Picodata.Sql;
 // Generated columns: a write gives them NULL, and WriteTarget computes them from the finished row.
 public sealed partial class Binder
 {
-    private const string GeneratedAlways = "428C9";
-
     /// <summary>The statement is a part of ALTER TABLE: constraints that are NOT VALID are not asked of the rows.</summary>
     internal bool RewritesRows { get; set; }
 
@@ -60,7 +58,7 @@ public sealed partial class Binder
                 Expr value = assignment is { IsMultiple: true, Value: RowExpr row } ? row.Items[i] : assignment.Value;
                 if (value is not DefaultExpr && table.Columns[TargetColumn(table, name)] is { Identity: IdentityKind.Always } or { GeneratedText: not null })
                 {
-                    throw Error(GeneratedAlways, $"column \"{name}\" can only be updated to DEFAULT", name.Position);
+                    throw Error(SqlStates.GeneratedAlways, $"column \"{name}\" can only be updated to DEFAULT", name.Position);
                 }
             }
         }

@@ -154,7 +154,7 @@ public sealed partial class Binder
     {
         if (column.GeneratedText is not null)
         {
-            throw new DbException(GeneratedAlways, $"cannot insert a non-DEFAULT value into column \"{column.Name}\"", $"Column \"{column.Name}\" is a generated column.", position: position);
+            throw new DbException(SqlStates.GeneratedAlways, $"cannot insert a non-DEFAULT value into column \"{column.Name}\"", $"Column \"{column.Name}\" is a generated column.", position: position);
         }
 
         if (column.Identity == IdentityKind.None)
@@ -169,7 +169,7 @@ public sealed partial class Binder
 
         return column.Identity == IdentityKind.Always && statement.OverridingSystem != true
             ? throw new DbException(
-                GeneratedAlways, $"cannot insert a non-DEFAULT value into column \"{column.Name}\"",
+                SqlStates.GeneratedAlways, $"cannot insert a non-DEFAULT value into column \"{column.Name}\"",
                 $"Column \"{column.Name}\" is an identity column defined as GENERATED ALWAYS.", "Use OVERRIDING SYSTEM VALUE to override.", position)
             : false;
     }

@@ -15,8 +15,6 @@ internal readonly record struct ScopeColumn(string Name, BoundExpression Value, 
 /// </summary>
 internal sealed class Scope(Scope? parent)
 {
-    private const string AmbiguousAlias = "42P09";
-
     /// <summary>The enclosing query's scope; null at the top.</summary>
     public Scope? Parent { get; } = parent;
 
@@ -101,7 +99,7 @@ internal sealed class Scope(Scope? parent)
         {
             if ((TableName ?? range.Alias) == alias)
             {
-                found = found is null ? range : throw new DbException(AmbiguousAlias, $"table reference \"{alias}\" is ambiguous");
+                found = found is null ? range : throw new DbException(SqlStates.AmbiguousAlias, $"table reference \"{alias}\" is ambiguous");
             }
         }
 

@@ -121,7 +121,7 @@ internal sealed partial class AlterTable
 
         if (column.GeneratedText is not null && change.Using is not null)
         {
-            throw Refusal("42611", column.Name, "is a generated column: its type is changed without USING");
+            throw Refusal(SqlStates.InvalidColumnDefinition, column.Name, "is a generated column: its type is changed without USING");
         }
     }
 

@@ -27,7 +27,7 @@ public sealed partial class ExecutionContext
         if (changedInside is not null && WasChangedInside(spaceId, primaryKey))
         {
             throw new DbException(
-                Routines.PlConditions.TriggeredDataChange, "tuple to be updated or deleted was already modified by an operation triggered by the current command",
+                SqlStates.TriggeredDataChangeViolation, "tuple to be updated or deleted was already modified by an operation triggered by the current command",
                 hint: "Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.");
         }
     }

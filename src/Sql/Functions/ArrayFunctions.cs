@@ -68,7 +68,7 @@ internal static class ArrayFunctions
     {
         if (array.Lengths.Length > 1)
         {
-            throw new DbException("22000", "argument must be empty or one-dimensional array");
+            throw new DbException(SqlStates.DataException, "argument must be empty or one-dimensional array");
         }
     }
 

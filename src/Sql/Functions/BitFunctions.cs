@@ -105,7 +105,7 @@ internal static class BitFunctions
         string others = Digits(right);
         if (digits.Length != others.Length)
         {
-            throw new DbException("22026", $"cannot {name.ToUpperInvariant()} bit strings of different sizes");
+            throw new DbException(SqlStates.StringDataLengthMismatch, $"cannot {name.ToUpperInvariant()} bit strings of different sizes");
         }
 
         for (int i = 0; i < digits.Length; i++)

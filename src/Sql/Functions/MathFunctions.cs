@@ -281,17 +281,17 @@ internal static class MathFunctions
     {
         if (count <= 0 || count > int.MaxValue)
         {
-            throw new DbException("2201G", "count must be greater than zero");
+            throw new DbException(SqlStates.InvalidArgumentForWidthBucketFunction, "count must be greater than zero");
         }
 
         if (hasNaN || isEmpty)
         {
-            throw new DbException("2201G", hasNaN ? "operand, lower bound, and upper bound cannot be NaN" : "lower bound cannot equal upper bound");
+            throw new DbException(SqlStates.InvalidArgumentForWidthBucketFunction, hasNaN ? "operand, lower bound, and upper bound cannot be NaN" : "lower bound cannot equal upper bound");
         }
 
         if (!hasFiniteBounds)
         {
-            throw new DbException("2201G", "lower and upper bounds must be finite");
+            throw new DbException(SqlStates.InvalidArgumentForWidthBucketFunction, "lower and upper bounds must be finite");
         }
     }
 }

@@ -109,7 +109,7 @@ internal static class RangeFunctions
         Datum.Bool(Array.Exists(Parts(range), part => part.Lower <= RangeBound.Lower(value, true) && RangeBound.Upper(value, true) <= part.Upper));
 
     private static Datum Fit(SqlType type, RangePart[] parts, string operation) => parts.Length > 1 && RangeFamily.Of(type)!.Range == type
-        ? throw new DbException("22000", $"result of range {operation} would not be contiguous", hint: "Use multiranges.")
+        ? throw new DbException(SqlStates.DataException, $"result of range {operation} would not be contiguous", hint: "Use multiranges.")
         : RangeValue.Of(type, parts);
 
     private static Datum Collect(SqlType multirange, Datum[] ranges) => Array.Exists(ranges, range => range.IsNull)
@@ -118,7 +118,7 @@ internal static class RangeFunctions
 
     private static Datum Make(RangeFamily family, Datum lower, Datum upper, Datum flags)
     {
-        string brackets = flags.IsNull ? throw new DbException("22000", "range constructor flags argument must not be null") : flags.AsText;
+        string brackets = flags.IsNull ? throw new DbException(SqlStates.DataException, "range constructor flags argument must not be null") : flags.AsText;
         return brackets is ['[' or '(', ']' or ')']
             ? RangeValue.Of(family.Range, family.Between(RangeBound.Lower(lower, brackets[0] == '['), RangeBound.Upper(upper, brackets[1] == ']')))
             : throw new DbException(SqlStates.SyntaxError, "invalid range bound flags", hint: "Valid values are \"[]\", \"[)\", \"(]\", and \"()\".");

@@ -54,7 +54,7 @@ internal static class SessionFunctions
         {
             if (a[0].IsNull)
             {
-                throw new DbException("22004", "SET requires parameter name");
+                throw new DbException(SqlStates.NullValueNotAllowed, "SET requires parameter name");
             }
 
             Settings(context).Set(a[0].AsText, a[1].IsNull ? null : a[1].AsText, !a[2].IsNull && a[2].AsBool);

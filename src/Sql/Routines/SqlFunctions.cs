@@ -83,5 +83,5 @@ internal static class SqlFunctions
     }
 
     private static DbException Mismatch(CalledFunction called, string detail) =>
-        new(PlConditions.InvalidFunctionDefinition, $"return type mismatch in function declared to return {called.Result.Declared.DisplayName}", detail);
+        new(SqlStates.InvalidFunctionDefinition, $"return type mismatch in function declared to return {called.Result.Declared.DisplayName}", detail);
 }

@@ -5,8 +5,6 @@ namespace Picodata.Sql;
 /// <summary>The primary keys of a cursor's rows, for WHERE CURRENT OF.</summary>
 internal sealed class CursorKeys
 {
-    private const string InvalidCursorState = "24000";
-
     private readonly IReadOnlyList<TableDef> tables;
 
     /// <summary>Row after row.</summary>
@@ -37,7 +35,7 @@ internal sealed class CursorKeys
             : null;
         if (fault is not null)
         {
-            throw new DbException(InvalidCursorState, $"cursor \"{cursor.Name}\" {fault}");
+            throw new DbException(SqlStates.InvalidCursorState, $"cursor \"{cursor.Name}\" {fault}");
         }
 
         CursorKeys keys = cursor.Keys!;

@@ -6,8 +6,6 @@ namespace Picodata.Sql;
 /// <summary>The session's database and its own schema; statements about databases, which concern other sessions.</summary>
 public sealed partial class SqlSession
 {
-    private const string InvalidSchemaDefinition = "42P15";
-
     /// <summary>How long others are given to leave a database: a client that has just closed its connection does not wait until that is known here.</summary>
     private static readonly TimeSpan TimeToLeave = TimeSpan.FromSeconds(5);
 
@@ -73,7 +71,7 @@ public sealed partial class SqlSession
             _ => throw new DbException(SqlStates.SyntaxError, "CREATE SCHEMA can hold lasting tables, views, sequences, indexes, triggers and GRANT", position: element.Position),
         };
         return (made?.Schema ?? schema) == schema ? rank
-            : throw new DbException(InvalidSchemaDefinition, $"CREATE specifies a schema ({made!.Schema}) different from the one being created ({schema})");
+            : throw new DbException(SqlStates.InvalidSchemaDefinition, $"CREATE specifies a schema ({made!.Schema}) different from the one being created ({schema})");
     }
 
     private async ValueTask<string> DiscardTemporaryAsync(DiscardStatement discard)

@@ -119,7 +119,7 @@ public sealed partial class SqlSession : IRoutineSession
         if (!call!.MayEndTransaction || subtransactions > 0)
         {
             string message = call.MayEndTransaction ? $"cannot {(commits ? "commit" : "roll back")} while a subtransaction is active" : "invalid transaction termination";
-            throw new DbException(PlConditions.InvalidTermination, message);
+            throw new DbException(SqlStates.InvalidTransactionTermination, message);
         }
 
         Wait(EndInsideAsync(commits, chains));

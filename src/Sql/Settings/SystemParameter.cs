@@ -51,7 +51,7 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("auth_password_enforce_lowercase", SystemParameterType.Bool, "true") { Help = "A new password needs a small letter" },
         new("auth_password_enforce_digits", SystemParameterType.Bool, "true") { Help = "A new password needs a digit" },
         new("auth_password_enforce_specialchars", SystemParameterType.Bool, "false") { Help = "A new password needs a special character" },
-        new("auth_login_attempt_max", SystemParameterType.Unsigned, "4") { Help = "Wrong passwords in a row that lock a user out" },
+        new("auth_login_attempt_max", SystemParameterType.Unsigned, "4") { Help = "Wrong passwords in a row that lock a user out; 0: never" },
         new("pg_statement_max", SystemParameterType.Unsigned, "100000") { WithoutEffect = NotCounted },
         new("pg_portal_max", SystemParameterType.Unsigned, "100000") { WithoutEffect = NotCounted },
         new("sql_runtime_concurrency_max", SystemParameterType.Unsigned, "50") { Min = 1, WithoutEffect = "statements run as soon as they come" },

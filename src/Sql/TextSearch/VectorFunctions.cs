@@ -81,7 +81,7 @@ internal static class VectorFunctions
         : array.AsArray.Elements;
 
     private static Lexeme Bare(Datum word) =>
-        word.AsText.Length > 0 ? new Lexeme(word.AsText, []) : throw new DbException("2200F", "lexeme array may not contain empty strings");
+        word.AsText.Length > 0 ? new Lexeme(word.AsText, []) : throw new DbException(SqlStates.ZeroLengthCharacterString, "lexeme array may not contain empty strings");
 
     private static int WeightOf(Datum letter) => letter.AsText is [var only] && Occurrence.WeightOf(only) is >= 0 and int weight
         ? weight

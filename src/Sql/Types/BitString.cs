@@ -123,7 +123,7 @@ internal sealed class BitCodec(SqlType type) : CustomCodec(type)
         if (!isExplicit)
         {
             throw Type == SqlType.Bit
-                ? new DbException("22026", $"bit string length {digits.Length} does not match type bit({modifier})")
+                ? new DbException(SqlStates.StringDataLengthMismatch, $"bit string length {digits.Length} does not match type bit({modifier})")
                 : new DbException(SqlStates.StringDataRightTruncation, $"bit string too long for type bit varying({modifier})");
         }
 

@@ -174,7 +174,7 @@ internal sealed class DateTimeParser(string text, TypeContext context, bool isTi
     private void Offset(string token)
     {
         Require(token.AsSpan(1).IndexOfAny('.', '-') < 0);
-        result.Offset = OffsetOf(token) ?? throw new DbException("22009", $"time zone displacement out of range: \"{text}\"");
+        result.Offset = OffsetOf(token) ?? throw new DbException(SqlStates.InvalidTimeZoneDisplacementValue, $"time zone displacement out of range: \"{text}\"");
         Claim(Fields.Zone);
     }
 

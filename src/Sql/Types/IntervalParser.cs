@@ -40,7 +40,7 @@ internal sealed class IntervalParser
         }
         catch (OverflowException)
         {
-            throw new DbException("22015", $"interval field value out of range: \"{text}\"");
+            throw new DbException(SqlStates.IntervalFieldOverflow, $"interval field value out of range: \"{text}\"");
         }
 
         long total = parser.years * 12L + parser.months;

@@ -56,7 +56,7 @@ internal sealed class TimeTzCodec() : CustomCodec(SqlType.TimeTz)
         CheckLength(bytes, Length);
         long micros = For(SqlType.Time).ParseBinary(bytes[..8], context).AsMicroseconds;
         int west = BinaryPrimitives.ReadInt32BigEndian(bytes[8..]);
-        return Math.Abs((long)west) < 16 * 3600 ? TimeTz.Of(micros, -west) : throw new DbException("22009", "time zone displacement out of range");
+        return Math.Abs((long)west) < 16 * 3600 ? TimeTz.Of(micros, -west) : throw new DbException(SqlStates.InvalidTimeZoneDisplacementValue, "time zone displacement out of range");
     }
 
     public override void WriteBinary(in Datum value, IBufferWriter<byte> output, TypeContext context) =>

@@ -400,7 +400,7 @@ internal static class UserStatements
 
         if (grant.Privileges.FirstOrDefault(word => word is not ("usage" or "all")) is { } other)
         {
-            throw new DbException("0LP01", $"invalid privilege type {other.ToUpperInvariant()} for type");
+            throw new DbException(SqlStates.InvalidGrantOperation, $"invalid privilege type {other.ToUpperInvariant()} for type");
         }
 
         return grant.Grantees.Select(name => context.Users.Get(name).Id).ToArray().Contains(UserCatalog.Public) && grant.IsRevoke

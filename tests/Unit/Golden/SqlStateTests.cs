@@ -50,11 +50,47 @@ public sealed class SqlStateTests
         { SqlStates.ConfigurationLimitExceeded, string.Join(';', Enumerable.Range(1, 130).Select(number => $"create role r{number}")) },
         { SqlStates.StatementTooComplex, "select " + new string('(', 20_000) + "1" + new string(')', 20_000) },
         { SqlStates.InvalidRecursion, "with recursive again (n) as (select n from again) select * from again" },
+        { SqlStates.AmbiguousAlias, "select 1 from (select 1) a, ((select 1) a cross join lateral (select a.*) b) j" },
+        { SqlStates.AmbiguousParameter, "prepare p as select repeat($1, $1)" },
+        { SqlStates.AssertFailure, "do $$ begin assert false; end $$" },
+        { SqlStates.CaseNotFound, "do $$ begin case 1 when 2 then null; end case; end $$" },
+        { SqlStates.DataException, "select int4range(2, 1)" },
+        { SqlStates.ErrorInAssignment, "do $$ declare c constant int := 1; begin c := 2; end $$" },
+        { SqlStates.FunctionExecutedNoReturnStatement, "create function f() returns int language plpgsql as $$ begin end $$; select f()" },
+        { SqlStates.GeneratedAlways, "create table g (id int generated always as identity primary key); insert into g values (1)" },
+        { SqlStates.IntervalFieldOverflow, "select '99999999999 days'::interval" },
+        { SqlStates.InvalidArgumentForNthValueFunction, "select nth_value(1, 0) over ()" },
+        { SqlStates.InvalidArgumentForNtileFunction, "select ntile(0) over ()" },
+        { SqlStates.InvalidArgumentForSqlJsonDatetimeFunction, "select jsonb_path_query('1', '$.datetime()')" },
+        { SqlStates.InvalidArgumentForWidthBucketFunction, "select width_bucket(1.0, 0.0, 2.0, 0)" },
+        { SqlStates.InvalidColumnDefinition, "create table h (id int primary key, a int generated always as (id) stored); alter table h alter a type bigint using 1" },
+        { SqlStates.InvalidCursorDefinition, "do $$ declare c refcursor; begin open c for execute 'select 1; select 2'; end $$" },
+        { SqlStates.InvalidCursorState, "create table k (id int primary key); begin; declare c cursor for select * from k for update; delete from k where current of c" },
+        { SqlStates.InvalidFunctionDefinition, "create function f() returns int language sql as 'select true'" },
+        { SqlStates.InvalidPrecedingOrFollowingSize, "select count(*) over (rows -1 preceding)" },
+        { SqlStates.InvalidSchemaDefinition, "create schema a create table b.t (id int primary key)" },
+        { SqlStates.InvalidSqlJsonSubscript, "select jsonb_path_query('[]', 'strict $[1]')" },
+        { SqlStates.InvalidTimeZoneDisplacementValue, "select '2000-01-01 00:00 +99'::timestamptz" },
+        { SqlStates.InvalidTransactionTermination, "begin; do $$ begin commit; end $$" },
+        { SqlStates.InvalidUseOfEscapeCharacter, "select substring('a' similar '#\"a#\"b#\"' escape '#')" },
+        { SqlStates.NoDataFound, "do $$ declare n int; begin select 1 into strict n where false; end $$" },
+        { SqlStates.NonNumericSqlJsonItem, "select jsonb_path_query('true', '$.abs()')" },
+        { SqlStates.SingletonSqlJsonItemRequired, "select jsonb_path_match('1', '$')" },
+        { SqlStates.SqlJsonArrayNotFound, "select jsonb_path_query('1', 'strict $[*]')" },
+        { SqlStates.SqlJsonMemberNotFound, "select jsonb_path_query('{}', 'strict $.a')" },
+        { SqlStates.SqlJsonNumberNotFound, "select jsonb_path_query('true', '-$')" },
+        { SqlStates.SqlJsonObjectNotFound, "select jsonb_path_query('1', 'strict $.*')" },
+        { SqlStates.StackedDiagnosticsAccessedWithoutActiveHandler, "do $$ begin raise; end $$" },
+        { SqlStates.StringDataLengthMismatch, "select B'1' & B'11'" },
+        { SqlStates.TooManyRows, "do $$ declare n int; begin select g into strict n from generate_series(1, 2) g; end $$" },
+        { SqlStates.TriggeredDataChangeViolation, "create table m (id int primary key, a int); insert into m values (1, 1); create function again() returns trigger language plpgsql as $$ begin update m set a = 2; return old; end $$; create trigger again before delete on m for each row execute function again(); delete from m" },
+        { SqlStates.WithCheckOptionViolation, "create table w (id int primary key); create view small as select * from w where id < 9 with check option; insert into small values (9)" },
+        { SqlStates.ZeroLengthCharacterString, "select array_to_tsvector(array[''])" },
     };
 
     [Theory]
     [MemberData(nameof(Generated))]
-    public async Task A_statement_that_is_too_long_for_a_script_raises(string state, string statement)
+    public async Task A_statement_that_is_in_no_script_raises(string state, string statement)
     {
         await using SqlBench bench = await SqlBench.OpenAsync();
         await using ISqlSession session = bench.Session();

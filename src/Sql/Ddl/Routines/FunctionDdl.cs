@@ -284,7 +284,7 @@ internal static class FunctionDdl
         return (binder.Bind(sql.Statement), binder);
     }
 
-    private static DbException Invalid(string message, string? hint = null) => new(PlConditions.InvalidFunctionDefinition, message, hint: hint);
+    private static DbException Invalid(string message, string? hint = null) => new(SqlStates.InvalidFunctionDefinition, message, hint: hint);
 
     private static DbException OtherKind(string name, string kind) => new(SqlStates.WrongObjectType, "cannot change routine kind", $"\"{name}\" is a {kind}.");
 }

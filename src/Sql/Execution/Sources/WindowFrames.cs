@@ -122,7 +122,7 @@ internal sealed class WindowPartition : IWindowRows
 
         if (IsNaN(value) || DatumComparer.Compare(value, value.Kind == DatumKind.Interval ? Datum.Interval(new Interval(0, 0, 0)) : Datum.Int(0)) < 0)
         {
-            throw new DbException("22013", $"frame {which} offset must not be negative");
+            throw new DbException(SqlStates.InvalidPrecedingOrFollowingSize, $"frame {which} offset must not be negative");
         }
 
         return value;

@@ -43,7 +43,7 @@ internal sealed class InsteadOfRun(InsteadOfShape shape, ExecutionContext contex
 
         if (Array.Find(shape.Checks, check => !check.Condition.Holds(row, Context)) is { } broken)
         {
-            throw new DbException("44000", $"new row violates check option for view \"{broken.Name}\"");
+            throw new DbException(SqlStates.WithCheckOptionViolation, $"new row violates check option for view \"{broken.Name}\"");
         }
 
         AffectedRows++;

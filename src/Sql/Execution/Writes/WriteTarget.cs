@@ -276,7 +276,7 @@ internal sealed class WriteTarget
         {
             if (!view.Condition.Holds(row, context))
             {
-                throw new DbException("44000", $"new row violates check option for view \"{view.Name}\"");
+                throw new DbException(SqlStates.WithCheckOptionViolation, $"new row violates check option for view \"{view.Name}\"");
             }
         }
     }

@@ -42,7 +42,7 @@ internal static class WindowFunctions
 
         if (buckets.AsInt <= 0)
         {
-            throw new DbException("22014", "argument of ntile must be greater than zero");
+            throw new DbException(SqlStates.InvalidArgumentForNtileFunction, "argument of ntile must be greater than zero");
         }
 
         long size = rows.Count / buckets.AsInt;
@@ -77,7 +77,7 @@ internal static class WindowFunctions
 
         if (position.AsInt <= 0)
         {
-            throw new DbException("22016", "argument of nth_value must be greater than zero");
+            throw new DbException(SqlStates.InvalidArgumentForNthValueFunction, "argument of nth_value must be greater than zero");
         }
 
         return InFrame(rows, row, position.AsInt - 1);

@@ -67,7 +67,7 @@ internal sealed class TemplateFields(string text)
         long hours = this[TemplateField.ZoneHour], minutes = this[TemplateField.ZoneMinute];
         if (hours is < 0 or > 15 || minutes is < 0 or > 59)
         {
-            throw new DbException("22009", $"time zone displacement out of range: \"{text}\"");
+            throw new DbException(SqlStates.InvalidTimeZoneDisplacementValue, $"time zone displacement out of range: \"{text}\"");
         }
 
         long moment = Calendar.Combine(ToDate(), TimeOfDay() - ZoneSign * (hours * 60 + minutes) * Calendar.MicrosPerMinute);

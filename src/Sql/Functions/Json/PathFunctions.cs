@@ -60,7 +60,7 @@ internal static class PathFunctions
     {
         [{ Kind: JsonKind.Bool } only] => Datum.Bool(only.Bool),
         [{ Kind: JsonKind.Null }] => Datum.Null,
-        _ => isSilent ? Datum.Null : throw new DbException("22038", "single boolean result is expected"),
+        _ => isSilent ? Datum.Null : throw new DbException(SqlStates.SingletonSqlJsonItemRequired, "single boolean result is expected"),
     };
 
     private static List<JsonNode> Query(PathRun run, bool isSilent)

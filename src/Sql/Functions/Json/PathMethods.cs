@@ -15,10 +15,10 @@ internal sealed class PathMethods(JsonNode root)
     public IEnumerable<JsonNode> Apply(PathNode method, JsonNode item) => method.Text switch
     {
         "type" => [JsonNode.OfString(item.TypeName)],
-        "keyvalue" => item.Kind == JsonKind.Object ? Pairs(item) : throw Misapplied(method, "2203C", "an object"),
-        "datetime" => IsString(item) ? [PathMoment.Read(item.Text, method.Right?.Literal.Text)] : throw Misapplied(method, "22031", "a string"),
-        "double" => IsString(item) || item.Kind == JsonKind.Number ? [AsDouble(item)] : throw Misapplied(method, "22036", "a string or numeric value"),
-        _ when item.Kind != JsonKind.Number => throw Misapplied(method, "22036", "a numeric value"),
+        "keyvalue" => item.Kind == JsonKind.Object ? Pairs(item) : throw Misapplied(method, SqlStates.SqlJsonObjectNotFound, "an object"),
+        "datetime" => IsString(item) ? [PathMoment.Read(item.Text, method.Right?.Literal.Text)] : throw Misapplied(method, SqlStates.InvalidArgumentForSqlJsonDatetimeFunction, "a string"),
+        "double" => IsString(item) || item.Kind == JsonKind.Number ? [AsDouble(item)] : throw Misapplied(method, SqlStates.NonNumericSqlJsonItem, "a string or numeric value"),
+        _ when item.Kind != JsonKind.Number => throw Misapplied(method, SqlStates.NonNumericSqlJsonItem, "a numeric value"),
         "abs" => [JsonNode.OfNumber(item.Number.Abs())],
         "floor" => [JsonNode.OfNumber(item.Number.Floor())],
         _ => [JsonNode.OfNumber(item.Number.Ceiling())],
@@ -31,7 +31,7 @@ internal sealed class PathMethods(JsonNode root)
     {
         if (!double.TryParse(item.Text, NumberStyles.Float, CultureInfo.InvariantCulture, out double value) || !double.IsFinite(value))
         {
-            throw new DbException("22036", "argument of jsonpath item method .double() is not a valid double precision number");
+            throw new DbException(SqlStates.NonNumericSqlJsonItem, "argument of jsonpath item method .double() is not a valid double precision number");
         }
 
         return item.Kind == JsonKind.Number ? item : JsonNode.OfNumber(Numeric.FromDouble(value));

@@ -77,7 +77,7 @@ internal sealed class PathMoment : JsonNode
     }
 
     private static DbException Unrecognized(string text) =>
-        new("22031", $"datetime format is not recognized: \"{text}\"", hint: "Use a datetime template argument to specify the input data format.");
+        new(SqlStates.InvalidArgumentForSqlJsonDatetimeFunction, $"datetime format is not recognized: \"{text}\"", hint: "Use a datetime template argument to specify the input data format.");
 
     private static void CheckSeparators(string template)
     {

@@ -88,16 +88,16 @@ internal sealed class PathRun(PathValue path, JsonNode root, JsonNode? variables
         return node.Kind switch
         {
             PathKind.Member when item.Member(node.Text) is { } value => [value],
-            PathKind.Member when isObject => Misfit("2203A", $"JSON object does not contain key \"{node.Text}\""),
-            PathKind.Member => Misfit("2203A", "jsonpath member accessor can only be applied to an object"),
-            PathKind.AllMembers => isObject ? Children(item) : Misfit("2203C", "jsonpath wildcard member accessor can only be applied to an object"),
-            PathKind.AllElements => elements ?? Misfit("22039", "jsonpath wildcard array accessor can only be applied to an array"),
-            PathKind.Elements when elements is null => Misfit("22039", "jsonpath array accessor can only be applied to an array"),
+            PathKind.Member when isObject => Misfit(SqlStates.SqlJsonMemberNotFound, $"JSON object does not contain key \"{node.Text}\""),
+            PathKind.Member => Misfit(SqlStates.SqlJsonMemberNotFound, "jsonpath member accessor can only be applied to an object"),
+            PathKind.AllMembers => isObject ? Children(item) : Misfit(SqlStates.SqlJsonObjectNotFound, "jsonpath wildcard member accessor can only be applied to an object"),
+            PathKind.AllElements => elements ?? Misfit(SqlStates.SqlJsonArrayNotFound, "jsonpath wildcard array accessor can only be applied to an array"),
+            PathKind.Elements when elements is null => Misfit(SqlStates.SqlJsonArrayNotFound, "jsonpath array accessor can only be applied to an array"),
             PathKind.Elements => node.Subscripts.SelectMany(each => Slice(elements, each.From, each.To, scope with { Last = elements.Count - 1 })),
             PathKind.Descendants => Descend(item, 0, node.Levels, []),
             PathKind.Filter => Test(node.Right!, scope with { Current = item }) == true ? [item] : [],
             _ when node.Text != "size" => methods.Apply(node, item),
-            _ when elements is null => Misfit("22039", "jsonpath item method .size() can only be applied to an array"),
+            _ when elements is null => Misfit(SqlStates.SqlJsonArrayNotFound, "jsonpath item method .size() can only be applied to an array"),
             _ => [JsonNode.OfNumber(Numeric.FromInt64(elements.Count))],
         };
 
@@ -128,7 +128,7 @@ internal sealed class PathRun(PathValue path, JsonNode root, JsonNode? variables
         int to = last is null ? from : Subscript(last, scope);
         if (!scope.IsLenient && (from < 0 || from > to || to > scope.Last))
         {
-            throw new DbException("22033", "jsonpath array subscript is out of bounds");
+            throw new DbException(SqlStates.InvalidSqlJsonSubscript, "jsonpath array subscript is out of bounds");
         }
 
         (from, to) = (Math.Max(from, 0), Math.Min(to, scope.Last));
@@ -139,15 +139,15 @@ internal sealed class PathRun(PathValue path, JsonNode root, JsonNode? variables
     {
         Numeric index = Items(node, scope).Take(2).ToList() is [{ Kind: JsonKind.Number } only]
             ? only.Number.Truncate(0)
-            : throw new DbException("22033", "jsonpath array subscript is not a single numeric value");
+            : throw new DbException(SqlStates.InvalidSqlJsonSubscript, "jsonpath array subscript is not a single numeric value");
         return index.Abs() <= Numeric.FromInt64(int.MaxValue)
             ? (int)index.ToInt64()
-            : throw new DbException("22033", "jsonpath array subscript is out of integer range");
+            : throw new DbException(SqlStates.InvalidSqlJsonSubscript, "jsonpath array subscript is out of integer range");
     }
 
     private static JsonNode Signed(string sign, JsonNode item) => item.Kind == JsonKind.Number
         ? JsonNode.OfNumber(sign == "-" ? -item.Number : item.Number)
-        : throw new DbException("2203B", $"operand of unary jsonpath operator {sign} is not a numeric value");
+        : throw new DbException(SqlStates.SqlJsonNumberNotFound, $"operand of unary jsonpath operator {sign} is not a numeric value");
 
     private JsonNode Calculate(PathNode node, Scope scope)
     {
@@ -164,7 +164,7 @@ internal sealed class PathRun(PathValue path, JsonNode root, JsonNode? variables
 
         Numeric Single(List<JsonNode> items, string side) => items is [{ Kind: JsonKind.Number } only]
             ? only.Number
-            : throw new DbException("22038", $"{side} operand of jsonpath operator {node.Text} is not a single numeric value");
+            : throw new DbException(SqlStates.SingletonSqlJsonItemRequired, $"{side} operand of jsonpath operator {node.Text} is not a single numeric value");
     }
 
     /// <summary>The truth of a predicate; null is unknown.</summary>

@@ -201,7 +201,7 @@ public static class QuotingFunctions
         private static string Convert(char type, string? text) => type switch
         {
             's' => text ?? "",
-            'I' => text is null ? throw new DbException("22004", "null values cannot be formatted as an SQL identifier") : Identifier(text),
+            'I' => text is null ? throw new DbException(SqlStates.NullValueNotAllowed, "null values cannot be formatted as an SQL identifier") : Identifier(text),
             'L' => text is null ? "NULL" : Literal(text),
             _ => throw Invalid($"unrecognized format() type specifier \"{type}\"", "For a single \"%\" use \"%%\"."),
         };

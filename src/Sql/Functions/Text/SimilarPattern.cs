@@ -61,6 +61,6 @@ internal static class SimilarPattern
     {
         1 => "){1,1}?(",
         2 => "){1,1}(?:",
-        _ => throw new DbException("2200C", "SQL regular expression may not contain more than two escape-double-quote separators"),
+        _ => throw new DbException(SqlStates.InvalidUseOfEscapeCharacter, "SQL regular expression may not contain more than two escape-double-quote separators"),
     };
 }

@@ -5,9 +5,6 @@ namespace Picodata.Sql.Routines;
 /// <summary>The names by which RAISE and EXCEPTION know SQLSTATEs.</summary>
 internal static class PlConditions
 {
-    public const string ErrorInAssignment = "22005", CaseNotFound = "20000", NoDataFound = "P0002", TooManyRows = "P0003", AssertFailure = "P0004";
-    public const string NoReturn = "2F005", NoActiveHandler = "0Z002", InvalidTermination = "2D000", InvalidFunctionDefinition = "42P13", TriggeredDataChange = "27000";
-
     private const string Names = """
         sql_statement_not_yet_complete=03000 connection_exception=08000 connection_does_not_exist=08003 connection_failure=08006
         sqlclient_unable_to_establish_sqlconnection=08001 sqlserver_rejected_establishment_of_sqlconnection=08004 transaction_resolution_unknown=08007
@@ -68,6 +65,9 @@ internal static class PlConditions
 
     public static bool IsState(string text) => text.Length == 5 && text.All(c => char.IsAsciiDigit(c) || char.IsAsciiLetterUpper(c));
 
+    /// <summary>PostgreSQL's name of an error's SQLSTATE. Throws for a code that has none.</summary>
+    public static string NameOf(string state) => ByName.First(name => name.Contains(state)).Key;
+
     /// <summary>What a name or a SQLSTATE stands for: some names are in two classes. 42704 for an unknown one.</summary>
     public static IEnumerable<string> StatesOf(string condition) => IsState(condition) ? [condition]
         : ByName.Contains(condition) ? ByName[condition]
@@ -76,7 +76,7 @@ internal static class PlConditions
     /// <summary>Whether an entry of <see cref="PlCatch.States"/> takes an error. Nothing takes the end of the statement or of the session.</summary>
     public static bool Catches(string? state, DbException error) => error.SqlState is not (SqlStates.QueryCanceled or SqlStates.AdminShutdown) && state switch
     {
-        null => error.SqlState != AssertFailure,
+        null => error.SqlState != SqlStates.AssertFailure,
         [_, _, '0', '0', '0'] => error.SqlState.AsSpan().StartsWith(state.AsSpan(0, 2)),
         _ => error.SqlState == state,
     };

@@ -20,7 +20,7 @@ internal sealed partial class PlInterpreter
                 ReturnQuery(rows.Query);
                 break;
             case PlAssert assert when Session.Evaluation.Settings?.Get("plpgsql.check_asserts") != "off" && !Holds(assert.Condition):
-                throw new DbException(PlConditions.AssertFailure, (assert.Message is null ? null : TextOf(assert.Message)) ?? "assertion failed");
+                throw new DbException(SqlStates.AssertFailure, (assert.Message is null ? null : TextOf(assert.Message)) ?? "assertion failed");
             case PlCall call:
                 Call(call);
                 break;
@@ -66,10 +66,10 @@ internal sealed partial class PlInterpreter
         bool isWrite = !run.Query.IsDynamic && run.Query.Sql.Statement is InsertStatement or UpdateStatement or DeleteStatement;
         if (rowCount > 1 && (run.Into.IsStrict || isWrite))
         {
-            throw new DbException(PlConditions.TooManyRows, "query returned more than one row", hint: run.Query.IsDynamic ? null : "Make sure the query returns a single row, or use LIMIT 1.");
+            throw new DbException(SqlStates.TooManyRows, "query returned more than one row", hint: run.Query.IsDynamic ? null : "Make sure the query returns a single row, or use LIMIT 1.");
         }
 
-        Datum[]? row = done.Rows.Count > 0 ? done.Rows[0] : run.Into.IsStrict ? throw new DbException(PlConditions.NoDataFound, "query returned no rows") : null;
+        Datum[]? row = done.Rows.Count > 0 ? done.Rows[0] : run.Into.IsStrict ? throw new DbException(SqlStates.NoDataFound, "query returned no rows") : null;
         Assign(run.Into.Targets, row, columns);
     }
 
@@ -126,7 +126,7 @@ internal sealed partial class PlInterpreter
         SetFound(rowCount > 0);
     }
 
-    private static DbException NoRows(UtilityResult done) => new("42P11", $"cannot open {done.Tag.Split(' ')[0]} query as cursor");
+    private static DbException NoRows(UtilityResult done) => new(SqlStates.InvalidCursorDefinition, $"cannot open {done.Tag.Split(' ')[0]} query as cursor");
 
     /// <summary>The variables that stand for output parameters get their values.</summary>
     private void Call(PlCall call)
@@ -159,7 +159,7 @@ internal sealed partial class PlInterpreter
         if (open.Query.IsDynamic)
         {
             (_, IReadOnlyList<PlannedStatement> statements, Datum[] values) = Prepare(open.Query);
-            PlannedStatement query = statements is [var only] ? only : throw new DbException("42P11", "cannot open multi-query plan as cursor");
+            PlannedStatement query = statements is [var only] ? only : throw new DbException(SqlStates.InvalidCursorDefinition, "cannot open multi-query plan as cursor");
             Session.OpenCursor(name, new PlannedStatement(Declared(query.Statement), query.Declared, null) { Variables = query.Variables }, values);
         }
         else

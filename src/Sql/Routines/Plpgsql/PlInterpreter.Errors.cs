@@ -49,7 +49,7 @@ internal sealed partial class PlInterpreter
     {
         if (raise is { Condition: null, Format: null, Options.Count: 0 })
         {
-            throw caught is null ? new DbException(PlConditions.NoActiveHandler, "RAISE without parameters cannot be used outside an exception handler") : RoutineErrors.Within(caught, null);
+            throw caught is null ? new DbException(SqlStates.StackedDiagnosticsAccessedWithoutActiveHandler, "RAISE without parameters cannot be used outside an exception handler") : RoutineErrors.Within(caught, null);
         }
 
         Dictionary<string, string> said = OptionsOf(raise);
@@ -124,7 +124,7 @@ internal sealed partial class PlInterpreter
     {
         if (diagnostics.IsStacked && caught is null)
         {
-            throw new DbException(PlConditions.NoActiveHandler, "GET STACKED DIAGNOSTICS cannot be used outside an exception handler");
+            throw new DbException(SqlStates.StackedDiagnosticsAccessedWithoutActiveHandler, "GET STACKED DIAGNOSTICS cannot be used outside an exception handler");
         }
 
         foreach ((PlTarget target, string item) in diagnostics.Items)

@@ -73,7 +73,7 @@ internal sealed partial class PlInterpreter(RoutineFrame frame)
             : function.HasOutputs ? Outputs()
             : frame.Called.Result.Type == SqlType.Void ? Datum.Text("")
             : hasReturned ? result
-            : throw new DbException(PlConditions.NoReturn, $"control reached end of {(function.IsTrigger ? "trigger procedure" : "function")} without RETURN");
+            : throw new DbException(SqlStates.FunctionExecutedNoReturnStatement, $"control reached end of {(function.IsTrigger ? "trigger procedure" : "function")} without RETURN");
     }
 
     private Datum Outputs()
@@ -159,7 +159,7 @@ internal sealed partial class PlInterpreter(RoutineFrame frame)
             }
         }
 
-        return RunAll(choice.Else ?? throw new DbException(PlConditions.CaseNotFound, "case not found", hint: "CASE statement is missing ELSE part."));
+        return RunAll(choice.Else ?? throw new DbException(SqlStates.CaseNotFound, "case not found", hint: "CASE statement is missing ELSE part."));
     }
 
     private bool Holds(RoutineSql condition) => frame.Evaluate(condition, Bool) is { IsNull: false, AsBool: true };

@@ -262,7 +262,7 @@ internal sealed partial class PlParser
     }
 
     private PlTarget Assignable(PlTarget target) =>
-        variables[target.Slot] is { IsConstant: true } constant ? throw Error($"variable \"{constant.Name}\" is declared CONSTANT", PlConditions.ErrorInAssignment) : target;
+        variables[target.Slot] is { IsConstant: true } constant ? throw Error($"variable \"{constant.Name}\" is declared CONSTANT", SqlStates.ErrorInAssignment) : target;
 
     private List<PlTarget> ParseTargets()
     {

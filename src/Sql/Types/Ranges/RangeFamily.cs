@@ -23,7 +23,7 @@ internal sealed record RangeFamily(SqlType Range, SqlType Subtype, SqlType Multi
     {
         if (!lower.IsInfinite && !upper.IsInfinite && DatumComparer.Compare(lower.Value, upper.Value) > 0)
         {
-            throw new DbException("22000", "range lower bound must be less than or equal to range upper bound");
+            throw new DbException(SqlStates.DataException, "range lower bound must be less than or equal to range upper bound");
         }
 
         (lower, upper) = lower < upper ? (Canonical(lower), Canonical(upper)) : (lower, upper);
