@@ -109,7 +109,7 @@ internal sealed class GrowthRun(string root)
         instance.StopAsync().GetAwaiter().GetResult();
     }
 
-    /// <summary>Repeats what is too short to be measured. What looks like too much is measured again: the runtime translates what runs often while it runs.</summary>
+    /// <summary>Repeats what is too short to be measured: the processor time of a process is counted in steps of 10 ms. What looks like too much is measured again: the runtime translates what runs often while it runs.</summary>
     private void Measure(Process server, string name, int work, Action<int> run)
     {
         run(work);
@@ -119,7 +119,7 @@ internal sealed class GrowthRun(string root)
         {
             int times = 1;
             once = Seconds(server, () => run(work));
-            while (once < LeastSeconds && times < 64)
+            while (once < LeastSeconds && times < 1024)
             {
                 times *= 2;
                 once = Seconds(server, () => Repeat(times, () => run(work)));

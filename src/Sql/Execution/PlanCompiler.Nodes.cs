@@ -315,7 +315,7 @@ internal sealed partial class PlanCompiler
 
     private CommonTableShape DefineTable(CommonTable table)
     {
-        var shape = new CommonTableShape(NextState(), Node(table.Plan));
+        var shape = new CommonTableShape(NextState(), Node(table.Plan), table.IsStreamed);
         commonTables[table.Id] = shape;
         return shape;
     }
@@ -329,7 +329,7 @@ internal sealed partial class PlanCompiler
             var dependent = new List<CommonTableRows>();
             foreach (CommonTableShape table in tables)
             {
-                var rows = new CommonTableRows(table.Plan!.Open(context), context);
+                var rows = new CommonTableRows(table.Plan!.Open(context), context, table.IsStreamed);
                 context.States[table.State] = rows;
                 if (!table.Plan.IsFixed)
                 {

@@ -72,8 +72,18 @@ public sealed partial class Planner
         }
 
         PlanNode node = body();
+        if (OnlyLeaf(node) is CteScanNode scan && list.Any(cte => MayBeStreamed(cte) && ctes[cte].Id == scan.Id))
+        {
+            tables = [.. tables.Select(table => table with { IsStreamed = table.Id == scan.Id })];
+        }
+
         return tables.Count == 0 ? node : new WithNode(tables, node) { Estimate = node.Estimate };
     }
+
+    /// <summary>The first node from the top that has no input, or several.</summary>
+    private static PlanNode OnlyLeaf(PlanNode node) => node.Children is [var input] ? OnlyLeaf(input) : node;
+
+    private static bool MayBeStreamed(BoundCte cte) => cte is { IsRecursive: true, References: 1, IsVolatile: false };
 
     private CommonTable? PlanCte(BoundCte cte)
     {

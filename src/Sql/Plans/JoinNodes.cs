@@ -116,10 +116,14 @@ public sealed record SetOperationNode(SetOperationKind Kind, bool All, PlanNode 
     public override string Title => $"HashSetOp {Kind}{(All ? " All" : "")}";
 }
 
-/// <summary>A common table expression that is run at most once, when its first scan needs it.</summary>
+/// <summary>A common table expression. It runs when its first scan needs it, and once unless it is streamed.</summary>
 /// <param name="Id">Number, unique in the statement.</param>
 /// <param name="IsRead">False for a write whose rows nobody reads.</param>
-public sealed record CommonTable(int Id, string Name, PlanNode Plan, bool IsRead = true);
+public sealed record CommonTable(int Id, string Name, PlanNode Plan, bool IsRead = true)
+{
+    /// <summary>One scan reads it, and it is not volatile: its rows need not be kept. Should that scan begin anew, the table runs a second time and is kept.</summary>
+    public bool IsStreamed { get; init; }
+}
 
 /// <summary>Gives its body's rows; common tables are materialised for <see cref="CteScanNode"/> inside the body and in later tables.</summary>
 public sealed record WithNode(IReadOnlyList<CommonTable> Tables, PlanNode Body) : PlanNode

@@ -13,4 +13,7 @@ with recursive x (n) as (select 1 union all (with z as materialized (select * fr
 with recursive x (n) as (select 1 union select
   {{b from x left join road on a = n|b from road left join x on a = n|b from x full join road on a = n|x.n from x, x y|max(n) from x|b from road where a in (select n from x)|n from x offset 1|n from x for update|* from (select 2 except select n from x) s|* from (select n + 1 from x except select 4) s}}) select * from x;
 with recursive x (n) as ({{select n from x|select n from x union select 1|select 1 intersect select n from x}}) select * from x;
+select g, (with recursive x (n) as (select {{1|g}} {{union|union all}} select n + 1 from x where n < 6) select {{sum(n) from x where n > g|n from x where n > g limit 1|max(n + g) from x where false}})
+  from generate_series(1, 7) g order by g;
+select g, n from generate_series(1, 3) g, lateral (with recursive x (n) as (select 1 union all select n + 1 from x) select n + g as n from x limit {{2|g|4 - g}}) y order by 1, 2;
 drop table road;

@@ -5,37 +5,40 @@ namespace Picodata.Sql.Execution;
 /// <summary>A set of non-null values of one kind, made for fast asking.</summary>
 internal sealed class ValueSet
 {
-    private readonly HashSet<long>? bits;
-    private readonly HashSet<string>? texts;
-    private readonly HashSet<Datum>? others;
+    private HashSet<long>? bits;
+    private HashSet<string>? texts;
+    private HashSet<Datum>? others;
 
     public ValueSet(ReadOnlySpan<Datum> values)
     {
-        DatumKind kind = DatumKind.Null;
         foreach (ref readonly Datum value in values)
         {
-            if (value.IsNull)
-            {
-                HasNull = true;
-                continue;
-            }
-
-            if (kind == DatumKind.Null)
-            {
-                kind = value.Kind;
-                IsBits = kind is DatumKind.Int or DatumKind.Bool or DatumKind.Date or DatumKind.Time or DatumKind.Timestamp;
-                bits = IsBits ? [] : null;
-                texts = kind == DatumKind.Text ? new HashSet<string>(StringComparer.Ordinal) : null;
-                others = bits is null && texts is null ? new HashSet<Datum>(DatumComparer.Instance) : null;
-            }
-
-            _ = bits?.Add(value.AsInt) ?? texts?.Add(value.AsText) ?? others!.Add(value);
+            Add(value);
         }
     }
 
-    public bool HasNull { get; }
+    public bool HasNull { get; private set; }
 
-    private bool IsBits { get; }
+    private bool IsBits => bits is not null;
+
+    /// <summary>True when the value is new, and not NULL. Not for a set that plans share.</summary>
+    public bool Add(in Datum value)
+    {
+        if (value.IsNull)
+        {
+            HasNull = true;
+            return false;
+        }
+
+        if (IsEmpty)
+        {
+            bits = value.Kind is DatumKind.Int or DatumKind.Bool or DatumKind.Date or DatumKind.Time or DatumKind.Timestamp ? [] : null;
+            texts = value.Kind == DatumKind.Text ? new HashSet<string>(StringComparer.Ordinal) : null;
+            others = IsEmpty ? new HashSet<Datum>(DatumComparer.Instance) : null;
+        }
+
+        return bits?.Add(value.AsInt) ?? texts?.Add(value.AsText) ?? others!.Add(value);
+    }
 
     public bool IsEmpty => bits is null && texts is null && others is null;
 

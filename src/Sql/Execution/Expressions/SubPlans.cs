@@ -153,6 +153,12 @@ internal sealed class SubPlanRows
 
     public SubPlanRows(RowSource source, bool byEquality, ExecutionContext context)
     {
+        if (byEquality && source.Width == 1)
+        {
+            single = ValuesOf(source, context);
+            return;
+        }
+
         while (source.MoveNext())
         {
             context.CheckCancelled();
@@ -161,11 +167,7 @@ internal sealed class SubPlanRows
             All.Add(row);
         }
 
-        if (byEquality && source.Width == 1)
-        {
-            single = new ValueSet([.. All.Select(row => row[0])]);
-        }
-        else if (byEquality)
+        if (byEquality)
         {
             complete = new HashSet<Datum[]>(RowEquality.Instance);
             foreach (Datum[] row in All)
@@ -182,7 +184,23 @@ internal sealed class SubPlanRows
         }
     }
 
+    /// <summary>Empty where single values are compared for equality: of those only the distinct ones are kept.</summary>
     public List<Datum[]> All { get; } = [];
+
+    private static ValueSet ValuesOf(RowSource source, ExecutionContext context)
+    {
+        var values = new ValueSet([]);
+        while (source.MoveNext())
+        {
+            context.CheckCancelled();
+            if (values.Add(source.Current[0]))
+            {
+                context.Memory.Charge(StatementMemory.SizeOf(source.Current) + 16);
+            }
+        }
+
+        return values;
+    }
 
     /// <summary><c>left = ANY (rows)</c>; only when made for equality.</summary>
     public Truth AnyEqual(Datum[] left)

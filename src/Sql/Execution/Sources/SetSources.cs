@@ -105,17 +105,33 @@ internal sealed class SetOperationSource(SetOperationKind kind, bool all, RowSou
 /// <summary>A common table as plans know it.</summary>
 /// <param name="State">Number of its <see cref="CommonTableRows"/> in the execution.</param>
 /// <param name="Plan">Its plan; null for the work table of a recursive union.</param>
-internal sealed record CommonTableShape(int State, CompiledNode? Plan);
+/// <param name="IsStreamed">See <see cref="CommonTable.IsStreamed"/>.</param>
+internal sealed record CommonTableShape(int State, CompiledNode? Plan, bool IsStreamed = false);
 
 /// <summary>Rows of a common table in one execution: read from its plan as far as a scan has come.</summary>
-internal sealed class CommonTableRows(RowSource? source, ExecutionContext context)
+/// <param name="isStreamed">Rows are passed on and not kept, until one is asked for again.</param>
+internal sealed class CommonTableRows(RowSource? source, ExecutionContext context, bool isStreamed = false)
 {
     private readonly KeptRows kept = new(context);
     private bool complete;
+    private int passed;
 
     /// <summary>The row at a place, or null behind the last.</summary>
     public Datum[]? At(int place)
     {
+        if (isStreamed && place == passed)
+        {
+            complete = complete || !source!.MoveNext();
+            passed += complete ? 0 : 1;
+            return complete ? null : KeptRows.Take(source!);
+        }
+
+        if (isStreamed)
+        {
+            isStreamed = false;
+            Restart();
+        }
+
         while (place >= kept.Rows.Count && !complete)
         {
             if (source is null || !source.MoveNext())
@@ -148,6 +164,7 @@ internal sealed class CommonTableRows(RowSource? source, ExecutionContext contex
     {
         kept.Clear();
         complete = false;
+        passed = 0;
         source?.Rescan();
     }
 }
@@ -204,7 +221,7 @@ internal sealed class RecursiveUnionSource(RowSource initial, RowSource step, in
 {
     private readonly HashSet<Datum[]> seen = new(RowEquality.Instance);
     private readonly KeptRows kept = new(context);
-    private List<Datum[]> round = [];
+    private readonly List<Datum[]> round = [];
     private bool inSteps;
     private bool stepStarted;
 
@@ -245,7 +262,7 @@ internal sealed class RecursiveUnionSource(RowSource initial, RowSource step, in
         }
 
         ((CommonTableRows)(context.States[state] ??= new CommonTableRows(null, context))).Replace(round);
-        round = [];
+        round.Clear();
         inSteps = true;
         if (stepStarted)
         {
@@ -259,7 +276,7 @@ internal sealed class RecursiveUnionSource(RowSource initial, RowSource step, in
     {
         seen.Clear();
         kept.Clear();
-        round = [];
+        round.Clear();
         inSteps = false;
         initial.Rescan();
     }
