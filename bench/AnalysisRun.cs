@@ -44,7 +44,7 @@ internal sealed class AnalysisRun(string root)
     private static double Median(List<double> times) => times.Skip(WarmRounds).Order().ElementAt(Rounds / 2);
 
     private static void Print(string name, double ours, double theirs, int aim) => Console.WriteLine(
-        $"   {name,-36}{ours,7:F1} ms against {theirs,6:F1} ms: {ours / theirs:F2}x PostgreSQL's time{(ours > aim * theirs ? $", ABOVE {aim}x" : "")}");
+        $"   {name,-36}{ours,7:F1} ms against {theirs,6:F1} ms: {Ratios.Of(name, ours / theirs)} PostgreSQL's time{(ours > aim * theirs ? $", ABOVE {aim}x" : "")}");
 
     private static NpgsqlConnection Load(SqlPeer peer)
     {

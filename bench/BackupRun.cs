@@ -27,7 +27,7 @@ internal sealed class BackupRun(string root, int rows, int seconds)
         }
 
         Figures theirs = MeasureTheirs();
-        Console.WriteLine($"   of pgBackRest's time: full {ours.Full / theirs.Full:F2}x, verify {ours.Verify / theirs.Verify:F2}x, restore {ours.Restore / theirs.Restore:F2}x, incremental {ours.Incremental / theirs.Incremental:F2}x");
+        Console.WriteLine($"   of pgBackRest's time: full {Ratios.Of("full, of pgBackRest's time", ours.Full / theirs.Full)}, verify {Ratios.Of("verify, of pgBackRest's time", ours.Verify / theirs.Verify)}, restore {Ratios.Of("restore, of pgBackRest's time", ours.Restore / theirs.Restore)}, incremental {Ratios.Of("incremental, of pgBackRest's time", ours.Incremental / theirs.Incremental)}");
     }
 
     private Figures MeasureOurs()
@@ -50,7 +50,7 @@ internal sealed class BackupRun(string root, int rows, int seconds)
         ours.Stop();
         TimeSpan verify = Time(() => Shell.Run(program, "backup", "verify", full)), restore = Time(() => Shell.Run(program, "restore", "--path", full, "--instance-dir", Path.Combine(root, "restored")));
         var figures = new Figures(fullTime.TotalSeconds, verify.TotalSeconds, restore.TotalSeconds, incrementalTime.TotalSeconds, BytesIn(full), BytesIn(incremental));
-        Console.WriteLine($"   {rows:N0} rows: {figures}; a raw copy of their snapshot {raw.TotalSeconds:F1} s: full {figures.Full / raw.TotalSeconds:F1}x of that");
+        Console.WriteLine($"   {rows:N0} rows: {figures}; a raw copy of their snapshot {raw.TotalSeconds:F1} s: full {Ratios.Of("full, of a raw copy's time", figures.Full / raw.TotalSeconds)} of that");
         Directory.Delete(shelf, recursive: true);
         Directory.Delete(Path.Combine(root, "restored"), recursive: true);
         Directory.Delete(ours.DataDirectory, recursive: true);

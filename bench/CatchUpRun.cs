@@ -45,6 +45,6 @@ internal sealed class CatchUpRun(string root, int missed)
             }
         });
         Console.WriteLine($"   {missed:N0} rows missed, in sync again after {watch.Elapsed.TotalSeconds:F1} s; the primary's memory {resident >> 20} MiB before, at most {peak >> 20} MiB meanwhile");
-        Console.WriteLine($"   eight writers: {before} with the replica in sync; {alone} without it; {during} while it catches up: p99 {during.P99 / before.P99:F2}x of before");
+        Console.WriteLine($"   eight writers: {before} with the replica in sync; {alone} without it; {during} while it catches up: p99 {Ratios.Of("p99 while a replica catches up", during.P99 / before.P99)} of before");
     }
 }

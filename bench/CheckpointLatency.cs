@@ -15,7 +15,7 @@ internal sealed class CheckpointLatency(string root, int seconds)
         double[] during = Measure(ours, root, seconds, "CHECKPOINT");
         Console.WriteLine($"   without: {Describe(without)}");
         Console.WriteLine($"   during:  {Describe(during)}");
-        Console.WriteLine($"   p99.9 while checkpoints run: {Percentile(during, 0.999) / Percentile(without, 0.999):F2}x of without");
+        Console.WriteLine($"   p99.9 while checkpoints run: {Ratios.Of("p99.9 while checkpoints run", Percentile(during, 0.999) / Percentile(without, 0.999))} of without");
     }
 
     /// <summary>Milliseconds of every transaction, in order, while a statement is run again and again; fails when any transaction does.</summary>

@@ -17,7 +17,7 @@ internal sealed class CopyRun(string root)
             peer.Start();
             return Load(peer, "copied", Rows, withIndex: false).TotalSeconds;
         }).ToArray();
-        Console.WriteLine($"   COPY of {Rows:N0} rows: {times[0]:F1} s ({Rows / times[0]:N0} rows/s) against {times[1]:F1} s: {times[1] / times[0]:F2}x PostgreSQL");
+        Console.WriteLine($"   COPY of {Rows:N0} rows: {times[0]:F1} s ({Rows / times[0]:N0} rows/s) against {times[1]:F1} s: {Ratios.Of("COPY", times[1] / times[0])} PostgreSQL");
     }
 
     /// <summary>Makes and fills a table <c>(id bigint primary key, k bigint, pad text)</c>; 100 bytes a row.</summary>

@@ -20,12 +20,13 @@ internal sealed partial class DurableUpdates(string root, int seconds)
             peer.PgBench("-i", "-q", "-s", "1");
         }
 
+        Tps(ours, script); // the runtime translates what runs often
         double raw = RawRate();
         double a = Tps(ours, script);
         double b = Tps(theirs, script);
         raw = (raw + RawRate()) / 2;
         Console.WriteLine($"   raw append of 512 bytes + fdatasync: {raw:N0}/s");
-        Console.WriteLine($"   one client's updates: {a:N0}/s, {a / raw:P0} of raw; PostgreSQL {b:N0}/s, {b / raw:P0}; {a / b:F2}x PostgreSQL");
+        Console.WriteLine($"   one client's updates: {a:N0}/s, {Ratios.Note("of the raw rate", a / raw):P0} of raw; PostgreSQL {b:N0}/s, {b / raw:P0}; {Ratios.Of("of PostgreSQL", a / b)} PostgreSQL");
     }
 
     private double Tps(SqlPeer peer, string script)

@@ -135,7 +135,7 @@ internal sealed class GrowthRun(string root)
             tooMuch.Add(name);
         }
 
-        Console.WriteLine($"   {name,-26} {work,9} {once * 1000,9:F1} ms   x10 {ten * 1000,9:F1} ms   factor {factor,5:F1}{(factor > Most ? "  <--" : "")}");
+        Console.WriteLine($"   {name,-26} {work,9} {once * 1000,9:F1} ms   x10 {ten * 1000,9:F1} ms   factor {Ratios.Note(name, factor),5:F1}{(factor > Most ? "  <--" : "")}");
     }
 
     private static void Repeat(int times, Action run)

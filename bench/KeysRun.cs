@@ -26,12 +26,12 @@ internal sealed class KeysRun(string root, int seconds, int children)
 
         Tell($"COPY of {children:N0} children", Load(ours), Load(theirs));
         (double a, double b) = (Inserts(ours), Inserts(theirs));
-        Console.WriteLine($"   single inserts, 8 clients: {a:N0} tps against {b:N0}: {a / b:F2}x PostgreSQL");
+        Console.WriteLine($"   single inserts, 8 clients: {a:N0} tps against {b:N0}: {Ratios.Of("single inserts", a / b)} PostgreSQL");
         Tell($"DELETE of {parents / 2:N0} parents with their children", Delete(ours), Delete(theirs));
     }
 
     private static void Tell(string what, TimeSpan ours, TimeSpan theirs) =>
-        Console.WriteLine($"   {what}: {ours.TotalSeconds:F2} s against {theirs.TotalSeconds:F2} s: {theirs / ours:F2}x PostgreSQL");
+        Console.WriteLine($"   {what}: {ours.TotalSeconds:F2} s against {theirs.TotalSeconds:F2} s: {Ratios.Of(what, theirs / ours)} PostgreSQL");
 
     private TimeSpan Load(SqlPeer peer)
     {

@@ -127,6 +127,8 @@ internal sealed class PicodataPeer(string root) : SqlPeer
     // a directory of its own for each peer: an instance keeps the addresses that it began with
     private readonly string directory = Path.Combine(root, "picodata-" + Guid.NewGuid().ToString("N"));
 
+    private readonly int iprotoPort = Shell.FreePort();
+
     public string DataDirectory => directory;
 
     public override string Name => "Picodata.NET";
@@ -144,7 +146,7 @@ internal sealed class PicodataPeer(string root) : SqlPeer
         var watch = Stopwatch.StartNew();
         Process = Shell.Start(
             log, "/usr/bin/env", "PICODATA_ADMIN_PASSWORD=" + Password, Path.Combine(Shell.FindRoot(), "picodata"), "run", "--instance-dir", directory,
-            "--pg-listen", $"127.0.0.1:{Port}", "--memtx-memory", "12G", "-c", "instance.http.enabled=false", "--log-level", "warn");
+            "--pg-listen", $"127.0.0.1:{Port}", "--iproto-listen", $"127.0.0.1:{iprotoPort}", "--memtx-memory", "12G", "-c", "instance.http.enabled=false", "--log-level", "warn");
         Shell.Await(Process, log, () => Query("SELECT 1") is not null);
         StartTime = watch.Elapsed;
     }

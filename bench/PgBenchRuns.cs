@@ -22,11 +22,18 @@ internal sealed partial class PgBenchRuns(string root, int seconds)
         {
             foreach ((string name, string[] flags) in new (string, string[])[] { ("-S", ["-S"]), ("-N", ["-N"]), ("TPC-B-like", []) })
             {
-                double a = Tps(ours, mode, flags) + Tps(ours, mode, flags);
-                double b = Tps(theirs, mode, flags) + Tps(theirs, mode, flags);
-                Console.WriteLine($"   {name,-10} {mode,-8}  {a / 2,9:N0} tps against {b / 2,9:N0}: {a / b:F2}x PostgreSQL");
+                (double a, double b) = InTurn(ours, theirs, peer => Tps(peer, mode, flags));
+                Console.WriteLine($"   {name,-10} {mode,-8}  {a,9:N0} tps against {b,9:N0}: {Ratios.Of($"{name} {mode}", a / b)} PostgreSQL");
             }
         }
+    }
+
+    /// <summary>Each side's mean of two runs in turn. One run before them does not count: the runtime translates what runs often.</summary>
+    public static (double Ours, double Theirs) InTurn(SqlPeer ours, SqlPeer theirs, Func<SqlPeer, double> run)
+    {
+        run(ours);
+        double[] figures = [run(theirs), run(ours), run(theirs), run(ours)];
+        return ((figures[1] + figures[3]) / 2, (figures[0] + figures[2]) / 2);
     }
 
     private double Tps(SqlPeer peer, string mode, string[] flags) => Tps(peer, 8, Math.Max(1, seconds / 2), mode, flags);

@@ -4,7 +4,7 @@ using Npgsql;
 using Picodata.Bench;
 
 // Benchmarks side by side in one run, printed as ratios: this class of machine is too noisy for absolute figures.
-// usage: dev.cs bench [pgbench] [analysis] [latency] [copy] [keys] [durable] [restart] [failover] [standby] [catchup] [shards] [backup] [archive] [growth] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N]
+// usage: dev.cs bench [SECTION...] [--runs N] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N]
 CultureInfo.DefaultThreadCurrentCulture = CultureInfo.InvariantCulture;
 CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 var chosen = args.TakeWhile(argument => !argument.StartsWith("--", StringComparison.Ordinal)).ToHashSet();
@@ -13,28 +13,43 @@ int rows = Number("--rows", 5_000_000);
 int kills = Number("--kills", 20);
 int scale = Number("--scale", 3);
 int missed = Number("--missed", 2_000_000);
-string root = Directory.CreateTempSubdirectory("pico-bench-").FullName;
-try
+int runs = Number("--runs", 1);
+(string Name, Action<string> Run)[] sections =
+[
+    ("pgbench", root => new PgBenchRuns(root, seconds).Run()),
+    ("analysis", root => new AnalysisRun(root).Run()),
+    ("standby", root => new StandbyRun(root, seconds).Run()),
+    ("catchup", root => new CatchUpRun(root, missed).Run()),
+    ("shards", root => new ShardsRun(root, seconds, scale).Run()),
+    ("durable", root => new DurableUpdates(root, seconds).Run()),
+    ("copy", root => new CopyRun(root).Run()),
+    ("keys", root => new KeysRun(root, seconds, Number("--rows", 1_000_000)).Run()),
+    ("latency", root => new CheckpointLatency(root, seconds).Run()),
+    ("mixed", root => new MixedRun(root, seconds, rows).Run()),
+    ("restart", root => new RestartRun(root, rows).Run()),
+    ("start", root => new StartRun(root).Run()),
+    ("idle", root => new IdleRun(root, seconds).Run()),
+    ("backup", root => new BackupRun(root, rows, seconds).Run()),
+    ("archive", root => new ArchiveExposure(root, seconds).Run()),
+    ("growth", root => new GrowthRun(root).Run()),
+    ("failover", root => new FailoverRun(root, kills).Run()),
+];
+if (chosen.Except(sections.Select(section => section.Name)).FirstOrDefault() is { } unknown)
 {
-    Shell.Run(Path.Combine(Shell.FindRoot(), "picodata"), "--version");
-    Section("pgbench", () => new PgBenchRuns(root, seconds).Run());
-    Section("analysis", () => new AnalysisRun(root).Run());
-    Section("standby", () => new StandbyRun(root, seconds).Run());
-    Section("catchup", () => new CatchUpRun(root, missed).Run());
-    Section("shards", () => new ShardsRun(root, seconds, scale).Run());
-    Section("durable", () => new DurableUpdates(root, seconds).Run());
-    Section("copy", () => new CopyRun(root).Run());
-    Section("keys", () => new KeysRun(root, seconds, Number("--rows", 1_000_000)).Run());
-    Section("latency", () => new CheckpointLatency(root, seconds).Run());
-    Section("restart", () => new RestartRun(root, rows).Run());
-    Section("backup", () => new BackupRun(root, rows, seconds).Run());
-    Section("archive", () => new ArchiveExposure(root, seconds).Run());
-    Section("growth", () => new GrowthRun(root).Run());
-    Section("failover", () => new FailoverRun(root, kills).Run());
+    Console.Error.WriteLine($"there is no benchmark {unknown}; there are: {string.Join(' ', sections.Select(section => section.Name))}");
+    return 1;
 }
-finally
+
+Shell.Run(Path.Combine(Shell.FindRoot(), "picodata"), "--version");
+foreach ((string name, Action<string> run) in sections.Where(section => chosen.Count == 0 || chosen.Contains(section.Name)))
 {
-    Directory.Delete(root, recursive: true);
+    for (int i = 1; i <= runs; i++)
+    {
+        Console.WriteLine(runs == 1 ? $"== {name}" : $"== {name}, run {i} of {runs}");
+        RunAlone(run);
+    }
+
+    Ratios.Summarize();
 }
 
 return 0;
@@ -45,13 +60,19 @@ int Number(string name, int otherwise)
     return at < 0 ? otherwise : int.Parse(args[at + 1], CultureInfo.InvariantCulture);
 }
 
-void Section(string name, Action run)
+// In a directory of its own: a PostgreSQL that another section has left would wait for that section's standby.
+static void RunAlone(Action<string> run)
 {
-    if (chosen.Count == 0 || chosen.Contains(name))
+    string root = Directory.CreateTempSubdirectory("pico-bench-").FullName;
+    var watch = Stopwatch.StartNew();
+    try
     {
-        Console.WriteLine($"== {name}");
-        var watch = Stopwatch.StartNew();
-        run();
-        Console.WriteLine($"   ({watch.Elapsed.TotalSeconds:F0} s)");
+        run(root);
     }
+    finally
+    {
+        Directory.Delete(root, recursive: true);
+    }
+
+    Console.WriteLine($"   ({watch.Elapsed.TotalSeconds:F0} s)");
 }

@@ -30,9 +30,9 @@ internal sealed class RestartRun(string root, int rows)
         Dictionary<string, double> filled = Fill();
         Dictionary<string, double> again = new TarantoolPeer(root).Run("print('count', box.space.big:len())");
         double theirBytes = (again.GetValueOrDefault("start") > 0 ? filled["rss"] : 0) / rows;
-        Console.WriteLine($"   snapshot {snapshot:F1} s against {filled["snapshot"]:F1} s: {snapshot / filled["snapshot"]:F2}x Tarantool's time");
-        Console.WriteLine($"   restart  {restart:F1} s against {again["start"]:F1} s: {restart / again["start"]:F2}x Tarantool's time");
-        Console.WriteLine($"   memory   {bytes:F0} bytes a row against {theirBytes:F0}: {bytes / theirBytes:F2}x Tarantool's");
+        Console.WriteLine($"   snapshot {snapshot:F1} s against {filled["snapshot"]:F1} s: {Ratios.Of("snapshot", snapshot / filled["snapshot"])} Tarantool's time");
+        Console.WriteLine($"   restart  {restart:F1} s against {again["start"]:F1} s: {Ratios.Of("restart", restart / again["start"])} Tarantool's time");
+        Console.WriteLine($"   memory   {bytes:F0} bytes a row against {theirBytes:F0}: {Ratios.Of("memory", bytes / theirBytes)} Tarantool's");
     }
 
     private Dictionary<string, double> Fill() => new TarantoolPeer(root).Run(

@@ -37,17 +37,17 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
             var watch = Stopwatch.StartNew();
             await cluster["i1"].ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
             Latencies during = await Latencies.MeasureAsync(writers, () => UntilSharedAsync(cluster, 2));
-            Console.WriteLine($"   half of the buckets of {scale * 100_000:N0} rows moved in {watch.Elapsed.TotalSeconds:F1} s under eight writers: {before} before, {during} meanwhile: p99 {during.P99 / before.P99:F1}x");
+            Console.WriteLine($"   half of the buckets of {scale * 100_000:N0} rows moved in {watch.Elapsed.TotalSeconds:F1} s under eight writers: {before} before, {during} meanwhile: p99 {Ratios.Of("p99 while buckets move", during.P99 / before.P99)}");
         }
 
-        Console.WriteLine($"   2 replicasets  {(await MeasureAsync(cluster, home, other)).Against(one)}");
+        Console.WriteLine($"   2 replicasets  {(await MeasureAsync(cluster, home, other)).Against(one, 2)}");
         foreach (string replicaset in new[] { "default_3", "default_4" })
         {
             await cluster["i1"].ScalarAsync($"UPDATE _pico_replicaset SET weight = 1 WHERE name = '{replicaset}'");
         }
 
         await UntilSharedAsync(cluster, 4);
-        Console.WriteLine($"   4 replicasets  {(await MeasureAsync(cluster, home, other)).Against(one)}");
+        Console.WriteLine($"   4 replicasets  {(await MeasureAsync(cluster, home, other)).Against(one, 4)}");
     }
 
     private static Task UntilSharedAsync(ClusterProcesses cluster, int replicasets) => cluster.UntilAsync(
@@ -79,8 +79,12 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
     /// <summary>Transactions a second of reads and writes at the home's primary, of reads through another instance; milliseconds of the scan and of the join.</summary>
     private sealed record Figures(double Reads, double Writes, double Passed, double Scan, double Join)
     {
-        public string Against(Figures one) =>
-            $"{this}; of one: reads {Reads / one.Reads:F2}x, writes {Writes / one.Writes:F2}x, through another {Passed / one.Passed:F2}x, time of the scan {Scan / one.Scan:F2}x, of the join {Join / one.Join:F2}x";
+        public string Against(Figures one, int replicasets)
+        {
+            string Of(string name, double ratio) => $"{name} {Ratios.Of($"{replicasets} replicasets, {name}", ratio)}";
+            return $"{this}; of one: {Of("reads", Reads / one.Reads)}, {Of("writes", Writes / one.Writes)}, {Of("through another", Passed / one.Passed)}, "
+                + $"{Of("time of the scan", Scan / one.Scan)}, {Of("time of the join", Join / one.Join)}";
+        }
 
         public override string ToString() => $"-S {Reads:N0} tps, -N {Writes:N0} tps, -S through another instance {Passed:N0} tps, scan {Scan:F0} ms, join {Join:F0} ms";
     }

@@ -40,8 +40,8 @@ internal sealed class StandbyRun(string root, int seconds)
             {
                 foreach (int clients in new[] { 8, 32 })
                 {
-                    double a = Tps(ours) + Tps(ours), b = Tps(theirs) + Tps(theirs);
-                    Console.WriteLine($"   {name,-10} {mode,-8} {clients,2} clients  {a / 2,7:N0} tps against {b / 2,7:N0}: {a / b:F2}x PostgreSQL with a synchronous standby");
+                    (double a, double b) = PgBenchRuns.InTurn(ours, theirs, Tps);
+                    Console.WriteLine($"   {name,-10} {mode,-8} {clients,2} clients  {a,7:N0} tps against {b,7:N0}: {Ratios.Of($"{name} {mode}, {clients} clients", a / b)} PostgreSQL with a synchronous standby");
 
                     double Tps(SqlPeer peer) => PgBenchRuns.Tps(peer, clients, Math.Max(1, seconds / 2), mode, flags);
                 }

@@ -1,0 +1,31 @@
+namespace Picodata.Bench;
+
+/// <summary>The ratios that a section prints, kept over its runs.</summary>
+internal static class Ratios
+{
+    private static readonly OrderedDictionary<string, List<double>> Noted = [];
+
+    /// <summary>Notes a ratio, and gives it as it is printed: <c>1.25x</c>.</summary>
+    public static string Of(string name, double ratio) => $"{Note(name, ratio):F2}x";
+
+    /// <summary>Notes a figure whose unit stands in its name, and gives it back.</summary>
+    public static double Note(string name, double figure)
+    {
+        Noted.TryAdd(name, []);
+        Noted[name].Add(figure);
+        return figure;
+    }
+
+    /// <summary>Prints what was noted more than once, and forgets everything.</summary>
+    public static void Summarize()
+    {
+        foreach ((string name, List<double> figures) in Noted.Where(pair => pair.Value.Count > 1))
+        {
+            double[] sorted = [.. figures.Order()];
+            double median = (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+            Console.WriteLine($"   {name,-52} minimum {sorted[0],6:F2}   median {median,6:F2}   maximum {sorted[^1],6:F2}");
+        }
+
+        Noted.Clear();
+    }
+}
