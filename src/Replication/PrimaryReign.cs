@@ -238,6 +238,16 @@ internal sealed class PrimaryReign : IDisposable
         }
     }
 
+    /// <summary>It has no replicas, nobody else reads its log, and no commit waits: <see cref="Tick"/> has nothing to do.</summary>
+    public bool IsUnwatched
+    {
+        get
+        {
+            lock (sync)
+                return replicas.Count == 0 && watchers.Count == 0 && commit >= ownSynced;
+        }
+    }
+
     /// <summary>From here on the ring keeps batches for somebody who is no replica; woken by <see cref="Tick"/>.</summary>
     public void Watch(Signal watcher)
     {

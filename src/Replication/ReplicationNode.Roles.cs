@@ -301,10 +301,22 @@ public sealed partial class ReplicationNode
         try
         {
             LookAround();
+            SetTickPace();
         }
         finally
         {
             Volatile.Write(ref isTicking, 0);
+        }
+    }
+
+    /// <summary>A primary that nobody follows has no heartbeats to send. Only its disk is still to be watched.</summary>
+    private void SetTickPace()
+    {
+        TimeSpan pace = pending is null && Role == ReplicationRole.Primary && primary is { IsUnwatched: true } ? CalmTick : Tick;
+        if (pace != tickPace)
+        {
+            tickPace = pace;
+            ticker.Change(pace, pace);
         }
     }
 

@@ -17,7 +17,7 @@ namespace Picodata.Replication;
 /// </summary>
 public sealed partial class ReplicationNode : IReplicationNode, ILogListener
 {
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50), RetryAfter = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50), CalmTick = TimeSpan.FromMilliseconds(250), RetryAfter = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock sync = new();
     private readonly SemaphoreSlim transition = new(1);
@@ -32,6 +32,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
     private readonly CancellationTokenSource disposing = new();
     private readonly Signal negotiation = new();
     private readonly ITimer ticker;
+    private TimeSpan tickPace = Tick;
     private readonly Task negotiating;
 
     private volatile PrimaryReign? primary;

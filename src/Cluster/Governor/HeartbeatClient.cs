@@ -118,13 +118,26 @@ public sealed class HeartbeatClient(
             {
                 HeartbeatReport present = report() with { Number = number };
                 await frames.WriteAsync(present.Write, cancel);
-                interval = present.Role == ReplicationRole.Primary ? interval : timings.IntervalOfReplicas(ClusterModel.From(catalog.Image).Instances.Count);
+                interval = IntervalBehind(present);
             }
 
             await PauseAsync(interval, listening, cancel);
         }
 
         await (listening.IsCompleted ? listening : Task.CompletedTask);
+    }
+
+    private TimeSpan IntervalBehind(HeartbeatReport present)
+    {
+        ClusterModel model = ClusterModel.From(catalog.Image);
+        if (present.Role != ReplicationRole.Primary)
+        {
+            return timings.IntervalOfReplicas(model.Instances.Count);
+        }
+
+        // the only instance of a cluster needs the first lease of its term, and no other
+        bool needsNoLease = model.Instances.Count == 1 && model.Reigns.Values.Any(reign => reign.Term == present.LeaseTerm);
+        return needsNoLease ? timings.FailoverLimit / 2 : timings.HeartbeatInterval;
     }
 
     /// <summary>Takes the time of the next heartbeat, from which its lease counts: before anything is sent. False: too many are not answered yet.</summary>

@@ -55,14 +55,10 @@ internal sealed class InstanceContext
     /// <param name="next">From <see cref="Changes"/>, taken before the look that found nothing.</param>
     public async Task UntilAsync(Task next, TimeSpan limit, CancellationToken cancel)
     {
-        try
-        {
-            await next.WaitAsync(limit, Time, cancel);
-        }
-        catch (TimeoutException)
-        {
-            // look again
-        }
+        // without a TimeoutException: an idle instance comes here several times a second
+        var over = new TaskCompletionSource();
+        await using ITimer timer = Time.CreateTimer(static state => ((TaskCompletionSource)state!).TrySetResult(), over, limit, Timeout.InfiniteTimeSpan);
+        await Task.WhenAny(next, over.Task).WaitAsync(cancel);
     }
 
     /// <summary>Waits until something is so, at most so long.</summary>

@@ -13,6 +13,9 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
     /// <summary>A role may change without a word of the catalog (a fence, a failed disk): who follows it looks this often besides.</summary>
     public static readonly TimeSpan RoleInterval = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Takes the place of <see cref="RoleInterval"/> for who expects no such change.</summary>
+    public static readonly TimeSpan CalmInterval = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan CopyPause = TimeSpan.FromMilliseconds(200), LongestCopyPause = TimeSpan.FromSeconds(10);
 
     /// <summary>Rows that came in since the last time may be gone when the files are put back within it, and nobody knows.</summary>

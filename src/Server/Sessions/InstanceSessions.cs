@@ -54,7 +54,8 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
                 sql.Refresh();
             }
 
-            await here.UntilAsync(next, InstanceRows.RoleInterval, cancel);
+            // nobody fences the only instance of a cluster
+            await here.UntilAsync(next, sql.IsOpen && member.Model.Instances.Count == 1 ? InstanceRows.CalmInterval : InstanceRows.RoleInterval, cancel);
         }
     }
 
