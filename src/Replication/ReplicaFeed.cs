@@ -94,7 +94,8 @@ internal sealed class ReplicaFeed : IReplicaFeed, IDisposable
                     break;
                 long lsn = ReplicationWire.ReadLong(incoming.Body.Span, 1);
                 Forget(lsn);
-                primary.TakeAcknowledged(this, lsn);
+                using (OwnAnswers.Begin())
+                    primary.TakeAcknowledged(this, lsn);
             }
         }
         finally

@@ -210,12 +210,13 @@ internal sealed class InstanceHost
             sockets.WaitForDataBeforeAllocatingBuffer = false;
             sockets.Backlog = 1024;
         });
+        builder.Services.AddSingleton<IConnectionListenerFactory, PolledTransport>();
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             if (config.PgEnabled)
             {
-                kestrel.Listen(ListenAddress.Of(config.PgListen.Host, config.PgListen.Port), listen => listen.Run(metrics.Counting(pg.RunAsync)));
+                kestrel.Listen(PolledTransport.At(ListenAddress.Of(config.PgListen.Host, config.PgListen.Port)), listen => listen.Run(metrics.Counting(pg.RunAsync)));
             }
 
             // a socket file of a killed predecessor; the directory's lock says that nobody uses it

@@ -376,7 +376,8 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
             if (here is not null)
             {
                 shownLsn = Math.Max(shownLsn, here.ReadLsn);
-                committedLsn = Math.Max(committedLsn, elsewhere is null ? here.Commit() : await elsewhere.CommitAsync().ConfigureAwait(false));
+                committedLsn = Math.Max(committedLsn, elsewhere is not null ? await elsewhere.CommitAsync().ConfigureAwait(false)
+                    : PollingThread.IsCurrent && !hasDdl && Channels.Mark == 0 ? here.CommitOnOwnThread() : here.Commit());
             }
 
             settings.Commit();

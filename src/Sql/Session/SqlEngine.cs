@@ -32,7 +32,7 @@ public sealed partial class SqlEngine : ISqlEngine
         initial = database.Options;
         Plans = new PlanCaches(options.Counters.For(0));
         Named = new NamedTransactions(database, AdvisoryLocks);
-        WaitingThreads = new WaitingThreads(options.MaxSessions + SessionsOfAdmin);
+        WaitingThreads = new WaitingThreads("statement", options.MaxSessions + SessionsOfAdmin);
     }
 
     internal Database Database { get; }

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Routines;

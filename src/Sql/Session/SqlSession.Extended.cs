@@ -14,7 +14,7 @@ public sealed partial class SqlSession
     {
         string key = parameterOids.Count == 0 ? sql : $"{sql}\u0002{string.Join(',', parameterOids)}";
         bool isKept = !transaction.HasDdl && Plans.Find(key, Catalog, Reader) is not null;
-        return isKept || Thread.CurrentThread.IsThreadPoolThread
+        return isKept || BriefPlans.IsTransactionControl(sql) || Thread.CurrentThread.IsThreadPoolThread
             ? ValueTask.FromResult<IPreparedStatement>(Parse(name, sql, parameterOids, key))
             : ParseLaterAsync(name, sql, parameterOids, key);
     }
@@ -22,7 +22,7 @@ public sealed partial class SqlSession
     /// <summary>To parse and to plan may take long.</summary>
     private async ValueTask<IPreparedStatement> ParseLaterAsync(string name, string sql, IReadOnlyList<uint> parameterOids, string key)
     {
-        await Reach;
+        await PoolThread.Reach;
         return Parse(name, sql, parameterOids, key);
     }
 
@@ -130,7 +130,7 @@ public sealed partial class SqlSession
 
     private async ValueTask<IPortal> BindLaterAsync(string portalName, string statementName, IReadOnlyList<Datum> parameters, IReadOnlyList<short> resultFormats)
     {
-        await Reach;
+        await PoolThread.Reach;
         return BindNow(portalName, statementName, parameters, resultFormats);
     }
 

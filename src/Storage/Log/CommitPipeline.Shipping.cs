@@ -62,7 +62,7 @@ internal sealed partial class CommitPipeline
         foreach (HeldBatch batch in free)
         {
             environment.OnAcknowledged(environment.Time.GetElapsedTime(batch.TakenAt));
-            batch.Waiters.Succeed();
+            OwnAnswers.Succeed(batch.Waiters);
         }
     }
 

@@ -8,10 +8,10 @@ namespace Picodata.Storage.Log;
 /// Takes applied commits and makes them durable in their order, many with one sync. Specification:
 ///
 /// C1 Commits come under the engine's gate, get consecutive LSNs and are encoded into the open batch; nothing here waits for the disk.
-/// C2 One log thread takes the open batch whole, writes it as one block and syncs; while it does, the next batch gathers. No timers.
+/// C2 One log thread takes the open batch whole, writes it as one block and syncs; while it does, the next batch gathers. No timers. A lone client's thread may take its turn (<see cref="TryTakeTurn"/>).
 /// C3 <see cref="DurableNumber"/> moves only behind a good sync and, when there is a gate (<see cref="SetGate"/>), not beyond it; then the waiters are
-///    completed, each on the pool. Those who said that they are brief are completed several on one thread, and on the log thread itself when
-///    there is nobody else.
+///    completed, each on the pool. Those who said that they are brief are completed several on one thread, the first of them on the one
+///    that has synced.
 /// C4 A write that fails is cut back durably; its batch and everything applied behind it is undone under the gate, newest
 ///    first; their waiters get 53100 (disk full) or 58030. The numbers taken back are never given out again, and waiting for one fails for ever;
 ///    LSNs go on where the log ends.
@@ -219,7 +219,7 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
         }
         if (open.Rows.Length >= CommitBatch.FullSize)
             SealOpen();
-        if (idle)
+        if (idle && !isTurnTaken)
             Monitor.Pulse(sync);
         return number;
     }
@@ -281,7 +281,7 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
         {
             while (Take() is { } batch)
                 Process(batch);
-            if (mode != WalMode.None)
+            if (mode != WalMode.None && !stopped)
                 writer.Close(clock.At(written));
         }
         catch (Exception failure)
@@ -299,16 +299,11 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
         {
             lock (sync)
             {
-                if (!sealedBatches.TryDequeue(out inFlight) && !open.IsEmpty)
-                {
-                    inFlight = open;
-                    open = NewBatch();
-                }
-                if (inFlight is not null)
-                    inFlight.TakenAt = environment.Time.GetTimestamp();
-                if (inFlight is not null || closing)
+                if (stopped && !isTurnTaken)
+                    return null;
+                if (!isTurnTaken && (TakeNext() is not null || closing))
                     return inFlight;
-                if (!mayFree || !engine.HasMuchReleased)
+                if (isTurnTaken || !mayFree || !engine.HasMuchReleased)
                 {
                     idle = true;
                     Monitor.Wait(sync, mayFree ? Timeout.Infinite : BusyGatePause);
@@ -319,6 +314,19 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
             }
             mayFree = engine.TryFreeReleased(); // nobody waits for the log: there is time for what large commits have left
         }
+    }
+
+    /// <summary>Under the lock: the oldest batch that waits is in flight from here on. Null when there is none.</summary>
+    private CommitBatch? TakeNext()
+    {
+        if (!sealedBatches.TryDequeue(out inFlight) && !open.IsEmpty)
+        {
+            inFlight = open;
+            open = NewBatch();
+        }
+        if (inFlight is not null)
+            inFlight.TakenAt = environment.Time.GetTimestamp();
+        return inFlight;
     }
 
     private void Process(CommitBatch batch)
@@ -389,13 +397,15 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
             inFlight = null;
             batches += batch.IsEmpty ? 0 : 1;
             commits += batch.Commits;
+            CountLoneCommits(batch);
         }
         if (free is not null && !batch.IsEmpty)
             environment.OnAcknowledged(environment.Time.GetElapsedTime(batch.TakenAt));
         free?.Succeed(mayRunHere: true);
         batch.Synced.Succeed();
         batch.Rotation?.TrySetResult(false);
-        listener?.Synced(batch.End.Own);
+        using (OwnAnswers.Begin())
+            listener?.Synced(batch.End.Own);
         foreach (CommitUndo undo in batch.Undos)
             engine.Release(undo);
         batch.Reset();

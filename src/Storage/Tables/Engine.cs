@@ -110,6 +110,9 @@ internal sealed partial class Engine : IDisposable
         }
     }
 
+    /// <summary>Where commits go; null before <see cref="Start"/>.</summary>
+    internal ICommitLog? Log => log;
+
     /// <summary>O(1) image of all spaces at the newest applied commit, for checkpoints and hot reads.</summary>
     public ReadView OpenReadView()
     {

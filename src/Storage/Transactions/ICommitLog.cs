@@ -54,4 +54,12 @@ internal interface ICommitLog
     /// <paramref name="undo"/> is handed back as by <see cref="Append"/>.
     /// </summary>
     void Follow(long number, CommitUndo undo);
+
+    /// <summary>True when the log is idle, and leaves the next write to the calling thread. That must call <see cref="WriteTurn"/> then, whatever happens.</summary>
+    bool TryTakeTurn() => false;
+
+    /// <summary>Writes and syncs what was appended since <see cref="TryTakeTurn"/>. Called outside of the gate. Waiters hear of failures; it never throws.</summary>
+    void WriteTurn()
+    {
+    }
 }

@@ -55,6 +55,9 @@ public enum TableLockMode
 /// </summary>
 public sealed unsafe partial class Transaction : IDisposable
 {
+    /// <summary>A larger commit takes so long that waking the log thread does not count.</summary>
+    private const int MostRowsOfOwnWrite = 256;
+
     private readonly Engine engine;
     private readonly IsolationLevel isolation;
     private readonly List<JournalEntry> journal = [];
@@ -252,6 +255,9 @@ public sealed unsafe partial class Transaction : IDisposable
     /// </summary>
     public long Commit() => Commit(keepsLocks: false);
 
+    /// <summary>As <see cref="Commit()"/>, on a thread that may wait for the disk: it writes and syncs a small commit itself when nobody else commits.</summary>
+    public long CommitOnOwnThread() => Commit(keepsLocks: false, mayWrite: journal.Count <= MostRowsOfOwnWrite);
+
     /// <summary>
     /// As <see cref="Commit()"/>, but the locks stay until <see cref="ReleaseLocks"/>: for a transaction that is not applied everywhere yet. Others see what it wrote here at once.
     /// </summary>
@@ -274,10 +280,10 @@ public sealed unsafe partial class Transaction : IDisposable
         }
     }
 
-    private long Commit(bool keepsLocks)
+    private long Commit(bool keepsLocks, bool mayWrite = false)
     {
         CheckNotOver();
-        bool applied = false;
+        bool applied = false, hasTurn = false;
         try
         {
             if (journal.Count == 0 && readWriteSet is null)
@@ -294,6 +300,7 @@ public sealed unsafe partial class Transaction : IDisposable
                 if (journal.Count > 0)
                 {
                     CheckStillValid();
+                    hasTurn = mayWrite && engine.Log!.TryTakeTurn();
                     lsn = engine.Commit(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(journal));
                 }
 
@@ -316,6 +323,11 @@ public sealed unsafe partial class Transaction : IDisposable
         }
         finally
         {
+            if (hasTurn)
+            {
+                engine.Log!.WriteTurn();
+            }
+
             Finish(rowsWereApplied: applied);
         }
     }

@@ -99,7 +99,7 @@ public sealed class CrashTests
         string what = $"seed {seed}, power loss at operation {at}, {mode} survives ({survivor})";
         ModelledDisk disk = NewDisk(seed);
         disk.PowerLossAt = at;
-        var workload = new CrashWorkload(seed);
+        var workload = new CrashWorkload(seed) { IsAlone = (at + survivor) % 3 == 1 };
         await RunUntilDark(disk, workload, Steps);
         ModelledDisk second = disk.AfterPowerLoss(mode, (at * 31) + survivor);
         second.PowerLossAt = 5 + (((at * 7) + survivor) % 60);
@@ -119,7 +119,7 @@ public sealed class CrashTests
             disk.Faults = operation => armed && operation.Kind is DiskOperationKind.Write or DiskOperationKind.Create or DiskOperationKind.Rename && chance.Next(6) == 0
                 ? (chance.Next(2) == 0 || operation.Kind != DiskOperationKind.Write ? DiskFault.IoError : DiskFault.Full)
                 : DiskFault.None;
-            var workload = new CrashWorkload(seed);
+            var workload = new CrashWorkload(seed) { IsAlone = seed % 2 == 1 };
             string what = $"seed {seed}, faults";
             await using (Database database = await Open(disk))
             {
@@ -149,7 +149,7 @@ public sealed class CrashTests
             int syncs = 0, failAt = 3 + (seed % 20);
             disk.Faults = operation => operation.Kind == DiskOperationKind.Sync && operation.Path.Contains(".xlog", StringComparison.Ordinal) && ++syncs == failAt
                 ? DiskFault.IoError : DiskFault.None;
-            var workload = new CrashWorkload(seed);
+            var workload = new CrashWorkload(seed) { IsAlone = seed % 2 == 1 };
             await using (Database database = await Open(disk, _ => fatal.SetResult()))
             {
                 await workload.RunAsync(database, Steps * 2);

@@ -24,6 +24,9 @@ internal sealed class CrashWorkload(int seed)
     /// <summary>For disks that lie: only the prefix is asked for.</summary>
     public bool MayLoseAcknowledged { get; init; }
 
+    /// <summary>As a lone client: waits for each commit, and writes it on its own thread when the log lets it.</summary>
+    public bool IsAlone { get; init; }
+
     /// <summary>How many transactions of the commit order, from its start, a state must hold that was taken now. Any thread.</summary>
     public int Settled => Volatile.Read(ref settled);
 
@@ -47,7 +50,7 @@ internal sealed class CrashWorkload(int seed)
             {
                 // told to be not done (also because what it saw was taken back under it), or a checkpoint that failed
             }
-            if (pending.Count > chance.Next(4))
+            if (pending.Count > chance.Next(4) || IsAlone)
                 await SettleAsync(database, pending).ConfigureAwait(false);
         }
         await SettleAsync(database, pending).ConfigureAwait(false);
@@ -116,7 +119,7 @@ internal sealed class CrashWorkload(int seed)
         foreach (Operation operation in operations)
             operation.ApplyTo(transaction);
         TestTables.Put(transaction, Journal, id, id * 10);
-        long lsn = transaction.Commit();
+        long lsn = IsAlone ? transaction.CommitOnOwnThread() : transaction.Commit();
         var entry = new Committed(id, operations);
         history.Add(entry);
         pending.Add((entry, lsn));

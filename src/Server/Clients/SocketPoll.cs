@@ -1,0 +1,159 @@
+// The threads that poll clients' sockets, and run what waits for them.
+//
+// Most statements take less time than it takes to wake another thread. So a session runs where its bytes arrive, and
+// leaves for the pool before anything that is not brief. That is for speed. These invariants do not depend on it:
+//
+// 1. Nothing that is ready waits while a polling thread is free. Each takes one event at a time, from a set that all share.
+// 2. The relief rule: a thread that is at the same event when the watch looks again is relieved. Another one polls in its place.
+// 3. Only clients' sockets are here. Heartbeats, Raft and the log's way to replicas use the runtime's sockets and the pool.
+using System.Collections.Concurrent;
+using Picodata.Core;
+
+namespace Picodata.Server;
+
+/// <summary>Tells <see cref="PolledConnection"/>s of their events. Lives as long as the process, as the runtime's own polling threads do.</summary>
+internal sealed unsafe class SocketPoll
+{
+    /// <summary>A thread that is held is relieved after one to two such pauses.</summary>
+    private const int WatchMilliseconds = 2;
+
+    /// <summary>Looks without any event, after which the watch sleeps until there is one.</summary>
+    private const int QuietLooks = 10;
+
+    /// <summary>More threads would only wait for each other at the engine's gate.</summary>
+    private const int MostThreads = 16;
+
+    private readonly int set = Epoll.Create();
+    private readonly ConcurrentDictionary<long, PolledConnection> connections = new();
+    private readonly Turn[] turns = new Turn[Math.Min(Environment.ProcessorCount, MostThreads)];
+    private readonly WaitingThreads threads = new("picodata client", int.MaxValue);
+    private readonly AutoResetEvent awake = new(false);
+    private long lastNumber;
+    private int isWatchAsleep;
+
+    private SocketPoll()
+    {
+        for (int i = 0; i < turns.Length; i++)
+        {
+            Begin(turns[i] = new Turn());
+        }
+
+        new Thread(Watch) { IsBackground = true, Name = "picodata watch" }.UnsafeStart();
+    }
+
+    public static SocketPoll Shared { get; } = new();
+
+    /// <summary>A number that no other connection has had.</summary>
+    public long NextNumber() => Interlocked.Increment(ref lastNumber);
+
+    /// <summary>From here on the connection hears of its events. <see cref="IOException"/> when the system has no room for that.</summary>
+    public void Add(long number, PolledConnection connection, int socket)
+    {
+        connections[number] = connection;
+        try
+        {
+            Epoll.Watch(set, socket, Epoll.Readable | Epoll.Writable | Epoll.PeerClosed | Epoll.EdgeTriggered, number);
+        }
+        catch (IOException)
+        {
+            Remove(number);
+            throw;
+        }
+    }
+
+    /// <summary>An event that is on its way finds nobody. Closing the socket takes it out of the set.</summary>
+    public void Remove(long number) => connections.TryRemove(number, out _);
+
+    private void Begin(Turn turn) => threads.Run(() => Poll(turn));
+
+    private void Poll(Turn turn)
+    {
+        PollingThread.Enter();
+        byte* place = stackalloc byte[Epoll.EventSize];
+        while (!turn.IsOver)
+        {
+            (uint events, long number) = Epoll.Wait(set, place);
+            Interlocked.Increment(ref turn.Steps);
+            if (Volatile.Read(ref isWatchAsleep) != 0 && Interlocked.Exchange(ref isWatchAsleep, 0) != 0)
+            {
+                awake.Set();
+            }
+
+            if (connections.TryGetValue(number, out PolledConnection? connection))
+            {
+                connection.Tell(events);
+            }
+
+            Interlocked.Increment(ref turn.Steps);
+        }
+    }
+
+    private void Watch()
+    {
+        for (int quiet = 0; ; quiet = RelieveHeld() ? 0 : quiet + 1)
+        {
+            if (quiet >= QuietLooks)
+            {
+                // an event that begins behind this look finds the mark
+                Interlocked.Exchange(ref isWatchAsleep, 1);
+                if (!turns.Any(turn => Volatile.Read(ref turn.Steps) != turn.SeenSteps))
+                {
+                    awake.WaitOne();
+                }
+
+                quiet = 0;
+            }
+
+            Thread.Sleep(WatchMilliseconds);
+        }
+    }
+
+    /// <summary>False when no thread had anything to do since the last look.</summary>
+    private bool RelieveHeld()
+    {
+        bool hadWork = false;
+        for (int i = 0; i < turns.Length; i++)
+        {
+            Turn turn = turns[i];
+            int steps = Volatile.Read(ref turn.Steps);
+            bool isAtWork = int.IsOddInteger(steps);
+            hadWork |= isAtWork || steps != turn.SeenSteps;
+            if (isAtWork && steps == turn.SeenSteps)
+            {
+                Relieve(i);
+            }
+
+            turn.SeenSteps = steps;
+        }
+
+        return hadWork;
+    }
+
+    private void Relieve(int place)
+    {
+        var next = new Turn();
+        try
+        {
+            Begin(next);
+            turns[place].IsOver = true;
+            turns[place] = next;
+        }
+        catch (OutOfMemoryException)
+        {
+            // the system gives no more threads: the held one keeps its turn, and the next look tries again
+            next.IsOver = true;
+        }
+    }
+
+    /// <summary>One thread's time as a polling thread.</summary>
+    private sealed class Turn
+    {
+        /// <summary>Events begun plus events ended: odd while it is at one.</summary>
+        public int Steps;
+
+        /// <summary>What the watch saw last.</summary>
+        public int SeenSteps;
+
+        public volatile bool IsOver;
+    }
+}
