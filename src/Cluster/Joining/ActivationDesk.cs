@@ -117,7 +117,7 @@ public static class ActivationRules
     {
         if (update.ClusterUuid != model.ClusterUuid)
         {
-            string past = RescueRules.Continues(model, update.ClusterUuid) ? $"; cluster {update.ClusterUuid:D} {RescueRules.GivenUp}" : "";
+            string past = RescueRules.Continues(model, update.ClusterUuid) ? $"; cluster {update.ClusterUuid:D} {RescueRules.GivenUp}, and begun anew without this directory. {RescueRules.KeepDirectory}" : $"; {RescueRules.OfAnotherCluster}";
             throw JoinRules.Refused($"cluster UUID mismatch: expected {model.ClusterUuid:D}, got {update.ClusterUuid:D}{past}");
         }
 

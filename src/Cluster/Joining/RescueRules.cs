@@ -38,6 +38,13 @@ public static class RescueRules
     /// <summary>What a member of a cluster that was given up is told when it comes back; part of the message of the refusal.</summary>
     public const string GivenUp = "was given up by its operator";
 
+    /// <summary>What every instance is told that a cluster refuses as one of another.</summary>
+    public const string KeepDirectory = "Nothing in it is changed, and it may hold rows that nobody else has: keep it. To take part, start a new instance in another directory";
+
+    /// <summary>The same, with the reason, for one whose cluster was not given up.</summary>
+    public const string OfAnotherCluster = $"the directory of who comes belongs to another cluster, or to this one before it was restored. {KeepDirectory}, "
+        + "or restore into it with `picodata restore --join --replace`, which puts its files aside. To go on with its own cluster instead, stop the instance that has refused it";
+
     /// <summary>True when the cluster has begun anew on what was left of another one.</summary>
     public static bool Continues(ClusterModel anew, Guid former) => anew.ClusterUuid != former && anew.TextProperty(FormerUuidsKey)?.Contains(former.ToString("D"), StringComparison.Ordinal) == true;
 

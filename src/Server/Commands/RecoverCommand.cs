@@ -177,7 +177,7 @@ internal static class RecoverCommand
 
         if (late.Count > 0)
         {
-            Console.Out.WriteLine($"\n The new cluster counts on {string.Join(", ", late)}: start them again as always (`picodata run`, in their directories), and they go over to it with their rows.");
+            Console.Out.WriteLine($"\n The new cluster counts on {string.Join(", ", late)}: start them again as always (`picodata run`, in their directories, with --peer {chosen.Address}), and they go over to it with their rows.");
         }
 
         Console.Out.WriteLine($"\n DONE. See it: picodata status --peer {chosen.Address}\n Then start new instances in place of the lost ones, in empty directories, with --peer {chosen.Address}");

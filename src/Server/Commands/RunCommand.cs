@@ -97,6 +97,9 @@ internal sealed record RecoveryChoice(bool Force, bool ToGap)
 
     /// <summary>iproto address of the instance that has begun a new cluster: the one here gives up vote and rows, and joins it. Null: no such order.</summary>
     public string? Follow { get; init; }
+
+    /// <summary>iproto address at which the cluster has begun anew, for an instance that goes over with its rows. Its old catalog may not know that address.</summary>
+    public string? Successor { get; init; }
 }
 
 /// <summary>The operator's order <c>--rescue</c>, or that of <c>picodata recover</c>.</summary>

@@ -87,6 +87,11 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         model = await beginning.BeginAnewAsync(directory, database, model, row, stop);
         row = model.FindInstance(database.InstanceUuid)!;
         bool foundsAgain = EntryRules.FoundsAgain(directory, model, row);
+        if (isOwn && !foundsAgain)
+        {
+            await RefuseReplacedAsync(model, row, stop);
+        }
+
         if (isOwn && !foundsAgain && RestartRules.Check(model, row, Configured()) is { } different)
         {
             throw new ConfigException(different);
@@ -124,6 +129,17 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         here.Log.LogWarning("the rows in {Directory} may be older than what this instance has acknowledged: they are copied anew from the primary; if there is none, `picodata recover --plan` tells what to do", here.Files.Directory);
         await rows.DistrustAsync(database, stop);
         return "wakeup";
+    }
+
+    /// <summary>A copy has taken the instance's place, and this directory's catalog has heard of it. That is no move, and <c>--new-address</c> must not push the copy out.</summary>
+    private async Task RefuseReplacedAsync(ClusterModel model, InstanceRow row, CancellationToken stop)
+    {
+        member.Introduce(model.ClusterUuid, row);
+        if (await peers.FindTwinAsync(model, row, stop) is { } twin)
+        {
+            throw new ConfigException(
+                $"instance \"{row.Name}\" runs already at {twin}: a copy of this directory has taken its place. Keep this directory; to go back to it, stop it first at {twin}, then start here with --new-address");
+        }
     }
 
     /// <summary>The same restore on several machines must not end in several clusters with the same rows.</summary>

@@ -69,6 +69,9 @@ internal sealed class Membership(InstanceContext here, Func<HeartbeatReport> rep
     /// <summary>The instance is being stopped: it does not ask to come back.</summary>
     public bool IsStopping { get; set; }
 
+    /// <summary>iproto address of a member that has left this cluster for a new one; null while none is known. Its answer ends the wait for a leader that will never come.</summary>
+    public string? GoneOver { get; set; }
+
     /// <summary>Member of the replicaset where sessions write.</summary>
     public bool IsHome => Model.DataReplicaset is { } name && name == self?.ReplicasetName;
 
@@ -172,7 +175,7 @@ internal sealed class Membership(InstanceContext here, Func<HeartbeatReport> rep
             addresses.AddRange(Catalog.Voters.Where(voter => !addresses.Contains(voter)));
         }
 
-        addresses.AddRange(here.Config.Peers.Where(peer => !addresses.Contains(peer)));
+        addresses.AddRange(here.Config.Peers.Append(GoneOver).OfType<string>().Where(peer => !addresses.Contains(peer)));
         return addresses;
     }
 

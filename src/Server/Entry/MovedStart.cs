@@ -37,6 +37,7 @@ internal sealed class MovedStart(InstanceContext here, Membership member, PeerLo
         {
             if (!await beginning.IsWantedAsync(anew.Address, model, member.Self, cancel))
             {
+                member.GoneOver = anew.Address;
                 return false;
             }
 

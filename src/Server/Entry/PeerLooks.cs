@@ -14,10 +14,10 @@ internal sealed class PeerLooks(InstanceContext here)
     /// <summary>An instance without a leader looks for a majority for <see cref="Limit"/> before it tells of itself.</summary>
     private static readonly TimeSpan SightLimit = 3 * Limit;
 
-    /// <summary>iproto addresses of all others that the catalog or the configuration names.</summary>
+    /// <summary>iproto addresses of all others that the catalog, the configuration or an order names.</summary>
     public ImmutableArray<string> Of(ClusterModel model, InstanceRow row) =>
     [
-        .. model.Instances.Values.Where(other => !other.IsExpelled && other.Name != row.Name).Select(other => model.AddressOf(other)).OfType<string>()
+        .. model.Instances.Values.Where(other => !other.IsExpelled && other.Name != row.Name).Select(other => model.AddressOf(other)).Append(here.Files.Successor).OfType<string>()
             .Concat(here.Config.Peers).Where(address => address != here.Config.IprotoAdvertise).Distinct(),
     ];
 

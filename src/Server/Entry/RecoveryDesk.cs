@@ -78,7 +78,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
             RescueRules.Decide(model, member.Self, isNamed: true, order.Cluster, [], here.Time.GetUtcNow(), kept: order.Kept);
         }
 
-        // who is kept finds the new cluster by itself, which knows it
+        // who is kept does not join: the new cluster knows it
         bool isKept = order.Kept.Contains(member.Self.Name);
         here.Log.LogWarning(
             "the operator gives up cluster {Cluster}: instance {Name} {Order}", order.Cluster, member.Self.Name,
@@ -95,6 +95,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
         BeginAnew(new RecoveryChoice(false, false)
         {
             Follow = isKept ? null : order.Follow,
+            Successor = isKept ? order.Follow : null,
             Rescue = order.Follow is null ? new RescueOrder(order.Cluster, IsChecked: true) { Kept = order.Kept, Places = order.Places } : null,
         });
         return new byte[] { 0xc0 };

@@ -41,6 +41,9 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
     /// <summary>True when the instance that was here ends, and a new one joins in its directory.</summary>
     public bool BeginsAnew => recovery.Follow is not null;
 
+    /// <inheritdoc cref="RecoveryChoice.Successor"/>
+    public string? Successor => recovery.Successor;
+
     public InstanceMetrics Metrics => metrics;
 
     public string Directory => config.InstanceDir;

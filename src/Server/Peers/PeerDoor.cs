@@ -190,8 +190,8 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
             if (uuid.Length > 0 && own.ClusterUuid != Guid.Empty && !Guid.TryParse(uuid, out Guid theirs) | theirs != own.ClusterUuid)
             {
                 string past = theirs != Guid.Empty && own.FormerClusters.Contains(theirs.ToString("D"), StringComparison.OrdinalIgnoreCase)
-                    ? $"; cluster {theirs:D} {RescueRules.GivenUp}, and begun anew as {own.ClusterUuid:D} by instance {own.InstanceName}, without this directory. Nothing in it is changed, and it may hold rows that nobody else has: keep it. To take part, start a new instance in another directory"
-                    : theirs != Guid.Empty ? "; who comes belongs to another cluster, or to this one before it was restored: to take part, start it in an empty directory, or make its own ready with `picodata restore --join`"
+                    ? $"; cluster {theirs:D} {RescueRules.GivenUp}, and begun anew as {own.ClusterUuid:D} by instance {own.InstanceName}, without this directory. {RescueRules.KeepDirectory}"
+                    : theirs != Guid.Empty ? $"; {RescueRules.OfAnotherCluster}"
                     : "";
                 throw new PeerException(PeerFailure.Refused, $"cluster UUID mismatch: expected {own.ClusterUuid:D}, actual {uuid}{past}");
             }

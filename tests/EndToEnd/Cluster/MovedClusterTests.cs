@@ -69,6 +69,29 @@ public sealed partial class MovedClusterTests : IDisposable
         Assert.Equal(content, await ScenarioCluster.PatientlyAsync(instances[2], Content));
     }
 
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task A_replica_follows_a_copy_that_begins_anew_at_an_address_it_has_never_heard_of()
+    {
+        InstanceProcess[] instances = await BeginAsync(3, 2);
+        await ScenarioCluster.InSyncAsync(instances[0], 3);
+        await instances[1].StopAsync();
+        await ScenarioCluster.PatientlyAsync(instances[0], "INSERT INTO rows VALUES (1000001)");
+        string content = (string)(await instances[0].ScalarAsync(Content))!;
+        instances[0].Kill();
+        instances[2].Kill();
+        InstanceProcess copy = cluster.Planned("copy");
+        File.Delete(instances[0].AdminSocket);
+        Assert.Equal(0, (await Peer.RunAsync(Peer.Require("cp"), ["-r", instances[0].Directory + "/.", copy.Directory])).ExitCode);
+        copy.Launch();
+        instances[1].Launch();
+
+        string told = await ScenarioCluster.UntilSaysAsync(copy, "default_1_2: replicas of it", "recover", "--plan");
+        (int exitCode, string output) = await ScenarioCluster.CommandAsync(copy, "recover", "--execute", Plan().Match(told).Groups[1].Value);
+        Assert.True(exitCode == 0 && output.Contains("default_1_2 goes over to it, with its rows", StringComparison.Ordinal), output);
+        Assert.Equal(content, await ScenarioCluster.PatientlyAsync(instances[1], Content));
+    }
+
     [Theory]
     [Trait("speed", "long")]
     [MemberData(nameof(Shapes))]

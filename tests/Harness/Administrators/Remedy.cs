@@ -60,12 +60,14 @@ public sealed record Remedy(string Name, string Says, bool IsAboutFiles, Func<Ad
             await who.EndAsync(other, isKill: false);
             return await who.Machines.RunAsync(directory);
         }),
+        new("a copy has left another address: --new-address", "start it once with --new-address", false, (who, directory, _) => AgainAsync(who, directory, "--new-address")),
         new("not in sync, or rows elsewhere: --rescue=CLUSTER", "--rescue=([0-9a-f-]{36})", false, async (who, directory, said) =>
         {
             who.Expected.GiveUp(directory);
             return await who.Machines.RunAsync(directory, $"--rescue={said.Groups[1].Value}");
         }),
         new("its cluster has begun anew without it: keep it", "was given up by its operator.*keep it", false, (_, _, _) => Task.FromResult<Answer?>(null)),
+        new("another cluster is in its cluster's place: keep it", "belongs to another cluster.*keep it", false, (_, _, _) => Task.FromResult<Answer?>(null)),
         new("a copy without the rows: take another one's", "rescue one of its members", false, (_, _, _) => Task.FromResult<Answer?>(null)),
     ];
 
