@@ -6,14 +6,15 @@ namespace Picodata.Unit.Reference;
 /// <summary>A page of docs/reference: a head that people write, a mark, and the rest from the product.</summary>
 internal static class GeneratedPage
 {
-    private const string Mark = "<!-- What follows is written by `dotnet dev.cs golden --rewrite`, from tests/Unit/Reference. -->\n";
+    /// <summary>How the line of the mark begins. Its rest names the source.</summary>
+    private const string Mark = "<!-- What follows is written by ";
 
     /// <summary>Fails when the page has another text behind its mark. With GOLDEN_REWRITE=1 it gets that text.</summary>
     public static void Check(string name, string generated)
     {
         string path = SqlReference.Beside($"../../../docs/reference/{name}");
         string old = File.ReadAllText(path).ReplaceLineEndings("\n");
-        string current = old[..old.IndexOf(Mark, StringComparison.Ordinal)] + Mark + generated;
+        string current = old[..(old.IndexOf('\n', old.IndexOf(Mark, StringComparison.Ordinal)) + 1)] + generated;
         if (Environment.GetEnvironmentVariable("GOLDEN_REWRITE") == "1")
         {
             File.WriteAllText(path, current);

@@ -9,8 +9,6 @@ namespace Picodata.Unit.Reference;
 /// <summary>The page of HTTP routes is written from the table that the server answers by, and from the types that it writes as JSON.</summary>
 public sealed class GoldenHttpTests
 {
-    private const string Mark = "<!-- What follows is written by `dotnet dev.cs golden --rewrite`, from src/Server/Page/HttpRoutes.cs. -->\n";
-
     [Fact]
     public void The_page_of_HTTP_routes_is_current()
     {
@@ -18,9 +16,7 @@ public sealed class GoldenHttpTests
             [("Monitoring", HttpRoutes.OfMonitoring), ("Picodata's routes", HttpRoutes.OfPicodata()), ("Further routes", HttpRoutes.Own()), ("The page", HttpRoutes.Files())];
         Assert.Equal(HttpRoutes.OfMonitoring.Concat(HttpRoutes.OfPage).Select(NameOf), sections.SelectMany(section => section.Routes).Select(NameOf));
 
-        string path = SqlReference.Beside("../../../docs/reference/http.md");
-        string old = File.ReadAllText(path).ReplaceLineEndings("\n");
-        var text = new StringBuilder(old[..old.IndexOf(Mark, StringComparison.Ordinal)] + Mark);
+        var text = new StringBuilder();
         foreach ((string title, IReadOnlyList<HttpRoute> routes) in sections)
         {
             text.Append($"\n## {title}\n\n| route | for | what it does |\n|---|---|---|\n");
@@ -34,13 +30,7 @@ public sealed class GoldenHttpTests
             text.AppendJoin("", (route.Takes is null ? [] : Rows("request", route.Takes)).Concat(Rows("answer" + Unwrap(route.Gives!).Mark, Unwrap(route.Gives!).Element)).Distinct());
         }
 
-        if (Environment.GetEnvironmentVariable("GOLDEN_REWRITE") == "1")
-        {
-            File.WriteAllText(path, text.ToString());
-            return;
-        }
-
-        Assert.Equal(old, text.ToString());
+        GeneratedPage.Check("http.md", text.ToString());
     }
 
     private static string NameOf(HttpRoute route) => $"{route.Method} {route.Path}";

@@ -10,8 +10,6 @@ namespace Picodata.Unit.Watching;
 /// <summary>The page of metrics and alerts says what the table and the rules hold, and these fit each other. <c>dotnet dev.cs golden --rewrite</c> writes the page anew.</summary>
 public sealed partial class GoldenMetricsTests
 {
-    private const string Mark = "<!-- What follows is written by `dotnet dev.cs golden --rewrite`, from src/Server/Metrics/MetricTable.cs and packaging/monitoring/alerts.yml. -->\n";
-
     /// <summary>Why names of Picodata are not here. The first pattern that fits counts; a star stands for any text.</summary>
     private static readonly (string Why, string[] Names)[] Absent =
     [
@@ -42,19 +40,11 @@ public sealed partial class GoldenMetricsTests
     [Fact]
     public void The_page_of_metrics_is_current()
     {
-        string path = Beside("../../../docs/reference/metrics.md");
-        string old = File.ReadAllText(path).ReplaceLineEndings("\n");
-        var page = new StringBuilder(old[..old.IndexOf(Mark, StringComparison.Ordinal)] + Mark);
+        var page = new StringBuilder();
         WriteAlerts(page);
         WriteMetrics(page);
         WriteOriginal(page);
-        if (Environment.GetEnvironmentVariable("GOLDEN_REWRITE") == "1")
-        {
-            File.WriteAllText(path, page.ToString());
-            return;
-        }
-
-        Assert.Equal(old, page.ToString());
+        GeneratedPage.Check("metrics.md", page.ToString());
     }
 
     [Fact]
