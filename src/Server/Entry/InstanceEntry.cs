@@ -89,12 +89,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         bool foundsAgain = EntryRules.FoundsAgain(directory, model, row);
         if (isOwn && !foundsAgain)
         {
-            await RefuseReplacedAsync(model, row, stop);
-        }
-
-        if (isOwn && !foundsAgain && RestartRules.Check(model, row, Configured()) is { } different)
-        {
-            throw new ConfigException(different);
+            await CheckRestartAsync(directory, model, row, stop);
         }
 
         member.Introduce(member.Identity with { ClusterName = model.ClusterName, FormerClusters = model.TextProperty(RescueRules.FormerUuidsKey) ?? "" });
@@ -105,7 +100,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
             row = model.FindInstance(database.InstanceUuid)!;
         }
 
-        if (isOwn && !foundsAgain && here.Files.HasMoved && model.AddressOf(row) is { } old && old != here.Config.IprotoAdvertise)
+        if (isOwn && !foundsAgain && here.Files.HasMoved && !IsReturning(directory) && model.AddressOf(row) is { } old && old != here.Config.IprotoAdvertise)
         {
             foundsAgain = await LeaveAddressAsync(directory, applied, model, row, old, stop);
         }
@@ -131,14 +126,22 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         return "wakeup";
     }
 
-    /// <summary>A copy has taken the instance's place, and this directory's catalog has heard of it. That is no move, and <c>--new-address</c> must not push the copy out.</summary>
-    private async Task RefuseReplacedAsync(ClusterModel model, InstanceRow row, CancellationToken stop)
+    /// <summary>A copy whose first start was cut off. It has no vote, so it may stand at any address, as it might then.</summary>
+    private static bool IsReturning(InstanceIdentity directory) => directory is { AreRowsOld: true, Raft: null };
+
+    /// <summary>Refuses a directory whose instance runs elsewhere, also with <c>--new-address</c>, and a configuration that differs from the cluster's.</summary>
+    private async Task CheckRestartAsync(InstanceIdentity directory, ClusterModel model, InstanceRow row, CancellationToken stop)
     {
         member.Introduce(model.ClusterUuid, row);
         if (await peers.FindTwinAsync(model, row, stop) is { } twin)
         {
-            throw new ConfigException(
-                $"instance \"{row.Name}\" runs already at {twin}: a copy of this directory has taken its place. Keep this directory; to go back to it, stop it first at {twin}, then start here with --new-address");
+            throw new ConfigException(IsReturning(directory) ? EntryRules.CopyOfRunning(here.Files.Directory, model, row, twin)
+                : $"instance \"{row.Name}\" runs already at {twin}: a copy of this directory has taken its place. Keep this directory; to go back to it, stop it first at {twin}, then start here with --new-address");
+        }
+
+        if (RestartRules.Check(model, row, Configured(here.Files.HasMoved || IsReturning(directory))) is { } different)
+        {
+            throw new ConfigException(different);
         }
     }
 
@@ -183,14 +186,15 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         return false;
     }
 
-    private ConfiguredSelf Configured() => new(
+    /// <param name="hasMoved">The addresses are not to be compared.</param>
+    private ConfiguredSelf Configured(bool hasMoved) => new(
         here.Config.Stated.ClusterName,
         here.Config.InstanceName,
         here.Config.ReplicasetName,
         here.Config.IsGiven("instance.tier") ? here.Config.Tier : null,
-        here.Files.HasMoved ? null : here.Config.IprotoAdvertise,
-        here.Config.PgEnabled && !here.Files.HasMoved ? here.Config.PgAdvertise : null,
-        here.Config.HttpEnabled && !here.Files.HasMoved ? here.Config.HttpAdvertise : null,
+        hasMoved ? null : here.Config.IprotoAdvertise,
+        here.Config.PgEnabled && !hasMoved ? here.Config.PgAdvertise : null,
+        here.Config.HttpEnabled && !hasMoved ? here.Config.HttpAdvertise : null,
         here.Config.HasTiers ? here.Config.Tiers : null,
         here.Config.IsGiven("cluster.default_replication_factor") ? here.Config.ReplicationFactor : null);
 
@@ -281,7 +285,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
             : await rows.CopyFromPrimaryAsync(uuid, [], stop);
         await rows.Images.AttachAsync(rows.AppliedIn(database), member.Catalog.Image, stop);
         rows.Start(database);
-        if (RestartRules.Check(member.Model, place.Instance, Configured()) is { } different)
+        if (RestartRules.Check(member.Model, place.Instance, Configured(here.Files.HasMoved)) is { } different)
         {
             here.Log.LogWarning("the instance works by the cluster's options, and its configuration differs; correct that, or its next start is refused: {Difference}", different);
         }

@@ -112,9 +112,9 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
     }
 
     /// <summary>Asks again when the primary changes meanwhile, as it does on a busy machine.</summary>
-    public async Task<Content> ReadAsync(string directory)
+    public async Task<Content?> ReadAsync(string directory)
     {
-        for (var watch = Stopwatch.StartNew(); ; await UntilServingAsync(directory, StartPatience))
+        for (var watch = Stopwatch.StartNew(); ;)
         {
             try
             {
@@ -122,7 +122,10 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
             }
             catch (NpgsqlException failed) when (watch.Elapsed < InSyncPatience && failed.SqlState is null or "40003" or "57P01" or "57P03")
             {
-                // the next round
+                if ((await UntilServingAsync(directory, StartPatience)).Outcome == Outcome.Waits)
+                {
+                    return null;
+                }
             }
         }
     }

@@ -83,6 +83,11 @@ public sealed partial class MovedClusterTests : IDisposable
         InstanceProcess copy = cluster.Planned("copy");
         File.Delete(instances[0].AdminSocket);
         Assert.Equal(0, (await Peer.RunAsync(Peer.Require("cp"), ["-r", instances[0].Directory + "/.", copy.Directory])).ExitCode);
+
+        // its first start is cut off; the same command goes on
+        copy.Launch();
+        await ScenarioCluster.LoggedAsync(copy, "may be older than what this instance has acknowledged");
+        copy.Kill();
         copy.Launch();
         instances[1].Launch();
 

@@ -190,10 +190,12 @@ public sealed class Administrator(IMachines machines, Random chance)
                 continue;
             }
 
-            running[directory] = answer.Outcome == Outcome.Done;
-            if (Serves(directory))
+            // an instance that has just lost its majority answers until its lease ends
+            Content? content = answer.Outcome == Outcome.Done ? await machines.ReadAsync(directory) : null;
+            running[directory] = content is not null;
+            if (content is not null)
             {
-                shown[directory] = await machines.ReadAsync(directory);
+                shown[directory] = content;
             }
             else
             {

@@ -33,8 +33,8 @@ public interface IMachines : IAsyncDisposable
 
     Task CheckpointAsync(string directory);
 
-    /// <summary>All rows, through an instance that serves.</summary>
-    Task<Content> ReadAsync(string directory);
+    /// <summary>All rows, through an instance that serves; null when it has ceased to.</summary>
+    Task<Content?> ReadAsync(string directory);
 
     /// <summary>Copies all files of a directory to another, which may hold some.</summary>
     /// <param name="meanwhile">Called again and again while the copying goes on.</param>

@@ -110,7 +110,7 @@ internal sealed class DiskMachines(Sequence sequence) : IMachines
 
     public Task CheckpointAsync(string directory) => running[directory].Rows!.CheckpointAsync(CancellationToken.None);
 
-    public async Task<Content> ReadAsync(string directory)
+    public async Task<Content?> ReadAsync(string directory)
     {
         DiskInstance instance = running[directory];
         DiskInstance writer = (await ClusterOf(instance).WriterAsync())!;
