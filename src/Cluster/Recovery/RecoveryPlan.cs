@@ -37,7 +37,7 @@ public sealed class RecoveryPlan
         RecoverySight[] sights = [.. voices.Select(voice => voice.Sight).OfType<RecoverySight>()];
         if (sights.Length == 0)
         {
-            Obstacle = $"nobody answers at {string.Join(", ", voices.Select(voice => voice.Address))}.\n Start the instances that are left as always (`picodata run`): they wait for the others. Then ask again.";
+            Obstacle = $"nobody answers at {string.Join(", ", voices.Select(voice => voice.Address))}.{string.Concat(voices.Select(voice => $"\n {voice.Address}: {voice.Silence}"))}\n Start the instances that are left as always (`picodata run`): they wait for the others. Then ask again.";
             return;
         }
 

@@ -12,7 +12,10 @@ namespace Picodata.Server;
 internal sealed class LostCatalog(InstanceContext here, Membership member, PeerLooks peers)
 {
     /// <summary>The refusal behind the time limit, which follows it.</summary>
-    public const string NoAnswer = "this directory has lost the cluster's catalog with its logs: start another member first, or restore a backup if none is left. Nobody who knows the catalog has answered";
+    public const string NoAnswer = $"{Remedy}. Nobody who knows the catalog has answered";
+
+    /// <summary>The log and <c>picodata recover</c> tell it during the wait.</summary>
+    private const string Remedy = "this directory has lost the cluster's catalog with its logs: start another member first, or restore a backup if none is left";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500), WordsInterval = TimeSpan.FromSeconds(10);
 
@@ -22,7 +25,9 @@ internal sealed class LostCatalog(InstanceContext here, Membership member, PeerL
         here.Log.LogWarning(
             "{Directory} belongs to cluster {Cluster}, and has lost the catalog of it with its logs: it is taken from the others, and then the rows from the primary", here.Files.Directory, directory.ClusterUuid);
         member.Introduce(member.Identity with { ClusterUuid = directory.ClusterUuid, InstanceUuid = database.InstanceUuid });
+        here.Services.Add(RecoverySight.Procedure, (_, _) => throw new PeerException(PeerFailure.Refused, $"an instance waits there; {Remedy}"));
         CatalogImage image = await member.WithinBootAsync(NoAnswer, limited => AskAsync(directory, database, limited), stop);
+        here.Services.Remove(RecoverySight.Procedure);
         InstanceRow row = ClusterModel.From(image).FindInstance(database.InstanceUuid)!;
         if (database.Schema.Space("_raft_state") is null)
         {
@@ -56,7 +61,7 @@ internal sealed class LostCatalog(InstanceContext here, Membership member, PeerL
             if (here.Time.GetElapsedTime(told) > WordsInterval)
             {
                 told = here.Time.GetTimestamp();
-                here.Log.LogWarning("the instance waits for one of {Addresses}; {Reason}", string.Join(", ", addresses), reason);
+                here.Log.LogWarning("the instance waits for one of {Addresses}; {Reason}; {Remedy}", string.Join(", ", addresses), reason, Remedy);
             }
         }
     }

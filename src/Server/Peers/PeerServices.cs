@@ -17,6 +17,9 @@ internal sealed class PeerServices : IPeerService
     /// <summary>Serves calls of a procedure from now on, in place of whoever served them before.</summary>
     public void Add(string procedure, Func<ReadOnlyMemory<byte>, CancellationToken, ValueTask<ReadOnlyMemory<byte>>> act) => procedures[procedure] = act;
 
+    /// <summary>Calls of the procedure are refused again.</summary>
+    public void Remove(string procedure) => procedures.TryRemove(procedure, out _);
+
     /// <summary>Serves streams of a service from now on, in place of whoever served them before.</summary>
     public void AddService(string service, Func<ReadOnlyMemory<byte>, Stream, CancellationToken, Task> serve) => services[service] = serve;
 

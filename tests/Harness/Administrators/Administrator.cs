@@ -221,6 +221,14 @@ public sealed class Administrator(IMachines machines, Random chance)
             return;
         }
 
+        if (plan.Outcome != Outcome.Done && plan.Text.Contains("start another member first", StringComparison.Ordinal) && Expected.SpoiltBy(directory) is not null)
+        {
+            // all members that are left have been started; on modelled disks the start itself ends with these words
+            Refusals.Add("the catalog is lost: start another member first");
+            await EndAsync(directory, isKill: false);
+            return;
+        }
+
         if (plan.Outcome != Outcome.Done)
         {
             await StartRowsAsync(directory, plan.Text);
