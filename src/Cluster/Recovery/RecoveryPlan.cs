@@ -9,9 +9,9 @@ namespace Picodata.Cluster;
 /// <summary>What came from one address: a sight, or why there is none.</summary>
 public sealed record RecoveryVoice(string Address, RecoverySight? Sight, string? Silence)
 {
-    /// <summary>One voice of each instance: it may answer at several addresses, and a copy of its directory may run besides. The one with the most rows speaks for it.</summary>
+    /// <summary>One voice of each instance of each cluster: it may answer at several addresses, and a copy of its directory may run besides. The one with the most rows speaks for it.</summary>
     public static IEnumerable<RecoveryVoice> OfEach(IEnumerable<RecoveryVoice> voices) =>
-        voices.GroupBy(voice => voice.Sight?.Uuid.ToString() ?? voice.Address).Select(same => same.OrderByDescending(voice => voice.Sight?.Position).ThenByDescending(voice => voice.Sight?.HasVote).First());
+        voices.GroupBy(voice => voice.Sight is { } sight ? $"{sight.Model.ClusterUuid} {sight.Uuid}" : voice.Address).Select(same => same.OrderByDescending(voice => voice.Sight?.Position).ThenByDescending(voice => voice.Sight?.HasVote).First());
 }
 
 /// <summary>
@@ -100,6 +100,12 @@ public sealed class RecoveryPlan
         string votes = Voters.IsEmpty ? "no voter answers: a copy has no vote" : $"{VotesPresent()} of {Voters.Length} voters answer; a majority is {Majority}";
         text.Append(CultureInfo.InvariantCulture, $" CLUSTER {model.ClusterName} {Cluster:D}\n {votes}\n\n");
         AppendInstances(text, model, now);
+        foreach (RecoveryVoice old in voices.Where(voice => voice.Sight is { } there && RescueRules.Continues(model, there.Model.ClusterUuid)))
+        {
+            text.Append(CultureInfo.InvariantCulture, $"\n LEFT BEHIND at {old.Address}: {old.Sight!.Name} still runs for cluster {old.Sight.Model.ClusterUuid:D}, which {RescueRules.GivenUp}.\n")
+                .Append(" Stop it and start it again: then it goes over, or is told that it cannot. Its directory may hold rows that nobody else has: keep it.\n");
+        }
+
         if (Chosen is not { Sight: { } sight })
         {
             return text.Append(CultureInfo.InvariantCulture, $"\n NOTHING TO RECOVER: {Obstacle}\n").ToString();

@@ -41,7 +41,7 @@ public sealed class ReplicasetRecovery
         RecoveryVoice[] all = [.. voices];
         // without the leader's word nobody knows who is only out of the operator's reach
         return all.Select(voice => voice.Sight).FirstOrDefault(sight => sight is { HasMajority: true, Leads: true }) is { } leader
-            && new ReplicasetRecovery(all, leader.Model, leader.Heard) is { Lost.IsEmpty: false } found ? found : null;
+            && new ReplicasetRecovery([.. all.Where(voice => voice.Sight is null || voice.Sight.Model.ClusterUuid == leader.Model.ClusterUuid)], leader.Model, leader.Heard) is { Lost.IsEmpty: false } found ? found : null;
     }
 
     /// <summary>The catalog's word that an instance rules its replicaset alone.</summary>

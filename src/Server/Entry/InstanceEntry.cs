@@ -139,7 +139,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
                 : $"instance \"{row.Name}\" runs already at {twin}: a copy of this directory has taken its place. Keep this directory; to go back to it, stop it first at {twin}, then start here with --new-address");
         }
 
-        if (RestartRules.Check(model, row, Configured(here.Files.HasMoved || IsReturning(directory))) is { } different)
+        if (RestartRules.Check(model, row, Configured(here.Files.HasMoved || here.Files.KeepsAddresses || IsReturning(directory))) is { } different)
         {
             throw new ConfigException(different);
         }

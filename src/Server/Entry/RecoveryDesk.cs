@@ -138,7 +138,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
     /// <summary>Behind the answer.</summary>
     public void BeginAnew(RecoveryChoice choice)
     {
-        Ordered = choice;
+        Ordered = choice with { KeepsAddresses = true };
         _ = Task.Run(() =>
         {
             ordered.Cancel();

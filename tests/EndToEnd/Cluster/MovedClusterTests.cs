@@ -69,9 +69,11 @@ public sealed partial class MovedClusterTests : IDisposable
         Assert.Equal(content, await ScenarioCluster.PatientlyAsync(instances[2], Content));
     }
 
-    [Fact]
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
     [Trait("speed", "slow")]
-    public async Task A_replica_follows_a_copy_that_begins_anew_at_an_address_it_has_never_heard_of()
+    public async Task A_replica_follows_a_copy_that_begins_anew_at_an_address_it_has_never_heard_of(bool isCopiedToo)
     {
         InstanceProcess[] instances = await BeginAsync(3, 2);
         await ScenarioCluster.InSyncAsync(instances[0], 3);
@@ -80,21 +82,26 @@ public sealed partial class MovedClusterTests : IDisposable
         string content = (string)(await instances[0].ScalarAsync(Content))!;
         instances[0].Kill();
         instances[2].Kill();
-        InstanceProcess copy = cluster.Planned("copy");
-        File.Delete(instances[0].AdminSocket);
-        Assert.Equal(0, (await Peer.RunAsync(Peer.Require("cp"), ["-r", instances[0].Directory + "/.", copy.Directory])).ExitCode);
+        InstanceProcess copy = await CopyAsync(instances[0], "copy"), replica = isCopiedToo ? await CopyAsync(instances[1], "second") : instances[1];
 
         // its first start is cut off; the same command goes on
         copy.Launch();
         await ScenarioCluster.LoggedAsync(copy, "may be older than what this instance has acknowledged");
         copy.Kill();
         copy.Launch();
-        instances[1].Launch();
+        replica.Launch();
 
-        string told = await ScenarioCluster.UntilSaysAsync(copy, "default_1_2: replicas of it", "recover", "--plan");
-        (int exitCode, string output) = await ScenarioCluster.CommandAsync(copy, "recover", "--execute", Plan().Match(told).Groups[1].Value);
+        string[] recover = ["recover", "--peer", $"{copy.IprotoAddress},{replica.IprotoAddress}"];
+        string told = "";
+        for (var watch = Stopwatch.StartNew(); !told.Contains("default_1_2: replicas of it", StringComparison.Ordinal);)
+        {
+            Assert.True(watch.Elapsed < Limit * 2, told);
+            (_, told, _) = await Peer.RunAsync(InstanceProcess.Program, [.. recover, "--plan"]);
+        }
+
+        (int exitCode, string output, _) = await Peer.RunAsync(InstanceProcess.Program, [.. recover, "--execute", Plan().Match(told).Groups[1].Value]);
         Assert.True(exitCode == 0 && output.Contains("default_1_2 goes over to it, with its rows", StringComparison.Ordinal), output);
-        Assert.Equal(content, await ScenarioCluster.PatientlyAsync(instances[1], Content));
+        Assert.Equal(content, await ScenarioCluster.PatientlyAsync(replica, Content));
     }
 
     [Theory]
@@ -134,6 +141,15 @@ public sealed partial class MovedClusterTests : IDisposable
     }
 
     private static Task<object?> UuidAsync(InstanceProcess at) => ScenarioCluster.PatientlyAsync(at, "SELECT value FROM _pico_property WHERE key = 'cluster_uuid'");
+
+    /// <summary>A copy of a stopped instance's directory, with addresses of its own.</summary>
+    private async Task<InstanceProcess> CopyAsync(InstanceProcess original, string name)
+    {
+        InstanceProcess copy = cluster.Planned(name);
+        File.Delete(original.AdminSocket);
+        Assert.Equal(0, (await Peer.RunAsync(Peer.Require("cp"), ["-r", original.Directory + "/.", copy.Directory])).ExitCode);
+        return copy;
+    }
 
     /// <summary>Rows are spread where there are several replicasets.</summary>
     private async Task<InstanceProcess[]> BeginAsync(int count, int factor)

@@ -215,6 +215,14 @@ public sealed class Administrator(IMachines machines, Random chance)
 
         Answer plan = await machines.RecoverAsync(directory);
         Note($"  recover, asked at {directory}: {plan.Text}");
+        if (plan.Outcome != Outcome.Done && plan.Text.Contains($"LEFT BEHIND at {machines.AddressOf(directory)}:", StringComparison.Ordinal))
+        {
+            Refusals.Add("left behind: start it again");
+            await EndAsync(directory, isKill: false);
+            await StartAsync(directory);
+            return;
+        }
+
         if (plan.Outcome != Outcome.Done && !Expected.HasAnyRows)
         {
             Refusals.Add("nobody has the rows any more");
