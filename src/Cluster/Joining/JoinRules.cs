@@ -157,13 +157,13 @@ public static class JoinRules
         }
     }
 
-    private static Version? NumberOf(string version) => Version.TryParse(version.Split('-')[0], out Version? number) ? number : null;
+    internal static Version? NumberOf(string version) => Version.TryParse(version.Split('-')[0], out Version? number) ? number : null;
 
     /// <summary>The minor version must be the cluster's or the next one, and there are never more than two in a cluster.</summary>
     private static void CheckVersion(ClusterModel model, string version)
     {
         CheckNotOlderThanAll(model, version);
-        if (model.TextProperty(ClusterModel.ClusterVersionKey) is not { } cluster || !TryMinor(cluster, out (int Major, int Minor) present) || !TryMinor(version, out (int Major, int Minor) joining))
+        if (model.ClusterVersion is not { } cluster || !TryMinor(cluster, out (int Major, int Minor) present) || !TryMinor(version, out (int Major, int Minor) joining))
         {
             return;
         }

@@ -107,6 +107,11 @@ public sealed class ClusterModel
     /// <summary>The MessagePack value of a property, or null.</summary>
     public byte[]? Property(string key) => Image.Find(CatalogTables.Property, key) is { } row ? RowCodec.DecodeProperty(row.Tuple.Span) : null;
 
+    /// <summary>The version of the oldest member, but not below the founder's: it rises when all instances have been exchanged. Null in an empty catalog.</summary>
+    public string? ClusterVersion => TextProperty(ClusterVersionKey) is { } founder
+        ? new[] { founder, Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion).MinBy(JoinRules.NumberOf) ?? founder }.MaxBy(JoinRules.NumberOf)
+        : null;
+
     /// <summary>A property that is text; null when it is missing or something else.</summary>
     public string? TextProperty(string key)
     {

@@ -122,7 +122,7 @@ internal sealed class ClusterFacts(InstanceContext here, Membership membership, 
         health["currentState"] = self.CurrentState.Variant.ToString();
         health["targetState"] = self.TargetState.Variant.ToString();
         health["raft"] = new JsonObject { ["term"] = membership.Catalog.Term, ["leaderId"] = leader?.RaftId, ["leaderName"] = leader?.Name };
-        health["cluster"] = new JsonObject { ["uuid"] = Model.ClusterUuid.ToString(), ["version"] = Model.TextProperty(ClusterModel.ClusterVersionKey) };
+        health["cluster"] = new JsonObject { ["uuid"] = Model.ClusterUuid.ToString(), ["version"] = Model.ClusterVersion };
         return health;
     }
 

@@ -87,6 +87,15 @@ public sealed class JoinRulesTests
     }
 
     [Fact]
+    public void The_cluster_has_the_next_version_when_all_of_its_instances_have()
+    {
+        var builder = new ClusterBuilder();
+        builder.Join(1);
+        builder.Apply(new ProposalBuilder(builder.Model).Put(builder.Model.Instances["default_1_1"] with { PicodataVersion = "26.3.0" }));
+        Assert.StartsWith("instance of version 26.5.0 cannot join a cluster of version 26.3.0", Refusal(builder, Request(2, FailureDomain.Empty) with { Version = "26.5.0" }), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_same_uuid_joins_once_and_may_not_change_its_mind()
     {
         var builder = new ClusterBuilder();

@@ -27,7 +27,7 @@ internal sealed class OriginalRoutes(InstanceContext here, Membership member, Pi
         int all = replicasets.Sum(one => one.InstanceCount), online = replicasets.SelectMany(one => one.Instances).Count(instance => instance.CurrentState == nameof(StateVariant.Online));
         MemoryAnswer memory = Sum(replicasets);
         ClusterModel model = member.Model;
-        return new ClusterAnswer(memory.Usage(), model.ClusterName, model.TextProperty(ClusterModel.ClusterVersionKey) ?? "", ProgramVersion.Text, replicasets.Length, all - online, memory, online, []);
+        return new ClusterAnswer(memory.Usage(), model.ClusterName, model.ClusterVersion ?? "", ProgramVersion.Text, replicasets.Length, all - online, memory, online, []);
     }
 
     /// <summary>404 for an unknown UUID, 503 when that instance does not answer.</summary>
