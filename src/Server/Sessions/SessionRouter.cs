@@ -22,6 +22,16 @@ internal sealed class SessionRouter(
     /// <summary>How long a new connection waits for somebody who runs sessions: a failover takes less.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
+    /// <summary>So many connections that wait try again in each <see cref="Moment"/>. A thousand that all did would take the cores from the failover.</summary>
+    private const int TriesInMoment = 10;
+
+    private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Completes when a stream has been opened: those who wait need wait no longer.</summary>
+    private TaskCompletionSource opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private int waiting;
+
     /// <summary>Why nobody runs sessions, when there is no use in waiting for it; else null.</summary>
     public Func<string?> WhyNobody { get; init; } = static () => null;
 
@@ -38,7 +48,7 @@ internal sealed class SessionRouter(
         string reason = "no primary is known";
         while (true)
         {
-            Task next = changed();
+            Task next = changed(), other = Volatile.Read(ref opened).Task;
             if (runsHere())
             {
                 return null;
@@ -54,6 +64,7 @@ internal sealed class SessionRouter(
                 try
                 {
                     Stream stream = await network.OpenAsync(address, Service, Opening(trustedUser, remoteAddress), either.Token).ConfigureAwait(false);
+                    Interlocked.Exchange(ref opened, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
                     return new RoutedStream(stream, () => runsHere() || (primary() is { } now && now != address), time);
                 }
                 catch (PeerException failed)
@@ -66,7 +77,7 @@ internal sealed class SessionRouter(
                 }
             }
 
-            await PauseAsync(next, reason, cancel, either.Token).ConfigureAwait(false);
+            await PauseAsync(Task.WhenAny(next, other), reason, cancel, either.Token).ConfigureAwait(false);
         }
     }
 
@@ -80,12 +91,13 @@ internal sealed class SessionRouter(
         return (user, address);
     }
 
-    /// <summary>Until something changed, but at most a moment: the address may be right and only its instance not ready yet.</summary>
+    /// <summary>Until something changed, or it is this connection's turn to try: the address may be right and only its instance not ready yet.</summary>
     private async Task PauseAsync(Task next, string reason, CancellationToken cancel, CancellationToken either)
     {
         try
         {
-            await next.WaitAsync(TimeSpan.FromMilliseconds(50), time, either).ConfigureAwait(false);
+            int ahead = Interlocked.Increment(ref waiting) - 1;
+            await next.WaitAsync(Moment * (1 + (ahead / TriesInMoment)), time, either).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -94,6 +106,10 @@ internal sealed class SessionRouter(
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
             throw Nobody(reason);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref waiting);
         }
     }
 

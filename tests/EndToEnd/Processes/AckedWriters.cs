@@ -38,6 +38,9 @@ internal sealed class AckedWriters : IAsyncDisposable
     /// <summary>How often statements and log-ins failed: SQLSTATE (or "connection", "timeout") with its text.</summary>
     public IReadOnlyDictionary<string, int> Failures => failures;
 
+    /// <summary>Each writer rests so long behind an insert.</summary>
+    public TimeSpan Rest { get; set; }
+
     /// <summary>Makes the table and begins to write.</summary>
     /// <param name="instances">Those that clients may connect to now.</param>
     /// <param name="patience">Seconds until a client leaves an instance that does not answer.</param>
@@ -145,6 +148,7 @@ internal sealed class AckedWriters : IAsyncDisposable
                 insert.Parameters[0].Value = id;
                 await insert.ExecuteNonQueryAsync();
                 acks.Enqueue(new Ack(id, begun, Stopwatch.GetTimestamp()));
+                await Task.Delay(Rest);
             }
         }
         catch (OperationCanceledException) when (over.IsCancellationRequested)
