@@ -109,6 +109,7 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
                 CountRows(rows);
             else
                 Encode(rows);
+            engine.StopLending(); // by the loan rule: from here on the commit may reach the disk and the replicas
             return Queue(undo);
         }
     }

@@ -136,11 +136,11 @@ internal sealed partial class Engine : IDisposable
     public bool HasMuchReleased => Interlocked.Read(ref releasedSteps) >= MuchReleased;
 
     /// <summary>
-    /// Frees a piece of what durable commits have replaced, unless somebody has the gate: false then. A statement that finds the memory full can free it too, but not what was made before its own view: of that nobody knows any more whether it sees it.
+    /// Frees a piece of what durable commits have replaced, unless somebody has the gate or a reader wants it: false then. A statement that finds the memory full can free it too, but not what was made before its own view: of that nobody knows any more whether it sees it.
     /// </summary>
     public bool TryFreeReleased()
     {
-        if (!Gate.TryEnter())
+        if (HasWaitingReaders || !Gate.TryEnter())
         {
             return false;
         }
@@ -194,9 +194,10 @@ internal sealed partial class Engine : IDisposable
     }
 
     /// <summary>Rows and bytes of a space.</summary>
+    /// <remarks>Beside a large commit the figures are those of some moment within it.</remarks>
     public SpaceStatistics Statistics(uint spaceId)
     {
-        lock (Gate)
+        using (EnterToRead())
         {
             return Catalog.Find(spaceId) is not { } space
                 ? default
@@ -219,20 +220,27 @@ internal sealed partial class Engine : IDisposable
     /// <summary>As <see cref="OpenReadView"/>, for transactions: the object may have been used before, and goes back by <see cref="ReturnView"/>.</summary>
     internal ReadView RentView()
     {
-        lock (Gate)
+        using ReadersTurn turn = EnterToRead();
+        ReadView view = spareViews.TryPop(out ReadView? spare) ? spare : new ReadView(this);
+        if (turn.Lent is { } shown)
         {
-            ReadView view = spareViews.TryPop(out ReadView? spare) ? spare : new ReadView(this);
-            Open(view);
-            return view;
+            view.FillAs(shown);
+            Epochs.OpenBefore(view, shown);
         }
+        else
+        {
+            Open(view);
+        }
+
+        return view;
     }
 
     /// <summary>Closes a rented view; the caller forgets it.</summary>
     internal void ReturnView(ReadView view)
     {
-        lock (Gate)
+        using (ReadersTurn turn = EnterToRead())
         {
-            Close(view);
+            Close(view, turn.Lent is null ? DrainAtOnce : 0);
             if (view.Garbage.Count == 0 && spareViews.Count < 256)
             {
                 spareViews.Push(view);
@@ -252,7 +260,7 @@ internal sealed partial class Engine : IDisposable
                 return;
             }
 
-            Close(view);
+            Close(view, DrainAtOnce);
         }
 
         FreeGarbage(view);
@@ -317,11 +325,15 @@ internal sealed partial class Engine : IDisposable
         epochs.Open(view);
     }
 
-    private void Close(ReadView view)
+    /// <param name="drained">Replaced rows to free besides; none on loan.</param>
+    private void Close(ReadView view, int drained)
     {
         view.MarkClosed();
         epochs.Close(view);
-        DrainReleased(DrainAtOnce);
+        if (drained > 0)
+        {
+            DrainReleased(drained);
+        }
     }
 
     /// <summary>

@@ -23,6 +23,13 @@ internal sealed unsafe partial class Engine
         BeginApplying();
         try
         {
+            if (IsLargeAndPlain(journal))
+            {
+                BeginLoan();
+                applying.Steps.EnsureCapacity(journal.Length);
+                logged.EnsureCapacity(journal.Length);
+            }
+
             foreach (ref readonly JournalEntry entry in journal)
             {
                 Apply(in entry);
@@ -33,11 +40,13 @@ internal sealed unsafe partial class Engine
         catch
         {
             // the rows stay the caller's: nobody has seen them
+            StopLending();
             TakeBack(applying, buriesRows: false);
             throw;
         }
         finally
         {
+            EndLoan();
             ClearLogged();
         }
     }
@@ -83,6 +92,7 @@ internal sealed unsafe partial class Engine
             log!.Follow(lsn, undo);
         }
 
+        StopLending();
         if (!isLocal)
         {
             Note(undo, lsn);

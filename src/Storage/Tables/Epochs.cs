@@ -49,6 +49,14 @@ internal sealed class Epochs(RowArena arena) : NodeVersions
         newest = view;
     }
 
+    /// <summary>Opens a view of the same state as an open one. It counts as the older, so that it inherits what has been replaced since.</summary>
+    public static void OpenBefore(ReadView view, ReadView same)
+    {
+        (view.Epoch, view.Older, view.Newer) = (same.Epoch, same.Older, same);
+        view.Older?.Newer = view;
+        same.Older = view;
+    }
+
     /// <summary>
     /// Unlinks a view. Afterwards, outside of the gate, the caller frees what is left in its garbage by <see cref="FreeAll"/>.
     /// </summary>

@@ -76,5 +76,7 @@ internal sealed class ReadView : IDisposable
         IsOpen = true;
     }
 
+    internal void FillAs(ReadView other) => Fill(other.Catalog, other.Lsn, other.Generation, other.roots, other.slots);
+
     internal void MarkClosed() => IsOpen = false;
 }

@@ -12,7 +12,10 @@ namespace Picodata.Storage;
 /// </summary>
 internal sealed class LockTable
 {
-    private readonly Dictionary<LockKey, RowLock> rows = [];
+    /// <summary>One table of a million locks would hold the gate for tens of milliseconds whenever it grows.</summary>
+    private const int RowTables = 128;
+
+    private readonly Dictionary<LockKey, RowLock>?[] rows = new Dictionary<LockKey, RowLock>?[RowTables];
     private readonly List<Transaction> holders = [];
 
     /// <summary>Transactions that hold or wait for locks.</summary>
@@ -27,19 +30,23 @@ internal sealed class LockTable
     /// <summary>Takes a row lock; the task to wait for, or null when the lock is held.</summary>
     public Task? AcquireRow(Transaction transaction, in LockKey key, RowLockMode mode)
     {
-        ref RowLock slot = ref CollectionsMarshal.GetValueRefOrAddDefault(rows, key, out _);
+        ref RowLock slot = ref CollectionsMarshal.GetValueRefOrAddDefault(RowsAround(key), key, out _);
         return slot.ModeOf(transaction) >= mode || TryGrant(ref slot, in key, transaction, mode)
             ? null
             : Enqueue(new LockWait(transaction, key, null, null, default) { RowMode = mode }, slot.Waiters ??= []);
     }
 
     /// <summary>Takes a table lock; the task to wait for, or null when the lock is held.</summary>
-    public Task? AcquireTable(Transaction transaction, SpaceState space, TableLockMode mode)
+    public Task? AcquireTable(Transaction transaction, SpaceState space, TableLockMode mode) =>
+        TryAcquireTable(transaction, space, mode) ? null : Enqueue(new LockWait(transaction, default, space.Lock, space, mode), space.Lock.Waiters);
+
+    /// <summary>Takes a table lock that need not be waited for. Also on loan.</summary>
+    public static bool TryAcquireTable(Transaction transaction, SpaceState space, TableLockMode mode)
     {
         int own = transaction.TableModes(space);
         if ((own & (TableLock.Bit(mode) | TableLock.Bit(TableLockMode.Exclusive))) != 0)
         {
-            return null;
+            return true;
         }
 
         TableLock table = space.Lock;
@@ -47,19 +54,19 @@ internal sealed class LockTable
         {
             table.Add(mode);
             transaction.AddTableMode(space, mode);
-            return null;
+            return true;
         }
 
-        return Enqueue(new LockWait(transaction, default, table, space, mode), table.Waiters);
+        return false;
     }
 
-    public RowLockMode ModeOf(Transaction transaction, in LockKey key) => rows.GetValueOrDefault(key).ModeOf(transaction);
+    public RowLockMode ModeOf(Transaction transaction, in LockKey key) => RowsAround(key).GetValueOrDefault(key).ModeOf(transaction);
 
     /// <summary>Gives a row lock back to who had it in another process, whoever else holds it.</summary>
     public void Give(Transaction transaction, in LockKey key, RowLockMode mode)
     {
         transaction.HeldRows.Add(new HeldRow(key, RowLockMode.None, 0));
-        CollectionsMarshal.GetValueRefOrAddDefault(rows, key, out _).Set(transaction, mode);
+        CollectionsMarshal.GetValueRefOrAddDefault(RowsAround(key), key, out _).Set(transaction, mode);
     }
 
     /// <summary>The same for a table.</summary>
@@ -90,7 +97,7 @@ internal sealed class LockTable
             table.Waiters.Remove(wait);
             GrantTable(table);
         }
-        else if (rows.TryGetValue(wait.Row, out RowLock slot))
+        else if (RowsAround(wait.Row).TryGetValue(wait.Row, out RowLock slot))
         {
             slot.Waiters?.Remove(wait);
         }
@@ -98,19 +105,31 @@ internal sealed class LockTable
         wait.Source.TrySetCanceled();
     }
 
-    /// <summary>Frees everything that a transaction holds and hands it to who waits.</summary>
-    public void ReleaseAll(Transaction transaction)
+    /// <summary>Frees all row locks of a transaction that does not wait. Touches nothing that is lent.</summary>
+    public void ReleaseAllRows(Transaction transaction)
     {
-        StopWaiting(transaction);
         foreach (ref readonly LockKey key in transaction.CommittedDeletions)
         {
-            foreach (LockWait wait in CollectionsMarshal.AsSpan(rows.GetValueOrDefault(key).Waiters))
+            foreach (LockWait wait in CollectionsMarshal.AsSpan(RowsAround(key).GetValueOrDefault(key).Waiters))
             {
                 wait.Transaction.NoteDeletedMeanwhile(key);
             }
         }
 
         ReleaseRows(transaction, kept: 0);
+    }
+
+    /// <summary>Frees everything that a transaction holds and hands it to who waits.</summary>
+    public void ReleaseAll(Transaction transaction)
+    {
+        StopWaiting(transaction);
+        ReleaseAllRows(transaction);
+        ReleaseAllTables(transaction);
+    }
+
+    /// <summary>Frees what is left to a transaction that neither waits nor holds rows. Also on loan.</summary>
+    public void ReleaseAllTables(Transaction transaction)
+    {
         foreach ((SpaceState space, int modes) in transaction.HeldTables)
         {
             space.Lock.Remove(modes);
@@ -138,7 +157,7 @@ internal sealed class LockTable
         for (int i = held.Count - 1; i >= kept; i--)
         {
             (LockKey key, RowLockMode before, _) = held[i];
-            ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(rows, key);
+            ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(RowsAround(key), key);
             slot.Set(transaction, before);
             if (slot.Waiters is { Count: > 0 })
             {
@@ -146,7 +165,7 @@ internal sealed class LockTable
             }
             else if (slot.IsFree)
             {
-                rows.Remove(key);
+                RowsAround(key).Remove(key);
             }
         }
 
@@ -202,9 +221,11 @@ internal sealed class LockTable
         return true;
     }
 
+    private Dictionary<LockKey, RowLock> RowsAround(in LockKey key) => rows[(key.Hash ^ (key.Hash >> 32)) % RowTables] ??= [];
+
     private void GrantRow(LockKey key)
     {
-        ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(rows, key);
+        ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(RowsAround(key), key);
         List<LockWait> waiters = slot.Waiters!;
         for (int i = 0; i < waiters.Count; i++)
         {
@@ -250,7 +271,7 @@ internal sealed class LockTable
         }
 
         queue.Add(wait);
-        transaction.Waiting = wait;
+        (transaction.Waiting, transaction.HasWaited) = (wait, true);
         if (ClosesCircle(transaction))
         {
             queue.Remove(wait);
@@ -294,7 +315,7 @@ internal sealed class LockTable
     {
         if (wait.Table is not { } table)
         {
-            foreach (Transaction holder in rows[wait.Row].BlockersOf(wait.Transaction, wait.RowMode))
+            foreach (Transaction holder in RowsAround(wait.Row)[wait.Row].BlockersOf(wait.Transaction, wait.RowMode))
             {
                 yield return holder;
             }

@@ -497,7 +497,22 @@ public sealed unsafe partial class Transaction : IDisposable
     private void End()
     {
         isOver = true;
-        if (HolderIndex >= 0)
+        if (heldRows is { Count: >= Engine.LargeCommit })
+        {
+            engine.Locks.StopWaiting(this);
+            engine.BeginLoan();
+            try
+            {
+                engine.Locks.ReleaseAllRows(this);
+            }
+            finally
+            {
+                engine.EndLoan();
+            }
+
+            engine.Locks.ReleaseAllTables(this);
+        }
+        else if (HolderIndex >= 0)
         {
             engine.Locks.ReleaseAll(this);
         }
@@ -513,7 +528,14 @@ public sealed unsafe partial class Transaction : IDisposable
         if (!isOver)
         {
             ForgetReadWriteSet();
-            if (HolderIndex >= 0)
+            if (HolderIndex >= 0 && HoldsTablesOnly)
+            {
+                using (engine.EnterToRead())
+                {
+                    engine.Locks.ReleaseAllTables(this);
+                }
+            }
+            else if (HolderIndex >= 0)
             {
                 lock (engine.Gate)
                 {
@@ -587,6 +609,12 @@ public abstract class IndexCursor : IDisposable
 
     /// <summary>The row: a MessagePack array.</summary>
     public abstract ReadOnlySpan<byte> Current { get; }
+
+    /// <summary>
+    /// Moves over the next rows, and writes down their addresses for <see cref="RowFields"/>. Gives their number, 0 at the end.
+    /// Only cursors of <see cref="Transaction.OpenCursor"/> can.
+    /// </summary>
+    public virtual int ReadRows(Span<long> rows) => throw new NotSupportedException("these rows are not in this instance's memory");
 
     public virtual void Dispose()
     {

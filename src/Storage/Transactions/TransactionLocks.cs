@@ -21,6 +21,11 @@ public sealed unsafe partial class Transaction
     /// <summary>The lock that is waited for.</summary>
     internal LockWait? Waiting { get; set; }
 
+    /// <summary>It has waited for a lock, which another thread may hand to it at any time.</summary>
+    internal bool HasWaited { get; set; }
+
+    private bool HoldsTablesOnly => !HasWaited && heldRows is not { Count: > 0 } && deletions is null;
+
     /// <summary>
     /// Locks a row for writing, or the place of one that does not exist. Done: the lock is held and <see cref="TryGetLatest"/> gives the
     /// version to change, or that there is none (any more). Conflict: in REPEATABLE READ, it is not the version that was seen.
@@ -58,6 +63,7 @@ public sealed unsafe partial class Transaction
     public WriteResult LockRow(uint spaceId, ReadOnlySpan<byte> primaryKey, bool isShown, out ReadOnlySpan<byte> tuple)
     {
         tuple = default;
+        MakeRoom();
         lock (engine.Gate)
         {
             BeginChange();
@@ -154,6 +160,18 @@ public sealed unsafe partial class Transaction
     public WriteResult LockTable(uint spaceId, TableLockMode mode)
     {
         CheckNotOver();
+        using (engine.EnterToRead())
+        {
+            if (!HasWaited && !IsUnderOthersLocks && CurrentSpace(spaceId) is { } free)
+            {
+                Register();
+                if (Storage.LockTable.TryAcquireTable(this, free.State, mode))
+                {
+                    return default;
+                }
+            }
+        }
+
         lock (engine.Gate)
         {
             Space space = CurrentSpace(spaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"space {spaceId} does not exist");
@@ -202,6 +220,27 @@ public sealed unsafe partial class Transaction
         }
 
         HeldTables.Add((space, TableLock.Bit(mode)));
+    }
+
+    /// <summary>Before a large transaction takes the gate once more: its lists take milliseconds to grow, and readers go first.</summary>
+    private void MakeRoom()
+    {
+        const int oneWrite = 16, mostSpins = 20;
+        if (journal.Count < Engine.LargeCommit)
+        {
+            return;
+        }
+
+        journal.EnsureCapacity(journal.Count + oneWrite);
+        if (!HasWaited)
+        {
+            heldRows?.EnsureCapacity(heldRows.Count + oneWrite);
+        }
+
+        for (SpinWait pause = default; engine.HasWaitingReaders && pause.Count < mostSpins;)
+        {
+            pause.SpinOnce(sleep1Threshold: -1);
+        }
     }
 
     private static WriteResult MustWait(Task wait) => new(WriteOutcome.MustWait, Wait: wait);

@@ -17,6 +17,7 @@ public sealed unsafe partial class Transaction
             return WriteSchemaRow(spaceId, tuple, tuple, SchemaWrite.Insert);
         }
 
+        MakeRoom();
         lock (engine.Gate)
         {
             BeginChange();
@@ -32,6 +33,7 @@ public sealed unsafe partial class Transaction
             return WriteSchemaRow(spaceId, oldPrimaryKey, newTuple, SchemaWrite.Update);
         }
 
+        MakeRoom();
         lock (engine.Gate)
         {
             BeginChange();
@@ -46,6 +48,7 @@ public sealed unsafe partial class Transaction
             return WriteSchemaRow(spaceId, primaryKey, primaryKey, SchemaWrite.Delete);
         }
 
+        MakeRoom();
         lock (engine.Gate)
         {
             BeginChange();

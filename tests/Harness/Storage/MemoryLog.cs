@@ -26,6 +26,9 @@ internal sealed class MemoryLog(Engine engine) : ICommitLog
     /// <summary>True: Append fails after the commit was applied.</summary>
     public bool FailsAppend { get; set; }
 
+    /// <summary>Runs when a commit is applied and not yet taken.</summary>
+    public Action? Appending { get; set; }
+
     public void EnsureWritable()
     {
         if (Refusal is not null)
@@ -36,6 +39,7 @@ internal sealed class MemoryLog(Engine engine) : ICommitLog
 
     public long Append(ReadOnlySpan<LoggedRow> rows, CommitUndo undo)
     {
+        Appending?.Invoke();
         if (FailsAppend)
         {
             throw new DbException(SqlStates.DiskFull, "no space");
