@@ -44,7 +44,8 @@ public sealed class ExecutablePlan
     internal PlanProgram Program => program;
 
     /// <summary>Compiles expressions and operators; 54001 when the plan is nested too deeply.</summary>
-    public static ExecutablePlan Compile(PlanNode root) => new(root, PlanCompiler.Compile(root));
+    /// <param name="batchCost">Nodes of this cost or more run in batches where they can.</param>
+    public static ExecutablePlan Compile(PlanNode root, double batchCost = PlanCompiler.UsualBatchCost) => new(root, PlanCompiler.Compile(root, batchCost));
 
     /// <summary>Starts the statement: runs writes and locks to their end, opens a query. <c>Transaction.BeginStatement</c> was called.</summary>
     public StatementOutcome Execute(ExecutionContext context)
@@ -84,7 +85,7 @@ public sealed class ExecutablePlan
 
 /// <summary>What compiling made of a plan: how to start writes, or a query; and the sizes of an execution's arrays.</summary>
 internal sealed record PlanProgram(
-    Func<ExecutionContext, WriteRun>? Write, CompiledNode? Query, int Cells, int Locals, int States, bool CountsWrites);
+    Func<ExecutionContext, WriteRun>? Write, CompiledNode? Query, int Cells, int Locals, int States, bool CountsWrites, bool ReadsComputed);
 
 /// <summary>
 /// COPY's way of inserting: the plan of <c>INSERT INTO t (...) VALUES ($1, $2, ...)</c> run for row after row with little work between.

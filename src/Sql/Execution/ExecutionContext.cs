@@ -54,6 +54,9 @@ public sealed partial class ExecutionContext
     /// <summary>Buffer for keys of point reads and writes; valid until its next Begin.</summary>
     internal Types.TupleWriter Writer => field ??= new Types.TupleWriter();
 
+    /// <summary>Buffer for the bounds of ranges, which are copied out of it at once.</summary>
+    internal Types.TupleWriter RangeWriter => field ??= new Types.TupleWriter();
+
     /// <summary>Buffer for tuples of point writes.</summary>
     internal Types.TupleWriter TupleWriter => field ??= new Types.TupleWriter();
 
@@ -236,6 +239,18 @@ public sealed class NodeStatistics
 
     /// <summary>Rows that its filter or join condition dropped.</summary>
     public long Removed { get; internal set; }
+
+    /// <summary>Where batches become rows: how many threads have read them. Else 0.</summary>
+    public int Threads { get; internal set; }
+
+    /// <summary>For the threads that read batches.</summary>
+    internal void Add(long rows = 0, long ticks = 0, long removed = 0)
+    {
+        lock (this)
+        {
+            (Rows, Ticks, Removed) = (Rows + rows, Ticks + ticks, Removed + removed);
+        }
+    }
 }
 
 /// <summary>Statistics of all nodes of a plan, for EXPLAIN ANALYZE.</summary>

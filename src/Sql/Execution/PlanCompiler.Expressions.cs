@@ -60,7 +60,7 @@ internal sealed partial class PlanCompiler
         BoundSubscript subscript => Subscript(subscript),
         BoundRow record => new RowEvaluator(Expressions(record.Fields), new RecordShape([.. record.Fields.Select(field => field.Type)], record.Names), record.Missing is null ? null : Expression(record.Missing)),
         BoundField field => new FieldEvaluator(Expression(field.Record), field.Field),
-        SubPlanExpression subPlan => SubPlan(subPlan),
+        SubPlanExpression subPlan => SharedSubPlan(subPlan),
         _ => throw new InvalidOperationException($"{expression.GetType().Name} in a physical plan"),
     };
 

@@ -133,6 +133,7 @@ internal sealed partial class PlanCompiler
 
     private Func<ExecutionContext, RowSource> VirtualScan(VirtualScanNode scan)
     {
+        readsComputed = true;
         int[] ordinals = [.. scan.Ordinals];
         Evaluator? filter = Optional(scan.Filter);
         return context => new VirtualScanSource(scan.Table, ordinals, filter, context);

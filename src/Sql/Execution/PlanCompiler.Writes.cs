@@ -32,6 +32,7 @@ internal sealed partial class PlanCompiler
             case WithNode with when with.Body is WriteNode or LockRowsNode || with.Tables.Any(table => WithCountOf(table.Plan)):
                 return WithWrites(with);
             default:
+                reader = (null, Demand.MostlyAll);
                 query = Node(root);
                 return null;
         }

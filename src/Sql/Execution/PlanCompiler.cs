@@ -22,17 +22,18 @@ internal sealed partial class PlanCompiler
     private Scope scope = new();
     private int cells;
     private int states;
+    private bool readsComputed;
 
-    public static PlanProgram Compile(PlanNode root)
+    public static PlanProgram Compile(PlanNode root, double batchCost)
     {
-        var compiler = new PlanCompiler();
+        var compiler = new PlanCompiler { BatchCost = batchCost };
         Func<ExecutionContext, WriteRun>? write = compiler.Write(root, out CompiledNode? query);
         if (compiler.hasInnerWrites)
         {
             (write, query) = (WithInnerWrites(write, query), null);
         }
 
-        return new PlanProgram(write, query, compiler.cells, compiler.locals.Count, compiler.states, WithCountOf(root));
+        return new PlanProgram(write, query, compiler.cells, compiler.locals.Count, compiler.states, WithCountOf(root), compiler.readsComputed);
     }
 
     private static bool WithCountOf(PlanNode root) => root is WriteNode or WithNode { Body: WriteNode };
@@ -49,13 +50,13 @@ internal sealed partial class PlanCompiler
         StackGuardEvaluator.Ensure();
         Scope outer = scope;
         scope = new Scope();
-        Func<ExecutionContext, RowSource> open = Open(node);
+        Func<ExecutionContext, RowSource> open = OpenInBatchesOrRows(node);
         var compiled = new CompiledNode(node, open, [.. scope.Cells.Order()], scope.IsVolatile, [.. scope.WorkTables]);
         outer.Cells.UnionWith(scope.Cells.Where(cell => bindings.All(binding => binding.Cell != cell)));
         outer.WorkTables.UnionWith(scope.WorkTables.Where(id => id != workTable));
         outer.IsVolatile |= scope.IsVolatile;
         scope = outer;
-        return compiled;
+        return compiledNodes[node] = compiled;
     }
 
     private Func<ExecutionContext, RowSource> Open(PlanNode node) => node switch

@@ -42,7 +42,7 @@ internal sealed class RangeShape(KeyShape equal, Evaluator[]? items, Evaluator? 
         bool backwards = next!.Descending != descending;
         for (int i = 0; i < values.Count; i++)
         {
-            yield return KeyRange.Prefix(Key(prefix, values[backwards ? values.Count - 1 - i : i]));
+            yield return KeyRange.Prefix(Key(context.RangeWriter, prefix, values[backwards ? values.Count - 1 - i : i]));
         }
     }
 
@@ -84,7 +84,7 @@ internal sealed class RangeShape(KeyShape equal, Evaluator[]? items, Evaluator? 
             yield break;
         }
 
-        ReadOnlyMemory<byte> whole = prefix.Length == 0 ? default : Key(prefix, null);
+        ReadOnlyMemory<byte> whole = prefix.Length == 0 ? default : Key(context.RangeWriter, prefix, null);
         if (lower is null && upper is null)
         {
             yield return KeyRange.Prefix(whole);
@@ -92,23 +92,22 @@ internal sealed class RangeShape(KeyShape equal, Evaluator[]? items, Evaluator? 
         }
 
         (ReadOnlyMemory<byte> Key, bool Inclusive) bottom = lower is not null ? End(prefix, low, lower, context)
-            : next!.IsNullable ? (Key(prefix, Datum.Null), false) : (whole, true);
+            : next!.IsNullable ? (Key(context.RangeWriter, prefix, Datum.Null), false) : (whole, true);
         (ReadOnlyMemory<byte> Key, bool Inclusive) top = upper is not null ? End(prefix, high, upper, context) : (whole, true);
         yield return next!.Descending
             ? new KeyRange(top.Key, top.Inclusive, bottom.Key, bottom.Inclusive)
             : new KeyRange(bottom.Key, bottom.Inclusive, top.Key, top.Inclusive);
     }
 
-    private (ReadOnlyMemory<byte>, bool) End(Datum[] prefix, Datum value, BoundShape bound, ExecutionContext context) => (Key(prefix, value, Further(bound, context)), bound.Inclusive);
+    private (ReadOnlyMemory<byte>, bool) End(Datum[] prefix, Datum value, BoundShape bound, ExecutionContext context) => (Key(context.RangeWriter, prefix, value, Further(bound, context)), bound.Inclusive);
 
     /// <summary>The further values of a bound up to the first NULL, which decides nothing.</summary>
     private static (Datum Value, ColumnCodec Codec)[] Further(BoundShape bound, ExecutionContext context) => bound.Further.Length == 0
         ? []
         : [.. bound.Further.Select(part => (Value: part.Value.Evaluate([], context), part.Codec)).TakeWhile(part => !part.Value.IsNull)];
 
-    private byte[] Key(Datum[] prefix, Datum? last, ReadOnlySpan<(Datum Value, ColumnCodec Codec)> further = default)
+    private byte[] Key(TupleWriter writer, Datum[] prefix, Datum? last, ReadOnlySpan<(Datum Value, ColumnCodec Codec)> further = default)
     {
-        var writer = new TupleWriter();
         writer.Begin(prefix.Length + (last is null ? 0 : 1) + further.Length);
         for (int i = 0; i < prefix.Length; i++)
         {

@@ -38,10 +38,12 @@ internal sealed class RowEquality : IEqualityComparer<Datum[]>
         return true;
     }
 
-    public int GetHashCode(Datum[] row)
+    public int GetHashCode(Datum[] row) => HashOf(row);
+
+    public static int HashOf(ReadOnlySpan<Datum> row)
     {
         ulong hash = 0;
-        foreach (ref readonly Datum value in row.AsSpan())
+        foreach (ref readonly Datum value in row)
         {
             hash = (hash * 0x9E3779B97F4A7C15UL) + Hash(value);
         }

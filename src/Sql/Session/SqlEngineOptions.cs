@@ -60,6 +60,9 @@ public sealed record SqlEngineOptions
     /// <summary>For Picodata's system functions; null for an engine on its own.</summary>
     public SystemViews.IClusterFacts? ClusterFacts { get; init; }
 
+    /// <summary>Nodes of a plan that cost this much or more run in batches. Answers do not depend on it.</summary>
+    public double BatchCost { get; init; } = Execution.PlanCompiler.UsualBatchCost;
+
     /// <summary>Most sessions at a time; more get 53300.</summary>
     public int MaxSessions { get; init; } = 200;
 

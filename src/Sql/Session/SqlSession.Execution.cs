@@ -85,7 +85,7 @@ public sealed partial class SqlSession
         return new CachedPlan
         {
             Bound = bound,
-            Plan = ExecutablePlan.Compile(root),
+            Plan = ExecutablePlan.Compile(root, engine.Options.BatchCost),
             Catalog = catalog,
             Statement = statement,
             Reader = binder.HasAskedPolicies ? binder.Policies : null,
@@ -242,7 +242,7 @@ public sealed partial class SqlSession
         return null;
     }
 
-    private static bool NeedsVirtual(CachedPlan plan) => plan.Bound.Accesses.Count > 0;
+    private static bool NeedsVirtual(CachedPlan plan) => plan.Plan.Program.ReadsComputed;
 
     private VirtualScanContext VirtualContext(CatalogState catalog, Transaction current) => new()
     {

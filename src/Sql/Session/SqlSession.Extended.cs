@@ -434,7 +434,7 @@ public sealed partial class SqlSession
             return;
         }
 
-        foreach (Portal portal in portals.Values.ToArray())
+        foreach (Portal portal in portals.Values)
         {
             if (holdToo || !portal.IsHold || portal.Kept is null)
             {

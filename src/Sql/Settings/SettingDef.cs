@@ -104,7 +104,7 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
         new("max_connections", SettingKind.Integer, "1000") { IsReadOnly = true },
         new("max_identifier_length", SettingKind.Integer, "63") { IsReadOnly = true },
         new("max_index_keys", SettingKind.Integer, "255") { IsReadOnly = true },
-        new("max_parallel_workers_per_gather", SettingKind.Integer, "0") { Min = 0, WithoutEffect = PlansByCost },
+        new("max_parallel_workers_per_gather", SettingKind.Integer, "2") { Min = 0 },
         new("password_encryption", SettingKind.Enum, "scram-sha-256") { Values = ["md5", "scram-sha-256"] },
         new("pico_query_metadata", SettingKind.Bool, "off") { WithoutEffect = "the home's primary runs all statements" },
         new("pico_stmt_invalidation", SettingKind.Bool, "off") { WithoutEffect = "statements are planned anew when tables change" },

@@ -78,6 +78,44 @@ internal sealed unsafe class MergedCursor : IndexCursor
         return true;
     }
 
+    public override int ReadRows(Span<long> rows)
+    {
+        int count = 0;
+        while (count < rows.Length && MoveNext())
+        {
+            rows[count++] = (long)RowArena.Data(current);
+            if (ownRoot == 0 && touchedRoot == 0 && !descending)
+            {
+                count += ReadInLeaf(rows[count..]);
+            }
+        }
+
+        return count;
+    }
+
+    /// <summary>Takes what follows in the leaf at once, unless the range ends there.</summary>
+    private int ReadInLeaf(Span<long> rows)
+    {
+        if (to.Length == 0)
+        {
+            int all = baseCursor.ReadInLeaf(rows);
+            current = baseCursor.Current;
+            return all;
+        }
+
+        TreeCursor before = baseCursor;
+        int count = baseCursor.ReadInLeaf(rows);
+        current = baseCursor.Current;
+        if (!IsBeyondEnd())
+        {
+            return count;
+        }
+
+        baseCursor = before;
+        current = before.Current;
+        return 0;
+    }
+
     /// <summary>The part of the index that the cursor has gone over; null when it was never moved.</summary>
     public ScannedRange? Scanned() => state == State.New
         ? null

@@ -16,6 +16,23 @@ internal unsafe struct TreeCursor
     /// <summary>Hint of the row.</summary>
     public readonly ulong CurrentHint => ((RowTree.Node*)nodes[depth - 1])->Hints[index[depth - 1]];
 
+    /// <summary>The row as <see cref="IndexLookups"/> names it.</summary>
+    public readonly long Place => depth == 0 ? 0 : IndexLookups.PlaceOf(nodes[depth - 1], index[depth - 1]);
+
+    /// <summary>Goes on inside of its leaf, and writes down the addresses of the rows that it comes to; gives their number.</summary>
+    public int ReadInLeaf(Span<long> rows)
+    {
+        var leaf = (RowTree.Node*)nodes[depth - 1];
+        int first = index[depth - 1] + 1, count = Math.Min(rows.Length, leaf->Count - first);
+        for (int i = 0; i < count; i++)
+        {
+            rows[i] = (long)RowArena.Data(leaf->Row(first + i));
+        }
+
+        index[depth - 1] += count;
+        return count;
+    }
+
     /// <summary>Goes to the first row that is above the probe, or equal to it when told.</summary>
     public void SeekFirst(nint root, KeyDef key, in Probe probe, bool orEqual)
     {

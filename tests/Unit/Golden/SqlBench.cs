@@ -34,7 +34,8 @@ internal sealed class SqlBench : IAsyncDisposable
     /// <param name="clock">Of the engine; null for one whose timers never ring.</param>
     /// <param name="makeCluster">Who decides on the cluster's rows; null for the engine itself.</param>
     public static async Task<SqlBench> OpenAsync(
-        ModelledDisk? existing = null, Func<Database, IShards>? makeShards = null, TimeProvider? clock = null, Func<Database, IClusterRows>? makeCluster = null)
+        ModelledDisk? existing = null, Func<Database, IShards>? makeShards = null, TimeProvider? clock = null, Func<Database, IClusterRows>? makeCluster = null,
+        double? batchCost = null)
     {
         ModelledDisk disk = existing ?? new ModelledDisk(1, new QuietTime());
         if (existing is null)
@@ -46,6 +47,7 @@ internal sealed class SqlBench : IAsyncDisposable
         var options = new StorageOptions { Directory = Root, CopyGraceMinFree = 0, InstanceUuid = new Guid(1, 2, 3, [4, 5, 6, 7, 8, 9, 10, 11]), ReplicasetUuid = new Guid(2, 2, 3, [4, 5, 6, 7, 8, 9, 10, 11]) };
         Database database = await Database.OpenAsync(options, new StorageEnvironment(disk) { Time = time, Random = new Random(1) }, CancellationToken.None);
         var about = new SqlEngineOptions { InstanceUuid = database.InstanceUuid, ReplicasetUuid = database.ReplicasetUuid, ClusterUuid = database.ReplicasetUuid, AdminPassword = "T0psecret", PgprotoAddress = "127.0.0.1:4327", Shards = makeShards?.Invoke(database), ClusterRows = makeCluster?.Invoke(database) };
+        about = about with { BatchCost = batchCost ?? about.BatchCost };
         SqlEngine engine = await SqlEngine.OpenAsync(database, about, clock ?? time, new Random(2), NullLogger.Instance, CancellationToken.None);
         return new SqlBench(disk, database, engine);
     }

@@ -42,6 +42,11 @@ internal static class PhysicalText
             lines.Add($"{below}Rows Removed by Filter: {done.Removed}");
         }
 
+        if (statistics?.Of(node) is { Threads: > 0 } batches)
+        {
+            lines.Add($"{below}In Batches: threads={batches.Threads}");
+        }
+
         int inner = indent + arrow.Length + 2;
         int number = 0;
         foreach (SubPlanExpression plan in PlanExpressions.SubPlans(node))

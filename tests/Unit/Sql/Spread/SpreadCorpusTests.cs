@@ -72,11 +72,11 @@ public sealed class SpreadCorpusTests
         Assert.NotEmpty(places.Calls);
     }
 
-    private static async Task CompareScriptAsync(SqlBench bench, string file, Func<Task> spread)
+    internal static async Task CompareScriptAsync(SqlBench bench, string file, Func<Task> spread)
     {
         string expected = (await File.ReadAllTextAsync(Path.Combine(GoldenSqlTests.Folder(), file), TestContext.Current.CancellationToken)).ReplaceLineEndings("\n");
         string given = await GoldenSqlTests.RunAsync(bench, expected, spread);
-        Assert.Equal(expected, Regex.Replace(given, "^ *Places: .*\n", "", RegexOptions.Multiline));
+        Assert.Equal(expected, Regex.Replace(given, "^ *(Places|In Batches): .*\n", "", RegexOptions.Multiline));
     }
 
     private static async Task CompareAsync(string name, int count)

@@ -1,0 +1,144 @@
+using Picodata.Core;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Plans;
+
+namespace Picodata.Sql.Execution;
+
+/// <summary>Compiles the expressions of one node for batches. What has no form of its own is computed row by row.</summary>
+/// <param name="slots">What stands in each slot of the node's row.</param>
+/// <param name="compile">Makes the ordinary evaluator.</param>
+/// <param name="constants">Those of the whole plan; new ones are added.</param>
+internal sealed class BatchExpressionCompiler(BatchExpression[] slots, Func<BoundExpression, Evaluator> compile, List<ConstantExpression> constants)
+{
+    /// <summary>A longer list is better hashed, and a deeper expression is guarded against the end of the stack.</summary>
+    private const int MostItems = 16, MostDepth = 32;
+
+    private readonly Dictionary<BoundExpression, BatchExpression> calls = [];
+    private int depth;
+
+    public BatchExpression Value(BoundExpression expression)
+    {
+        expression = Conditions.Bare(expression);
+        if (expression is BoundSlot slot)
+        {
+            return slots[slot.Slot];
+        }
+
+        if (IsConstant(expression))
+        {
+            constants.Add(new ConstantExpression(expression.Type.Kind, compile(expression)));
+            return constants[^1];
+        }
+
+        depth++;
+        BatchExpression value = depth > MostDepth ? RowByRow(expression) : Compound(expression);
+        depth--;
+        return value;
+    }
+
+    /// <summary>Null for none.</summary>
+    public BatchCondition? Condition(BoundExpression? condition) => condition is null ? null : Test(condition, wanted: true);
+
+    private static bool IsConstant(BoundExpression expression) => !ExpressionRewriter.Any(
+        expression, part => part is BoundSlot or SubPlanExpression or BoundCall { Function.Definition.Stored: not null });
+
+    /// <summary>Types of users have checks and casts that may call anything.</summary>
+    private static bool IsSerial(BoundExpression part) => part is SubPlanExpression
+        or BoundCall { Function: { Volatility: not Volatility.Immutable } or { Definition.Stored: not null } }
+        or BoundCast { Cast.Volatility: not Volatility.Immutable }
+        or BoundCast { Type: { Definition: not null } or { Element.Definition: not null } };
+
+    private static ComparisonOperator Opposite(ComparisonOperator comparison) => comparison switch
+    {
+        ComparisonOperator.Equal => ComparisonOperator.NotEqual,
+        ComparisonOperator.NotEqual => ComparisonOperator.Equal,
+        ComparisonOperator.Less => ComparisonOperator.GreaterOrEqual,
+        ComparisonOperator.LessOrEqual => ComparisonOperator.Greater,
+        ComparisonOperator.Greater => ComparisonOperator.LessOrEqual,
+        _ => ComparisonOperator.Less,
+    };
+
+    private BatchExpression Compound(BoundExpression expression) => expression switch
+    {
+        BoundCast { Cast.Apply: null, TypeModifier: < 0 } cast => Value(cast.Operand),
+        BoundCast { Operand.Type.IsInteger: true, TypeModifier: < 0 } cast when cast.Type == SqlType.Numeric => new IntegerAsNumericExpression(Value(cast.Operand)),
+        BoundCall { Function: { Name: "+" or "-" or "*", Definition.Stored: null } function, Arguments: [var left, var right] } call
+            when function.Intrinsic is Intrinsic.IntAdd or Intrinsic.IntSubtract or Intrinsic.IntMultiply
+                || (call.Type == SqlType.Numeric && left.Type.Kind == DatumKind.Numeric && right.Type.Kind == DatumKind.Numeric) =>
+            calls.GetValueOrDefault(call) ?? (calls[call] = new ArithmeticExpression(function, Value(left), Value(right))),
+        BoundCase { Operand: null, Whens.Count: <= MostItems } choice => new CaseExpression(
+            choice.Type.Kind, [.. choice.Whens.Select(when => (Condition(when.Condition), Value(when.Result))), (null, Value(choice.Else ?? BoundConstant.NullOf(choice.Type)))]),
+        _ => RowByRow(expression),
+    };
+
+    /// <param name="wanted">False: the condition that holds where the expression is false.</param>
+    private BatchCondition Test(BoundExpression expression, bool wanted)
+    {
+        depth++;
+        BatchCondition? test = depth > MostDepth || IsConstant(expression) ? null : Special(expression, wanted);
+        depth--;
+        return test ?? new ValueCondition(Value(expression), wanted);
+    }
+
+    private BatchCondition? Special(BoundExpression expression, bool wanted) => expression switch
+    {
+        BoundNot not => Test(not.Operand, !wanted),
+        BoundAnd and => Joined(and.Operands, wanted, needsAll: wanted),
+        BoundOr or => Joined(or.Operands, wanted, needsAll: !wanted),
+        BoundIsNull test when test.Operand.Type.Kind != DatumKind.Record => new NullCondition(Value(test.Operand), test.Negated != wanted),
+        BoundComparison { Left: var left, Right: var right } comparison when ComparisonCondition.CanCompare(left.Type.Kind) && left.Type.Kind == right.Type.Kind =>
+            new ComparisonCondition(wanted ? comparison.Operator : Opposite(comparison.Operator), Value(left), [Value(right)]),
+        BoundInList { Operand: var operand, Items: { Count: <= MostItems } items } list
+            when ComparisonCondition.CanCompare(operand.Type.Kind) && items.All(item => item.Type.Kind == operand.Type.Kind && IsConstant(item)) =>
+            new ComparisonCondition(list.Negated == wanted ? ComparisonOperator.NotEqual : ComparisonOperator.Equal, Value(operand), [.. items.Select(Value)]),
+        BoundCall { Function: { Volatility: Volatility.Immutable, Definition.Stored: null }, Arguments: [var left, var right] } call => Operator(call.Function.Name, left, right, wanted),
+        _ => null,
+    };
+
+    private BatchCondition Joined(IReadOnlyList<BoundExpression> operands, bool wanted, bool needsAll)
+    {
+        BatchCondition[] tests = [.. operands.Select(operand => Test(operand, wanted))];
+        return needsAll ? new AndCondition(tests) : new OrCondition(tests);
+    }
+
+    /// <summary>LIKE, and the comparison of a date with a timestamp.</summary>
+    private BatchCondition? Operator(string name, BoundExpression left, BoundExpression right, bool wanted)
+    {
+        if (name is "~~" or "!~~" && left.Type.Kind == DatumKind.Text && IsConstant(right))
+        {
+            bool isWhole = Conditions.Bare(right) is BoundConstant { Value.IsNull: false } pattern && !pattern.Value.AsText.EndsWith('\\');
+            return new LikeCondition(Value(left), (ConstantExpression)Value(right), name == "~~" == wanted, !isWhole);
+        }
+
+        var comparison = (ComparisonOperator)Array.IndexOf(["=", "<>", "<", "<=", ">", ">="], name);
+        return Enum.IsDefined(comparison) && ((left.Type == SqlType.Date && right.Type == SqlType.Timestamp) || (left.Type == SqlType.Timestamp && right.Type == SqlType.Date))
+            ? new ComparisonCondition(wanted ? comparison : Opposite(comparison), Moment(left), [Moment(right)])
+            : null;
+    }
+
+    private BatchExpression Moment(BoundExpression value) => value.Type == SqlType.Date ? new DateAsMomentExpression(Value(value)) : Value(value);
+
+    private RowByRowExpression RowByRow(BoundExpression expression)
+    {
+        var read = new SortedSet<int>();
+        bool isSerial = false;
+        Look(expression);
+        return new RowByRowExpression(expression.Type.Kind, compile(expression), [.. read.Select(slot => (slot, slots[slot]))], isSerial);
+
+        void Look(BoundExpression? root) => ExpressionRewriter.Visit(root ?? BoundConstant.True, part =>
+        {
+            isSerial |= IsSerial(part);
+            if (part is BoundSlot slot)
+            {
+                read.Add(slot.Slot);
+            }
+
+            if (part is SubPlanExpression plan)
+            {
+                Array.ForEach([.. plan.Bindings.Select(binding => binding.Value), .. plan.Left, plan.Condition], Look);
+            }
+
+            return part is not SubPlanExpression;
+        });
+    }
+}
