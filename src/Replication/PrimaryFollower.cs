@@ -43,8 +43,8 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
         await running.ConfigureAwait(false);
     }
 
-    /// <summary>From the log thread: something was synced.</summary>
-    public void WakeAcknowledger() => toAcknowledge.Set();
+    /// <summary>From the log thread: something was synced. That thread sends the acknowledgement, if the stream takes it at once.</summary>
+    public void WakeAcknowledger() => toAcknowledge.SetHere();
 
     /// <summary>What was applied has been taken back: the stream is opened anew where the log ends now. Any thread, waits for nothing.</summary>
     public void Break(string reason)
@@ -128,6 +128,7 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
                 current = null;
                 await silence.EndAsync().ConfigureAwait(false);
                 await acknowledging.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await PoolThread.Reach; // that may have ended on the log thread
             }
         }
     }

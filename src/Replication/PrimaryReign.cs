@@ -12,6 +12,9 @@ internal interface IReplicaFeed
     /// <summary>There is something to ship, or to tell.</summary>
     void Nudge();
 
+    /// <summary>A batch has been written. The caller holds no lock, and may be made to send a small one.</summary>
+    void Ship() => Nudge();
+
     /// <summary>The commit index has moved.</summary>
     void TellCommit();
 
@@ -147,6 +150,7 @@ internal sealed class PrimaryReign : IDisposable
     /// <summary>From the log thread: a batch is written, not yet synced.</summary>
     public void TakeWritten(long afterLsn, long lastLsn, ReadOnlySpan<byte> rows)
     {
+        List<IReplicaFeed> feeds = [];
         lock (sync)
         {
             Volatile.Write(ref written, lastLsn);
@@ -158,9 +162,11 @@ internal sealed class PrimaryReign : IDisposable
             {
                 if (replica.OwesSince == 0)
                     replica.OwesSince = now;
-                replica.Feed?.Nudge();
+                if (replica.Feed is { } feed)
+                    feeds.Add(feed);
             }
         }
+        feeds.ForEach(static feed => feed.Ship());
     }
 
     /// <summary>From the log thread: the own log is synced up to here.</summary>

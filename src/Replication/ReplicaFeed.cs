@@ -12,6 +12,10 @@ namespace Picodata.Replication;
 internal sealed class ReplicaFeed : IReplicaFeed, IDisposable
 {
     private const int FileBatch = 512 << 10, RestingBatch = 48 << 10;
+
+    /// <summary>The thread that wrote a batch sends it up to this size, before it syncs. All else leaves for the pool.</summary>
+    private const int SmallBatch = 16 << 10;
+
     private static readonly TimeSpan LongestRest = TimeSpan.FromMilliseconds(50);
 
     private readonly PrimaryReign primary;
@@ -51,6 +55,8 @@ internal sealed class ReplicaFeed : IReplicaFeed, IDisposable
 
     public void Nudge() => wake.Set();
 
+    public void Ship() => wake.SetHere();
+
     public void End() => ending.Cancel();
 
     /// <summary>Ships until the stream, the term or the feed ends.</summary>
@@ -66,6 +72,7 @@ internal sealed class ReplicaFeed : IReplicaFeed, IDisposable
         }
         finally
         {
+            await PoolThread.Reach;
             await all.CancelAsync().ConfigureAwait(false);
             await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -141,11 +148,16 @@ internal sealed class ReplicaFeed : IReplicaFeed, IDisposable
         while (true)
         {
             if (Volatile.Read(ref asked) != answered)
+            {
+                await PoolThread.Reach;
                 await AnswerAsync(cancel).ConfigureAwait(false);
+            }
             if (HasRoom() && primary.Ring.Take(cursor) is { } batch)
             {
                 try
                 {
+                    if (batch.Rows.Length > SmallBatch)
+                        await PoolThread.Reach;
                     await SendAsync(batch.AfterLsn, batch.LastLsn, batch.Rows, cancel).ConfigureAwait(false);
                 }
                 finally
@@ -155,6 +167,7 @@ internal sealed class ReplicaFeed : IReplicaFeed, IDisposable
             }
             else if (cursor < primary.Written && HasRoom())
             {
+                await PoolThread.Reach;
                 if (!await ShipFromFilesAsync(cancel).ConfigureAwait(false))
                     return;
             }
@@ -216,12 +229,14 @@ internal sealed class ReplicaFeed : IReplicaFeed, IDisposable
             rests = written != writtenBefore && written - cursor < distance;
             while (rests ? !IsQuiet() : !HasRoom())
                 await wake.WaitAsync(cancel).ConfigureAwait(false);
+            await PoolThread.Reach;
             if (rests && time.GetElapsedTime(begun) is var worked)
                 await time.WaitAsync(worked < LongestRest ? worked : LongestRest, cancel).ConfigureAwait(false);
             (distance, writtenBefore, begun) = (written - cursor, written, time.GetTimestamp());
         }
         if (!any)
             await wake.WaitAsync(cancel).ConfigureAwait(false); // written, but not synced yet
+        await PoolThread.Reach;
     }
 
     private async ValueTask SendAsync(long afterLsn, long lastLsn, ReadOnlyMemory<byte> rows, CancellationToken cancel)

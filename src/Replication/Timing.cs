@@ -46,14 +46,3 @@ internal sealed class SilenceLimit : IDisposable
         silence.Dispose();
     }
 }
-
-/// <summary>Wakes one waiter; what is signalled while nobody waits is kept, once.</summary>
-internal sealed class Signal
-{
-    private readonly System.Threading.Channels.Channel<bool> channel =
-        System.Threading.Channels.Channel.CreateBounded<bool>(new System.Threading.Channels.BoundedChannelOptions(1) { FullMode = System.Threading.Channels.BoundedChannelFullMode.DropWrite, SingleReader = true });
-
-    public void Set() => channel.Writer.TryWrite(true);
-
-    public async ValueTask WaitAsync(CancellationToken cancel) => await channel.Reader.ReadAsync(cancel).ConfigureAwait(false);
-}

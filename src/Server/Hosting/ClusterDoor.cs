@@ -20,6 +20,10 @@ internal static class ClusterDoor
         {
             sockets.NoDelay = true;
             sockets.Backlog = 1024;
+
+            // each hop costs more than most messages; PipeStream makes the one that is needed
+            sockets.UnsafePreferInlineScheduling = true;
+            sockets.WaitForDataBeforeAllocatingBuffer = false;
         });
         builder.WebHost.ConfigureKestrel(kestrel =>
         {

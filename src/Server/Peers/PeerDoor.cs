@@ -32,7 +32,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
     /// <summary>Serves one connection to its end. Never throws for what a peer does.</summary>
     public async Task RunAsync(ConnectionContext connection)
     {
-        await using var bytes = new PipeStream(connection.Transport, Counters);
+        await using var bytes = new PipeStream(connection.Transport, Counters) { IsInline = true };
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping, connection.ConnectionClosed);
         Counters.Accepted.Add();
         try
@@ -40,7 +40,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
             (Stream stream, PeerPass pass) = tls is null ? (bytes, PeerPass.None) : await tls.AcceptAsync(connection.Transport, bytes, ending.Token).ConfigureAwait(false);
             await using (stream.ConfigureAwait(false))
             {
-                await new PeerVisit(this, stream, connection.RemoteEndPoint?.ToString() ?? "a peer", pass).ServeAsync(ending.Token).ConfigureAwait(false);
+                await new PeerVisit(this, bytes, stream, connection.RemoteEndPoint?.ToString() ?? "a peer", pass).ServeAsync(ending.Token).ConfigureAwait(false);
             }
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException or ConnectionAbortedException or InvalidOperationException or ObjectDisposedException)
@@ -56,7 +56,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
     }
 
     /// <summary>One connection: greeting, proof, hello, then calls side by side or one stream.</summary>
-    private sealed class PeerVisit(PeerDoor door, Stream stream, string address, PeerPass pass)
+    private sealed class PeerVisit(PeerDoor door, PipeStream bytes, Stream stream, string address, PeerPass pass)
     {
         private static readonly TimeSpan GreetingLimit = TimeSpan.FromSeconds(10);
 
@@ -208,6 +208,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         private async Task OpenAsync(Request request, CancellationToken cancel)
         {
             (string service, ReadOnlyMemory<byte> opening) = OpeningOf(request.Arguments);
+            bytes.ReadsBriefly = service == DataPath.Service; // all that comes is acknowledgements
             var guarded = new OpenedStream(stream, Iproto.Frame(Iproto.Ok, request.Sync, body => WriteData(body, null)));
             try
             {

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Picodata.Core;
 
 namespace Picodata.Server;
 
@@ -44,11 +45,34 @@ internal abstract class SocketLikeStream : Stream
 /// <summary>An accepted connection's two pipes as a stream. The pipes are not completed by it. One reader and one writer at a time.</summary>
 internal sealed class PipeStream(IDuplexPipe pipes, PeerCounters? counters = null) : SocketLikeStream
 {
+    /// <summary>
+    /// The pipes go on with whoever waits on the thread that serves the socket. That must not be kept: it would not hear that the connection is closed.
+    /// </summary>
+    public bool IsInline { get; init; }
+
+    /// <summary>The reader does little with each message, and may stay on that thread.</summary>
+    public bool ReadsBriefly { get; set; }
+
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         while (true)
         {
-            ReadResult result = await pipes.Input.ReadAsync(cancellationToken).ConfigureAwait(false);
+            ValueTask<ReadResult> reading = pipes.Input.ReadAsync(cancellationToken);
+            bool leaves = IsInline && !reading.IsCompleted;
+            ReadResult result;
+            try
+            {
+                result = await reading.ConfigureAwait(false);
+                leaves &= !ReadsBriefly || result.IsCompleted;
+            }
+            finally
+            {
+                if (leaves)
+                {
+                    await PoolThread.Anew;
+                }
+            }
+
             ReadOnlySequence<byte> available = result.Buffer;
             int count = (int)Math.Min(available.Length, buffer.Length);
             available.Slice(0, count).CopyTo(buffer.Span);
@@ -64,10 +88,21 @@ internal sealed class PipeStream(IDuplexPipe pipes, PeerCounters? counters = nul
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         counters?.Sent.Add(buffer.Length);
-        FlushResult result = await pipes.Output.WriteAsync(buffer, cancellationToken).ConfigureAwait(false);
-        if (result.IsCompleted)
+        ValueTask<FlushResult> writing = pipes.Output.WriteAsync(buffer, cancellationToken);
+        bool leaves = IsInline && !writing.IsCompleted;
+        try
         {
-            throw new IOException("the peer closed the connection");
+            if ((await writing.ConfigureAwait(false)).IsCompleted)
+            {
+                throw new IOException("the peer closed the connection");
+            }
+        }
+        finally
+        {
+            if (leaves)
+            {
+                await PoolThread.Anew;
+            }
         }
     }
 }
