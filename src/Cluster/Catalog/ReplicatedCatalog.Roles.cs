@@ -228,6 +228,7 @@ public sealed partial class ReplicatedCatalog
         var settings = new RaftVoterOptions(RaftDirectory, self, isFounder && !hasMembership)
         {
             Timing = options.Timing.Slower(pace.Level),
+            TimeWhenAlone = (isFounder || hasMembership) && !OtherAddresses.Any() ? environment.Time : null,
             Snapshots = options.Snapshots,
             LeastTerm = environment.Identity.HighestTerm,
             LeastIndex = environment.Identity.HighestIndex,

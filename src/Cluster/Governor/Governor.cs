@@ -32,7 +32,8 @@ public static class Governor
     /// <summary>Shortest time after which a step may become possible though nothing is reported.</summary>
     public static TimeSpan LookAgainIn(ClusterModel model, Observations seen, ClusterTimings timings)
     {
-        TimeSpan shortest = timings.StepRetry;
+        // a cluster of one has nobody whose silence would have to be noticed in time
+        TimeSpan shortest = model.Instances.Count == 1 ? timings.FailoverLimit : timings.StepRetry;
         var view = new View(model, seen, timings);
         foreach (ReignRow reign in model.Reigns.Values)
         {

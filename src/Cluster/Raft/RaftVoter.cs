@@ -17,6 +17,12 @@ internal sealed record RaftVoterOptions(string Directory, RaftEndPoint Self, boo
 {
     public RaftTiming Timing { get; init; } = RaftTiming.Default;
 
+    /// <summary>
+    /// Set for a voter that knows of no other. The library's period is fixed for a voter's life, so it gets the longest one.
+    /// The signs of life that later members need are timed by this.
+    /// </summary>
+    public TimeProvider? TimeWhenAlone { get; init; }
+
     public SnapshotRule Snapshots { get; init; } = new();
 
     public RaftGuards Guards { get; init; } = RaftGuards.All;
@@ -45,12 +51,16 @@ internal sealed class RaftVoter : IAsyncDisposable
     /// <summary>The log's files are as long; a power of two, or most of each is wasted.</summary>
     public const int ChunkBytes = 1 << 20;
 
+    /// <summary>As a share of the shortest election timeout.</summary>
+    private const double LongestPeriod = 0.999;
+
     private readonly RaftVoterOptions options;
     private readonly MembershipStorage membership;
     private readonly RaftStateMachine machine;
     private readonly GuardedLog log;
     private readonly RaftCluster cluster;
     private readonly TaskCompletionSource<Exception> failure = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ITimer? signsOfLife;
     private int pushing;
     private int isDisposed;
 
@@ -62,6 +72,15 @@ internal sealed class RaftVoter : IAsyncDisposable
         this.log = log;
         Transport = transport;
         cluster = new RaftCluster(Configure(options, membership, transport, logging)) { AuditTrail = log };
+        if (options.TimeWhenAlone is { } time)
+        {
+            signsOfLife = time.CreateTimer(_ => GiveSignOfLife(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            cluster.MemberAdded += (_, added) =>
+            {
+                if (!options.Self.Equals(added.Member.EndPoint))
+                    signsOfLife.Change(TimeSpan.Zero, options.Timing.Heartbeat);
+            };
+        }
     }
 
     private static ImmutableArray<RaftEndPoint> InOrder(IEnumerable<RaftEndPoint> members) => [.. members.OrderBy(member => member.Address, StringComparer.Ordinal)];
@@ -218,6 +237,7 @@ internal sealed class RaftVoter : IAsyncDisposable
         if (Interlocked.Exchange(ref isDisposed, 1) != 0)
             return;
         failure.TrySetCanceled();
+        signsOfLife?.Dispose();
         await Transport.Close().ConfigureAwait(false);
         try
         {
@@ -270,13 +290,19 @@ internal sealed class RaftVoter : IAsyncDisposable
             ColdStart = options.IsFounder,
             LowerElectionTimeout = (int)options.Timing.ElectionMin.TotalMilliseconds,
             UpperElectionTimeout = (int)options.Timing.ElectionMax.TotalMilliseconds,
-            HeartbeatThreshold = options.Timing.Heartbeat / options.Timing.ElectionMin,
+            HeartbeatThreshold = options.TimeWhenAlone is null ? options.Timing.Heartbeat / options.Timing.ElectionMin : LongestPeriod,
             RequestTimeout = options.Timing.Request,
             ConnectTimeout = options.Timing.Connect,
             AggressiveLeaderStickiness = true,
             IsLeaderLeaseEnabled = false, // its leases look too late when a process was paused; ours are granted by the governor
             LoggerFactory = new RaftLogging(logging),
         };
+
+    private void GiveSignOfLife()
+    {
+        if (Volatile.Read(ref isDisposed) == 0 && IsLeader)
+            PushCommit();
+    }
 
     private async Task WatchAsync()
     {

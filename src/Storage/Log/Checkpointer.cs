@@ -17,7 +17,7 @@ namespace Picodata.Storage.Log;
 internal sealed class Checkpointer : IAsyncDisposable
 {
     private const int SyncEvery = 2 << 20;
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RemovalEvery = TimeSpan.FromSeconds(30);
 
