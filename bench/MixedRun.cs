@@ -7,13 +7,14 @@ namespace Picodata.Bench;
 /// </summary>
 internal sealed class MixedRun(string root, int seconds, int rows)
 {
-    private const int Rate = 1000, Million = 1_000_000;
+    private const int Rate = 500, Million = 1_000_000;
 
-    private const string Script = """
-        \set aid random(1, 100000)
-        SELECT abalance FROM pgbench_accounts WHERE aid = :aid;
-        UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = :aid;
-        """;
+    /// <summary>Each kind has clients of its own: a write waits for all that the log has before it, and a read need not.</summary>
+    private static readonly (string Kind, string Sql)[] Shorts =
+    [
+        ("reads", "SELECT abalance FROM pgbench_accounts WHERE aid = :aid"),
+        ("writes", "UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = :aid + 50000"),
+    ];
 
     public void Run()
     {
@@ -22,10 +23,9 @@ internal sealed class MixedRun(string root, int seconds, int rows)
         ours.PgBench("-i", "-q", "-s", "1");
         CopyRun.Load(ours, "big", rows, withIndex: false);
         ours.Query("ALTER SYSTEM SET sql_statement_memory_max = 2147483648");
-        File.WriteAllText(Path.Combine(root, "short.sql"), Script);
         Measure(ours, null);
-        double[] without = Measure(ours, null);
-        Console.WriteLine($"   {"nothing",-26}{CheckpointLatency.Describe(without)}");
+        double[][] without = Measure(ours, null);
+        Print("nothing", without, null);
         (string, Action)[] works =
         [
             ($"a scan of {rows:N0} rows", () => ours.Query("SELECT count(*), max(k) FROM big WHERE pad LIKE '%x'")),
@@ -35,24 +35,39 @@ internal sealed class MixedRun(string root, int seconds, int rows)
         ];
         foreach ((string name, Action work) in works)
         {
-            double[] beside = Measure(ours, work);
-            double more = Ratios.Note($"p99 beside {name}, ms more", CheckpointLatency.Percentile(beside, 0.99) - CheckpointLatency.Percentile(without, 0.99));
-            Console.WriteLine($"   {name,-26}{CheckpointLatency.Describe(beside)}: p99 {more:F1} ms more");
+            Print(name, Measure(ours, work), without);
         }
     }
 
-    /// <summary>Milliseconds of the short transactions in order, while the work is done again and again.</summary>
-    private double[] Measure(SqlPeer peer, Action? work)
+    private static void Print(string work, double[][] times, double[][]? without)
     {
-        string logs = Directory.CreateDirectory(Path.Combine(root, Path.GetRandomFileName())).FullName;
-        Task shorts = Task.Run(() => peer.PgBench(
-            "-n", "-c", "8", "-M", "prepared", "-R", $"{Rate}", "-T", $"{seconds}", "-f", Path.Combine(root, "short.sql"), "-l", $"--log-prefix={logs}/short"));
+        for (int kind = 0; kind < Shorts.Length; kind++)
+        {
+            string name = $"{Shorts[kind].Kind} beside {work}";
+            string more = without is null ? "" : $": p99 {Ratios.Note($"{name}, p99 ms more", P99(times[kind]) - P99(without[kind])):F1} ms more";
+            Console.WriteLine($"   {name,-42}{CheckpointLatency.Describe(times[kind])}{more}");
+        }
+
+        static double P99(double[] sorted) => CheckpointLatency.Percentile(sorted, 0.99);
+    }
+
+    /// <summary>For each kind the milliseconds of its statements in order, while the work is done again and again.</summary>
+    private double[][] Measure(SqlPeer peer, Action? work)
+    {
+        Task<double[][]> shorts = Task.WhenAll(Shorts.Select(kind => Task.Run(() => Ask(peer, kind.Sql))));
         while (work is not null && !shorts.IsCompleted)
         {
             work();
         }
 
-        shorts.GetAwaiter().GetResult();
-        return [.. Directory.GetFiles(logs).SelectMany(File.ReadLines).Select(line => double.Parse(line.Split(' ')[2], CultureInfo.InvariantCulture) / 1000).Order()];
+        return shorts.GetAwaiter().GetResult();
+    }
+
+    private double[] Ask(SqlPeer peer, string sql)
+    {
+        string folder = Directory.CreateDirectory(Path.Combine(root, Path.GetRandomFileName())).FullName, script = Path.Combine(folder, "script");
+        File.WriteAllText(script, $"\\set aid random(1, 50000)\n{sql};\n");
+        peer.PgBench("-n", "-c", "4", "-M", "prepared", "-R", $"{Rate}", "-T", $"{seconds}", "-f", script, "-l", $"--log-prefix={folder}/log");
+        return [.. Directory.GetFiles(folder, "log*").SelectMany(File.ReadLines).Select(line => double.Parse(line.Split(' ')[2], CultureInfo.InvariantCulture) / 1000).Order()];
     }
 }

@@ -122,7 +122,8 @@ internal class PostgresPeer(string root) : SqlPeer
 }
 
 /// <summary>The product, as a user starts it.</summary>
-internal sealed class PicodataPeer(string root) : SqlPeer
+/// <param name="httpPort">0 for none.</param>
+internal sealed class PicodataPeer(string root, int httpPort = 0) : SqlPeer
 {
     // a directory of its own for each peer: an instance keeps the addresses that it began with
     private readonly string directory = Path.Combine(root, "picodata-" + Guid.NewGuid().ToString("N"));
@@ -146,7 +147,8 @@ internal sealed class PicodataPeer(string root) : SqlPeer
         var watch = Stopwatch.StartNew();
         Process = Shell.Start(
             log, "/usr/bin/env", "PICODATA_ADMIN_PASSWORD=" + Password, Path.Combine(Shell.FindRoot(), "picodata"), "run", "--instance-dir", directory,
-            "--pg-listen", $"127.0.0.1:{Port}", "--iproto-listen", $"127.0.0.1:{iprotoPort}", "--memtx-memory", "12G", "-c", "instance.http.enabled=false", "--log-level", "warn");
+            "--pg-listen", $"127.0.0.1:{Port}", "--iproto-listen", $"127.0.0.1:{iprotoPort}", "--memtx-memory", "12G",
+            "-c", httpPort == 0 ? "instance.http.enabled=false" : $"instance.http.listen=127.0.0.1:{httpPort}", "--log-level", "warn");
         Shell.Await(Process, log, () => Query("SELECT 1") is not null);
         StartTime = watch.Elapsed;
     }

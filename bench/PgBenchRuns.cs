@@ -18,6 +18,7 @@ internal sealed partial class PgBenchRuns(string root, int seconds)
             peer.PgBench("-i", "-q", "-s", Scale.ToString(CultureInfo.InvariantCulture));
         }
 
+        Warm(ours, seconds);
         foreach (string mode in new[] { "simple", "extended", "prepared" })
         {
             foreach ((string name, string[] flags) in new (string, string[])[] { ("-S", ["-S"]), ("-N", ["-N"]), ("TPC-B-like", []) })
@@ -25,6 +26,15 @@ internal sealed partial class PgBenchRuns(string root, int seconds)
                 (double a, double b) = InTurn(ours, theirs, peer => Tps(peer, mode, flags));
                 Console.WriteLine($"   {name,-10} {mode,-8}  {a,9:N0} tps against {b,9:N0}: {Ratios.Of($"{name} {mode}", a / b)} PostgreSQL");
             }
+        }
+    }
+
+    /// <summary>The runtime takes a tenth of the machine for the first half minute of a load, to translate it with what it has learned.</summary>
+    public static void Warm(SqlPeer ours, int seconds)
+    {
+        foreach (string mode in new[] { "simple", "extended", "prepared" })
+        {
+            Tps(ours, 8, seconds * 2, mode, []);
         }
     }
 

@@ -18,10 +18,12 @@ int runs = Number("--runs", 1);
 [
     ("pgbench", root => new PgBenchRuns(root, seconds).Run()),
     ("analysis", root => new AnalysisRun(root).Run()),
+    ("tpch", root => new TpchRun(root).Run()),
     ("standby", root => new StandbyRun(root, seconds).Run()),
     ("catchup", root => new CatchUpRun(root, missed).Run()),
     ("shards", root => new ShardsRun(root, seconds, scale).Run()),
     ("durable", root => new DurableUpdates(root, seconds).Run()),
+    ("cost", root => new StatementCosts(root).Run()),
     ("copy", root => new CopyRun(root).Run()),
     ("keys", root => new KeysRun(root, seconds, Number("--rows", 1_000_000)).Run()),
     ("latency", root => new CheckpointLatency(root, seconds).Run()),

@@ -23,7 +23,7 @@ internal static class Ratios
         {
             double[] sorted = [.. figures.Order()];
             double median = (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
-            Console.WriteLine($"   {name,-52} minimum {sorted[0],6:F2}   median {median,6:F2}   maximum {sorted[^1],6:F2}");
+            Console.WriteLine($"   {name,-58} minimum {sorted[0],6:F2}   median {median,6:F2}   maximum {sorted[^1],6:F2}");
         }
 
         Noted.Clear();

@@ -34,6 +34,7 @@ internal sealed class StandbyRun(string root, int seconds)
             peer.PgBench("-i", "-q", "-s", Scale);
         }
 
+        PgBenchRuns.Warm(ours, seconds);
         foreach (string mode in new[] { "simple", "prepared" })
         {
             foreach ((string name, string[] flags) in new (string, string[])[] { ("TPC-B-like", []), ("-N", ["-N"]) })

@@ -155,6 +155,7 @@ internal static class MetricTable
             Gauge("process_open_handles", None, "Open files and sockets"),
             Gauge("process_num_threads", None, "Threads"),
             Count("dotnet_collection_count_total", None, "Garbage collections", "generation"),
+            Count("dotnet_allocated_bytes_total", None, "Bytes that were ever taken from the managed heap"),
             Gauge("dotnet_total_memory_bytes", None, "Bytes in the managed heap, with garbage"),
             Gauge("tnt_cpu_user_time", Instance, "Seconds of processor time in the process itself"),
             Gauge("tnt_cpu_system_time", Instance, "Seconds of processor time in the kernel"),

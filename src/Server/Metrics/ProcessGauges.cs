@@ -26,6 +26,7 @@ internal static class ProcessGauges
         scrape.Set("process_private_memory_bytes", process.PrivateMemorySize64);
         scrape.Set("process_open_handles", process.HandleCount);
         scrape.Set("process_num_threads", process.Threads.Count);
+        scrape.Set("dotnet_allocated_bytes_total", GC.GetTotalAllocatedBytes());
         scrape.Set("dotnet_total_memory_bytes", GC.GetTotalMemory(forceFullCollection: false));
         for (int generation = 0; generation <= GC.MaxGeneration; generation++)
         {
