@@ -9,6 +9,9 @@ internal sealed class MixedRun(string root, int seconds, int rows)
 {
     private const int Rate = 500, Million = 1_000_000;
 
+    /// <summary>A shorter run would end before the large UPDATE commits.</summary>
+    private const int LeastSeconds = 8;
+
     /// <summary>Each kind has clients of its own: a write waits for all that the log has before it, and a read need not.</summary>
     private static readonly (string Kind, string Sql)[] Shorts =
     [
@@ -67,7 +70,7 @@ internal sealed class MixedRun(string root, int seconds, int rows)
     {
         string folder = Directory.CreateDirectory(Path.Combine(root, Path.GetRandomFileName())).FullName, script = Path.Combine(folder, "script");
         File.WriteAllText(script, $"\\set aid random(1, 50000)\n{sql};\n");
-        peer.PgBench("-n", "-c", "4", "-M", "prepared", "-R", $"{Rate}", "-T", $"{seconds}", "-f", script, "-l", $"--log-prefix={folder}/log");
+        peer.PgBench("-n", "-c", "4", "-M", "prepared", "-R", $"{Rate}", "-T", $"{Math.Max(seconds, LeastSeconds)}", "-f", script, "-l", $"--log-prefix={folder}/log");
         return [.. Directory.GetFiles(folder, "log*").SelectMany(File.ReadLines).Select(line => double.Parse(line.Split(' ')[2], CultureInfo.InvariantCulture) / 1000).Order()];
     }
 }
