@@ -108,6 +108,17 @@ internal static class Conditions
         _ => op,
     };
 
+    /// <summary>The comparison that is true where this one is false.</summary>
+    public static ComparisonOperator Opposite(ComparisonOperator op) => op switch
+    {
+        ComparisonOperator.Equal => ComparisonOperator.NotEqual,
+        ComparisonOperator.NotEqual => ComparisonOperator.Equal,
+        ComparisonOperator.Less => ComparisonOperator.GreaterOrEqual,
+        ComparisonOperator.LessOrEqual => ComparisonOperator.Greater,
+        ComparisonOperator.Greater => ComparisonOperator.LessOrEqual,
+        _ => ComparisonOperator.Less,
+    };
+
     /// <summary>True when the function may give another value in each row or have effects.</summary>
     public static bool IsVolatile(BoundExpression e) => ExpressionRewriter.Any(
         e, n => n is BoundCall { Function.Volatility: Volatility.Volatile } or BoundSetReturning || (n is BoundSubquery inner && IsVolatile(inner.Query)));

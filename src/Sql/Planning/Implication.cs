@@ -48,7 +48,7 @@ internal sealed class Implication
         BoundNot { Operand: BoundNot twice } => Simplest(twice.Operand),
         BoundNot { Operand: BoundIsNull test } when IsScalar(test.Operand) => test with { Negated = !test.Negated },
         BoundNot { Operand: BoundInList list } => list with { Negated = !list.Negated },
-        BoundNot { Operand: BoundComparison c } when IsScalar(c.Left) => Simplest(c with { Operator = Opposite(c.Operator) }),
+        BoundNot { Operand: BoundComparison c } when IsScalar(c.Left) => Simplest(c with { Operator = Conditions.Opposite(c.Operator) }),
         BoundNot { Operand: BoundOr or } => new BoundAnd([.. or.Operands.Select(branch => new BoundNot(branch))]),
         BoundNot { Operand: BoundAnd and } => new BoundOr([.. and.Operands.Select(part => new BoundNot(part))]),
         _ => condition,
@@ -67,16 +67,6 @@ internal sealed class Implication
     }
 
     private static BoundComparison Turned(BoundComparison c) => new(Conditions.Flip(c.Operator), c.Right, c.Left);
-
-    private static ComparisonOperator Opposite(ComparisonOperator op) => op switch
-    {
-        ComparisonOperator.Equal => ComparisonOperator.NotEqual,
-        ComparisonOperator.NotEqual => ComparisonOperator.Equal,
-        ComparisonOperator.Less => ComparisonOperator.GreaterOrEqual,
-        ComparisonOperator.LessOrEqual => ComparisonOperator.Greater,
-        ComparisonOperator.Greater => ComparisonOperator.LessOrEqual,
-        _ => ComparisonOperator.Less,
-    };
 
     /// <summary>Rows have rules of their own for NULL.</summary>
     private static bool IsScalar(BoundExpression value) => value.Type.Kind != DatumKind.Record;

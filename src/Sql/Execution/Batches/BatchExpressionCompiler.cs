@@ -48,16 +48,6 @@ internal sealed class BatchExpressionCompiler(BatchExpression[] slots, Func<Boun
         or BoundCast { Cast.Volatility: not Volatility.Immutable }
         or BoundCast { Type: { Definition: not null } or { Element.Definition: not null } };
 
-    private static ComparisonOperator Opposite(ComparisonOperator comparison) => comparison switch
-    {
-        ComparisonOperator.Equal => ComparisonOperator.NotEqual,
-        ComparisonOperator.NotEqual => ComparisonOperator.Equal,
-        ComparisonOperator.Less => ComparisonOperator.GreaterOrEqual,
-        ComparisonOperator.LessOrEqual => ComparisonOperator.Greater,
-        ComparisonOperator.Greater => ComparisonOperator.LessOrEqual,
-        _ => ComparisonOperator.Less,
-    };
-
     private BatchExpression Compound(BoundExpression expression) => expression switch
     {
         BoundCast { Cast.Apply: null, TypeModifier: < 0 } cast => Value(cast.Operand),
@@ -87,7 +77,7 @@ internal sealed class BatchExpressionCompiler(BatchExpression[] slots, Func<Boun
         BoundOr or => Joined(or.Operands, wanted, needsAll: !wanted),
         BoundIsNull test when test.Operand.Type.Kind != DatumKind.Record => new NullCondition(Value(test.Operand), test.Negated != wanted),
         BoundComparison { Left: var left, Right: var right } comparison when ComparisonCondition.CanCompare(left.Type.Kind) && left.Type.Kind == right.Type.Kind =>
-            new ComparisonCondition(wanted ? comparison.Operator : Opposite(comparison.Operator), Value(left), [Value(right)]),
+            new ComparisonCondition(wanted ? comparison.Operator : Conditions.Opposite(comparison.Operator), Value(left), [Value(right)]),
         BoundInList { Operand: var operand, Items: { Count: <= MostItems } items } list
             when ComparisonCondition.CanCompare(operand.Type.Kind) && items.All(item => item.Type.Kind == operand.Type.Kind && IsConstant(item)) =>
             new ComparisonCondition(list.Negated == wanted ? ComparisonOperator.NotEqual : ComparisonOperator.Equal, Value(operand), [.. items.Select(Value)]),
@@ -112,7 +102,7 @@ internal sealed class BatchExpressionCompiler(BatchExpression[] slots, Func<Boun
 
         var comparison = (ComparisonOperator)Array.IndexOf(["=", "<>", "<", "<=", ">", ">="], name);
         return Enum.IsDefined(comparison) && ((left.Type == SqlType.Date && right.Type == SqlType.Timestamp) || (left.Type == SqlType.Timestamp && right.Type == SqlType.Date))
-            ? new ComparisonCondition(wanted ? comparison : Opposite(comparison), Moment(left), [Moment(right)])
+            ? new ComparisonCondition(wanted ? comparison : Conditions.Opposite(comparison), Moment(left), [Moment(right)])
             : null;
     }
 
