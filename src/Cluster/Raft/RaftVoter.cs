@@ -252,7 +252,10 @@ internal sealed class RaftVoter : IAsyncDisposable
         }
     }
 
-    /// <remarks>The library reads what is missing of a cut checkpoint as zeros.</remarks>
+    /// <remarks>
+    /// The library reads what is missing of a cut checkpoint as zeros. It leaves the file empty until the first entry, and a lone founder writes
+    /// none, also when it begins behind a snapshot. So <see cref="CheckNothingForgotten"/> judges a lone voter's empty checkpoint.
+    /// </remarks>
     private static void CheckCheckpoint(RaftVoterOptions options, IFileSystem files)
     {
         const int Whole = 20;
@@ -260,7 +263,8 @@ internal sealed class RaftVoter : IAsyncDisposable
         if (!files.FileExists(path))
             return;
         using IFile file = files.OpenRead(path);
-        if (file.Length != Whole && (file.Length != 0 || options.LeastIndex > 0))
+        bool mayBeEmpty = options.LeastIndex == 0 || options.TimeWhenAlone is not null;
+        if (file.Length != Whole && !(file.Length == 0 && mayBeEmpty))
             throw new InvalidDataException($"{path} has {file.Length} bytes, a checkpoint has {Whole}");
     }
 

@@ -243,6 +243,39 @@ public sealed class ReplicatedCatalogTests
     }
 
     [Fact]
+    public async Task A_catalog_that_was_founded_again_starts_although_nothing_was_proposed_since()
+    {
+        await using var cluster = new CatalogCluster();
+        await cluster.StartAsync("a", CatalogStart.Found);
+        long version = (await cluster["a"].ProposeAsync(Put("x"), default)).Index;
+        await cluster.StopAsync("a");
+        await cluster.StartAsync("a", CatalogStart.FoundAgain);
+        await VoterGroup.Within(cluster["a"].WaitForLeadershipAsync(default).AsTask());
+        await cluster.StopAsync("a");
+        Assert.Equal(version, cluster.LoadIdentity("a").HighestIndex);
+        Assert.Equal(0, new FileInfo(Path.Combine(cluster.DirectoryOf("a"), "raft", "wal", "checkpoint")).Length);
+
+        await cluster.StartAsync("a");
+
+        await VoterGroup.Within(cluster["a"].WaitForLeadershipAsync(default).AsTask());
+        Assert.True((await cluster["a"].ProposeAsync(Put("x", version), default)).IsApplied);
+    }
+
+    [Fact]
+    public async Task A_lone_voter_whose_checkpoint_was_emptied_is_refused()
+    {
+        await using var cluster = new CatalogCluster();
+        await cluster.StartAsync("a", CatalogStart.Found);
+        await cluster["a"].ProposeAsync(Put("x"), default);
+        await cluster.StopAsync("a");
+        await File.WriteAllBytesAsync(Path.Combine(cluster.DirectoryOf("a"), "raft", "wal", "checkpoint"), []);
+
+        CorruptionException refused = await Assert.ThrowsAsync<CorruptionException>(() => cluster.StartAsync("a"));
+
+        Assert.Equal("RAFT_FILES_UNUSABLE", refused.Kind);
+    }
+
+    [Fact]
     public async Task Without_a_leader_proposals_and_barriers_end_and_say_so()
     {
         await using var cluster = new CatalogCluster();
