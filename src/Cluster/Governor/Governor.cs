@@ -33,7 +33,7 @@ public static class Governor
     public static TimeSpan LookAgainIn(ClusterModel model, Observations seen, ClusterTimings timings)
     {
         // a cluster of one has nobody whose silence would have to be noticed in time
-        TimeSpan shortest = model.Instances.Count == 1 ? timings.FailoverLimit : timings.StepRetry;
+        TimeSpan shortest = model.Instances.Count == 1 && !NextSteps(model, seen, timings).Any() ? timings.FailoverLimit : timings.StepRetry;
         var view = new View(model, seen, timings);
         foreach (ReignRow reign in model.Reigns.Values)
         {

@@ -228,6 +228,12 @@ public sealed class GovernorLoop(string self, GovernorTools tools)
             }
         }
 
+        // alone, a step can only have lost against another one of this governor: it is decided anew at once
+        if (model.Instances.Count == 1 && tools.Catalog.Image.Index > model.Image.Index)
+        {
+            return;
+        }
+
         pausedUntil[step.Subject] = tools.Time.GetTimestamp() + (long)(tools.Timings.StepRetry.TotalSeconds * tools.Time.TimestampFrequency);
     }
 }

@@ -31,6 +31,18 @@ public sealed class GovernorTests
     }
 
     [Fact]
+    public void A_cluster_of_one_does_not_rest_while_a_step_is_due()
+    {
+        var builder = new ClusterBuilder(1);
+        builder.Join(1);
+        builder.Online("default_1_1");
+        Observations seen = builder.See(builder.Sight("default_1_1"));
+
+        Assert.NotEmpty(Steps(builder, seen));
+        Assert.InRange(Governor.LookAgainIn(builder.Model, seen, Timings), TimeSpan.Zero, Timings.StepRetry);
+    }
+
+    [Fact]
     public void A_closed_primary_is_replaced_by_an_in_sync_member_when_it_does_not_come_back_at_once()
     {
         ClusterBuilder builder = Pair();
