@@ -168,11 +168,12 @@ public static class ClusterStatus
         return (here, coming, going);
     }
 
-    /// <summary>Who owns how much of the sharded tables, and what is on its way; nothing while all of it is at the home, and to stay there.</summary>
+    /// <summary>Who owns how much of the sharded tables, and what is on its way.</summary>
     private static void AppendBuckets(StringBuilder text, ClusterModel model)
     {
         if (!model.Rebalances && !model.OtherHolders.Any())
         {
+            AppendIdle(text, model);
             return;
         }
 
@@ -184,6 +185,17 @@ public static class ClusterStatus
                 .Append(coming > 0 ? string.Create(CultureInfo.InvariantCulture, $", {coming} are coming") : "")
                 .Append(going > 0 ? string.Create(CultureInfo.InvariantCulture, $", {going} are leaving") : "")
                 .Append(!model.HoldsRows(row.Name) ? "; it holds no rows: its instances may be expelled\n" : here + coming == 0 ? "; statements need it still: it is not known yet that all rows have left it\n" : "\n");
+        }
+    }
+
+    /// <summary>Replicasets that could take a share of the home's rows.</summary>
+    private static void AppendIdle(StringBuilder text, ClusterModel model)
+    {
+        string[] idle = [.. model.Replicasets.Values.Where(row => row is { State: ReplicasetState.Ready, Weight: > 0 } && row.Tier == model.HomeTier && row.Name != model.DataReplicaset).Select(row => row.Name)];
+        if (idle.Length > 0)
+        {
+            text.Append(CultureInfo.InvariantCulture, $"\n IDLE: no rows are at {string.Join(", ", idle)}. ALTER SYSTEM SET {ClusterModel.RebalancerKey} = true shares them out;")
+                .Append(" from then on a copy of one directory holds a part of them, and BACKUP all.\n");
         }
     }
 

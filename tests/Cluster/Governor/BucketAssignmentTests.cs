@@ -154,8 +154,9 @@ public sealed class BucketAssignmentTests
     [Fact]
     public void Status_tells_how_far_it_has_come_and_who_may_leave()
     {
-        Assert.DoesNotContain("BUCKETS", Status(), StringComparison.Ordinal);
+        Assert.DoesNotMatch("BUCKETS|IDLE", Status());
         Ready(2);
+        Assert.Contains("IDLE: no rows are at default_2. ALTER SYSTEM SET rebalancer_enabled = true", Status(), StringComparison.Ordinal);
         Assign();
         Assert.Contains("default_1: 3000 of 3000, weight 1, 1500 are leaving\n default_2: 0 of 3000, weight 1, 1500 are coming\n", Status(), StringComparison.Ordinal);
         Assert.Contains("rebalancer_enabled is false", Status(), StringComparison.Ordinal);
