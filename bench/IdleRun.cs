@@ -34,7 +34,7 @@ internal sealed class IdleRun(string root, int seconds)
         Console.WriteLine($"   {name}: {string.Join(", ", shares.Select(share => $"{share:F2} %"))} of a core");
     }
 
-    private static TimeSpan ProcessorTime(InstanceProcess instance)
+    public static TimeSpan ProcessorTime(InstanceProcess instance)
     {
         using Process process = Process.GetProcessById(instance.ProcessId);
         return process.TotalProcessorTime;

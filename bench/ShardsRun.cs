@@ -5,8 +5,9 @@ using Picodata.EndToEnd;
 namespace Picodata.Bench;
 
 /// <summary>
-/// The same tables on one, two and four replicasets of one instance each: reads and writes by key, through the home's primary and through another instance, a scan and a join that aggregate, and writers while half of the buckets move.
-/// All processes share this machine's cores, so more replicasets cannot be faster here: the figures show what spreading costs.
+/// The same tables on one, two and four replicasets of one instance each: single reads and writes by key from clients at all instances that have rows, transactions of several statements,
+/// a scan and a join that aggregate, and writers while half of the buckets move. At last the home gives all its rows away.
+/// All processes share this machine's cores, so more replicasets cannot be faster here: processor times show how the work is shared.
 /// </summary>
 internal sealed class ShardsRun(string root, int seconds, int scale)
 {
@@ -22,10 +23,9 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
     {
         await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(Path.Combine(root, "shards"), 1, ClusterProcesses.Apart(4), "--memtx-memory", "4G", "--log-level", "warn");
         using var home = new InstancePeer(cluster["i1"]);
-        using var other = new InstancePeer(cluster["i2"]);
         home.PgBench("-i", "-q", "-s", scale.ToString(CultureInfo.InvariantCulture));
-        Figures one = await MeasureAsync(cluster, home, other);
-        Console.WriteLine($"   1 replicaset   {one}");
+        Figures one = await MeasureAsync(cluster, home, 1);
+        Console.WriteLine($"   1 replicaset\n      reads  {one.Reads}\n      writes {one.Writes}\n      {one}");
         foreach (string replicaset in new[] { "default_3", "default_4" })
         {
             await cluster["i1"].ScalarAsync($"UPDATE _pico_replicaset SET weight = 0 WHERE name = '{replicaset}'");
@@ -40,14 +40,33 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
             Console.WriteLine($"   half of the buckets of {scale * 100_000:N0} rows moved in {watch.Elapsed.TotalSeconds:F1} s under eight writers: {before} before, {during} meanwhile: p99 {Ratios.Of("p99 while buckets move", during.P99 / before.P99)}");
         }
 
-        Console.WriteLine($"   2 replicasets  {(await MeasureAsync(cluster, home, other)).Against(one, 2)}");
+        Console.WriteLine($"   2 replicasets{(await MeasureAsync(cluster, home, 2)).Against(one, 2)}");
         foreach (string replicaset in new[] { "default_3", "default_4" })
         {
             await cluster["i1"].ScalarAsync($"UPDATE _pico_replicaset SET weight = 1 WHERE name = '{replicaset}'");
         }
 
         await UntilSharedAsync(cluster, 4);
-        Console.WriteLine($"   4 replicasets  {(await MeasureAsync(cluster, home, other)).Against(one, 4)}");
+        Console.WriteLine($"   4 replicasets{(await MeasureAsync(cluster, home, 4)).Against(one, 4)}");
+        await cluster["i1"].ScalarAsync("UPDATE _pico_replicaset SET weight = 0 WHERE name = 'default_1'");
+        await UntilSharedAsync(cluster, 3);
+        await MeasureHomeAsync(cluster);
+    }
+
+    /// <summary>What the home does for statements on the rows of others: its processor time in a second of them, and in a second of rest.</summary>
+    private async Task MeasureHomeAsync(ClusterProcesses cluster)
+    {
+        Console.WriteLine("   no rows at the home, clients at another instance");
+        foreach ((string name, string sql) in new[] { ("reads ", KeyedWork.Read), ("writes", KeyedWork.Write) })
+        {
+            KeyedWork work = Keyed(sql, [cluster["i2"]], [.. cluster.Running]);
+            double share = Ratios.Note($"{name} without rows at the home, % of a core there", work.Seconds[0] * work.PerSecond / 1000);
+            Console.WriteLine($"      {name} {work}: the home takes {share:F1} % of a core");
+        }
+
+        TimeSpan before = IdleRun.ProcessorTime(cluster["i1"]);
+        await Task.Delay(TimeSpan.FromSeconds(seconds));
+        Console.WriteLine($"      at rest it takes {Ratios.Note("the home at rest, % of a core", 100 * (IdleRun.ProcessorTime(cluster["i1"]) - before).TotalSeconds / seconds):F1} %");
     }
 
     private static Task UntilSharedAsync(ClusterProcesses cluster, int replicasets) => cluster.UntilAsync(
@@ -56,11 +75,14 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
             && await cluster.AskAsync("SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket") is { } there && Convert.ToInt32(there, CultureInfo.InvariantCulture) == replicasets,
         Patience);
 
-    private async Task<Figures> MeasureAsync(ClusterProcesses cluster, SqlPeer home, SqlPeer other)
+    private async Task<Figures> MeasureAsync(ClusterProcesses cluster, SqlPeer home, int replicasets)
     {
-        double reads = PgBenchRuns.Tps(home, 8, seconds, "prepared", ["-S"]), writes = PgBenchRuns.Tps(home, 8, seconds, "prepared", ["-N"]), passed = PgBenchRuns.Tps(other, 8, seconds, "prepared", ["-S"]);
-        return new Figures(reads, writes, passed, await MedianAsync(cluster, Aggregate), await MedianAsync(cluster, Join));
+        InstanceProcess[] used = [.. cluster.Running.Take(replicasets)];
+        return new Figures(
+            Keyed(KeyedWork.Read, used, used), Keyed(KeyedWork.Write, used, used), PgBenchRuns.Tps(home, 8, seconds, "prepared", ["-N"]), await MedianAsync(cluster, Aggregate), await MedianAsync(cluster, Join));
     }
+
+    private KeyedWork Keyed(string sql, InstanceProcess[] entries, InstanceProcess[] watched) => KeyedWork.Measure(Path.Combine(root, "script"), sql, scale * 100_000, entries, watched);
 
     /// <summary>Milliseconds of a statement.</summary>
     private static async Task<double> MedianAsync(ClusterProcesses cluster, string sql)
@@ -76,16 +98,17 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
         return times.Order().ElementAt(2);
     }
 
-    /// <summary>Transactions a second of reads and writes at the home's primary, of reads through another instance; milliseconds of the scan and of the join.</summary>
-    private sealed record Figures(double Reads, double Writes, double Passed, double Scan, double Join)
+    /// <param name="Blocks">Transactions a second of pgbench -N at the home's primary.</param>
+    /// <param name="Scan">Milliseconds, as those of the join.</param>
+    private sealed record Figures(KeyedWork Reads, KeyedWork Writes, double Blocks, double Scan, double Join)
     {
         public string Against(Figures one, int replicasets)
         {
             string Of(string name, double ratio) => $"{name} {Ratios.Of($"{replicasets} replicasets, {name}", ratio)}";
-            return $"{this}; of one: {Of("reads", Reads / one.Reads)}, {Of("writes", Writes / one.Writes)}, {Of("through another", Passed / one.Passed)}, "
-                + $"{Of("time of the scan", Scan / one.Scan)}, {Of("time of the join", Join / one.Join)}";
+            return $"\n      reads  {Reads.Against(one.Reads, $"{replicasets} replicasets, reads")}\n      writes {Writes.Against(one.Writes, $"{replicasets} replicasets, writes")}"
+                + $"\n      {this}; of one: {Of("-N", Blocks / one.Blocks)}, {Of("time of the scan", Scan / one.Scan)}, {Of("time of the join", Join / one.Join)}";
         }
 
-        public override string ToString() => $"-S {Reads:N0} tps, -N {Writes:N0} tps, -S through another instance {Passed:N0} tps, scan {Scan:F0} ms, join {Join:F0} ms";
+        public override string ToString() => $"-N {Blocks:N0} tps, scan {Scan:F0} ms, join {Join:F0} ms";
     }
 }

@@ -1,0 +1,40 @@
+using System.Diagnostics;
+using Picodata.EndToEnd;
+
+namespace Picodata.Bench;
+
+/// <summary>100,000 statements by the key, each a transaction, from eight clients that are shared out over some instances.</summary>
+/// <param name="PerSecond">Statements.</param>
+/// <param name="Seconds">Processor time of each instance that was watched.</param>
+internal sealed record KeyedWork(double PerSecond, double[] Seconds)
+{
+    public const string Read = "SELECT abalance FROM pgbench_accounts WHERE aid = :aid", Write = "UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = :aid";
+
+    private const int Statements = 100_000, Clients = 8;
+
+    /// <summary>Behind a quarter as many, in which the runtime translates the code.</summary>
+    /// <param name="script">A file that may be written.</param>
+    public static KeyedWork Measure(string script, string sql, int accounts, InstanceProcess[] entries, InstanceProcess[] watched)
+    {
+        File.WriteAllText(script, $"\\set aid random(1, {accounts})\n{sql};\n");
+        Run(script, entries, Statements / 4);
+        TimeSpan[] before = [.. watched.Select(IdleRun.ProcessorTime)];
+        var watch = Stopwatch.StartNew();
+        Run(script, entries, Statements);
+        return new KeyedWork(Statements / watch.Elapsed.TotalSeconds, [.. watched.Select((instance, i) => (IdleRun.ProcessorTime(instance) - before[i]).TotalSeconds)]);
+    }
+
+    public string Against(KeyedWork one, string name) =>
+        $"{this}; of one: a second {Ratios.Of($"{name}, a second", PerSecond / one.PerSecond)}, busiest process {Ratios.Of($"{name}, busiest process", Seconds.Max() / one.Seconds.Max())}, "
+        + $"all processes {Ratios.Of($"{name}, all processes", Seconds.Sum() / one.Seconds.Sum())}";
+
+    public override string ToString() => $"{PerSecond:N0} a second, processor {string.Join(" + ", Seconds.Select(seconds => $"{seconds:F2}"))} s";
+
+    private static void Run(string script, InstanceProcess[] entries, int statements) => Task.WaitAll(entries.Select(entry => Task.Factory.StartNew(
+        () =>
+        {
+            using var peer = new InstancePeer(entry);
+            peer.PgBench("-n", "-M", "prepared", "-c", $"{Clients / entries.Length}", "-t", $"{statements / Clients}", "-f", script);
+        },
+        TaskCreationOptions.LongRunning)));
+}
