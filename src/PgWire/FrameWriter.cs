@@ -31,6 +31,12 @@ internal sealed class FrameWriter : IBufferWriter<byte>, IDisposable
 
     public FrameWriter(PipeWriter pipe) => _pipe = pipe;
 
+    /// <summary>For frames that are taken from <see cref="Written"/>, and never flushed.</summary>
+    public FrameWriter() => _pipe = null!;
+
+    /// <summary>The bytes that are pending.</summary>
+    public ReadOnlySpan<byte> Written => _bytes.AsSpan(0, _length);
+
     /// <summary>What large rows are counted in.</summary>
     public MemoryShare Memory { get; set; } = MemoryShare.Free;
 

@@ -26,5 +26,6 @@ public interface ISessionRouter
     /// <param name="place">The client's wish.</param>
     /// <param name="trustedUser">The user that the other side is to take for proved (admin socket); null: it asks for a proof.</param>
     /// <param name="remoteAddress">The client's address, for the other side's logs.</param>
-    ValueTask<Stream?> OpenAsync(SessionPlace place, string? trustedUser, string? remoteAddress, CancellationToken cancel);
+    /// <param name="wantsNotes">The other side is asked to tell the state of the session between its messages; an older one does not.</param>
+    ValueTask<Stream?> OpenAsync(SessionPlace place, string? trustedUser, string? remoteAddress, CancellationToken cancel, bool wantsNotes = false);
 }

@@ -36,6 +36,23 @@ internal ref struct MessageParser(ReadOnlySpan<byte> body)
 
     public int Int32() => BinaryPrimitives.ReadInt32BigEndian(Take(4));
 
+    public readonly bool IsAtEnd => _rest.IsEmpty;
+
+    /// <summary>A count and so many oids, as in Parse; 0 where the type is left open.</summary>
+    public uint[] ParameterOids()
+    {
+        int count = UInt16();
+        ReadOnlySpan<byte> given = Take(count * 4);
+        uint[] oids = count == 0 ? [] : new uint[count];
+        for (int i = 0; i < count; i++)
+        {
+            uint oid = BinaryPrimitives.ReadUInt32BigEndian(given[(4 * i)..]);
+            oids[i] = oid == SqlType.Unknown.Oid ? 0 : oid;
+        }
+
+        return oids;
+    }
+
     public ReadOnlySpan<byte> Take(int count)
     {
         if ((uint)count > (uint)_rest.Length)

@@ -33,6 +33,9 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
     private ReadOnlySequence<byte> _buffer;
     private bool _reading;
     private long _unread;
+
+    /// <summary>Bytes that have arrived.</summary>
+    private long _arrived;
     private LongMessage? _long;
     private byte[] _scratch = [];
 
@@ -47,6 +50,15 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
 
     /// <summary>Type of the message of which bytes have arrived that were not read yet; 0 when there are none.</summary>
     public byte NextType => _buffer.IsEmpty ? (byte)0 : _buffer.FirstSpan[0];
+
+    /// <summary>What has arrived and was not read yet; empty in the middle of a message. Valid until <see cref="FillAsync"/>.</summary>
+    public ReadOnlySequence<byte> Unread => _long is { IsRead: false } || Remaining > 0 ? default : _buffer;
+
+    /// <summary>Bytes that were read so far. Not to be asked while more are waited for.</summary>
+    public long Consumed => _arrived - _buffer.Length;
+
+    /// <summary>Passes over whole messages of <see cref="Unread"/>.</summary>
+    public void Skip(int count) => _buffer = _buffer.Slice(count);
 
     /// <summary>The next message when all of it is here.</summary>
     public bool TryRead(out byte type, out ReadOnlyMemory<byte> body)
@@ -200,6 +212,7 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
     private FillResult Take(ReadResult result)
     {
         _buffer = result.Buffer;
+        _arrived += _buffer.Length - _unread;
         _reading = true;
         if (result.IsCanceled)
         {

@@ -186,11 +186,15 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
         Volatile.Write(ref _input, opened.Input);
 
         ThrowIfEnding();
+
+        // a direct statement has no spans
+        DirectStatements? direct = opened.Startup.Place == SessionPlace.Anywhere && !Traces.IsOn ? service.Options.Direct : null;
+        bool wantsNotes = direct is { MaySpread: true };
         if (service.Options.Router is { } router
-            && await router.OpenAsync(opened.Startup.Place, service.Options.TrustedUser, connection.RemoteEndPoint?.ToString(), _openingCancel.Token).ConfigureAwait(false) is { } upstream)
+            && await router.OpenAsync(opened.Startup.Place, service.Options.TrustedUser, connection.RemoteEndPoint?.ToString(), _openingCancel.Token, wantsNotes).ConfigureAwait(false) is { } upstream)
         {
             await deadline.DisposeAsync().ConfigureAwait(false);
-            await RelayAsync(opened, upstream).ConfigureAwait(false);
+            await RelayAsync(opened, upstream, wantsNotes ? direct : null).ConfigureAwait(false);
             return;
         }
 
@@ -199,7 +203,11 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
         service.LoggedIn(this, _session!.ProcessId);
         using CancellationTokenRegistration closing = connection.ConnectionClosed.UnsafeRegister(static self => ((PgConnection)self!).ClientClosed(), this);
         await _writer.FlushAsync().ConfigureAwait(false);
-        var loop = new SessionLoop(this, _session, _writer, _reader, service.Logger);
+        var loop = new SessionLoop(this, _session, _writer, _reader, service.Logger)
+        {
+            Direct = direct,
+            Notes = connection.Items.TryGetValue(typeof(SessionNotes), out object? isWanted) && isWanted is true ? new SessionNotes(_session) : null,
+        };
         await loop.RunAsync().ConfigureAwait(false);
     }
 
@@ -222,7 +230,7 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
     }
 
     /// <summary>The session runs elsewhere: this instance passes bytes on.</summary>
-    private async Task RelayAsync(OpenedConnection opened, Stream upstream)
+    private async Task RelayAsync(OpenedConnection opened, Stream upstream, DirectStatements? direct)
     {
         if (service.Options.RequireTls && opened.Tls is null)
         {
@@ -231,7 +239,7 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
         }
 
         service.TakeSlot(this);
-        var relay = new SessionRelay(opened.Input, opened.Output, upstream, Traces.IsOn ? new TracedRelay(new TraceChoice(service.Options.TraceRatio)) : null);
+        var relay = new SessionRelay(opened.Input, opened.Output, upstream, Traces.IsOn ? new TracedRelay(new TraceChoice(service.Options.TraceRatio)) : null, direct);
         if (!await relay.RunAsync(opened.Packet, _openingCancel.Token).ConfigureAwait(false))
         {
             throw FatalException.Of(SqlStates.AdminShutdown, "terminating connection because the instance that ran the session has gone", hint: "connect again: another instance takes over");

@@ -144,7 +144,8 @@ public sealed class PgConnectionService
     }
 
     /// <summary>Serves one connection that comes by a stream instead of a socket of the server's own.</summary>
-    public async Task RunAsync(Stream stream, string? remoteAddress, CancellationToken closed)
+    /// <param name="wantsNotes">It comes from an instance that has asked for the state of the session (<see cref="ISessionRouter.OpenAsync"/>).</param>
+    public async Task RunAsync(Stream stream, string? remoteAddress, CancellationToken closed, bool wantsNotes = false)
     {
         var transport = new StreamTransport(stream);
         await using var connection = new DefaultConnectionContext(Guid.CreateVersion7().ToString("N"), transport, transport)
@@ -152,6 +153,7 @@ public sealed class PgConnectionService
             ConnectionClosed = closed,
             RemoteEndPoint = IPEndPoint.TryParse(remoteAddress ?? "", out IPEndPoint? address) ? address : null,
         };
+        connection.Items[typeof(SessionNotes)] = wantsNotes;
         await RunAsync(connection).ConfigureAwait(false);
     }
 

@@ -49,4 +49,7 @@ public sealed record PgWireOptions
 
     /// <summary>Where sessions run when not in this process; null: always here.</summary>
     public ISessionRouter? Router { get; init; }
+
+    /// <summary>Takes statements of one bucket to the replicaset that has it; null: sessions run all their statements.</summary>
+    public DirectStatements? Direct { get; init; }
 }

@@ -18,7 +18,7 @@
 //    own (PoolThread).
 // 5. A malformed but framed message is an error as any other (the session is told by Fail); a broken frame is fatal.
 // 6. Notifications go out between transactions only: in front of ReadyForQuery, and while the client is waited for.
-using System.Buffers.Binary;
+// 7. Between transactions a round of one statement may be answered by the replicaset that has its rows (DirectStatements).
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
@@ -45,14 +45,31 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     private bool _skipping;
     private bool _sessionKnows;
 
+    /// <summary>Nothing but Parse has come since a ReadyForQuery outside of a transaction.</summary>
+    private bool _isAtRest;
+
+    /// <summary>Null where all statements run in the session.</summary>
+    public DirectStatements? Direct { get; init; }
+
+    /// <summary>Not null: the client is another instance, which has asked for them.</summary>
+    public SessionNotes? Notes { get; init; }
+
+    private bool MayBeDirect => _isAtRest && reader.NextType is (byte)'Q' or (byte)'B' && Direct is { IsSpread: true };
+
     /// <summary>Until Terminate or the end of the stream. Fatal conditions are thrown.</summary>
     public async Task RunAsync()
     {
         bool wasWaiting = false;
         session.Enter();
         reader.Memory = writer.Memory = session.Memory;
+        BeginRest();
         while (true)
         {
+            if (MayBeDirect)
+            {
+                wasWaiting = await RunDirectRoundsAsync().ConfigureAwait(false);
+            }
+
             if (!reader.SkipRemaining() || !reader.TryRead(out byte type, out ReadOnlyMemory<byte> body))
             {
                 await WaitAsync(wasWaiting).ConfigureAwait(false);
@@ -71,6 +88,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             }
 
             _sessionKnows = false;
+            _isAtRest &= type == (byte)'P';
             wasWaiting = false;
             try
             {
@@ -79,12 +97,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                     await PoolThread.Reach;
                 }
 
-                if (reader.Refusal is { } refusal)
-                {
-                    throw refusal;
-                }
-
-                ValueTask handling = body.Length > LongMessage.Least ? HandleLongAsync(type, body) : HandleAsync(type, body);
+                ValueTask handling = reader.Refusal is { } refusal ? throw refusal : body.Length > LongMessage.Least ? HandleLongAsync(type, body) : HandleAsync(type, body);
                 wasWaiting = !handling.IsCompleted;
                 await handling.ConfigureAwait(false);
             }
@@ -175,7 +188,64 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     {
         _skipping = false;
         writer.ReadyForQuery(session.Status);
+        BeginRest();
         return _output.FlushAsync(default);
+    }
+
+    /// <summary>Behind each ReadyForQuery.</summary>
+    private void BeginRest()
+    {
+        _isAtRest = session.Status == TransactionStatus.Idle && reader.Remaining == 0;
+        if (_isAtRest)
+        {
+            Notes?.Write(writer, reader.Consumed);
+        }
+    }
+
+    /// <summary>Answers rounds as long as they are direct ones. True when it ends on a thread that serves others too: nothing more has come then.</summary>
+    private async ValueTask<bool> RunDirectRoundsAsync()
+    {
+        while (true)
+        {
+            ValueTask<bool> running = TryDirectAsync();
+            bool isGuest = !running.IsCompleted, isAnswered = await running.ConfigureAwait(false);
+            if (reader.NextType == 0)
+            {
+                return isGuest;
+            }
+
+            if (isGuest)
+            {
+                await PoolThread.Anew;
+            }
+
+            if (!isAnswered || !MayBeDirect)
+            {
+                return false;
+            }
+        }
+    }
+
+    /// <summary>False when the next messages are still to be carried out.</summary>
+    private async ValueTask<bool> TryDirectAsync()
+    {
+        if (session.DirectProfile is not { } profile || DirectRound.Read(reader.Unread, _names) is not { } round
+            || (round.Text ?? session.DirectTextOf(round.StatementName)) is not { } text
+            || await Direct!.RunAsync(round.RequestOf(profile, text)).ConfigureAwait(false) is not { } answer)
+        {
+            return false;
+        }
+
+        if (round.Text is not null)
+        {
+            session.CloseStatement("");
+        }
+
+        reader.Skip(round.Length);
+        writer.Bytes(answer);
+        await ReadyAsync().ConfigureAwait(false);
+        connection.ThrowIfEnding();
+        return true;
     }
 
     /// <summary>A text becomes a string, a tree and a plan: they are counted before they are made.</summary>
@@ -247,15 +317,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         var message = new MessageParser(body.Span);
         string name = _names.Get(message.CStringBytes());
         string sql = session.Types.Encoding.Decode(message.CStringBytes());
-        int count = message.UInt16();
-        uint[] oids = count == 0 ? [] : new uint[count];
-        ReadOnlySpan<byte> given = message.Take(count * 4);
-        for (int i = 0; i < count; i++)
-        {
-            uint oid = BinaryPrimitives.ReadUInt32BigEndian(given[(4 * i)..]);
-            oids[i] = oid == SqlType.Unknown.Oid ? 0 : oid;
-        }
-
+        uint[] oids = message.ParameterOids();
         message.End();
         ValueTask<IPreparedStatement> parsing = session.ParseAsync(name, sql, oids, default);
         if (!parsing.IsCompleted)
@@ -377,6 +439,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
 
         writer.Error(told, "ERROR");
+        _isAtRest = false;
         _skipping = type is not ((byte)'Q' or (byte)'F' or (byte)'S');
     }
 

@@ -4,7 +4,7 @@
 //
 // Invariants
 // 1. Every byte of one side reaches the other in order, or the connection ends: nothing is kept, repeated or made up,
-//    but the last message of invariant 3, and what TracedRelay adds where traces are on.
+//    but the last message of invariant 3, what TracedRelay adds where traces are on, and what DirectRelay answers itself.
 // 2. When the client goes, the stream is closed, and the session over there ends as if the client had closed its socket.
 // 3. When the stream goes first, the client gets FATAL 57P01 (behind whole messages only) and the connection is closed: what a
 //    statement in flight did is unknown to it, as with any server that goes away.
@@ -16,7 +16,8 @@ namespace Picodata.PgWire;
 
 /// <summary>Passes one connection through.</summary>
 /// <param name="traced">Null where traces are off.</param>
-internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, Stream upstream, TracedRelay? traced = null)
+/// <param name="direct">Not null: the other side was asked for notes, and direct statements do not go there.</param>
+internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, Stream upstream, TracedRelay? traced = null, DirectStatements? direct = null)
 {
     private readonly BackendFrames _frames = new();
 
@@ -25,8 +26,9 @@ internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, S
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         await upstream.WriteAsync(firstPacket, ending.Token).ConfigureAwait(false);
-        Task<bool> up = traced is null ? ForwardAsync(ending.Token) : ForwardAsync(traced, ending.Token);
-        Task down = ReturnAsync(ending.Token);
+        DirectRelay? sorting = direct is null ? null : new DirectRelay(fromClient, toClient, upstream, direct, _frames.Pass);
+        Task<bool> up = sorting?.ForwardAsync(ending.Token) ?? (traced is null ? ForwardAsync(ending.Token) : ForwardAsync(traced, ending.Token));
+        Task down = sorting?.ReturnAsync(ending.Token) ?? ReturnAsync(ending.Token);
         Task first = await Task.WhenAny(up, down).ConfigureAwait(false);
         bool clientEnded = first == up;
         await ending.CancelAsync().ConfigureAwait(false);

@@ -9,7 +9,7 @@ namespace Picodata.Sharding;
 /// A branch directly on a database of this process: what an owner's primary does for the coordinator.
 ///
 /// Nothing leaves it before all that it may tell of is acknowledged (B2): the outcomes of writes too. Locks that are in the way are waited for here; the coordinator holds the locks of all who are alive, so such a
-/// wait is for an end that is on its way.
+/// wait is for an end that is on its way, or for a direct statement.
 /// </summary>
 /// <param name="prepared">Of the owner; one for all branches there.</param>
 public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) : IBranch
@@ -26,6 +26,7 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
     private readonly Stack<(Dictionary<int, Scan> Scans, CancellationToken Statement)> suspended = [];
     private Dictionary<int, Scan> scans = [];
     private CancellationToken statement;
+    private DirectCommits.Hold? hold;
     private int lastScan;
     private Guid preparedAs;
     private bool isOver;
@@ -36,12 +37,28 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
     public ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel)
     {
         EndScans();
+        lock (prepared.Commits.Turn)
+            statement = cancel; // behind a direct commit whose permit has run out while it was being applied
         transaction.BeginStatement();
-        statement = cancel;
         if (opensView)
             transaction.OpenView();
         return default;
     }
+
+    public ValueTask HoldAsync(TimeSpan length)
+    {
+        EndHold();
+        hold = prepared.Commits.Begin(length);
+        return default;
+    }
+
+    public ValueTask ReleaseAsync()
+    {
+        EndHold();
+        return default;
+    }
+
+    public ValueTask<bool> ConfirmHoldAsync() => new(EndHold());
 
     public ValueTask EndStatementAsync(bool takesBack)
     {
@@ -240,8 +257,16 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
         return LeaveAsync();
     }
 
+    /// <summary>True when there was a hold, and no direct commit since it began.</summary>
+    private bool EndHold()
+    {
+        (DirectCommits.Hold? over, hold) = (hold, null);
+        return over is not null && prepared.Commits.Release(over);
+    }
+
     private ValueTask LeaveAsync()
     {
+        EndHold();
         while (suspended.Count > 0)
         {
             _ = ResumeAsync();

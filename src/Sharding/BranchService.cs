@@ -17,10 +17,20 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
     public const string Service = BranchWire.Service;
 
     private readonly Lock gate = new();
-    private readonly PreparedBranches prepared = new(database);
+    private readonly PreparedBranches prepared = new(database, time);
     private readonly List<Visit> visits = [];
     private BranchOpening? known;
     private bool isSettled, isDisposed;
+    private PermitClient? permit;
+
+    /// <summary>How to get the home's permit for direct statements; without it there are none.</summary>
+    public PermitOptions? Permit
+    {
+        init => permit = value is null ? null : new PermitClient(prepared, value, cluster, waitDefinitions, time, log);
+    }
+
+    /// <summary>The rows here, for direct statements; null without <see cref="Permit"/>.</summary>
+    public IDirectRows? Direct => permit;
 
     /// <summary>Gives the instance's SQL engine, for fragments; null as long as there is none.</summary>
     public Func<IFragments?> Fragments { get; init; } = () => null;
@@ -65,6 +75,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
             open = [.. visits];
         }
         await EndAsync(open).ConfigureAwait(false);
+        await (permit?.DisposeAsync() ?? default).ConfigureAwait(false);
         prepared.Leave();
     }
 
@@ -110,6 +121,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
 
     private async Task ShakeAsync(BranchOpening asked, Visit[] older, BranchFrames frames, BranchStream serving, CancellationToken cancel)
     {
+        permit?.Return(); // it may be of the reign before
         await EndAsync(older).ConfigureAwait(false);
         IReadOnlyList<Guid> open = prepared.Open;
         MsgPackWriter question = frames.Open(BranchCall.Prepared);

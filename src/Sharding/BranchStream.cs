@@ -165,6 +165,14 @@ internal sealed class BranchStream(
                 problem = null;
                 await Running.RollbackAsync().ConfigureAwait(false);
                 return default;
+            case BranchCall.Hold:
+                await Running.HoldAsync(TimeSpan.FromMicroseconds(new MsgPackReader(body.Span).ReadInt64())).ConfigureAwait(false);
+                return default;
+            case BranchCall.Release:
+                await Running.ReleaseAsync().ConfigureAwait(false);
+                return default;
+            case BranchCall.ConfirmHold:
+                return new BranchReply(await Running.ConfirmHoldAsync().ConfigureAwait(false) ? 1 : 0, 0, 0, default);
             case BranchCall.Certify:
                 await Running.CertifyAsync().ConfigureAwait(false);
                 return default;

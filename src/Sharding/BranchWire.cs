@@ -70,6 +70,11 @@ internal enum BranchCall : byte
     /// <summary>The traceparent of the call that follows. Only to an owner that has asked for it in the handshake.</summary>
     Trace = 10,
 
+    /// <summary>Microseconds. Since 0.2.0, as RELEASE, CONFIRM HOLD and the permits that need them.</summary>
+    Hold = 11,
+
+    Release = 12,
+
     /// <summary>As <see cref="Statement"/>, with a view. From here on calls are answered.</summary>
     View = 16,
 
@@ -121,6 +126,9 @@ internal enum BranchCall : byte
     /// <summary>Nothing; answered as a scan. Since 0.2.0, as PREPARE TRANSACTION, which needs it.</summary>
     Writes = 33,
 
+    /// <summary>Nothing. The answer's first number is 1 when the hold was kept.</summary>
+    ConfirmHold = 34,
+
     Prepared = 64,
 
     Done = 65,
@@ -128,6 +136,15 @@ internal enum BranchCall : byte
     Failed = 66,
 
     Waiting = 67,
+
+    /// <summary>From here on: frames of <see cref="PermitWire"/>.</summary>
+    Ask = 96,
+
+    Grant = 97,
+
+    Recall = 98,
+
+    Returned = 99,
 }
 
 /// <summary>What DONE says.</summary>

@@ -15,7 +15,7 @@ public sealed partial class Coordinator
         var places = new Dictionary<string, Place>();
         try
         {
-            while (true)
+            for (int failures = 0; ;)
             {
                 // outside of the gate: a handshake may take long
                 foreach (string owner in OwnersNow().Where(owner => !places.ContainsKey(owner)))
@@ -27,8 +27,17 @@ public sealed partial class Coordinator
 #endif
                 if (!OwnersNow().All(places.ContainsKey))
                     continue;
+                var direct = new CommitHold(this, places.Values, failures++);
                 await Task.WhenAll(places.Values.Select(place => place.OpenViewAsync(1, cancel))).ConfigureAwait(false);
                 DatabaseImage image = Database.OpenImage();
+                if (!await direct.ConfirmAsync().ConfigureAwait(false))
+                {
+                    image.Dispose();
+                    foreach (Place place in places.Values)
+                        _ = place.RollbackAsync();
+                    places.Clear();
+                    continue;
+                }
                 if (places.Count > 0)
                     image.MostBytes = Database.Options.MemtxMemory * (1 + places.Count); // others may hold more than the home, and have the same limit
                 return new ClusterCut(image, OwnersOfTables(), places, cancel);

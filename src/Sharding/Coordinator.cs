@@ -21,6 +21,12 @@ public sealed record CoordinatorEnvironment
     /// <summary>An owner that has been away for less is waited for by statements that need it.</summary>
     public TimeSpan OwnerPatience { get; init; }
 
+    /// <summary>How long an owner may use a permit for direct statements without renewal, the same in all reigns; zero: none are given.</summary>
+    public TimeSpan PermitTime { get; init; }
+
+    /// <summary>How long owners hold direct commits for views of one moment at most, at the first try. Some round trips.</summary>
+    public TimeSpan HoldTime { get; init; } = TimeSpan.FromMilliseconds(20);
+
     /// <summary>Where rows of new tables of another tier than the home's go.</summary>
     public ITierPlaces Tiers { get; init; } = new NoTiers();
 
@@ -73,6 +79,9 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
         owners.Ask(Decisions);
         using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
         spread = [.. ShardMaps.Tables(transaction)];
+        Permits = new Permits(database, environment.Time, environment.PermitTime);
+        foreach (string owner in Maps.Owners(transaction))
+            Permits.Inherit(spread.Where(table => Maps.OwnersOf(transaction, table).Contains(owner)), Owner(owner).Shaken);
         // what the last reign left prepared holds locks there, though nobody may ever come
         foreach (string owner in Maps.Owners(transaction).Union(Decisions.Owners))
             Owner(owner).Restore();
@@ -90,7 +99,11 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
 
     internal TimeProvider Time => environment.Time;
 
+    internal TimeSpan HoldTime => environment.HoldTime;
+
     internal Decisions Decisions { get; }
+
+    internal Permits Permits { get; }
 
     internal CertifiedCommits CertifiedCommits { get; } = new();
 
@@ -138,6 +151,7 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await life.CancelAsync().ConfigureAwait(false);
+        await EndPermitsAsync().ConfigureAwait(false);
         await Decisions.StopAsync().ConfigureAwait(false);
     }
 

@@ -37,6 +37,15 @@ public interface IBranch : IAsyncDisposable
     /// <param name="cancel">Ends the waits of this call and of the statement's others.</param>
     ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel);
 
+    /// <summary>The owner applies no direct commit until the hold is released, for this time at most. Only where the home has given permits.</summary>
+    ValueTask HoldAsync(TimeSpan length);
+
+    /// <summary>Ends the hold.</summary>
+    ValueTask ReleaseAsync();
+
+    /// <summary>Ends the hold. True when no direct commit was applied since it began, whether or not its time has run out.</summary>
+    ValueTask<bool> ConfirmHoldAsync();
+
     /// <summary>Ends the running statement.</summary>
     /// <param name="takesBack">Its writes are undone.</param>
     ValueTask EndStatementAsync(bool takesBack);

@@ -17,6 +17,7 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Ti
 
     private readonly Lock gate = new();
     private readonly List<Task> applying = [];
+    private readonly TaskCompletionSource shaken = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long epoch = 1;
     private long definitions = -1;
     private long awaySince;
@@ -26,6 +27,9 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Ti
     private Task settling = Task.CompletedTask;
 
     public string Name => name;
+
+    /// <summary>Completes behind the first handshake of this reign.</summary>
+    public Task Shaken => shaken.Task;
 
     /// <summary>Grows whenever the owner falls in doubt: branches of earlier epochs are over.</summary>
     public long Epoch => Volatile.Read(ref epoch);
@@ -181,6 +185,7 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Ti
             throw Away(name, lost);
         }
         decisions.Settled(name, at);
+        shaken.TrySetResult();
         lock (gate)
             isInDoubt = epoch != at;
     }

@@ -12,14 +12,24 @@ public sealed class PreparedBranches
     private readonly Dictionary<Guid, Transaction> holders = [];
 
     /// <summary>Takes up what was prepared in an earlier life of the process, or at an earlier primary: before anybody else can write.</summary>
-    public PreparedBranches(Database database)
+    /// <param name="time">Null for the system's.</param>
+    public PreparedBranches(Database database, TimeProvider? time = null)
     {
-        Database = database;
+        (Database, Buckets, Commits) = (database, new PreparedBuckets(database), new DirectCommits(time ?? TimeProvider.System));
         foreach (Guid id in database.PreparedTransactions())
+        {
             holders.Add(id, database.LockPrepared(id));
+            Buckets.Add(id, null);
+        }
     }
 
     public Database Database { get; }
+
+    /// <summary>What direct statements keep away from.</summary>
+    internal PreparedBuckets Buckets { get; }
+
+    /// <summary>Where branches hold direct commits.</summary>
+    internal DirectCommits Commits { get; }
 
     /// <summary>All that wait for the coordinator's word.</summary>
     public IReadOnlyList<Guid> Open
@@ -34,7 +44,17 @@ public sealed class PreparedBranches
     /// <summary>Prepares a transaction. The promise holds when the task has ended; when it fails, nobody knows whether it does. When the call itself throws, nothing has happened.</summary>
     public Task Prepare(Guid id, Transaction transaction)
     {
-        long number = transaction.Prepare(id);
+        long number;
+        Buckets.Add(id, transaction);
+        try
+        {
+            number = transaction.Prepare(id);
+        }
+        catch
+        {
+            Buckets.Remove(id);
+            throw;
+        }
         lock (gate)
             holders.Add(id, transaction);
         return Database.WaitDurableAsync(number, CancellationToken.None).AsTask();
@@ -82,6 +102,7 @@ public sealed class PreparedBranches
 
     private void Free(Guid id)
     {
+        Buckets.Remove(id);
         lock (gate)
         {
             if (holders.Remove(id, out Transaction? holder))

@@ -42,6 +42,24 @@ internal sealed class RemoteBranch : IBranch
         return hasView && !keepsView ? link.SendAsync() : default;
     }
 
+    public ValueTask HoldAsync(TimeSpan length)
+    {
+        link.Open(BranchCall.Hold).WriteInt64((long)length.TotalMicroseconds);
+        return default;
+    }
+
+    public ValueTask ReleaseAsync()
+    {
+        link.Open(BranchCall.Release);
+        return link.SendAsync();
+    }
+
+    public async ValueTask<bool> ConfirmHoldAsync()
+    {
+        link.Open(BranchCall.ConfirmHold);
+        return (await link.CallAsync(CancellationToken.None).ConfigureAwait(false)).First != 0;
+    }
+
     public ValueTask SuspendAsync()
     {
         suspended.Push((statement, before, hasView));

@@ -52,7 +52,7 @@ internal sealed partial class ShardedTransaction
             await foreach (ReadOnlyMemory<byte> keys in PagesAsync(PlaceOf(group.Key, needsView: false), branch => branch.FindAsync(table, [.. group])).ConfigureAwait(false))
             {
                 foreach (Range key in RowsOf(keys.Span))
-                    found.Add(BucketHash.Of(keys.Span[key], PrimaryPlaces(table), table.BucketCount), keys.Span[key]);
+                    found.Add(BucketHash.Of(keys.Span[key], table.KeyInPrimary, table.BucketCount), keys.Span[key]);
             }
         }
     }

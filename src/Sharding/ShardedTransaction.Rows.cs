@@ -79,7 +79,7 @@ internal sealed partial class ShardedTransaction
     public WriteResult LockRow(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> tuple)
     {
         tuple = default;
-        WriteResult result = OwnerToWrite(table, primaryKey, PrimaryPlaces(table), out string? owner);
+        WriteResult result = OwnerToWrite(table, primaryKey, table.KeyInPrimary, out string? owner);
         if (owner is null)
             return result;
         return owner == coordinator.Home ? home.LockRow(table.SpaceId, primaryKey, isShown: true, out tuple) : LockElsewhere(table, owner, primaryKey, asFound: false, out tuple);
@@ -88,7 +88,7 @@ internal sealed partial class ShardedTransaction
     public WriteResult LockFound(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> tuple)
     {
         tuple = default;
-        WriteResult result = OwnerToWrite(table, primaryKey, PrimaryPlaces(table), out string? owner);
+        WriteResult result = OwnerToWrite(table, primaryKey, table.KeyInPrimary, out string? owner);
         if (owner is null)
             return result;
         if (owner != coordinator.Home)
@@ -105,7 +105,7 @@ internal sealed partial class ShardedTransaction
         for (int i = 0; i < newest.Length; i++)
         {
             ReadOnlySpan<byte> key = primaryKeys[i].Span, tuple = default;
-            WriteResult result = OwnerToWrite(table, key, PrimaryPlaces(table), out string? owner);
+            WriteResult result = OwnerToWrite(table, key, table.KeyInPrimary, out string? owner);
             if (owner is not null)
                 result = owner == coordinator.Home ? LockFound(table, key, out tuple) : home.LockRow(table.SpaceId, key);
             if (result.Outcome != WriteOutcome.Done)
@@ -206,7 +206,7 @@ internal sealed partial class ShardedTransaction
 
     public WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple)
     {
-        WriteResult result = OwnerToWrite(table, oldPrimaryKey, PrimaryPlaces(table), out string? from);
+        WriteResult result = OwnerToWrite(table, oldPrimaryKey, table.KeyInPrimary, out string? from);
         if (from is null)
             return result;
         result = OwnerToWrite(table, newTuple, table.KeyFields, out string? to);
@@ -227,7 +227,7 @@ internal sealed partial class ShardedTransaction
 
     public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey)
     {
-        WriteResult result = OwnerToWrite(table, primaryKey, PrimaryPlaces(table), out string? owner);
+        WriteResult result = OwnerToWrite(table, primaryKey, table.KeyInPrimary, out string? owner);
         if (owner is null)
             return result;
         if (owner == coordinator.Home)
@@ -380,10 +380,10 @@ internal sealed partial class ShardedTransaction
     }
 
     /// <summary>Places of the distribution key in a full key of an index; null when the index does not have all of it.</summary>
-    private int[]? PlacesOfKey(SpreadTable table, uint indexId)
+    private IReadOnlyList<int>? PlacesOfKey(SpreadTable table, uint indexId)
     {
         if (indexId == 0)
-            return PrimaryPlaces(table);
+            return table.KeyInPrimary;
         if (!keyPlaces.TryGetValue((table.SpaceId, indexId), out int[]? places))
         {
             List<KeyPart> parts = [.. IndexOf(table, indexId)?.Parts ?? []];
@@ -391,13 +391,5 @@ internal sealed partial class ShardedTransaction
             keyPlaces.Add((table.SpaceId, indexId), places = places.Contains(-1) ? null : places);
         }
         return places;
-    }
-
-    /// <summary>Places of the distribution key in the primary key.</summary>
-    private int[] PrimaryPlaces(SpreadTable table)
-    {
-        if (!keyPlaces.TryGetValue((table.SpaceId, 0), out int[]? places))
-            keyPlaces.Add((table.SpaceId, 0), places = [.. table.KeyFields.Select(field => table.PrimaryFields.ToList().IndexOf(field))]);
-        return places!;
     }
 }

@@ -162,12 +162,13 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
     }
 
     /// <summary>
-    /// Opens views of one moment, at home first, at the owners that the maps of that very moment name. In REPEATABLE READ an owner that is away fails only statements that concern it.
+    /// Opens views of one moment, at home and at the owners that the maps of that very moment name. In REPEATABLE READ an owner that is away fails only statements that concern it.
     /// </summary>
     /// <param name="wanted">Tells the owners, from the home's view.</param>
     private async ValueTask OpenTogetherAsync(Func<IEnumerable<string>> wanted)
     {
         var away = new HashSet<string>();
+        int failures = 0;
         home.RenewView();
         for (int attempt = 1; ; attempt++)
         {
@@ -189,7 +190,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
                     Place[] all = [.. owners.Select(owner => places[owner])];
                     if (Array.Find(all, place => place.Owner.IsApplying) is { } waiting)
                         late = waiting.Owner.AppliedAsync();
-                    else if (await OpenViewsAsync(all).ConfigureAwait(false))
+                    else if (await OpenViewsAsync(all, failures++).ConfigureAwait(false))
                         return;
                 }
             }
@@ -207,16 +208,26 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         }
     }
 
-    /// <summary>In the gate. False when an owner takes long to answer: then everything begins anew behind it.</summary>
-    private async ValueTask<bool> OpenViewsAsync(Place[] all)
+    /// <summary>In the gate. False when an owner takes long to answer, or has applied a direct commit meanwhile: then everything begins anew.</summary>
+    /// <param name="failures">Tries before this one.</param>
+    private async ValueTask<bool> OpenViewsAsync(Place[] all, int failures)
     {
+        var hold = new CommitHold(coordinator, all, failures);
         Task[] views = Array.ConvertAll(all, place => Entered(place).OpenViewAsync(statement, cancel));
         Task together = Task.WhenAll(views);
         if (await coordinator.EndsSoonAsync(together).ConfigureAwait(false))
         {
-            await together.ConfigureAwait(false);
-            return true;
+#if PLANTED_BUGS
+            if (!PlantedBugs.OpensHomeFirst && !PlantedBugs.ReadsMapEarly)
+#endif
+            home.RenewView(); // nothing holds the home's own commits, so its view is the last
+            if (await hold.ConfirmAsync().ConfigureAwait(false))
+            {
+                await together.ConfigureAwait(false);
+                return true;
+            }
         }
+        hold.Release();
         for (int i = 0; i < all.Length; i++)
         {
             if (!views[i].IsCompleted)
@@ -307,8 +318,8 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
                 ? new DbException(SqlStates.SerializationFailure, "the transaction read before it came to a table that is spread over replicasets", hint: "run the transaction again")
                 : Owner.Away(owner, null);
         }
-        if (places.TryGetValue(owner, out Place? known) && known is { IsLost: true, HasView: true } && known.Statement == statement)
-            throw Owner.Away(owner, null); // its view is gone, and another would be of another moment
+        if (places.TryGetValue(owner, out Place? known) && known.IsLost && known.Statement == statement)
+            throw Owner.Away(owner, null); // another view would be of another moment, and a direct statement may have changed what this one had locked
         Place place = known is { IsLost: false } ? known : PlaceAsync(owner).AsTask().GetAwaiter().GetResult();
         place.IsUsed = true;
         if (place.Statement != statement)

@@ -119,6 +119,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         var beginning = new NewBeginning(here, member, peers, news);
         entry = new InstanceEntry(here, member, rows, discovery, beginning, peers);
         moved = new MovedStart(here, member, peers, beginning, recovery);
+        Direct = new DirectStatements(new DirectPlaces(here, member, sql), here.Loggers.CreateLogger("Sharding"));
         Router = new SessionRouter(here.Network, member.HomePrimaryAddress, () => sql.IsOpen && member.IsHome, sessions.StayAsync, () => here.Changes.Next, here.Time) { WhyNobody = sessions.WhyNobody };
     }
 
@@ -130,6 +131,9 @@ internal sealed class ClusterInstance : IAsyncDisposable
 
     /// <summary>Where sessions run.</summary>
     public ISessionRouter Router { get; }
+
+    /// <summary>Takes statements of one bucket to the replicaset that has it.</summary>
+    public DirectStatements Direct { get; }
 
     /// <summary>The engine while this instance is primary.</summary>
     public SwitchedEngine Sessions { get; } = new();
@@ -336,6 +340,8 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.AddService(DataPath.Service, rows.ServeAsync);
         services.AddService(GlobalFollower.Service, global.ServeAsync);
         services.AddService(BranchService.Service, spread.ServeAsync);
+        services.AddService(Coordinator.PermitService, spread.ServePermitsAsync);
+        services.AddService(DirectFrames.Service, new DirectService(Direct).ServeAsync);
         services.Add(GlobalRows.CurrentProcedure, global.AnswerCurrentAsync);
         backups.Serve();
         Page.Serve();

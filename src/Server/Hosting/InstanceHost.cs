@@ -155,7 +155,7 @@ internal sealed class InstanceHost
 
         using IDisposable? traces = instance.BeginTraces();
         var pg = new PgConnectionService(
-            instance.Sessions, TlsFiles.Options(config) with { Router = instance.Router, TraceRatio = config.TraceRatio }, TimeProvider.System, loggers.CreateLogger("PgProto"));
+            instance.Sessions, TlsFiles.Options(config) with { Router = instance.Router, Direct = instance.Direct, TraceRatio = config.TraceRatio }, TimeProvider.System, loggers.CreateLogger("PgProto"));
         var admin = new PgConnectionService(
             instance.Sessions, new PgWireOptions { TrustedUser = "admin", Router = instance.Router }, TimeProvider.System, loggers.CreateLogger("Admin"));
         if (config.TlsEnabled)

@@ -54,6 +54,7 @@ internal static class MetricTable
             Count("pico_storage_1st_requests_total", Replicaset, "Reads (dql) and writes (dml) done here for statements of another replicaset", "query_type", "result"),
             Seconds("pico_sql_storage_query_duration", Replicaset, "Seconds of a read or write done here for a statement of another replicaset", "query_type", "result"),
             Count("pico_sql_global_dml_query_total", Instance, "Statements that wrote a global table"),
+            Count("pico_sql_direct_statements_total", Replicaset, "Statements that this replicaset has run on its rows without the home"),
             Count("pico_sql_replicas_read_total", Replicaset, "Queries of sessions that only read here (forward = off)"),
             Count("pico_router_cache_hits_total", Replicaset, "Statements whose plan was found in the cache"),
             Count("pico_router_cache_misses_total", Replicaset, "Statements that had to be planned"),

@@ -23,6 +23,7 @@ internal static class SqlGauges
         ("pico_pgproto_portals_closed_total", SqlEvent.PortalClosed, []),
         ("pico_pgproto_portals_opened_total", SqlEvent.PortalOpened, []),
         ("pico_sql_global_dml_query_total", SqlEvent.GlobalWrite, []),
+        ("pico_sql_direct_statements_total", SqlEvent.DirectRun, []),
         ("pico_sql_replicas_read_total", SqlEvent.ReplicaRead, []),
     ];
 

@@ -208,7 +208,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         private async Task OpenAsync(Request request, CancellationToken cancel)
         {
             (string service, ReadOnlyMemory<byte> opening) = OpeningOf(request.Arguments);
-            bytes.ReadsBriefly = service == DataPath.Service; // all that comes is acknowledgements
+            bytes.ReadsBriefly = service is DataPath.Service or DirectFrames.Service; // acknowledgements; statements that leave the thread unless they are brief
             var guarded = new OpenedStream(stream, Iproto.Frame(Iproto.Ok, request.Sync, body => WriteData(body, null)));
             try
             {

@@ -15,6 +15,8 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
 
     public Coordinator Coordinator => coordinator;
 
+    public bool HasOlderMembers => engine!.HasOlderMembers;
+
     public IReadOnlyList<SpreadTable> Tables => engine!.SpreadTables;
 
     public IReadOnlyList<(int Last, string Owner)> RangesOf(SpreadTable table) => coordinator.RangesOf(table);

@@ -16,6 +16,9 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
 
     private volatile BranchService? branches;
 
+    /// <summary>About a failover: changes of definitions wait so long for an owner that has died.</summary>
+    private TimeSpan PermitTime => TimeSpan.FromSeconds(1) + (member.Timings.RoundTrip * 40);
+
     /// <summary>As the home's primary: the way to the rows of others. <see cref="Coordination.Begin"/> starts what needs the engine.</summary>
     public Coordination Coordinate(DataPath path)
     {
@@ -35,7 +38,16 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         var owners = new Owners(here.Network, options, words);
         Coordination? coordination = null;
         var plan = new BucketPlan(member.Catalog, here.Chance, here.Changes, cancel => coordination!.LookAsync(cancel), cancel => coordination!.Coordinator.HoldTablesAsync(cancel));
-        var environment = new CoordinatorEnvironment { Time = here.Time, Random = Random.Shared, Log = words, OwnerPatience = FailoverPatience + (member.Timings.RoundTrip * 20), Tiers = plan };
+        var environment = new CoordinatorEnvironment
+        {
+            Time = here.Time,
+            Random = Random.Shared,
+            Log = words,
+            OwnerPatience = FailoverPatience + (member.Timings.RoundTrip * 20),
+            PermitTime = PermitTime,
+            HoldTime = TimeSpan.FromMilliseconds(20) + (member.Timings.RoundTrip * 2),
+            Tiers = plan,
+        };
         return coordination = new Coordination(database, owners, new Coordinator(database, home, owners, environment), plan, here.Time, words);
     }
 
@@ -44,7 +56,14 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     {
         Fragments = () => sql.Fragments,
         Counters = here.Files.Metrics.Branches,
+        Permit = new PermitOptions(member.Self.ReplicasetName, here.Network, member.HomePrimaryAddress, PermitTime),
     };
+
+    /// <summary>As the home's primary: permits for an owner's direct statements.</summary>
+    public Task ServePermitsAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
+        sql.Beside is Coordination reign
+            ? reign.Coordinator.ServePermitsAsync(member.Identity.ClusterUuid, opening, stream, () => !reign.HasOlderMembers, cancel)
+            : throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} is not the home's primary");
 
     public Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         branches is { } serving

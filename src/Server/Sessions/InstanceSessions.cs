@@ -99,10 +99,10 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
             await here.UntilAsync(next, InstanceRows.RoleInterval, cancel);
         }
 
-        (string? trusted, string? address) = SessionRouter.Read(opening);
+        (string? trusted, string? address, bool wantsNotes) = SessionRouter.Read(opening);
         await (trusted switch
         {
-            null => passedOn.RunAsync(stream, address, cancel),
+            null => passedOn.RunAsync(stream, address, cancel, wantsNotes),
             "admin" => Trusted.RunAsync(stream, address, cancel),
             _ => throw new PeerException(PeerFailure.Refused, $"user \"{trusted}\" cannot be taken for proved"),
         });

@@ -7,7 +7,7 @@ namespace Picodata.Server;
 /// <summary>
 /// Sends sessions to the primary of the replicaset that holds the rows. Thread-safe.
 ///
-/// The opening of a <c>session</c> stream is a MessagePack array [trusted user or nil, client's address or nil]; behind it PostgreSQL's protocol begins with a
+/// The opening of a <c>session</c> stream is a MessagePack array [trusted user or nil, client's address or nil, whether notes are wanted (may be missing)]; behind it PostgreSQL's protocol begins with a
 /// start-up packet. A stream is served only by an instance that runs sessions itself: it is never passed on twice.
 /// </summary>
 /// <param name="primary">The place where sessions run now, by the newest catalog: null when none is known.</param>
@@ -35,7 +35,7 @@ internal sealed class SessionRouter(
     /// <summary>Why nobody runs sessions, when there is no use in waiting for it; else null.</summary>
     public Func<string?> WhyNobody { get; init; } = static () => null;
 
-    public async ValueTask<Stream?> OpenAsync(SessionPlace place, string? trustedUser, string? remoteAddress, CancellationToken cancel)
+    public async ValueTask<Stream?> OpenAsync(SessionPlace place, string? trustedUser, string? remoteAddress, CancellationToken cancel, bool wantsNotes = false)
     {
         if (place != SessionPlace.Anywhere && !runsHere())
         {
@@ -63,7 +63,7 @@ internal sealed class SessionRouter(
             {
                 try
                 {
-                    Stream stream = await network.OpenAsync(address, Service, Opening(trustedUser, remoteAddress), either.Token).ConfigureAwait(false);
+                    Stream stream = await network.OpenAsync(address, Service, Opening(trustedUser, remoteAddress, wantsNotes), either.Token).ConfigureAwait(false);
                     Interlocked.Exchange(ref opened, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
                     return new RoutedStream(stream, () => runsHere() || (primary() is { } now && now != address), time);
                 }
@@ -82,13 +82,13 @@ internal sealed class SessionRouter(
     }
 
     /// <summary>Reads the opening of a stream that another instance passed on.</summary>
-    public static (string? TrustedUser, string? RemoteAddress) Read(ReadOnlyMemory<byte> opening)
+    public static (string? TrustedUser, string? RemoteAddress, bool WantsNotes) Read(ReadOnlyMemory<byte> opening)
     {
         var reader = new MsgPackReader(opening.Span);
-        reader.ReadArrayHead();
+        int fields = reader.ReadArrayHead();
         string? user = reader.TryReadNil() ? null : reader.ReadString();
         string? address = reader.TryReadNil() ? null : reader.ReadString();
-        return (user, address);
+        return (user, address, fields > 2 && reader.ReadBoolean());
     }
 
     /// <summary>Until something changed, or it is this connection's turn to try: the address may be right and only its instance not ready yet.</summary>
@@ -171,12 +171,13 @@ internal sealed class SessionRouter(
         new(SqlStates.CannotConnectNow, $"no instance runs sessions at this moment: {reason}", hint: "`picodata status` tells which replicasets have no primary and why");
 
     /// <summary>What a <c>session</c> stream begins with.</summary>
-    public static byte[] Opening(string? trustedUser, string? remoteAddress)
+    public static byte[] Opening(string? trustedUser, string? remoteAddress, bool wantsNotes = false)
     {
         var writer = new MsgPackWriter();
-        writer.WriteArrayHead(2);
+        writer.WriteArrayHead(3);
         Write(writer, trustedUser);
         Write(writer, remoteAddress);
+        writer.WriteBoolean(wantsNotes);
         return writer.ToArray();
     }
 

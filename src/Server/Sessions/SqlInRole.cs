@@ -39,6 +39,12 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
     /// <summary>Runs parts of statements that another instance coordinates; null while there is no engine.</summary>
     public IFragments? Fragments => engine?.Sql;
 
+    /// <summary>Sessions for direct statements; null while there is no engine.</summary>
+    public DirectSessions? Direct => engine?.Sql.Direct;
+
+    /// <summary>What is there as long as the engine is; null when there is none.</summary>
+    public IAsyncDisposable? Beside => engine?.Beside;
+
     /// <summary>The value of a parameter of ALTER SYSTEM; null while there is no engine.</summary>
     public Datum? Parameter(string name) => engine?.Sql.Parameter(name);
 

@@ -188,6 +188,20 @@ public interface ISqlSession : IAsyncDisposable
     IReadOnlyList<Notification> TakeNotifications() => [];
 
     /// <summary>
+    /// What another instance needs to act for the session (<see cref="DirectSessions.Rent"/>); null when its statements cannot be direct ones.
+    /// The same array as long as nothing changes. Asked between transactions.
+    /// </summary>
+    byte[]? DirectProfile => null;
+
+    /// <summary>Null when there is no such prepared statement, or it cannot be a direct one.</summary>
+    DirectText? DirectTextOf(string statementName) => null;
+
+    /// <summary>From here on the names of prepared statements that come or go are added to the set. The caller empties it between the calls.</summary>
+    void WatchStatements(HashSet<string> changed)
+    {
+    }
+
+    /// <summary>
     /// Gives the session the means to end its own connection from outside of a call (pg_terminate_backend, DROP USER): the
     /// error goes to the client as FATAL. May be called from any thread.
     /// </summary>

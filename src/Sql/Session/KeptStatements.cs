@@ -11,6 +11,9 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
 
     private readonly Dictionary<string, PreparedStatement> byName = new(StringComparer.Ordinal);
 
+    /// <summary>Gets the names that come and go; null when nobody wants to know.</summary>
+    public HashSet<string>? Changed { get; set; }
+
     public int Count => byName.Count;
 
     public IEnumerable<PreparedStatement> Values => byName.Values;
@@ -27,6 +30,7 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
         Remove(statement.Name);
         memory.Take(SizeOf(statement));
         byName.Add(statement.Name, statement);
+        Changed?.Add(statement.Name);
         counts.Count(SqlEvent.StatementOpened);
     }
 
@@ -38,6 +42,7 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
         }
 
         memory.GiveBack(SizeOf(statement));
+        Changed?.Add(name);
         counts.Count(SqlEvent.StatementClosed);
         return true;
     }
@@ -46,6 +51,7 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
     {
         memory.GiveBack(byName.Values.Sum(SizeOf));
         counts.Count(SqlEvent.StatementClosed, byName.Count);
+        Changed?.UnionWith(byName.Keys);
         byName.Clear();
     }
 

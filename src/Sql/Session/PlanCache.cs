@@ -38,6 +38,12 @@ internal sealed class CachedPlan
     /// <summary>What it does with tables that may be spread; null when there are none.</summary>
     public required SpreadAccesses? SpreadAccesses { get; init; }
 
+    /// <summary>Null unless it can run wherever one bucket is.</summary>
+    public KeyedPlan? Keyed { get; init; }
+
+    /// <summary>So many direct runs are left to the home at once: the last one was too long or too large. Races cost a run.</summary>
+    public int DirectRunsToSkip { get; set; }
+
     /// <summary>For whom it was made, where policies of tables were asked for; null when it is everybody's.</summary>
     public RowPolicies? Reader { get; init; }
 

@@ -47,6 +47,12 @@ internal sealed class PreparedStatement(string name, string text, PlannedStateme
 
     public bool IsFromSql { get; init; }
 
+    /// <summary>The plans for the settings and the path under which its text was read; null when that is not known.</summary>
+    public PlanCache? ReadUnder { get; init; }
+
+    /// <summary>What another instance needs to run it; null until that is asked for.</summary>
+    public DirectText? Direct { get; set; }
+
     public long PreparedAt { get; init; }
 
     /// <summary>How often it was bound or executed.</summary>

@@ -55,6 +55,9 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     /// <summary>What LISTEN and NOTIFY have said in it is taken back with its statements and savepoints.</summary>
     public required SessionChannels Channels { get; init; }
 
+    /// <summary>Its session runs direct statements: it may write where other sessions only read.</summary>
+    public bool IsDirect { get; init; }
+
     public bool IsStatementOpen => isStatementOpen;
 
     /// <summary>BEGIN was said.</summary>
@@ -149,7 +152,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     {
         if (defaults.OfSettings != settings.Version)
         {
-            bool isReadOnly = engine.IsStandby || settings.GetBool("default_transaction_read_only");
+            bool isReadOnly = (engine.IsStandby && !IsDirect) || settings.GetBool("default_transaction_read_only");
             defaults = (settings.Version, new(settings.Get("default_transaction_isolation"), isReadOnly, settings.GetBool("default_transaction_deferrable")));
         }
 
@@ -350,11 +353,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     }
 
     /// <summary>True while a member of the cluster runs an earlier version.</summary>
-    public bool HasOlderMembers()
-    {
-        using Transaction look = engine.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        return !MemberVersions.AreCurrent(look);
-    }
+    public bool HasOlderMembers() => engine.HasOlderMembers;
 
     private int Find(string name)
     {
@@ -367,6 +366,10 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     /// <summary>Commits it, here and at the other places. What that has made is durable behind <see cref="WaitDurableAsync"/>.</summary>
     public async ValueTask CommitAsync()
     {
+        // no owner goes by the old definitions, rights or parameters once anybody can see the new ones
+        using IDisposable? recalled = (HasDdl || HasUserChanges || HasChangedParameters) && engine.Options.Shards is { } shards
+            ? await shards.RecallPermitsAsync().ConfigureAwait(false)
+            : null;
         (Transaction? here, IShardedTransaction? elsewhere) = (Storage, Elsewhere);
         (Storage, Elsewhere) = (null, null);
         (bool hasDdl, bool hasChangedParameters) = (HasDdl, HasChangedParameters);
@@ -410,7 +413,21 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         }
     }
 
-    /// <summary>It is prepared, and no longer the session's. Its settings stay, as at a commit.</summary>
+    /// <summary>Commits a direct statement. False when its permit has not held: it is still to be rolled back.</summary>
+    public async ValueTask<bool> TryCommitAsync(IDirectTicket ticket)
+    {
+        if (await ticket.CommitAsync(Storage!).ConfigureAwait(false) is not { } lsn)
+        {
+            return false;
+        }
+
+        committedLsn = lsn;
+        Storage!.Dispose();
+        HandOver();
+        return true;
+    }
+
+    /// <summary>It is prepared or committed, and no longer the session's. Its settings stay, as at a commit.</summary>
     public void HandOver()
     {
         (Storage, Elsewhere) = (null, null);

@@ -31,8 +31,22 @@ public sealed partial class SqlEngine : ISqlEngine
         random.NextBytes(secret);
         initial = database.Options;
         Plans = new PlanCaches(options.Counters.For(0));
+        Direct = new DirectSessions(this);
         Named = new NamedTransactions(database, AdvisoryLocks);
         WaitingThreads = new WaitingThreads("statement", options.MaxSessions + SessionsOfAdmin);
+    }
+
+    /// <summary>Sessions that act for those of other instances.</summary>
+    public DirectSessions Direct { get; }
+
+    /// <summary>True while a member of the cluster runs an earlier version.</summary>
+    public bool HasOlderMembers
+    {
+        get
+        {
+            using Transaction look = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
+            return !MemberVersions.AreCurrent(look);
+        }
     }
 
     internal Database Database { get; }
@@ -181,7 +195,7 @@ public sealed partial class SqlEngine : ISqlEngine
         }
 
         DatabaseDef database = DatabaseFor(options, user);
-        var session = new SqlSession(this, options, user, Interlocked.Increment(ref lastProcessId), database.Oid);
+        var session = new SqlSession(this, options, user, NextProcessId(), database.Oid);
         sessions[session.ProcessId] = session;
         try
         {
@@ -199,6 +213,8 @@ public sealed partial class SqlEngine : ISqlEngine
         return Options.WaitCurrent is { } waitCurrent ? new StandbySession(session, waitCurrent) : session;
     }
 
+    internal int NextProcessId() => Interlocked.Increment(ref lastProcessId);
+
     internal void Forget(SqlSession session) => sessions.TryRemove(session.ProcessId, out _);
 
     internal SqlSession? FindSession(int processId) => sessions.GetValueOrDefault(processId);
@@ -210,6 +226,7 @@ public sealed partial class SqlEngine : ISqlEngine
     public async ValueTask DisposeAsync()
     {
         ForgetExpiry();
+        await Direct.CloseAsync().ConfigureAwait(false);
         await StopDroppingAsync().ConfigureAwait(false);
         foreach (SqlSession session in sessions.Values)
         {

@@ -78,9 +78,10 @@ public sealed partial class SqlSession
         };
         BoundStatement bound = binder.Bind(statement);
         var planner = new Planner(RowsOf, engine.Options.Shards is null ? null : IsSpread) { Statistics = engine.StatisticsOf };
+        PlanNode whole = planner.Plan(bound);
         PlanNode root = engine.Options.Shards is null
-            ? planner.Plan(bound)
-            : new PushDown(catalog.Catalog, IsSpread, RowsOf, transaction.HasOlderMembers) { KnowTypes = catalog.Catalog.Types.IsSameAs(engine.State.Catalog.Types) }.Rewrite(planner.Plan(bound), bound);
+            ? whole
+            : new PushDown(catalog.Catalog, IsSpread, RowsOf, transaction.HasOlderMembers) { KnowTypes = catalog.Catalog.Types.IsSameAs(engine.State.Catalog.Types) }.Rewrite(whole, bound);
         bool callsRoutines = binder.Called.Count > 0 || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
         return new CachedPlan
         {
@@ -97,6 +98,7 @@ public sealed partial class SqlSession
             CallsRoutines = callsRoutines,
             WritesGlobalTable = bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { IsSystem: false, Distribution.Kind: DistributionKind.Global } }),
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
+            Keyed = callsRoutines || variables is not null ? null : KeyedPlan.Of(bound, whole),
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
             Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>().Select(table => (table.SpaceId, RowsOf(table.SpaceId)))],
@@ -119,6 +121,7 @@ public sealed partial class SqlSession
     /// </summary>
     private async ValueTask<(CachedPlan Plan, StatementOutcome Outcome)> StartAsync(PlannedStatement planned, Datum[] parameters, ExecutionContext context)
     {
+        RequireNotInsideDirect(planned);
         while (true)
         {
             Transaction current = BeginStatement();
@@ -145,7 +148,7 @@ public sealed partial class SqlSession
                 continue;
             }
 
-            if (engine.Options.Shards is not null && await BeginSpreadAsync(context, plan, parameters).ConfigureAwait(false) is { } moved)
+            if (engine.Options.Shards is not null && await BeginSpreadAsync(context, plan, parameters, runsOnce: true).ConfigureAwait(false) is { } moved)
             {
                 await work.WaitLockAsync(moved).ConfigureAwait(false);
                 continue;
@@ -185,7 +188,7 @@ public sealed partial class SqlSession
 
     private void CountRun(CachedPlan plan)
     {
-        if (plan.WritesGlobalTable || engine.IsStandby)
+        if (plan.WritesGlobalTable || (engine.IsStandby && direct is null))
         {
             counts.Count(engine.IsStandby ? SqlEvent.ReplicaRead : SqlEvent.GlobalWrite);
         }
@@ -198,7 +201,7 @@ public sealed partial class SqlSession
     /// </summary>
     private Task? LockTables(Transaction current, CachedPlan plan)
     {
-        if (LockRelations(current, plan) is { } wait)
+        if ((LockRelations(current, plan) ?? KeepRowLocksHere(current, plan)) is { } wait)
         {
             return wait;
         }
@@ -356,7 +359,7 @@ public sealed partial class SqlSession
         for (int i = 0; i < accesses.Count; i++)
         {
             RelationAccess access = accesses[i];
-            if (engine.IsStandby)
+            if (engine.IsStandby && direct is null)
             {
                 StandbySession.RequireHere(access.Relation, !engine.Options.HoldsGlobalRowsOnly, id => transaction.Storage!.TryGet(SystemSpaces.Schema, 0, MapKey(id).Span, out _));
             }

@@ -12,7 +12,7 @@ public sealed partial class SqlSession
     /// <inheritdoc/>
     public ValueTask<IPreparedStatement> ParseAsync(string name, string sql, IReadOnlyList<uint> parameterOids, CancellationToken cancel)
     {
-        string key = parameterOids.Count == 0 ? sql : $"{sql}\u0002{string.Join(',', parameterOids)}";
+        string key = PlanKeyOf(sql, parameterOids);
         bool isKept = !transaction.HasDdl && Plans.Find(key, Catalog, Reader) is not null;
         return isKept || BriefPlans.IsTransactionControl(sql) || Thread.CurrentThread.IsThreadPoolThread
             ? ValueTask.FromResult<IPreparedStatement>(Parse(name, sql, parameterOids, key))
@@ -59,7 +59,7 @@ public sealed partial class SqlSession
         isParsing = false;
         CheckNotFailed(statement);
         var planned = new PlannedStatement(statement, Declared(oids, statement), IsData(statement) ? key : null) { Plan = cached };
-        var prepared = new PreparedStatement(name, sql, planned) { PreparedAt = evaluation.StatementTimestamp };
+        var prepared = new PreparedStatement(name, sql, planned) { PreparedAt = evaluation.StatementTimestamp, ReadUnder = transaction.HasDdl ? null : Plans };
         Analyze(prepared);
         CheckStatementCount();
         statements.Put(prepared);

@@ -38,6 +38,9 @@ public sealed partial class SqlSession
         }
 
         SettleRunning();
+
+        // a permit is nobody's lock: NOWAIT does not fail because of it
+        using IDisposable? recalled = statement.NoWait && engine.Options.Shards is { } shards ? await shards.RecallPermitsAsync().ConfigureAwait(false) : null;
         foreach (ObjectName name in statement.Tables)
         {
             while (TryLock(name, statement.Mode) is { } wait)
@@ -111,7 +114,7 @@ public sealed partial class SqlSession
 
         foreach ((uint spaceId, TableLockMode mode, bool isGranted) in holder?.TableLocks() ?? [])
         {
-            if (catalog.FindTableBySpace(spaceId) is { } table && !named.Exists(held => held.Oid == table.Oid && LockModeOf(held.Mode) == mode))
+            if (mode != TableLockMode.RowLocks && catalog.FindTableBySpace(spaceId) is { } table && !named.Exists(held => held.Oid == table.Oid && LockModeOf(held.Mode) == mode))
             {
                 string name = mode switch
                 {

@@ -45,7 +45,8 @@ public sealed partial class SqlSession
     }
 
     /// <summary>Begins the running statement at the other places that it concerns. Not null: nothing was done, and the statement has to be run again behind that.</summary>
-    private ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, CachedPlan plan, Datum[] parameters)
+    /// <param name="runsOnce">False for COPY, which runs its plan for each row.</param>
+    private ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, CachedPlan plan, Datum[] parameters, bool runsOnce = false)
     {
         context.Spread = null;
         context.Fragments = engine;
@@ -56,7 +57,40 @@ public sealed partial class SqlSession
         }
 
         context.Motion = MotionLimitOf(plan.Statement, parameters);
-        return BeginSpreadAsync(context, plan.SpreadAccesses, spread, parameters);
+        return runsOnce && context is { Motion.IsWished: false, Statistics: null } && IsAtHome(plan, parameters)
+            ? default
+            : BeginSpreadAsync(context, plan.SpreadAccesses, spread, parameters);
+    }
+
+    /// <summary>True when the statement concerns one bucket, and the home has that: it needs neither the coordinator nor a thread that may wait.</summary>
+    private bool IsAtHome(CachedPlan plan, Datum[] parameters) =>
+        plan.Keyed is { } keyed && transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false } && keyed.BucketOf(parameters, evaluation) is { } bucket
+        && engine.Options.Shards!.IsAtHome(transaction.Storage!, keyed.Table, bucket, keyed.Writes);
+
+    /// <summary>
+    /// Keeps direct statements away from a spread table until the transaction ends: they would not see row locks that only the home has.
+    /// Gives what to wait for, or null.
+    /// </summary>
+    private Task? KeepRowLocksHere(Transaction current, uint spaceId) =>
+        engine.Options.Shards?.IsSpread(spaceId) == true ? current.LockTable(spaceId, TableLockMode.RowLocks).Wait : null;
+
+    /// <summary>
+    /// The same for the tables of FOR UPDATE and FOR SHARE, and for those that are written around calls of functions: a function's savepoint frees the owners' locks.
+    /// No direct statement writes a table with triggers.
+    /// </summary>
+    private Task? KeepRowLocksHere(Transaction current, CachedPlan plan)
+    {
+        IReadOnlyList<RelationAccess> accesses = plan.Bound.Accesses;
+        for (int i = 0; i < accesses.Count; i++)
+        {
+            if (accesses[i] is { Relation: TableDef table } access && (access.Locks || (access.Writes && plan.CallsRoutines && table.Triggers.Count == 0))
+                && KeepRowLocksHere(current, table.SpaceId) is { } wait)
+            {
+                return wait;
+            }
+        }
+
+        return null;
     }
 
     private async ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, SpreadAccesses accesses, SpreadTable[] spread, Datum[] parameters)

@@ -53,7 +53,7 @@ public sealed partial class SqlSession : ISqlSession
     private Action<DbException>? terminate;
     private bool isDisposed;
 
-    internal SqlSession(SqlEngine engine, SessionOptions options, UserEntry user, int processId, uint database)
+    internal SqlSession(SqlEngine engine, SessionOptions options, UserEntry user, int processId, uint database, bool isDirect = false)
     {
         this.engine = engine;
         this.options = options;
@@ -70,7 +70,7 @@ public sealed partial class SqlSession : ISqlSession
             settings.SetFixed("max_connections", most.ToString(System.Globalization.CultureInfo.InvariantCulture));
         }
 
-        if (engine.IsStandby)
+        if (engine.IsStandby && !isDirect)
         {
             settings.SetFixed("in_hot_standby", "on");
             settings.SetFixed("default_transaction_read_only", "on");
@@ -88,6 +88,7 @@ public sealed partial class SqlSession : ISqlSession
         };
         transaction = new SessionTransaction(engine, settings, evaluation, new SessionPath(settings, database, engine.IsStandby ? 0 : OwnSchema.Oid))
         {
+            IsDirect = isDirect,
             Channels = new SessionChannels(engine.Notifications, Memory, reason => terminate?.Invoke(reason)),
         };
         settings.Identity = identity = new SessionIdentity(user.Id, settings, () => transaction.Users);

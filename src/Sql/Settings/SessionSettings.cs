@@ -58,6 +58,17 @@ internal sealed class SessionSettings
         Apply(key, normalized);
     }
 
+    /// <summary>All that may differ from the defaults, as it is stored, in the order of the names.</summary>
+    public IEnumerable<(string Name, string Value)> Stored() =>
+        values.Keys.Union(sessionDefaults.Keys, StringComparer.OrdinalIgnoreCase).Order(StringComparer.Ordinal).Select(name => (name, Get(name)));
+
+    /// <summary>Takes over what <see cref="Stored"/> has given of another session, unchecked.</summary>
+    public void Adopt(string name, string value)
+    {
+        sessionDefaults[name] = value;
+        Apply(name, value);
+    }
+
     /// <summary>Gives a read-only setting its value.</summary>
     public void SetFixed(string name, string value) => sessionDefaults[SettingDef.Find(name).Name] = value;
 

@@ -30,6 +30,15 @@ public interface IShards
     /// <summary>Has the cluster take down that a tier has tables, before the first one is made there. 08006 when nobody can decide that.</summary>
     ValueTask ClaimAsync(string tier, CancellationToken cancel);
 
+    /// <summary>
+    /// True when a statement of READ COMMITTED may read and write the rows of a bucket as those of a table that is not spread. Fixes the statement's view.
+    /// To be called behind its table lock.
+    /// </summary>
+    bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes);
+
+    /// <summary>Takes back all permits for direct statements, and gives none until the result is disposed of. An owner that is away is waited for until its permit has run out.</summary>
+    ValueTask<IDisposable> RecallPermitsAsync();
+
     /// <summary>Begins the part of a transaction that concerns other replicasets; nothing is sent yet.</summary>
     /// <param name="home">The transaction at home. Its statements are begun and ended by the session; it is committed and rolled back through the result.</param>
     /// <param name="isolation">As that of <paramref name="home"/>.</param>

@@ -164,7 +164,7 @@ internal sealed class SpreadAccesses
     }
 
     /// <summary>What a scan says of the distribution key, by its index range or its filter; null when it does not fix all of it by values that are known before the run.</summary>
-    private static IReadOnlyList<BoundExpression>[]? Key(TableScanNode scan)
+    public static IReadOnlyList<BoundExpression>[]? Key(TableScanNode scan)
     {
         var terms = new List<BoundExpression>();
         Conditions.Split(scan.Filter, terms);

@@ -13,6 +13,9 @@ namespace Picodata.Sql;
 /// <param name="PrimaryFields">Fields of the tuple that make the primary key, in its order.</param>
 public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<int> KeyFields, IReadOnlyList<int> PrimaryFields)
 {
+    /// <summary>Places of the distribution key's values in the primary key.</summary>
+    public IReadOnlyList<int> KeyInPrimary { get; } = [.. KeyFields.Select(field => PrimaryFields.ToList().IndexOf(field))];
+
     /// <summary>Tier whose replicasets its rows belong to.</summary>
     public string Tier { get; init; } = "";
 

@@ -279,6 +279,14 @@ internal sealed class LockTable
             return Task.FromException(new DbException(SqlStates.DeadlockDetected, "deadlock detected", hint: "run the transaction again"));
         }
 
+        if (wait.Space is { } space)
+        {
+            foreach (Transaction blocker in BlockersOf(wait))
+            {
+                blocker.InTheWay?.TrySetResult(space.Id);
+            }
+        }
+
         return wait.Source.Task;
     }
 

@@ -3,7 +3,9 @@ namespace Picodata.Storage;
 /// <summary>Holders and waiters of the lock on one whole table. Used under the gate by <see cref="LockTable"/> only.</summary>
 internal sealed class TableLock
 {
-    private readonly int[] holders = new int[4];
+    private const int Modes = 6;
+
+    private readonly int[] holders = new int[Modes];
 
     /// <summary>In order of arrival.</summary>
     public List<LockWait> Waiters { get; } = [];
@@ -13,8 +15,10 @@ internal sealed class TableLock
     {
         TableLockMode.Shared => Bit(TableLockMode.Exclusive),
         TableLockMode.Write => Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive),
-        TableLockMode.ShareWrite => Bit(TableLockMode.Write) | Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive),
-        _ => 0b1111,
+        TableLockMode.ShareWrite => Bit(TableLockMode.Write) | Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive) | Bit(TableLockMode.Permit),
+        TableLockMode.Permit => Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive) | Bit(TableLockMode.RowLocks),
+        TableLockMode.RowLocks => Bit(TableLockMode.Permit) | Bit(TableLockMode.Exclusive),
+        _ => (1 << Modes) - 1,
     };
 
     public static int Bit(TableLockMode mode) => 1 << (int)mode;
@@ -23,7 +27,7 @@ internal sealed class TableLock
     public bool CanGrant(TableLockMode mode, int own)
     {
         int conflicts = ConflictsOf(mode);
-        for (int i = 0; i < 4; i++)
+        for (int i = 0; i < Modes; i++)
         {
             if ((conflicts >> i & 1) != 0 && holders[i] - (own >> i & 1) > 0)
             {
@@ -38,7 +42,7 @@ internal sealed class TableLock
 
     public void Remove(int modes)
     {
-        for (int i = 0; i < 4; i++)
+        for (int i = 0; i < Modes; i++)
         {
             holders[i] -= modes >> i & 1;
         }

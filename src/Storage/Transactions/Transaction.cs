@@ -42,6 +42,12 @@ public enum TableLockMode
 
     /// <summary>DDL; conflicts with all.</summary>
     Exclusive,
+
+    /// <summary>Another replicaset may write its rows of the table without asking. Conflicts with ShareWrite, Exclusive and RowLocks.</summary>
+    Permit,
+
+    /// <summary>Locks that are held here alone protect rows that are elsewhere. Conflicts with Permit and Exclusive.</summary>
+    RowLocks,
 }
 
 /// <summary>

@@ -24,6 +24,9 @@ public sealed unsafe partial class Transaction
     /// <summary>It has waited for a lock, which another thread may hand to it at any time.</summary>
     internal bool HasWaited { get; set; }
 
+    /// <summary>Gets the id of the first table that another transaction waits for because of this one. Its continuations must run asynchronously.</summary>
+    public TaskCompletionSource<uint>? InTheWay { get; set; }
+
     private bool HoldsTablesOnly => !HasWaited && heldRows is not { Count: > 0 } && deletions is null;
 
     /// <summary>
@@ -176,6 +179,17 @@ public sealed unsafe partial class Transaction
         {
             Space space = CurrentSpace(spaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"space {spaceId} does not exist");
             return LockTable(space.State, mode) is { } wait ? MustWait(wait) : default;
+        }
+    }
+
+    /// <summary>As <see cref="LockTable(uint, TableLockMode)"/>, without ever waiting. False also when there is no such table.</summary>
+    public bool TryLockTable(uint spaceId, TableLockMode mode)
+    {
+        CheckNotOver();
+        lock (engine.Gate)
+        {
+            Register();
+            return CurrentSpace(spaceId) is { } space && Storage.LockTable.TryAcquireTable(this, space.State, mode);
         }
     }
 

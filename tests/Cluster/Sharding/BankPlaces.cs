@@ -15,6 +15,12 @@ internal interface IBankPlace : IAsyncDisposable
 
     string Address { get; }
 
+    /// <summary>Of its primary.</summary>
+    DirectOwner Direct { get; }
+
+    /// <summary>Where its instances find the home.</summary>
+    MemoryNetwork Network { get; }
+
     /// <summary>The way there from the home.</summary>
     IPeerNetwork From(string home);
 
@@ -30,6 +36,10 @@ internal sealed class SinglePlace(TestOwner owner) : IBankPlace
     public Database Database => owner.Database;
 
     public string Address => owner.Address;
+
+    public DirectOwner Direct => owner.Direct;
+
+    public MemoryNetwork Network => owner.Network;
 
     public IPeerNetwork From(string home) => owner.Network.From(this.home = home);
 
@@ -49,20 +59,24 @@ internal sealed class SinglePlace(TestOwner owner) : IBankPlace
 }
 
 /// <summary>Two instances; the primary's power goes, and the other takes over.</summary>
-internal sealed class ReplicatedPlace(TestReplicaset set) : IBankPlace
+internal sealed class ReplicatedPlace(TestReplicaset set, HomeWay way) : IBankPlace
 {
-    private OwnerPrimary primary = new(set, "a");
+    private OwnerPrimary primary = new(set, "a", way);
 
     public Database Database => primary.Member.Database;
 
     public string Address => set[set.Authority.Current.Primary].Address;
 
-    public static async Task<ReplicatedPlace> StartAsync()
+    public DirectOwner Direct => primary.Direct;
+
+    public MemoryNetwork Network => set.Network;
+
+    public static async Task<ReplicatedPlace> StartAsync(HomeWay way)
     {
         TestReplicaset set = await TestReplicaset.StartAsync(2);
         foreach (SpreadTable table in SpreadBank.Tables)
             await set["a"].Database.WaitDurableAsync(set["a"].CreateTable(table.SpaceId), CancellationToken.None);
-        return new ReplicatedPlace(set);
+        return new ReplicatedPlace(set, way);
     }
 
     public IPeerNetwork From(string home) => set.Network.From(home);
@@ -71,7 +85,7 @@ internal sealed class ReplicatedPlace(TestReplicaset set) : IBankPlace
     {
         TestMember gone = primary.Member;
         await primary.CrashAsync(random.Next(2) == 0 ? Survival.Nothing : Survival.Everything, random.Next());
-        primary = new OwnerPrimary(set, await set.FailOverAsync());
+        primary = new OwnerPrimary(set, await set.FailOverAsync(), way);
         await gone.OpenAsync();
         await set.PublishAsync();
         await TestReplicaset.Until(() => set.Authority.Current.InSync.Count == 2 || gone.Node!.CopyNeeded.IsCompleted, set.Describe());
@@ -85,6 +99,15 @@ internal sealed class ReplicatedPlace(TestReplicaset set) : IBankPlace
         await primary.DisposeAsync();
         await set.DisposeAsync();
     }
+}
+
+/// <summary>The home's side of permits.</summary>
+internal sealed class PermitDoor(Picodata.Sharding.Coordinator coordinator) : IPeerService
+{
+    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => throw new NotSupportedException();
+
+    public Task ServeAsync(string service, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
+        coordinator.ServePermitsAsync(TestOwner.Cluster, opening, stream, () => true, cancel);
 }
 
 /// <summary>Finds the network of a place by its name in front of the address.</summary>

@@ -12,18 +12,22 @@ internal sealed class OwnerPrimary : IPeerService, IAsyncDisposable
     private readonly TestReplicaset set;
     private readonly BranchService service;
 
-    public OwnerPrimary(TestReplicaset set, string name)
+    public OwnerPrimary(TestReplicaset set, string name, HomeWay? home = null)
     {
         (this.set, Member) = (set, set[name]);
-        service = new BranchService(Member.Database, TestReplicaset.Cluster, (_, _) => default, TimeProvider.System, NullLogger.Instance);
+        service = new BranchService(Member.Database, TestReplicaset.Cluster, (_, _) => default, TimeProvider.System, NullLogger.Instance) { Permit = home?.From(set.Network, Member.Address) };
+        Direct = new DirectOwner(Member.Database, service);
         set.Network.Listen(Member.Address, this);
     }
 
     public TestMember Member { get; }
 
+    public DirectOwner Direct { get; }
+
     public async Task CrashAsync(Survival survival = Survival.Nothing, int seed = 1)
     {
         set.Network.Stop(Member.Address);
+        await Direct.CloseAsync();
         await service.DisposeAsync();
         await Member.CrashAsync(survival, seed);
     }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
+using Picodata.Harness.Cluster;
 using Picodata.Harness.Disk;
 using Picodata.Sharding;
 using Picodata.Sql;
@@ -23,6 +24,9 @@ internal sealed class SpreadBank : IAsyncDisposable
 
     public static readonly SpreadTable[] Tables = [Spread, SpreadLists.Spread];
 
+    /// <summary>Short, so that permits run out.</summary>
+    public static readonly TimeSpan PermitTime = TimeSpan.FromMilliseconds(60);
+
     private readonly Lock gate = new();
     private readonly Random random;
     private readonly Dictionary<long, (long From, long To, long Amount)> transfers = [];
@@ -32,12 +36,16 @@ internal sealed class SpreadBank : IAsyncDisposable
     private Coordinator coordinator = null!;
     private Owners owners = null!;
     private int term;
+    private int directStatements;
 
     private SpreadBank(int seed) => random = new Random(seed);
 
     public Dictionary<string, IBankPlace> Places { get; } = [];
 
     public int Acknowledged => acknowledged.Count;
+
+    /// <summary>Those that were answered.</summary>
+    public int DirectStatements => directStatements;
 
     /// <summary>Of the present reign.</summary>
     public Database Home => home;
@@ -49,7 +57,10 @@ internal sealed class SpreadBank : IAsyncDisposable
     {
         var bank = new SpreadBank(seed);
         foreach (string name in (string[])["east", "west"])
-            bank.Places.Add(name, isReplicated ? await ReplicatedPlace.StartAsync() : new SinglePlace(await TestOwner.StartAsync()));
+        {
+            var way = new HomeWay(name, () => $"home{bank.term}:1", PermitTime);
+            bank.Places.Add(name, isReplicated ? await ReplicatedPlace.StartAsync(way) : new SinglePlace(await TestOwner.StartAsync(TestOwner.Name, new MemoryNetwork(), way)));
+        }
         await bank.OpenHomeAsync();
         using (Transaction setup = bank.home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))
         {
@@ -101,6 +112,41 @@ internal sealed class SpreadBank : IAsyncDisposable
         }
     }
 
+    /// <summary>Writes transfers of nothing, as direct statements, until the end: new rows that the home does not hear of.</summary>
+    public async Task NoteDirectlyAsync(CancellationToken end)
+    {
+        while (!end.IsCancellationRequested)
+        {
+            long id;
+            lock (gate)
+                transfers.Add(id = 1000 + transfers.Count, (0, 0, 0));
+            try
+            {
+                Note(await TryDirectlyAsync(Spread, id, transaction => transaction.Insert(Table, TestTables.Tuple(id, 0))) ? acknowledged : refused, id);
+            }
+            catch (DbException unknown) when (unknown.SqlState == SqlStates.StatementCompletionUnknown)
+            {
+                // it may be there or not
+            }
+            await Task.Delay(Random.Shared.Next(8) == 0 ? 1 : 0, CancellationToken.None);
+        }
+    }
+
+    /// <summary>Offers a statement to each owner: whose permit admits it runs it. False when nobody has.</summary>
+    public async Task<bool> TryDirectlyAsync(SpreadTable table, long key, Func<Transaction, WriteResult> body)
+    {
+        await Task.Yield();
+        foreach (IBankPlace place in Places.Values)
+        {
+            if (await place.Direct.TryRunAsync(table, TestTables.Tuple(key), body))
+            {
+                Interlocked.Increment(ref directStatements);
+                return true;
+            }
+        }
+        return false;
+    }
+
     /// <summary>The home's power goes at an operation that is soon to come.</summary>
     public Task LoseHomeAsync()
     {
@@ -117,13 +163,16 @@ internal sealed class SpreadBank : IAsyncDisposable
         await OpenHomeAsync();
     }
 
-    public async Task MoveAsync(SpreadTable table, string place, Func<int, bool> which)
+    /// <param name="keepsKeys">As the mover does between two moves.</param>
+    public async Task MoveAsync(SpreadTable table, string place, Func<int, bool> which, bool keepsKeys = false)
     {
         while (true)
         {
             try
             {
                 await coordinator.MoveAsync(table, [.. Enumerable.Range(1, table.BucketCount).Where(which)], place, CancellationToken.None);
+                if (!keepsKeys)
+                    coordinator.EndMoves();
                 return;
             }
             catch (DbException busy) when (busy.SqlState is SqlStates.LockNotAvailable or SqlStates.DeadlockDetected or SqlStates.ConnectionFailure)
@@ -187,11 +236,18 @@ internal sealed class SpreadBank : IAsyncDisposable
             new CuttingNetwork(ways) { Pause = PauseAsync },
             new OwnersOptions { Cluster = TestOwner.Cluster, Name = "home", Term = () => term, Process = new Guid(term, 0, 0, new byte[8]), AddressOf = ways.AddressOf, Definitions = () => home.DefinitionsLsn },
             NullLogger.Instance);
-        coordinator = new Coordinator(home, "home", owners, new CoordinatorEnvironment { Random = new Random(random.Next()) });
+        coordinator = new Coordinator(home, "home", owners, new CoordinatorEnvironment
+        {
+            Random = new Random(random.Next()),
+            PermitTime = PermitTime,
+            HoldTime = TimeSpan.FromMilliseconds(random.Next(2) == 0 ? 0.1 : 20), // the first runs out in most cases
+        });
+        foreach (IBankPlace place in Places.Values)
+            place.Network.Listen($"home{term}:1", new PermitDoor(coordinator));
     }
 
     /// <summary>Now and then a frame is overtaken by others.</summary>
-    private static async Task PauseAsync()
+    public static async Task PauseAsync()
     {
         for (int turns = Random.Shared.Next(4) == 0 ? Random.Shared.Next(30) : 0; turns > 0; turns--)
             await Task.Yield();

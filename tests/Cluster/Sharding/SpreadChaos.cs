@@ -7,15 +7,15 @@ namespace Picodata.ClusterUnit.Sharding;
 /// <summary>Clients of a <see cref="SpreadBank"/> at work while lines break, owners and the coordinator lose their power, and buckets move. What is drawn from a seed is the same each time; threads come as they come.</summary>
 internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts cuts, int seed)
 {
-    private const int Payers = 3, ListClients = 4;
+    private const int Payers = 3, ListClients = 4, DirectClients = 2;
 
     /// <summary>Between troubles, at most.</summary>
     private const int MostPause = 8;
 
     private readonly Random random = new(seed);
 
-    /// <summary>Gives the number of transactions that were acknowledged, and of backups that were restored.</summary>
-    public static async Task<(int Transactions, int Backups)> RunAsync(int seed, int rounds, bool isReplicated)
+    /// <summary>Gives the number of transactions that were acknowledged, of backups that were restored, and of the direct statements among the transactions.</summary>
+    public static async Task<(int Transactions, int Backups, int Direct)> RunAsync(int seed, int rounds, bool isReplicated)
     {
         SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated);
         var lists = new SpreadLists(bank);
@@ -24,7 +24,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         for (int round = 0; round < rounds; round++)
             await chaos.RunAsync(round);
         await bank.DisposeAsync(); // not behind a failure: somebody may be at work there still, and would read memory that is freed
-        return (bank.Acknowledged + lists.History.Transactions.Count(transaction => transaction.End == TransactionEnd.Committed), cuts.Restored);
+        return (bank.Acknowledged + lists.History.Transactions.Count(transaction => transaction.End == TransactionEnd.Committed), cuts.Restored, bank.DirectStatements);
     }
 
     private async Task RunAsync(int round)
@@ -36,6 +36,8 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             .. Enumerable.Range(0, Payers).Select(i => Task.Run(() => bank.TransferAsync(own + i, end.Token, kill.Token))),
             .. Enumerable.Range(Payers, ListClients).Select(i => Task.Run(() => lists.WorkAsync(own + i, end.Token, kill.Token))),
             Task.Run(() => cuts.WorkAsync(own + Payers + ListClients, end.Token)),
+            .. Enumerable.Range(Payers + ListClients + 1, DirectClients).Select(i => Task.Run(() => lists.WorkDirectlyAsync(own + i, end.Token, kill.Token))),
+            Task.Run(() => bank.NoteDirectlyAsync(end.Token)),
         ];
         string when = $"seed {seed}, round {round}, ";
         try

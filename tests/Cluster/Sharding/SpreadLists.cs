@@ -53,6 +53,30 @@ internal sealed class SpreadLists(SpreadBank bank)
         }
     }
 
+    /// <summary>
+    /// Reads and appends by direct statements until the end, one list after the other; now and then at home. Each is begun when the one before was answered.
+    /// </summary>
+    public async Task WorkDirectlyAsync(int seed, CancellationToken end, CancellationToken kill)
+    {
+        var chance = new Random(seed);
+        while (!end.IsCancellationRequested)
+        {
+            int key = chance.Next(1, Lists + 1);
+            HistoryTransaction noted = History.Begin(isRepeatable: false);
+            try
+            {
+                bool isDone = key < FirstWhole ? await TryDirectlyAsync(noted, key, appends: chance.Next(2) == 0) : await AppendAtHomeAsync(noted, key, kill);
+                noted.Ends(isDone ? TransactionEnd.Committed : TransactionEnd.NotCommitted);
+            }
+            catch (Exception failure) when (failure is DbException or OperationCanceledException)
+            {
+                noted.Ends(failure is DbException { SqlState: SqlStates.StatementCompletionUnknown } ? TransactionEnd.Unknown : TransactionEnd.NotCommitted);
+            }
+
+            await Task.Delay(chance.Next(16) == 0 ? 1 : 0, CancellationToken.None);
+        }
+    }
+
     /// <summary>Everybody has stopped and all places are there: what the clients saw must fit together.</summary>
     public async Task CheckAsync(string when)
     {
@@ -90,6 +114,56 @@ internal sealed class SpreadLists(SpreadBank bank)
         for (int i = 0; i < list.Length; i++)
             list[i] = reader.ReadInt64();
         return new SeenList(key, list);
+    }
+
+    private async Task<bool> AppendAtHomeAsync(HistoryTransaction noted, long key, CancellationToken kill)
+    {
+        using var client = new ListClient(bank, History, noted, IsolationLevel.ReadCommitted, kill);
+        await client.AppendWholeAsync(key);
+        await client.CommitAsync();
+        return true;
+    }
+
+    private async Task<bool> TryDirectlyAsync(HistoryTransaction noted, long key, bool appends)
+    {
+        (long began, long element) = (History.Now(), noted.NextElement());
+        var seen = new SeenList(key, []);
+        WriteResult Run(Transaction transaction)
+        {
+            byte[] primary = TestTables.Tuple(key);
+            if (!appends)
+            {
+                seen = transaction.TryGet(Spread.SpaceId, 0, primary, out ReadOnlySpan<byte> found) ? Read(found) : new SeenList(key, []);
+                return default;
+            }
+
+            WriteResult locked = transaction.LockRow(Spread.SpaceId, primary, isShown: true, out ReadOnlySpan<byte> row);
+            seen = locked.Outcome == WriteOutcome.Done ? Read(row) : new SeenList(key, []);
+            byte[] longer = TestTables.Tuple([key, seen.List.Count + 1, .. seen.List, element]);
+            return locked.Outcome switch
+            {
+                WriteOutcome.Done => transaction.Update(Spread.SpaceId, primary, longer),
+                WriteOutcome.Gone => transaction.Insert(Spread.SpaceId, longer),
+                _ => locked,
+            };
+        }
+
+        noted.Commits();
+        try
+        {
+            if (!await bank.TryDirectlyAsync(Spread, key, Run))
+            {
+                return false;
+            }
+        }
+        catch (DbException) when (appends)
+        {
+            noted.Note(began, [], [new Append(key, element, seen.List)]);
+            throw;
+        }
+
+        noted.Note(began, appends ? [] : [seen], appends ? [new Append(key, element, seen.List)] : []);
+        return true;
     }
 
     /// <summary>One statement for each list: what is seen in one place must not be missing in the next.</summary>

@@ -10,7 +10,7 @@ using Picodata.Unit.Durability;
 namespace Picodata.ClusterUnit.Sharding;
 
 /// <summary>The primary of another replicaset in this process, on a modelled disk, that can lose its power at any time. Has the tables <see cref="Table"/> and <see cref="Other"/>.</summary>
-internal sealed class TestOwner(string name, MemoryNetwork network) : IPeerService, IAsyncDisposable
+internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? home = null) : IPeerService, IAsyncDisposable
 {
     public const uint Table = 3000, Other = 3001;
     public const string Name = "r2";
@@ -26,6 +26,8 @@ internal sealed class TestOwner(string name, MemoryNetwork network) : IPeerServi
 
     public Database Database { get; private set; } = null!;
 
+    public DirectOwner Direct { get; private set; } = null!;
+
     /// <summary>LSNs that definitions were waited for.</summary>
     public List<long> Waited { get; } = [];
 
@@ -40,9 +42,9 @@ internal sealed class TestOwner(string name, MemoryNetwork network) : IPeerServi
 
     public static Task<TestOwner> StartAsync() => StartAsync(Name, new MemoryNetwork());
 
-    public static async Task<TestOwner> StartAsync(string name, MemoryNetwork network)
+    public static async Task<TestOwner> StartAsync(string name, MemoryNetwork network, HomeWay? home = null)
     {
-        var owner = new TestOwner(name, network);
+        var owner = new TestOwner(name, network, home);
         await owner.OpenAsync();
         using Transaction setup = owner.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         TestTables.Create(setup, Table, withSecondary: true);
@@ -87,13 +89,15 @@ internal sealed class TestOwner(string name, MemoryNetwork network) : IPeerServi
     private async Task OpenAsync()
     {
         Database = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, new StorageEnvironment(Disk), CancellationToken.None);
-        service = new BranchService(Database, Cluster, WaitDefinitionsAsync, TimeProvider.System, NullLogger.Instance) { Fragments = () => Fragments };
+        service = new BranchService(Database, Cluster, WaitDefinitionsAsync, TimeProvider.System, NullLogger.Instance) { Fragments = () => Fragments, Permit = home?.From(network, Address) };
+        Direct = new DirectOwner(Database, service);
         Network.Listen(Address, this);
     }
 
     private async Task CloseAsync()
     {
         Network.Stop(Address);
+        await Direct.CloseAsync();
         await service!.DisposeAsync();
         try
         {

@@ -26,14 +26,17 @@ public sealed class DifferentialTests
     }
 
     /// <summary>The same while the rows of all tables are on two replicasets: plans are cut into parts, and put together again.</summary>
-    [Fact]
-    public async Task Generated_statements_over_spread_tables_give_what_PostgreSQL_gives()
+    /// <param name="instance">The client's: the home, or the other one.</param>
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i2")]
+    public async Task Generated_statements_over_spread_tables_give_what_PostgreSQL_gives(string instance)
     {
         using var folder = new TempDirectory();
         await using ClusterProcesses cluster = await ClusterProcesses.StartTwoReplicasetsAsync(folder.Sub("c"));
         using var end = new CancellationTokenSource();
         Task moving = Task.CompletedTask;
-        await CompareAsync(cluster["i1"], async ours =>
+        await CompareAsync(cluster[instance], async ours =>
         {
             foreach (string table in StatementGenerator.TableNames)
             {

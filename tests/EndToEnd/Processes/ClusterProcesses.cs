@@ -9,7 +9,11 @@ namespace Picodata.EndToEnd;
 /// <param name="FailureDomain">As of <c>--failure-domain</c>.</param>
 /// <param name="Place">Its network namespace, or null for loopback.</param>
 /// <param name="Server">The program that it is started with; null is the one that was built with the tests.</param>
-internal sealed record NodePlan(string Name, string FailureDomain, NetworkPlace? Place = null, string? Server = null);
+internal sealed record NodePlan(string Name, string FailureDomain, NetworkPlace? Place = null, string? Server = null)
+{
+    /// <summary>More arguments of <c>picodata run</c>, for this one alone.</summary>
+    public string[] Arguments { get; init; } = [];
+}
 
 /// <summary>Who rules a replicaset's rows, as <c>_pico_reign</c> says.</summary>
 internal sealed record ReignSeen(string Primary, long Term, IReadOnlySet<string> InSync);
@@ -33,7 +37,7 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
             string[] peer = founder is null ? [] : ["--peer", founder];
             var node = InstanceProcess.Planned(
                 Path.Combine(directory, plan.Name),
-                [.. peer, "--instance-name", plan.Name, "--failure-domain", plan.FailureDomain, "--init-replication-factor", replicationFactor.ToString(), .. arguments],
+                [.. peer, "--instance-name", plan.Name, "--failure-domain", plan.FailureDomain, "--init-replication-factor", replicationFactor.ToString(), .. arguments, .. plan.Arguments],
                 plan.Place);
             node.Server = plan.Server ?? InstanceProcess.Program;
             founder ??= node.IprotoAddress;

@@ -28,4 +28,19 @@ internal static class PlantedBugs
 
     /// <summary>What is written while rows that move are looked for is not noted.</summary>
     public static bool ForgetsMovingWrites { get; set; }
+
+    /// <summary>An owner applies direct commits while views of one moment are being opened.</summary>
+    public static bool CommitsWhileHeld { get; set; }
+
+    /// <summary>The home's view is older than the holds at the owners.</summary>
+    public static bool OpensHomeFirst { get; set; }
+
+    /// <summary>A hold whose time has run out is taken for kept.</summary>
+    public static bool TrustsOldHold { get; set; }
+
+    /// <summary>A direct statement reads a bucket that a prepared transaction writes.</summary>
+    public static bool ReadsPastPrepared { get; set; }
+
+    /// <summary>An owner goes on with a permit that it has returned.</summary>
+    public static bool KeepsReturnedPermit { get; set; }
 }

@@ -151,6 +151,12 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask EndStatementAsync(bool takesBack) => CallAsync("end", () => branch.EndStatementAsync(takesBack));
 
+    public ValueTask HoldAsync(TimeSpan length) => CallAsync("hold", () => branch.HoldAsync(length));
+
+    public ValueTask ReleaseAsync() => CallAsync("release", branch.ReleaseAsync);
+
+    public ValueTask<bool> ConfirmHoldAsync() => CallAsync("release", branch.ConfirmHoldAsync);
+
     public ValueTask SuspendAsync() => CallAsync("suspend", branch.SuspendAsync);
 
     public ValueTask ResumeAsync() => CallAsync("resume", branch.ResumeAsync);

@@ -19,6 +19,7 @@ public enum SqlEvent
     PortalOpened,
     PortalClosed,
     GlobalWrite,
+    DirectRun,
     ReplicaRead,
 }
 

@@ -66,10 +66,13 @@ internal sealed class StatementClock(SqlStripe counts, TimeProvider time)
         Count(hasFailed: true);
     }
 
+    /// <summary>The open statement is not counted here: another instance is going to run it.</summary>
+    public void Forget() => (isOpen, isRunning, isSorted, sort, elapsed) = (false, false, false, StatementSort.Other, TimeSpan.Zero);
+
     private void Count(bool hasFailed)
     {
         Pause();
         counts.Durations(sort, hasFailed).Observe(elapsed);
-        (isOpen, isSorted, sort, elapsed) = (false, false, StatementSort.Other, TimeSpan.Zero);
+        Forget();
     }
 }

@@ -66,6 +66,12 @@ public sealed partial class SqlSession
     {
         Transaction current = transaction.Ensure();
         long most = CheckPreparable(current, name);
+        foreach ((uint spaceId, _, _) in current.TableLocks().Where(held => held is { Mode: TableLockMode.Write, IsGranted: true }))
+        {
+            // the owners are going to forget their locks
+            await work.WaitLockAsync(KeepRowLocksHere(current, spaceId) ?? Task.CompletedTask).ConfigureAwait(false);
+        }
+
         var record = new NamedRecord(
             name, (uint)((ISessionFacts)this).TransactionId, evaluation.ClockTimestamp(), Actor.Id, DatabaseOid, transaction.Isolation == IsolationLevel.Serializable);
         NamedTransaction named = engine.Named.Add(record, current, most);

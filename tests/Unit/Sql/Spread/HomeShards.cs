@@ -34,6 +34,11 @@ internal sealed class HomeShards(Database database) : IShards
 
     public ValueTask ClaimAsync(string tier, CancellationToken cancel) => throw new NotSupportedException("there is one tier");
 
+    /// <summary>Never: all statements are to go the coordinator's way.</summary>
+    public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes) => false;
+
+    public ValueTask<IDisposable> RecallPermitsAsync() => new(Stream.Null);
+
     public IShardedTransaction Begin(Transaction home, IsolationLevel isolation) => new Part(this, home);
 
     /// <summary>Makes tables spread ones. Leaves out those that somebody has locked.</summary>

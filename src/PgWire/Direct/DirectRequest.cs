@@ -1,0 +1,11 @@
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>All that another instance needs to run one statement of a client, and to answer it (docs/internals/direct.md).</summary>
+/// <param name="Profile">Of the client's session (<see cref="ISqlSession.DirectProfile"/>).</param>
+/// <param name="Text">The statement.</param>
+/// <param name="Binding">The client's Bind message behind its two names; empty in the simple protocol.</param>
+/// <param name="Describes">The answer has a RowDescription, or NoData.</param>
+/// <param name="IsLimited">Execute has named a number of rows: a statement that gives rows may have to be suspended, and is no direct one.</param>
+public sealed record DirectRequest(byte[] Profile, DirectText Text, ReadOnlyMemory<byte> Binding, bool Describes, bool IsLimited);

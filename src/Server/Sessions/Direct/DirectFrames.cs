@@ -1,0 +1,115 @@
+using System.Buffers.Binary;
+using Picodata.Core;
+using Picodata.Storage.Files;
+
+namespace Picodata.Server;
+
+/// <summary>
+/// Frames of the service <c>direct</c> (docs/internals/direct.md). All clients of an instance share one stream to an owner, and answers come in any order.
+/// A body begins with the number of its statement (8 bytes, little-endian).
+/// </summary>
+internal enum DirectFrame : byte
+{
+    /// <summary>A <see cref="PgWire.DirectRequest"/>.</summary>
+    Run = 1,
+
+    /// <summary>The messages for the client.</summary>
+    Answer = 2,
+
+    /// <summary>Nothing has happened: the home has to run it.</summary>
+    Left = 3,
+
+    /// <summary>Asks whether the owner is there; the owner sends it back.</summary>
+    Ping = 4,
+}
+
+/// <summary>One stream of <see cref="DirectFrame"/>s. Any thread may write; what is written while a send is under way goes with the next. One thread reads.</summary>
+internal sealed class DirectFrames(Stream stream)
+{
+    public const string Service = "direct";
+
+    /// <summary>A MessagePack array with the version.</summary>
+    public static readonly byte[] Opening = [0x91, 1];
+
+    /// <summary>Far more than a request or an answer may have.</summary>
+    private const int MostBytes = 1 << 20;
+
+    private const int NumberBytes = 8;
+
+    private readonly Lock gate = new();
+    private readonly FrameReader reader = new(stream, MostBytes);
+    private MsgPackWriter gathering = new(1024), sending = new(1024);
+    private bool isSending;
+
+    public DirectFrame Kind => (DirectFrame)reader.Kind;
+
+    public long Number => BinaryPrimitives.ReadInt64LittleEndian(reader.Body.Span);
+
+    /// <summary>Valid until the next frame is asked for.</summary>
+    public ReadOnlySpan<byte> Body => reader.Body.Span[NumberBytes..];
+
+    /// <summary>True for what the end of a stream throws.</summary>
+    public static bool IsLoss(Exception failure) => failure is IOException or OperationCanceledException or ObjectDisposedException or InvalidDataException or InvalidOperationException;
+
+    /// <summary>False at the end of the stream.</summary>
+    public ValueTask<bool> ReadAsync(CancellationToken cancel) => reader.ReadAsync(cancel);
+
+    /// <summary>Adds a frame to those that the next <see cref="Send"/> sends.</summary>
+    public void Write<T>(DirectFrame kind, long number, T content, Action<T, MsgPackWriter> write)
+    {
+        Span<byte> head = stackalloc byte[5 + NumberBytes];
+        head[4] = (byte)kind;
+        BinaryPrimitives.WriteInt64LittleEndian(head[5..], number);
+        lock (gate)
+        {
+            int start = gathering.Length;
+            gathering.WriteRaw(head);
+            write(content, gathering);
+            BinaryPrimitives.WriteInt32LittleEndian(gathering.Written(start, 4), gathering.Length - start - 4);
+        }
+    }
+
+    /// <inheritdoc cref="Write{T}"/>
+    public void Write(DirectFrame kind, long number, byte[]? body = null) => Write(kind, number, body, static (bytes, writer) => writer.WriteRaw(bytes));
+
+    /// <summary>Never waits. When the stream has broken, its reader hears of it.</summary>
+    public void Send()
+    {
+        lock (gate)
+        {
+            if (isSending || gathering.Length == 0)
+            {
+                return;
+            }
+
+            isSending = true;
+        }
+
+        _ = SendAllAsync();
+    }
+
+    private async Task SendAllAsync()
+    {
+        try
+        {
+            while (TakeGathered())
+            {
+                await stream.WriteAsync(sending.WrittenMemory).ConfigureAwait(false);
+            }
+        }
+        catch (Exception lost) when (IsLoss(lost))
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+
+    private bool TakeGathered()
+    {
+        lock (gate)
+        {
+            sending.Clear();
+            (sending, gathering) = (gathering, sending);
+            return isSending = sending.Length > 0;
+        }
+    }
+}

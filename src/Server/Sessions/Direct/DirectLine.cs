@@ -1,0 +1,146 @@
+using Picodata.Core;
+using Picodata.PgWire;
+
+namespace Picodata.Server;
+
+/// <summary>The stream of the service <c>direct</c> to one owner. It ends when it breaks, when the owner is silent or deposed, and when nobody uses it. Thread-safe.</summary>
+internal sealed class DirectLine
+{
+    /// <summary>Looks after which an owner that owes an answer is lost: while it is silent, and while another one is primary.</summary>
+    private const int SilentLooks = 16, DeposedLooks = 2;
+
+    private const int IdleLooks = 40;
+
+    private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(250);
+
+    private readonly Lock gate = new();
+    private readonly Dictionary<long, Waiting> waiting = [];
+    private readonly Stream stream;
+    private readonly DirectFrames frames;
+    private readonly Func<bool> isPrimary;
+    private readonly ITimer watch;
+    private volatile string? end;
+    private long lastNumber;
+    private int quietLooks;
+    private int deposedLooks;
+
+    /// <param name="isPrimary">False when the catalog names another primary than the one at the other end.</param>
+    public DirectLine(Stream stream, Func<bool> isPrimary, TimeProvider time)
+    {
+        (this.stream, this.isPrimary, frames) = (stream, isPrimary, new DirectFrames(stream));
+        watch = time.CreateTimer(_ => Watch(), null, Look, Look);
+        _ = ListenAsync();
+    }
+
+    public bool IsOpen => end is null;
+
+    /// <inheritdoc cref="IDirectPlaces.SendAsync"/>
+    public ValueTask<byte[]?> SendAsync(DirectRequest request, bool writes)
+    {
+        var statement = new Waiting(writes);
+        long number;
+        lock (gate)
+        {
+            if (end is not null)
+            {
+                return default;
+            }
+
+            quietLooks = waiting.Count == 0 ? 0 : quietLooks;
+            waiting.Add(number = ++lastNumber, statement);
+        }
+
+        frames.Write(DirectFrame.Run, number, request, DirectRequests.Write);
+        frames.Send();
+        return new ValueTask<byte[]?>(statement.Task);
+    }
+
+    public void Close(string reason)
+    {
+        Waiting[] lost;
+        lock (gate)
+        {
+            end ??= reason;
+            lost = [.. waiting.Values];
+            waiting.Clear();
+        }
+
+        watch.Dispose();
+        stream.Dispose();
+        foreach (Waiting statement in lost)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(statement => statement.Lose(end), statement, preferLocal: false);
+        }
+    }
+
+    private async Task ListenAsync()
+    {
+        string reason = "the owner closed the connection";
+        try
+        {
+            while (await frames.ReadAsync(CancellationToken.None).ConfigureAwait(false))
+            {
+                Waiting? statement;
+                lock (gate)
+                {
+                    quietLooks = 0;
+                    waiting.Remove(frames.Number, out statement);
+                }
+
+                // the client is answered on this thread
+                statement?.SetResult(frames.Kind == DirectFrame.Answer ? frames.Body.ToArray() : null);
+            }
+        }
+        catch (Exception lost) when (DirectFrames.IsLoss(lost))
+        {
+            reason = lost.Message;
+        }
+        finally
+        {
+            Close(reason);
+        }
+    }
+
+    private void Watch()
+    {
+        bool isDeposed = !isPrimary();
+        string? reason;
+        bool asks;
+        lock (gate)
+        {
+            (quietLooks, deposedLooks) = (quietLooks + 1, isDeposed ? deposedLooks + 1 : 0);
+            asks = waiting.Count > 0 && quietLooks > 1;
+            reason = deposedLooks >= DeposedLooks ? "another instance is primary"
+                : waiting.Count > 0 && quietLooks >= SilentLooks ? $"the owner was silent for {(Look * SilentLooks).TotalSeconds} s"
+                : quietLooks >= IdleLooks ? "nobody needs it"
+                : null;
+            end ??= reason;
+        }
+
+        if (reason is not null)
+        {
+            Close(reason);
+        }
+        else if (asks)
+        {
+            frames.Write(DirectFrame.Ping, 0);
+            frames.Send();
+        }
+    }
+
+    private sealed class Waiting(bool writes) : TaskCompletionSource<byte[]?>
+    {
+        public void Lose(string reason)
+        {
+            if (writes)
+            {
+                SetException(new DbException(
+                    SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {reason}", hint: "look for its effects, then decide whether to run it again"));
+            }
+            else
+            {
+                SetResult(null);
+            }
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Picodata.Cluster;
+using Picodata.Core;
+using Picodata.PgWire;
+using Picodata.Sharding;
+using Picodata.Sql;
+
+namespace Picodata.Server;
+
+/// <summary>Where direct statements go, by <c>_pico_bucket</c>. That may be behind the tables' own maps: an owner runs only what its permit admits. Thread-safe.</summary>
+internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlInRole sql) : IDirectPlaces
+{
+    /// <summary>A statement waits no longer for a stream, and one that could not be opened is not tried again sooner.</summary>
+    private static readonly TimeSpan DialPatience = TimeSpan.FromMilliseconds(200);
+
+    private readonly ConcurrentDictionary<string, (Task<DirectLine?> Line, long DialledAt)> lines = new(StringComparer.Ordinal);
+    private volatile Owners? owners;
+
+    public bool MaySpread => Now?.MaySpread == true;
+
+    public bool IsSpread => Now?.Buckets.Count > 0;
+
+    public DirectSessions? Sessions => sql.Direct;
+
+    public IDirectRows? OwnRows => (sql.Beside as BranchService)?.Direct;
+
+    /// <summary>Null before the instance has a catalog.</summary>
+    private Owners? Now => member.CatalogIfOpen?.Image is not { } image ? null : owners is { } known && ReferenceEquals(known.Image, image) ? known : owners = Look(image);
+
+    public string? OwnerOf(string tier, int bucket) => Now!.Buckets.GetValueOrDefault(tier) is { } all && bucket <= all.Length ? all[bucket - 1] : null;
+
+    public ValueTask<byte[]?> SendAsync(string owner, DirectRequest request, bool writes) =>
+        lines.GetValueOrDefault(owner).Line is { IsCompletedSuccessfully: true, Result: { IsOpen: true } line }
+            ? line.SendAsync(request, writes)
+            : DialAndSendAsync(owner, request, writes);
+
+    private Owners Look(CatalogImage image)
+    {
+        ClusterModel model = ClusterModel.From(image);
+        var buckets = new Dictionary<string, string?[]>(StringComparer.Ordinal);
+        foreach (BucketRow row in model.Buckets.Where(row => row.TargetReplicaset is null && row.CurrentReplicaset != model.DataReplicaset))
+        {
+            if (model.ReignOf(row.CurrentReplicaset) is { } reign && model.Instances.TryGetValue(reign.Primary, out InstanceRow? primary) && model.Tiers.TryGetValue(row.Tier, out TierRow? tier))
+            {
+                string?[] all = buckets.GetValueOrDefault(row.Tier) ?? (buckets[row.Tier] = new string?[tier.BucketCount]);
+                all.AsSpan((int)row.Start - 1, (int)row.Count).Fill(primary.Name == member.SelfIfKnown?.Name ? "" : model.AddressOf(primary));
+            }
+        }
+
+        return new Owners(image, model.Instances.Values.Any(row => !row.IsExpelled && row.ReplicasetName != model.DataReplicaset), buckets);
+    }
+
+    private async ValueTask<byte[]?> DialAndSendAsync(string owner, DirectRequest request, bool writes)
+    {
+        Task<DirectLine?>? dialled;
+        long dialledAt;
+        lock (lines)
+        {
+            (dialled, dialledAt) = lines.GetValueOrDefault(owner);
+            if (dialled is null || (dialled is { IsCompleted: true, Result: not { IsOpen: true } } && here.Time.GetElapsedTime(dialledAt) >= DialPatience))
+            {
+                (dialled, dialledAt) = lines[owner] = (DialAsync(owner), here.Time.GetTimestamp());
+            }
+        }
+
+        if (DialPatience - here.Time.GetElapsedTime(dialledAt) is { Ticks: > 0 } left)
+        {
+            await ((Task)dialled.WaitAsync(left, here.Time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return dialled is { IsCompleted: true, Result: { } line } ? await line.SendAsync(request, writes) : null;
+    }
+
+    /// <summary>Null when the owner cannot be reached, or is of an older version.</summary>
+    private async Task<DirectLine?> DialAsync(string owner)
+    {
+        await PoolThread.Anew;
+        try
+        {
+            using var limit = new CancellationTokenSource(here.Network.Patience, here.Time);
+            Stream stream = await here.Network.OpenAsync(owner, DirectFrames.Service, DirectFrames.Opening, limit.Token);
+            return new DirectLine(stream, () => !here.Ending.IsCancellationRequested && Now!.Buckets.Values.Any(all => all.Contains(owner)), here.Time);
+        }
+        catch (Exception failed) when (failed is PeerException or OperationCanceledException)
+        {
+            here.Log.LogDebug("statements for {Owner} go through the home at the moment: {Reason}", owner, failed.Message);
+            return null;
+        }
+    }
+
+    /// <param name="Buckets">For each tier with buckets elsewhere, what <see cref="OwnerOf"/> gives.</param>
+    private sealed record Owners(CatalogImage Image, bool MaySpread, Dictionary<string, string?[]> Buckets);
+}

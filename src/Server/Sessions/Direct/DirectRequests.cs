@@ -1,0 +1,47 @@
+using Picodata.PgWire;
+using Picodata.Sql;
+using Picodata.Storage.Files;
+
+namespace Picodata.Server;
+
+/// <summary>A <see cref="DirectRequest"/> in the body of a frame.</summary>
+internal static class DirectRequests
+{
+    /// <summary>Reads what <see cref="Write"/> has written, and keeps nothing of these bytes.</summary>
+    public static DirectRequest Read(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new MsgPackReader(bytes);
+        (byte[] profile, string sql, ulong shape) = (reader.ReadBinary().ToArray(), reader.ReadString(), (ulong)reader.ReadInt64());
+        uint[]? oids = reader.TryReadNil() ? null : new uint[reader.ReadArrayHead()];
+        for (int i = 0; i < oids?.Length; i++)
+        {
+            oids[i] = reader.ReadUInt32();
+        }
+
+        return new DirectRequest(profile, new DirectText(sql, oids, shape), reader.ReadBinary().ToArray(), reader.ReadBoolean(), reader.ReadBoolean());
+    }
+
+    /// <summary>Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the two flags.</summary>
+    public static void Write(DirectRequest request, MsgPackWriter writer)
+    {
+        writer.WriteBinary(request.Profile);
+        writer.WriteString(request.Text.Sql);
+        writer.WriteInt64((long)request.Text.Shape);
+        if (request.Text.ParameterOids is { } oids)
+        {
+            writer.WriteArrayHead(oids.Length);
+            foreach (uint oid in oids)
+            {
+                writer.WriteUInt64(oid);
+            }
+        }
+        else
+        {
+            writer.WriteNil();
+        }
+
+        writer.WriteBinary(request.Binding.Span);
+        writer.WriteBoolean(request.Describes);
+        writer.WriteBoolean(request.IsLimited);
+    }
+}

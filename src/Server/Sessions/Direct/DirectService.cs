@@ -1,0 +1,70 @@
+using Picodata.Core;
+using Picodata.PgWire;
+
+namespace Picodata.Server;
+
+/// <summary>An owner's end of the service <c>direct</c>. Brief statements run on the thread that reads the stream, and the answers to those that came together go together.</summary>
+internal sealed class DirectService(DirectStatements statements)
+{
+    /// <summary>So many statements in a row are answered although more have come.</summary>
+    private const int MostGathered = 32;
+
+    public async Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
+    {
+        if (!opening.Span.SequenceEqual(DirectFrames.Opening))
+        {
+            throw new PeerException(PeerFailure.Refused, "not an opening of the service of direct statements in this version");
+        }
+
+        var frames = new DirectFrames(stream);
+        try
+        {
+            for (int count = 1; ; count++)
+            {
+                ValueTask<bool> next = frames.ReadAsync(cancel);
+                if (!next.IsCompleted || count % MostGathered == 0)
+                {
+                    frames.Send();
+                }
+
+                if (!await next.ConfigureAwait(false))
+                {
+                    return;
+                }
+
+                Take(frames);
+            }
+        }
+        catch (Exception lost) when (DirectFrames.IsLoss(lost))
+        {
+            // statements that run go on to their ends; the other instance has told its clients that it does not know them
+        }
+    }
+
+    private static void Write(DirectFrames frames, long number, byte[]? answer) => frames.Write(answer is null ? DirectFrame.Left : DirectFrame.Answer, number, answer);
+
+    private static async Task AnswerLaterAsync(DirectFrames frames, long number, ValueTask<byte[]?> running)
+    {
+        Write(frames, number, await running.ConfigureAwait(false));
+        frames.Send();
+    }
+
+    private void Take(DirectFrames frames)
+    {
+        if (frames.Kind != DirectFrame.Run)
+        {
+            frames.Write(DirectFrame.Ping, 0);
+            return;
+        }
+
+        ValueTask<byte[]?> running = statements.ServeAsync(DirectRequests.Read(frames.Body));
+        if (running.IsCompletedSuccessfully)
+        {
+            Write(frames, frames.Number, running.Result);
+        }
+        else
+        {
+            _ = AnswerLaterAsync(frames, frames.Number, running);
+        }
+    }
+}

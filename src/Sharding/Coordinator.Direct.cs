@@ -1,0 +1,71 @@
+using Microsoft.Extensions.Logging;
+using Picodata.Core;
+using Picodata.Sql;
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>Statements that need no coordinator: those of one bucket, at home or at an owner with a permit (docs/internals/direct.md).</summary>
+public sealed partial class Coordinator
+{
+    public const string PermitService = PermitWire.Service;
+
+    /// <summary>Complete when a stream of permits no longer uses the database.</summary>
+    private readonly List<Task> permitStreams = [];
+
+    /// <inheritdoc/>
+    public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes)
+    {
+        home.RenewView();
+        ShardMap map = Maps.Seen(home, table);
+        return map.OwnerOf(bucket) == Home && !map.IsUnplaced && !(writes && KeysOf(table.SpaceId) is not null);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<IDisposable> RecallPermitsAsync() => Permits.RecallAsync();
+
+    /// <summary>Serves an owner's stream of <see cref="PermitService"/> until it ends, or the reign does.</summary>
+    /// <param name="mayGive">False while a member of the cluster does not know permits: it may be the next primary here.</param>
+    public async Task ServePermitsAsync(Guid cluster, ReadOnlyMemory<byte> opening, Stream stream, Func<bool> mayGive, CancellationToken cancel)
+    {
+        string replicaset = PermitWire.ReadOpening(opening.Span, cluster);
+        var served = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (permitStreams)
+        {
+            if (life.IsCancellationRequested)
+            {
+                throw new PeerException(PeerFailure.Refused, "not primary any more");
+            }
+
+            permitStreams.RemoveAll(task => task.IsCompleted);
+            permitStreams.Add(served.Task);
+        }
+
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, life.Token);
+        try
+        {
+            await new PermitStream(this, replicaset, new BranchFrames(stream), mayGive).RunAsync(ending.Token).ConfigureAwait(false);
+        }
+        catch (Exception ended) when (PermitWire.IsLoss(ended))
+        {
+            environment.Log.LogDebug("a stream of permits of {Owner} has ended: {Reason}", replicaset, ended.Message);
+        }
+        finally
+        {
+            served.SetResult();
+            await ending.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    private async Task EndPermitsAsync()
+    {
+        Task streams;
+        lock (permitStreams)
+        {
+            streams = Task.WhenAll(permitStreams);
+        }
+
+        await streams.ConfigureAwait(false);
+        Permits.Close();
+    }
+}

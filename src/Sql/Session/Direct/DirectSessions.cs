@@ -1,0 +1,163 @@
+using Picodata.Core;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// The sessions that act for those of other instances. They keep nothing of a client between statements, so clients with the same profile share them.
+///
+/// A profile is MessagePack values: the id of who has logged in, the oid and the name of the database, then names and stored values of settings. Thread-safe.
+/// </summary>
+public sealed class DirectSessions
+{
+    /// <summary>Sessions that wait for a statement. With more, all are let go.</summary>
+    private const int MostIdle = 512;
+
+    private readonly Lock gate = new();
+    private readonly SqlEngine engine;
+    private readonly Dictionary<byte[], Stack<SqlSession>> idle = new(new ProfileComparer());
+    private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int idleCount;
+    private int rented;
+    private bool isClosing;
+
+    internal DirectSessions(SqlEngine engine) => this.engine = engine;
+
+    /// <summary>A session for one statement; null when the engine ends, or does not know the user or a setting.</summary>
+    /// <param name="profile">What <see cref="ISqlSession.DirectProfile"/> has given; not changed any more.</param>
+    public IDirectSession? Rent(byte[] profile)
+    {
+        lock (gate)
+        {
+            if (isClosing)
+            {
+                return null;
+            }
+
+            rented++;
+            if (idle.TryGetValue(profile, out Stack<SqlSession>? same) && same.TryPop(out SqlSession? kept))
+            {
+                idleCount--;
+                return kept;
+            }
+        }
+
+        SqlSession? made = null;
+        try
+        {
+            return made = Open(profile);
+        }
+        finally
+        {
+            if (made is null)
+            {
+                Leave();
+            }
+        }
+    }
+
+    internal static byte[] ProfileOf(uint login, uint databaseOid, string database, IEnumerable<(string Name, string Value)> settings)
+    {
+        var profile = new MsgPackWriter();
+        profile.WriteUInt64(login);
+        profile.WriteUInt64(databaseOid);
+        profile.WriteString(database);
+        foreach ((string name, string value) in settings)
+        {
+            profile.WriteString(name);
+            profile.WriteString(value);
+        }
+
+        return profile.ToArray();
+    }
+
+    internal void GiveBack(byte[] profile, SqlSession session)
+    {
+        lock (gate)
+        {
+            if (idleCount >= MostIdle)
+            {
+                EndIdle();
+            }
+
+            if (!idle.TryGetValue(profile, out Stack<SqlSession>? same))
+            {
+                idle.Add(profile, same = []);
+            }
+
+            same.Push(session);
+            idleCount++;
+            Leave();
+        }
+    }
+
+    /// <summary>Completes when no statement runs any more, and none will.</summary>
+    internal async Task CloseAsync()
+    {
+        lock (gate)
+        {
+            (isClosing, rented) = (true, rented + 1);
+            Leave();
+        }
+
+        await closed.Task.ConfigureAwait(false);
+        lock (gate)
+        {
+            EndIdle();
+        }
+    }
+
+    private SqlSession? Open(byte[] profile)
+    {
+        var reader = new MsgPackReader(profile);
+        (uint login, uint databaseOid, string database) = (reader.ReadUInt32(), reader.ReadUInt32(), reader.ReadString());
+        var settings = new List<(string, string)>();
+        while (!reader.AtEnd)
+        {
+            settings.Add((reader.ReadString(), reader.ReadString()));
+        }
+
+        try
+        {
+            return engine.State.Users.Find(login) is { } user ? SqlSession.ForDirect(engine, user, databaseOid, database, profile, settings) : null;
+        }
+        catch (DbException)
+        {
+            return null; // a time zone that this machine does not have
+        }
+    }
+
+    private void Leave()
+    {
+        lock (gate)
+        {
+            if (--rented == 0 && isClosing)
+            {
+                closed.TrySetResult();
+            }
+        }
+    }
+
+    private void EndIdle()
+    {
+        foreach (SqlSession session in idle.Values.SelectMany(same => same))
+        {
+            session.EndDirect();
+        }
+
+        idle.Clear();
+        idleCount = 0;
+    }
+
+    private sealed class ProfileComparer : IEqualityComparer<byte[]>
+    {
+        public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
+
+        public int GetHashCode(byte[] obj)
+        {
+            var hash = default(HashCode);
+            hash.AddBytes(obj);
+            return hash.ToHashCode();
+        }
+    }
+}

@@ -1,0 +1,92 @@
+using Picodata.Core;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql;
+
+/// <summary>The text of a statement, with what its client has said or was told about it.</summary>
+/// <param name="ParameterOids">0 where a type is left open; null for the simple protocol.</param>
+/// <param name="Shape">The <see cref="DirectStatement.Shape"/> that the client relies on; 0 when it was told none.</param>
+public sealed record DirectText(string Sql, uint[]? ParameterOids, ulong Shape = 0)
+{
+    /// <summary>Characters. Longer statements run at the home.</summary>
+    public const int Longest = 4096;
+}
+
+/// <summary>A statement that concerns one bucket, planned by one <see cref="IDirectSession"/>.</summary>
+public sealed class DirectStatement : IPreparedStatement
+{
+    internal DirectStatement(PlannedStatement planned, Datum[]? literals) => (Planned, Plan, Literals) = (planned, planned.Plan!, literals);
+
+    /// <inheritdoc/>
+    public string Name => "";
+
+    /// <inheritdoc/>
+    public IReadOnlyList<SqlType> ParameterTypes => Plan.ParameterTypes;
+
+    /// <inheritdoc/>
+    public IReadOnlyList<ResultColumn>? Columns => Plan.Columns;
+
+    /// <summary>The parameters of a statement of the simple protocol; null for others.</summary>
+    public Datum[]? Literals { get; }
+
+    public SpreadTable Table => Plan.Keyed!.Table;
+
+    public bool Writes => Plan.Keyed!.Writes;
+
+    /// <summary>A hash of the types of parameters, and of the names and types of columns. The same in every process; never 0.</summary>
+    public ulong Shape => ShapeOf(this);
+
+    internal PlannedStatement Planned { get; }
+
+    internal CachedPlan Plan { get; }
+
+    /// <summary>FNV-1a.</summary>
+    internal static ulong ShapeOf(IPreparedStatement statement)
+    {
+        ulong hash = 14695981039346656037;
+        void Add(uint value) => hash = (hash ^ value) * 1099511628211;
+
+        for (int i = 0; i < statement.ParameterTypes.Count; i++)
+        {
+            Add(statement.ParameterTypes[i].Oid);
+        }
+
+        for (int i = 0; i < statement.Columns?.Count; i++)
+        {
+            Add(statement.Columns[i].Type.Oid);
+            foreach (char letter in statement.Columns[i].Name)
+            {
+                Add(letter);
+            }
+        }
+
+        return hash | 1;
+    }
+}
+
+/// <summary>
+/// Acts for a client's session at another instance than its own, for one statement (docs/internals/direct.md).
+/// Used by one thread at a time.
+/// </summary>
+public interface IDirectSession
+{
+    TypeContext Types { get; }
+
+    MemoryShare Memory { get; }
+
+    /// <summary>Null when the text is no direct statement by the definitions that are here, or is wrong.</summary>
+    ValueTask<DirectStatement?> PlanAsync(DirectText text);
+
+    /// <summary>Null when the parameters do not name a bucket.</summary>
+    int? BucketOf(DirectStatement statement, Datum[] parameters);
+
+    /// <summary>
+    /// Runs and commits a statement that the ticket admits. True: the output may be shown. False: nothing has happened, and the home has to run it.
+    /// A <see cref="DbException"/> is the end of a commit, which the client has to be told.
+    /// </summary>
+    /// <param name="output">Its flush throws when the result is too large to be held.</param>
+    ValueTask<bool> RunAsync(DirectStatement statement, Datum[] parameters, IDirectTicket ticket, ISessionOutput output);
+
+    /// <summary>The statement is over, however: the session serves others from here on.</summary>
+    void GiveBack();
+}

@@ -1,0 +1,109 @@
+using System.Diagnostics;
+using Picodata.Sql;
+using Picodata.Storage;
+using Picodata.Unit.Durability;
+using Xunit;
+
+namespace Picodata.ClusterUnit.Sharding;
+
+/// <summary>When an owner may run direct statements (docs/internals/direct.md).</summary>
+[Collection(nameof(Picodata.ClusterUnit.Replication))]
+public sealed class PermitTests
+{
+    private static readonly SpreadTable Table = SpreadLists.Spread;
+
+    /// <summary>A key whose row is at the place "east".</summary>
+    private static readonly long Key = Enumerable.Range(1, 100).First(key => BucketHash.Of(TestTables.Tuple(key), [0], Table.BucketCount) % 3 == 0);
+
+    [Fact]
+    public async Task Not_while_the_mover_keeps_the_keys_of_the_table()
+    {
+        await using SpreadBank bank = await StartAsync();
+        await bank.MoveAsync(Table, "west", bucket => bucket == 2, keepsKeys: true);
+
+        await NeverDirectAsync(bank);
+
+        bank.Coordinator.EndMoves();
+        await UntilDirectAsync(bank);
+    }
+
+    [Fact]
+    public async Task Not_while_permits_are_recalled()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using (await bank.Coordinator.RecallPermitsAsync())
+        {
+            await NeverDirectAsync(bank);
+        }
+
+        await UntilDirectAsync(bank);
+    }
+
+    [Theory]
+    [InlineData(TableLockMode.ShareWrite)]
+    [InlineData(TableLockMode.RowLocks)]
+    public async Task A_statement_that_began_before_a_lock_was_granted_does_not_commit_although_the_owner_heard_nothing(TableLockMode mode)
+    {
+        await using SpreadBank bank = await StartAsync();
+        using Transaction locker = bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        bool hasRun = false, isCommitted = false;
+        WriteResult WriteBehindLock(Transaction transaction)
+        {
+            hasRun = true;
+            bank.Places["east"].Network.Cut("home1:1", bank.Places["east"].Address);
+            Assert.True((locker.LockTable(Table.SpaceId, mode).Wait ?? Task.CompletedTask).Wait(TimeSpan.FromSeconds(30)));
+            return transaction.Insert(Table.SpaceId, TestTables.Tuple(Key, 0));
+        }
+
+        for (var watch = Stopwatch.StartNew(); !hasRun && watch.Elapsed.TotalSeconds < 30;)
+        {
+            isCommitted = await bank.TryDirectlyAsync(Table, Key, WriteBehindLock);
+        }
+
+        Assert.True(hasRun);
+        Assert.False(isCommitted);
+        Assert.Empty(TestTables.Read(bank.Places["east"].Database, Table.SpaceId));
+    }
+
+    [Fact]
+    public async Task A_row_of_another_bucket_is_never_committed()
+    {
+        await using SpreadBank bank = await StartAsync();
+        long other = Enumerable.Range(1, 100).First(key => BucketHash.Of(TestTables.Tuple(key), [0], Table.BucketCount) % 3 == 1);
+        int runs = 0;
+        for (var watch = Stopwatch.StartNew(); runs < 10 && watch.Elapsed.TotalSeconds < 30;)
+        {
+            Assert.False(await bank.TryDirectlyAsync(Table, Key, transaction =>
+            {
+                runs++;
+                return transaction.Insert(Table.SpaceId, TestTables.Tuple(other, 0));
+            }));
+        }
+
+        Assert.Equal(10, runs);
+    }
+
+    private static async Task<SpreadBank> StartAsync()
+    {
+        SpreadBank bank = await SpreadBank.StartAsync(seed: 1, isReplicated: false);
+        await UntilDirectAsync(bank);
+        return bank;
+    }
+
+    private static async Task UntilDirectAsync(SpreadBank bank)
+    {
+        for (var watch = Stopwatch.StartNew(); !await bank.TryDirectlyAsync(Table, Key, _ => default); await Task.Delay(1))
+        {
+            Assert.True(watch.Elapsed.TotalSeconds < 30, "no permit comes");
+        }
+    }
+
+    /// <summary>For the time of several permits.</summary>
+    private static async Task NeverDirectAsync(SpreadBank bank)
+    {
+        for (var watch = Stopwatch.StartNew(); watch.Elapsed < SpreadBank.PermitTime * 5; await Task.Delay(1))
+        {
+            Assert.False(await bank.TryDirectlyAsync(Table, Key, _ => default));
+        }
+    }
+}

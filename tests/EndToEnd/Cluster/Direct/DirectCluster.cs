@@ -1,0 +1,74 @@
+using Npgsql;
+using Picodata.EndToEnd.Watching;
+using Xunit;
+
+namespace Picodata.EndToEnd.Cluster;
+
+/// <summary>Three replicasets of one instance each with a third of the buckets: i1 is the home, and i2 has the rows of <see cref="Keys"/>.</summary>
+public sealed class DirectCluster : IAsyncLifetime
+{
+    private readonly TempDirectory directory = new();
+    private readonly string door = $"127.0.0.1:{Ports.Next()}";
+    private int tables;
+
+    /// <summary>Values of an integer distribution key.</summary>
+    public long[] Keys { get; private set; } = [];
+
+    internal ClusterProcesses Processes { get; private set; } = null!;
+
+    public static async Task<object?> RunAsync(NpgsqlConnection connection, string sql)
+    {
+        await using var command = new NpgsqlCommand(sql, connection);
+        return await command.ExecuteScalarAsync();
+    }
+
+    public async ValueTask InitializeAsync()
+    {
+        IEnumerable<NodePlan> plans = ClusterProcesses.Apart(3).Select(plan => plan.Name == "i2" ? plan with { Arguments = Scraped.Listen(door) } : plan);
+        Processes = await ClusterProcesses.StartAsync(directory.Sub("c"), replicationFactor: 1, plans);
+        await AtHomeAsync("ALTER SYSTEM SET rebalancer_enabled = true");
+        await AtHomeAsync("ALTER SYSTEM SET max_prepared_transactions = 10");
+        await Processes.UntilAsync("each replicaset has buckets", async () =>
+            await Processes.AskAsync("SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket WHERE state = 'active' AND target_replicaset_name IS NULL") is 3L);
+        await AtHomeAsync("CREATE TABLE sample (id bigint PRIMARY KEY); INSERT INTO sample SELECT generate_series(1, 300)");
+        Keys = (long[])(await AtHomeAsync(
+            """
+            SELECT array_agg(s.id ORDER BY s.id) FROM sample s JOIN _pico_bucket b ON s.bucket_id BETWEEN b.bucket_id_start AND b.bucket_id_end
+            WHERE b.current_replicaset_name = (SELECT replicaset_name FROM _pico_instance WHERE name = 'i2')
+            """))!;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Processes.DisposeAsync();
+        directory.Dispose();
+    }
+
+    public Task<object?> AtHomeAsync(string sql) => Processes["i1"].ScalarAsync(sql);
+
+    /// <summary>Direct statements that i2 has run.</summary>
+    public async Task<double> CountAsync() => (await Scraped.FromAsync(door)).Sum("pico_sql_direct_statements_total");
+
+    /// <summary>A new table whose distribution key is its column id, with a row for each of the first ten <see cref="Keys"/>: n is 0.</summary>
+    public async Task<string> TableAsync(string more = "")
+    {
+        string name = $"t{Interlocked.Increment(ref tables)}";
+        await AtHomeAsync($"CREATE TABLE {name} (id bigint PRIMARY KEY, n int NOT NULL DEFAULT 0{more}); INSERT INTO {name} (id) SELECT unnest(ARRAY[{string.Join(',', Keys[..10])}])");
+        return name;
+    }
+
+    /// <summary>Runs a statement that may be repeated until the home has not heard of it once.</summary>
+    public Task UntilDirectAsync(NpgsqlConnection connection, string sql) => Processes.UntilAsync($"the home does not hear of {sql}", async () => (await TellAsync(connection, sql)).IsDirect);
+
+    /// <summary>The first value of a statement, and whether the session at the home has not run it.</summary>
+    public async Task<(object? Value, bool IsDirect)> TellAsync(NpgsqlConnection connection, string sql)
+    {
+        await RunAsync(connection, "SELECT 'mark'");
+        object? value = await RunAsync(connection, sql);
+        return (value, await AtHomeAsync($"SELECT query FROM pg_stat_activity WHERE pid = {connection.ProcessID}") is "SELECT 'mark'");
+    }
+}
+
+/// <summary>The tests that share one <see cref="DirectCluster"/>.</summary>
+[CollectionDefinition(nameof(DirectCluster))]
+public sealed class DirectClusterTests : ICollectionFixture<DirectCluster>;

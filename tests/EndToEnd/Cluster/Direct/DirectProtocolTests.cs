@@ -1,0 +1,134 @@
+using System.Buffers.Binary;
+using System.Text;
+using Npgsql;
+using Xunit;
+
+namespace Picodata.EndToEnd.Cluster;
+
+/// <summary>A session gets the same bytes with direct statements as without them, whatever messages stand around these.</summary>
+[Collection(nameof(DirectCluster))]
+[Trait("speed", "slow")]
+public sealed class DirectProtocolTests(DirectCluster cluster)
+{
+    private static readonly byte[] Sync = Message('S'), Execute = Message('E', Text(""), Int32(0)), Describe = Message('D', Text("P"));
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i2")]
+    [InlineData("i3")]
+    public async Task The_bytes_are_the_same(string instance)
+    {
+        string t = await cluster.TableAsync(", note text"), key = $"{cluster.Keys[0]}", read = $"SELECT n, note FROM {t} WHERE id = $1";
+        await cluster.AtHomeAsync($"CREATE USER raw_{t} WITH PASSWORD 'Passw0rd' USING md5; ALTER TABLE {t} OWNER TO raw_{t}");
+        byte[] simple = Query($"SELECT n, note FROM {t} WHERE id = {key}");
+        (bool IsDirect, byte[] Round)[] rounds =
+        [
+            (true, simple),
+            (true, Query($"UPDATE {t} SET note = 'ü' WHERE id = {key}")),
+            (true, [.. Parse("", read), .. Bind("", key), .. Describe, .. Execute, .. Sync]),
+            (false, [.. Message('D', Text("S")), .. Bind("", key, isBinary: true), .. Execute, .. Sync]),
+            (true, [.. Parse("", $"UPDATE {t} SET n = 3 WHERE id = $1"), .. Bind("", key), .. Describe, .. Message('E', Text(""), Int32(1)), .. Sync]),
+            (true, simple),
+            (false, [.. Bind("", key), .. Execute, .. Sync]),
+            (false, [.. Parse("s", read), .. Sync]),
+            (true, [.. Bind("s", key, isBinary: true), .. Describe, .. Execute, .. Sync]),
+            (true, [.. Bind("s", key), .. Execute, .. Sync, .. simple, .. Bind("s", key), .. Execute, .. Sync]),
+            (false, [.. simple, .. Query("BEGIN"), .. Query($"DELETE FROM {t} WHERE id = {key}"), .. simple, .. Query("ROLLBACK"), .. simple]),
+            (false, [.. Bind("s", key), .. Message('E', Text(""), Int32(1)), .. Sync]),
+            (false, [.. Bind("s", "no number"), .. Execute, .. Sync]),
+            (false, [.. Query($"COPY {t} (id) FROM STDIN"), .. Message('d', "x\n"u8.ToArray()), .. Message('c')]),
+            (false, Query("SELECT 1")),
+            (true, [.. Bind("s", key), .. Execute, .. Sync]),
+            (false, Query($"ALTER TABLE {t} RENAME note TO remark")),
+            (false, [.. Bind("s", key), .. Execute, .. Sync]),
+            (false, Query($"ALTER TABLE {t} RENAME remark TO note; UPDATE {t} SET n = 0, note = NULL")),
+            (false, Query("DEALLOCATE s")),
+            (false, [.. Bind("s", key), .. Execute, .. Sync]),
+        ];
+        List<string> expected = await TalkAsync(instance, t, "off", rounds);
+
+        await cluster.Processes.UntilAsync("all that can be direct was", async () =>
+        {
+            double before = await cluster.CountAsync();
+            Assert.Equal(expected, await TalkAsync(instance, t, "on", rounds));
+            return await cluster.CountAsync() - before >= rounds.Where(round => round.IsDirect).Sum(round => Ends(round.Round));
+        });
+    }
+
+    [Fact]
+    public async Task A_direct_statement_that_is_wrong_by_now_does_not_fail_the_next_one()
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
+        await using var prepared = new NpgsqlCommand("SELECT 42", client);
+        await prepared.PrepareAsync();
+        await cluster.UntilDirectAsync(client, $"SELECT n FROM {t} WHERE id = {cluster.Keys[0]}");
+
+        await cluster.AtHomeAsync($"DROP TABLE {t}");
+
+        Assert.Equal(42, await prepared.ExecuteScalarAsync());
+    }
+
+    [Fact]
+    public async Task No_owner_reads_the_text_of_a_prepared_statement_in_another_time_zone()
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
+        await using var prepared = new NpgsqlCommand($"SELECT '2024-01-01'::timestamptz FROM {t} WHERE id = {cluster.Keys[0]}", client);
+        await prepared.PrepareAsync();
+        async Task<bool> IsDirectAsync()
+        {
+            double before = await cluster.CountAsync();
+            await prepared.ExecuteScalarAsync();
+            return await cluster.CountAsync() > before;
+        }
+
+        await cluster.Processes.UntilAsync("it is direct", IsDirectAsync);
+        await DirectCluster.RunAsync(client, "SET TimeZone = 'Asia/Tokyo'");
+
+        Assert.False(await IsDirectAsync());
+    }
+
+    private static byte[] Text(string text) => Encoding.UTF8.GetBytes(text + "\0");
+
+    private static byte[] Int32(int value)
+    {
+        byte[] bytes = new byte[4];
+        BinaryPrimitives.WriteInt32BigEndian(bytes, value);
+        return bytes;
+    }
+
+    private static byte[] Message(char type, params byte[][] parts) => [(byte)type, .. Int32(4 + parts.Sum(part => part.Length)), .. parts.SelectMany(part => part)];
+
+    private static byte[] Query(string sql) => Message('Q', Text(sql));
+
+    private static byte[] Parse(string name, string sql) => Message('P', Text(name), Text(sql), [0, 0]);
+
+    private static byte[] Bind(string name, string value, bool isBinary = false) =>
+        Message('B', Text(""), Text(name), [0, 0, 0, 1], Int32(value.Length), Encoding.UTF8.GetBytes(value), [0, 1, 0, (byte)(isBinary ? 1 : 0)]);
+
+    /// <summary>How many ReadyForQuery these messages get.</summary>
+    private static int Ends(ReadOnlySpan<byte> messages) =>
+        messages.IsEmpty ? 0 : (messages[0] is (byte)'Q' or (byte)'S' ? 1 : 0) + Ends(messages[(1 + BinaryPrimitives.ReadInt32BigEndian(messages[1..]))..]);
+
+    /// <summary>All messages of the answers, each with the number of its round.</summary>
+    private async Task<List<string>> TalkAsync(string instance, string table, string setting, (bool IsDirect, byte[] Round)[] rounds)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using RawClient client = await RawClient.ConnectAsync(cluster.Processes[instance], limit.Token);
+        await client.LogInAsync($"raw_{table}", "Passw0rd", limit.Token);
+        var answers = new List<string>();
+        foreach ((int number, byte[] round) in rounds.Select(round => round.Round).Prepend(Query($"SET direct_statements = {setting}")).Index())
+        {
+            await client.SendAsync(round, limit.Token);
+            for (int ends = Ends(round); ends > 0;)
+            {
+                (char type, byte[] body) = await client.ReadAsync(limit.Token);
+                answers.Add($"{number} {type} {Encoding.Latin1.GetString(body)}");
+                ends -= type == 'Z' ? 1 : 0;
+            }
+        }
+
+        return answers;
+    }
+}

@@ -1,0 +1,212 @@
+using Npgsql;
+using Xunit;
+using static Picodata.EndToEnd.Cluster.DirectCluster;
+
+namespace Picodata.EndToEnd.Cluster;
+
+/// <summary>Which statements go straight to the replicaset that has their rows, and that clients get the same of them (docs/internals/direct.md).</summary>
+[Collection(nameof(DirectCluster))]
+[Trait("speed", "slow")]
+public sealed class DirectStatementTests(DirectCluster cluster)
+{
+    private long Key => cluster.Keys[0];
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i2")]
+    [InlineData("i3")]
+    public async Task Statements_of_one_key_run_without_the_home_from_every_instance(string instance)
+    {
+        string t = await cluster.TableAsync(", note text, at timestamptz DEFAULT now(), price numeric(8, 2)");
+        await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+        long other = cluster.Keys[20];
+        foreach (string sql in new[]
+        {
+            $"SELECT * FROM {t} WHERE id = {Key}",
+            $"SELECT count(*), max(upper(note)) FROM {t} WHERE id = {Key} AND n >= 0",
+            $"UPDATE {t} SET n = 7, note = 'a' || n, price = 1.005 WHERE id = {Key} RETURNING at",
+            $"INSERT INTO {t} (id, n) VALUES ({other}, 1) ON CONFLICT (id) DO UPDATE SET n = 2",
+            $"DELETE FROM {t} WHERE id = {cluster.Keys[1]}",
+        })
+        {
+            await cluster.UntilDirectAsync(client, sql);
+        }
+
+        Assert.Equal("7 1.01", await cluster.AtHomeAsync($"SELECT n || ' ' || price FROM {t} WHERE id + 0 = {Key}"));
+        Assert.Equal(10L, await cluster.AtHomeAsync($"SELECT count(*) FROM {t}"));
+        Assert.Equal(true, await cluster.AtHomeAsync($"SELECT abs(extract(epoch FROM now() - at)) < 600 FROM {t} WHERE id + 0 = {other}"));
+    }
+
+    [Theory]
+    [InlineData("SELECT pg_backend_pid() FROM {t} WHERE id = {key}")]
+    [InlineData("SELECT current_setting('lock_timeout') FROM {t} WHERE id = {key}")]
+    [InlineData("SELECT (SELECT count(*) FROM {t}) FROM {t} WHERE id = {key}")]
+    [InlineData("SELECT n FROM {t} WHERE id = {key} OR id = 1")]
+    [InlineData("SELECT repeat('x', 100000) FROM {t} WHERE id = {key}")]
+    [InlineData("UPDATE {t} SET id = id WHERE id = {key}")]
+    [InlineData("SELECT n FROM {t} WHERE id = {key} FOR UPDATE")]
+    public async Task What_needs_more_than_one_bucket_runs_at_the_home(string sql)
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await ConnectAsync(t);
+
+        Assert.False((await cluster.TellAsync(client, sql.Replace("{t}", t).Replace("{key}", $"{Key}"))).IsDirect);
+    }
+
+    [Theory]
+    [InlineData("SET direct_statements = off")]
+    [InlineData("SET default_transaction_isolation = 'repeatable read'")]
+    [InlineData("SET idle_session_timeout = '1h'")]
+    [InlineData("CREATE TEMP TABLE own (id int)")]
+    [InlineData("BEGIN")]
+    public async Task So_does_everything_of_some_sessions(string setting)
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await ConnectAsync(t);
+        await RunAsync(client, setting);
+
+        Assert.Equal((0, false), await cluster.TellAsync(client, $"SELECT n FROM {t} WHERE id = {Key}"));
+    }
+
+    [Fact]
+    public async Task The_settings_and_the_role_of_the_session_count()
+    {
+        string t = await cluster.TableAsync(", at timestamptz DEFAULT '2024-01-01 00:00+00', tenant text DEFAULT 'a'");
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE ROLE reader_{t}; GRANT SELECT ON {t} TO reader_{t};
+            ALTER TABLE {t} ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON {t} USING (tenant = current_setting('app.tenant'))
+            """);
+        await using NpgsqlConnection client = await ConnectAsync(t);
+        await RunAsync(client, $"SET TimeZone = 'Asia/Tokyo'; SET app.tenant = 'a'; SET ROLE reader_{t}");
+        string read = $"SELECT current_user || ' ' || at::text FROM {t} WHERE id = {Key}";
+        await cluster.UntilDirectAsync(client, read);
+
+        Assert.Equal($"reader_{t} 2024-01-01 09:00:00+09", await RunAsync(client, read));
+        Assert.Equal("42501", await StateOfAsync(client, $"DELETE FROM {t} WHERE id = {Key}"));
+        await RunAsync(client, "SET app.tenant = 'b'");
+        Assert.Null(await RunAsync(client, read));
+        await RunAsync(client, "RESET ROLE; SET default_transaction_read_only = on");
+        Assert.Equal("25006", await StateOfAsync(client, $"DELETE FROM {t} WHERE id = {Key}"));
+    }
+
+    [Fact]
+    public async Task Errors_are_those_of_the_home_and_a_value_may_widen_its_column()
+    {
+        string t = await cluster.TableAsync(", CHECK (n >= 0)");
+        await using NpgsqlConnection client = await ConnectAsync(t);
+
+        Assert.Equal("23505", await StateOfAsync(client, $"INSERT INTO {t} VALUES ({Key}, 1)"));
+        Assert.Equal("23514", await StateOfAsync(client, $"UPDATE {t} SET n = -1 WHERE id = {Key}"));
+        Assert.Equal("22012", await StateOfAsync(client, $"SELECT 1 / n FROM {t} WHERE id = {Key}"));
+        await RunAsync(client, $"UPDATE {t} SET n = 5000000000 WHERE id = {Key}");
+        Assert.Equal(5_000_000_000, await RunAsync(client, $"SELECT n FROM {t} WHERE id = {Key}"));
+    }
+
+    [Theory]
+    [InlineData("ALTER TABLE {t} ADD CHECK (n < 5)", "23514")]
+    [InlineData("REVOKE UPDATE ON {t} FROM writer_{t}", "42501")]
+    [InlineData("ALTER TABLE {t} RENAME TO gone_{t}", "42P01")]
+    [InlineData("CREATE FUNCTION f_{t}() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no''; END'; CREATE TRIGGER no BEFORE UPDATE ON {t} FOR EACH ROW EXECUTE FUNCTION f_{t}()", "P0001")]
+    public async Task What_was_acknowledged_at_the_home_holds_for_the_very_next_statement(string change, string state)
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync($"CREATE ROLE writer_{t}; GRANT SELECT, UPDATE ON {t} TO writer_{t}");
+        await using NpgsqlConnection client = await ConnectAsync(t), admin = await cluster.Processes["i1"].OpenAsync();
+        await RunAsync(client, $"SET ROLE writer_{t}");
+        await cluster.UntilDirectAsync(client, $"UPDATE {t} SET n = 1 WHERE id = {Key}");
+
+        await RunAsync(admin, change.Replace("{t}", t));
+
+        Assert.Equal(state, await StateOfAsync(client, $"UPDATE {t} SET n = 9 WHERE id = {Key}"));
+    }
+
+    [Theory]
+    [InlineData("UPDATE {t} SET n = 1 WHERE id = {key}")]
+    [InlineData("SELECT n FROM {t} WHERE id = {key} FOR SHARE")]
+    [InlineData("SELECT n FROM {t} WHERE id = {key} FOR UPDATE; SAVEPOINT s; ROLLBACK TO s")]
+    [InlineData("LOCK TABLE {t} IN SHARE MODE NOWAIT")]
+    [InlineData("UPDATE {t} SET n = 1 WHERE id = {key}; PREPARE TRANSACTION '{t}'")]
+    public async Task Locks_of_transactions_keep_direct_writers_waiting(string locking)
+    {
+        string t = await cluster.TableAsync(), write = $"UPDATE {t} SET n = 2 WHERE id = {Key}";
+        await using NpgsqlConnection client = await ConnectAsync(t), holder = await cluster.Processes["i3"].OpenAsync();
+        await RunAsync(client, "SET lock_timeout = 100");
+        await cluster.UntilDirectAsync(client, write);
+
+        await RunAsync(holder, "BEGIN; " + locking.Replace("{t}", t).Replace("{key}", $"{Key}"));
+
+        Assert.Equal("55P03", await StateOfAsync(client, write));
+        await RunAsync(holder, locking.Contains("PREPARE", StringComparison.Ordinal) ? $"COMMIT PREPARED '{t}'" : "COMMIT");
+        await cluster.UntilDirectAsync(client, write);
+    }
+
+    [Fact]
+    public async Task Foreign_keys_hold()
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync($"CREATE TABLE child_{t} (id bigint PRIMARY KEY REFERENCES {t}); INSERT INTO child_{t} VALUES ({Key})");
+        await using NpgsqlConnection client = await ConnectAsync(t);
+        await cluster.UntilDirectAsync(client, $"UPDATE {t} SET n = 1 WHERE id = {Key}");
+
+        Assert.Equal("23503", await StateOfAsync(client, $"DELETE FROM {t} WHERE id = {Key}"));
+        Assert.Equal("23503", await StateOfAsync(client, $"INSERT INTO child_{t} VALUES ({cluster.Keys[30]})"));
+    }
+
+    [Fact]
+    public async Task No_increment_is_lost_among_direct_statements_transactions_and_changes_of_definitions()
+    {
+        const int each = 150;
+        string t = await cluster.TableAsync(), add = $"UPDATE {t} SET n = n + 1 WHERE id = {Key}";
+        await (await ConnectAsync(t)).DisposeAsync();
+        (string Instance, string Sql)[] clients =
+        [
+            ("i1", add), ("i2", add), ("i3", add), ("i3", $"BEGIN; {add}; COMMIT"), ("i2", $"INSERT INTO {t} VALUES ({Key}, 1) ON CONFLICT (id) DO UPDATE SET n = {t}.n + 1"),
+            ("i1", $"BEGIN; INSERT INTO {t} VALUES ({Key}, 1) ON CONFLICT (id) DO UPDATE SET n = {t}.n + 1; COMMIT"), ("i1", $"UPDATE {t} SET n = n + 1 WHERE id + 0 = {Key}"),
+        ];
+
+        await Task.WhenAll(clients.Append(("i1", $"COMMENT ON TABLE {t} IS 'x'")).Select(async client =>
+        {
+            await using NpgsqlConnection connection = await cluster.Processes[client.Item1].OpenAsync();
+            for (int i = 0; i < (client.Item2.StartsWith('C') ? each / 10 : each); i++)
+            {
+                await RunAsync(connection, client.Item2);
+            }
+        }));
+
+        Assert.Equal(clients.Length * each, await cluster.AtHomeAsync($"SELECT n FROM {t} WHERE id = {Key}"));
+    }
+
+    [Fact]
+    public async Task Definitions_change_while_an_owner_with_a_permit_stands_still()
+    {
+        string t = await cluster.TableAsync(), read = $"SELECT n FROM {t} WHERE id = {Key}";
+        await cluster.AtHomeAsync($"CREATE ROLE reader_{t}; GRANT SELECT ON {t} TO reader_{t}");
+        await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync(), admin = await cluster.Processes["i1"].OpenAsync();
+        await RunAsync(client, $"SET ROLE reader_{t}");
+        await cluster.UntilDirectAsync(client, read);
+        await cluster.Processes["i2"].PauseAsync();
+        Task<string> refused;
+        try
+        {
+            await RunAsync(admin, $"REVOKE SELECT ON {t} FROM reader_{t}");
+            refused = StateOfAsync(client, read);
+        }
+        finally
+        {
+            await cluster.Processes["i2"].ResumeAsync();
+        }
+
+        Assert.Equal("42501", await refused);
+    }
+
+    private static async Task<string> StateOfAsync(NpgsqlConnection connection, string sql) => (await Assert.ThrowsAsync<PostgresException>(() => RunAsync(connection, sql))).SqlState;
+
+    /// <summary>A client of i3 whose reads of the table are direct.</summary>
+    private async Task<NpgsqlConnection> ConnectAsync(string table)
+    {
+        NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
+        await cluster.UntilDirectAsync(client, $"SELECT n FROM {table} WHERE id = {Key}");
+        return client;
+    }
+}
