@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Picodata.Core;
 using Picodata.Harness.Histories;
 using Picodata.Sql;
@@ -21,6 +22,9 @@ internal sealed class SpreadLists(SpreadBank bank)
     public static readonly SpreadTable Spread = new(TestOwner.Other, 30, [0], [0]);
 
     private const int Lists = 8, MostStatements = 4;
+
+    /// <summary>Direct appends without an answer. Their clients have seen nothing, so they count only where their elements turn out to be there.</summary>
+    private readonly ConcurrentQueue<(HistoryTransaction Noted, long Began, Append Append)> unanswered = [];
 
     public History History { get; } = new();
 
@@ -83,6 +87,11 @@ internal sealed class SpreadLists(SpreadBank bank)
         Dictionary<long, IReadOnlyList<long>> last = Enumerable.Range(1, Lists).ToDictionary(key => (long)key, _ => (IReadOnlyList<long>)[]);
         foreach (SeenList list in await bank.ReadAsync(when, Spread, ReadAll))
             last[list.Key] = list.List;
+        while (unanswered.TryDequeue(out (HistoryTransaction Noted, long Began, Append Append) direct))
+        {
+            if (last[direct.Append.Key].Contains(direct.Append.Element))
+                direct.Noted.Note(direct.Began, [], [direct.Append]);
+        }
         IReadOnlyList<HistoryAnomaly> anomalies = HistoryChecker.Check(History, last);
         if (anomalies.Count > 0)
             throw new BrokenHistoryException($"{when}: {string.Join("\n", anomalies.Take(3))}");
@@ -158,7 +167,7 @@ internal sealed class SpreadLists(SpreadBank bank)
         }
         catch (DbException) when (appends)
         {
-            noted.Note(began, [], [new Append(key, element, seen.List)]);
+            unanswered.Enqueue((noted, began, new Append(key, element, seen.List)));
             throw;
         }
 
