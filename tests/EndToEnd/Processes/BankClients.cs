@@ -16,7 +16,7 @@ internal sealed class BankClients : IAsyncDisposable
     private const int FirstBalance = 100;
 
     /// <summary>Errors that a client may see when instances die or rows move: each says that trying again is right, or that the outcome is unknown.</summary>
-    private static readonly string[] Retryable = ["connection", "timeout", "57P01", "57P03", "40003", "40001", "40P01", "08006", "08001", "08007"];
+    private static readonly string[] Retryable = ["connection", "timeout", "25006", "57P01", "57P03", "40003", "40001", "40P01", "08006", "08001", "08007"];
 
     /// <summary>One statement, so one moment.</summary>
     private static readonly string Check =
