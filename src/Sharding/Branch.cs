@@ -20,6 +20,8 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
     /// <summary>A page also ends when so many rows were looked at, so that who scans for few rows is answered in time.</summary>
     private const int PageRows = 50_000;
 
+    private const int SampleBytes = 256 << 10;
+
     private readonly Database database = prepared.Database;
     private readonly Transaction transaction = prepared.Database.BeginTransaction(isolation, readOnly: false);
     private readonly MsgPackWriter given = new();
@@ -100,6 +102,15 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
 
     public ValueTask<BranchRows> FindAsync(SpreadTable table, IReadOnlyList<int> buckets) =>
         BeginScanAsync(new Scan(transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, descending: false), table, [.. buckets]));
+
+    public ValueTask<BranchSample> SampleAsync(uint spaceId, int count)
+    {
+        given.Clear();
+        SpaceStatistics all = database.Statistics(spaceId);
+        if (count > 0 && all.Rows > 0)
+            database.Sample(spaceId, (int)Math.Clamp(SampleBytes * all.Rows / Math.Max(1, all.RowBytes), 1, count), tuple => given.WriteRaw(tuple));
+        return new ValueTask<BranchSample>(new BranchSample(all.Rows, all.Writes, given.WrittenMemory));
+    }
 
     public ValueTask<BranchRows> WritesAsync() => BeginScanAsync(new Scan(transaction.OpenWrites(), null, []));
 

@@ -215,6 +215,9 @@ internal sealed class BranchStream(
             case BranchCall.RollbackTo:
                 await Running.RollbackToAsync((int)new MsgPackReader(body.Span).ReadInt64()).ConfigureAwait(false);
                 return default;
+            case BranchCall.Sample:
+                BranchSample sample = await Sample(new MsgPackReader(body.Span)).ConfigureAwait(false);
+                return new BranchReply(sample.Rows, sample.Writes, 0, sample.Tuples);
             case BranchCall.Get:
                 return new BranchReply(0, 0, 0, await Get(body).ConfigureAwait(false));
             case BranchCall.Scan or BranchCall.Find or BranchCall.Take or BranchCall.Continue or BranchCall.Run or BranchCall.Writes:
@@ -233,6 +236,8 @@ internal sealed class BranchStream(
         branch = new Branch(prepared, (IsolationLevel)reader.ReadInt64()) { Fragments = Fragments() };
         term = reader.ReadInt64();
     }
+
+    private ValueTask<BranchSample> Sample(MsgPackReader reader) => Running.SampleAsync(reader.ReadUInt32(), (int)reader.ReadInt64());
 
     private ValueTask<ReadOnlyMemory<byte>> Get(ReadOnlyMemory<byte> body)
     {

@@ -129,6 +129,9 @@ internal enum BranchCall : byte
     /// <summary>Nothing. The answer's first number is 1 when the hold was kept.</summary>
     ConfirmHold = 34,
 
+    /// <summary>Space, most tuples. The answer's numbers are the table's rows and writes. Since 0.2.0.</summary>
+    Sample = 35,
+
     Prepared = 64,
 
     Done = 65,

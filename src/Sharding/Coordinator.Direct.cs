@@ -25,8 +25,7 @@ public sealed partial class Coordinator
     public ValueTask<IDisposable> RecallPermitsAsync() => Permits.RecallAsync();
 
     /// <summary>Serves an owner's stream of <see cref="PermitService"/> until it ends, or the reign does.</summary>
-    /// <param name="mayGive">False while a member of the cluster does not know permits: it may be the next primary here.</param>
-    public async Task ServePermitsAsync(Guid cluster, ReadOnlyMemory<byte> opening, Stream stream, Func<bool> mayGive, CancellationToken cancel)
+    public async Task ServePermitsAsync(Guid cluster, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
     {
         string replicaset = PermitWire.ReadOpening(opening.Span, cluster);
         var served = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -44,7 +43,7 @@ public sealed partial class Coordinator
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, life.Token);
         try
         {
-            await new PermitStream(this, replicaset, new BranchFrames(stream), mayGive).RunAsync(ending.Token).ConfigureAwait(false);
+            await new PermitStream(this, replicaset, new BranchFrames(stream), environment.AreMembersCurrent).RunAsync(ending.Token).ConfigureAwait(false);
         }
         catch (Exception ended) when (PermitWire.IsLoss(ended))
         {

@@ -30,6 +30,10 @@ public sealed partial class Coordinator
         return Maps.Seen(transaction, table).Ranges;
     }
 
+    /// <summary>Rows of a table at all places, for the size of a move. An owner's count may be old, and too small a number would make a move too large.</summary>
+    public long RowsToMove(uint spaceId) =>
+        Database.Statistics(spaceId).Rows + Math.Max(EstimateRows(spaceId), Maps.Last(spaceId)?.CountOf(Home) == 0 ? OwnerSamples.UnknownRows : 0);
+
     /// <inheritdoc cref="MoveAsync(SpreadTable, IReadOnlyCollection{int}, IEnumerable{int}, string, CancellationToken)"/>
     public Task<MovedBuckets> MoveAsync(SpreadTable table, IReadOnlyCollection<int> buckets, string target, CancellationToken cancel) => MoveAsync(table, buckets, [], target, cancel);
 
@@ -126,7 +130,7 @@ public sealed partial class Coordinator
     {
         LetGo();
         using Transaction home = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
-        long rows = Database.Statistics(table.SpaceId).Rows + EstimateRows(table.SpaceId);
+        long rows = RowsToMove(table.SpaceId);
         var found = new BucketKeys(table, buckets.Concat(next), buckets.Distinct().Count(), rows);
         Volatile.Write(ref keys, found); // from here on writes are noted
         try

@@ -21,6 +21,9 @@ public sealed record CoordinatorEnvironment
     /// <summary>An owner that has been away for less is waited for by statements that need it.</summary>
     public TimeSpan OwnerPatience { get; init; }
 
+    /// <summary>False while a member of the cluster runs 0.1.0, which knows neither permits nor samples. It may be the next primary anywhere.</summary>
+    public Func<bool> AreMembersCurrent { get; init; } = () => true;
+
     /// <summary>How long an owner may use a permit for direct statements without renewal, the same in all reigns; zero: none are given.</summary>
     public TimeSpan PermitTime { get; init; }
 
@@ -61,6 +64,7 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     private readonly CoordinatorEnvironment environment;
     private readonly ConcurrentDictionary<string, Owner> known = new();
     private readonly CancellationTokenSource life = new();
+    private readonly OwnerSamples samples;
     private ImmutableHashSet<uint> spread;
     private long mapChanges;
 
@@ -75,6 +79,7 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
         this.owners = owners;
         this.environment = environment;
         Maps = new ShardMaps(home);
+        samples = new OwnerSamples(this, environment.AreMembersCurrent, life.Token);
         Decisions = new Decisions(database, environment.Random, environment.Log);
         owners.Ask(Decisions);
         using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
@@ -120,7 +125,24 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     public bool IsSpread(uint spaceId) => Volatile.Read(ref spread).Contains(spaceId);
 
     /// <inheritdoc/>
-    public long EstimateRows(uint spaceId) => IsSpread(spaceId) ? Maps.EstimateElsewhere(spaceId, Database.Statistics(spaceId).Rows) : 0;
+    /// <remarks>Buckets have about as many rows each.</remarks>
+    public long EstimateRows(uint spaceId)
+    {
+        if (!IsSpread(spaceId) || Maps.Last(spaceId) is not { } map)
+            return 0;
+        int atHome = map.CountOf(Home);
+        if (atHome == 0)
+            return samples.EstimateRows(spaceId, map);
+        samples.Forget(spaceId);
+        return Database.Statistics(spaceId).Rows * (map.BucketCount - atHome) / atHome;
+    }
+
+    /// <inheritdoc/>
+    public IReadOnlyList<byte[]>? SampleOf(uint spaceId) => samples.Of(spaceId);
+
+    /// <inheritdoc/>
+    public Task SampleAsync(uint spaceId, CancellationToken cancel) =>
+        IsSpread(spaceId) && Maps.Last(spaceId) is { } map && map.CountOf(Home) == 0 ? samples.AskAsync(spaceId, map, isForced: true, cancel) : Task.CompletedTask;
 
     /// <inheritdoc/>
     public IReadOnlyCollection<string> PlacesOf(Transaction home, IReadOnlyList<ShardAccess> accesses) => [.. accesses.SelectMany(access => Maps.Newest(home, access.Table).OwnersOf(access)).Distinct()];

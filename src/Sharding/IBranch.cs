@@ -22,6 +22,12 @@ public readonly record struct BranchAnswer(WriteOutcome Outcome, uint IndexId = 
 /// <param name="Scan">Number to go on with; 0 when these were the last rows.</param>
 public readonly record struct BranchRows(ReadOnlyMemory<byte> Rows, int Scan);
 
+/// <summary>What an owner has of a table, for the planner: committed rows, of no particular moment.</summary>
+/// <param name="Rows">How many.</param>
+/// <param name="Writes">As <see cref="SpaceStatistics.Writes"/>.</param>
+/// <param name="Tuples">Some from all over the table, one after the other.</param>
+public readonly record struct BranchSample(long Rows, long Writes, ReadOnlyMemory<byte> Tuples);
+
 /// <summary>
 /// One transaction's part at one owner (docs/internals/sharding.md), as the coordinator drives it: over a stream, or directly on a database of the same process. Calls come one at a time and in order.
 ///
@@ -75,6 +81,9 @@ public interface IBranch : IAsyncDisposable
     /// <summary>Begins a fragment of a statement (<see cref="IFragments"/>), whose rows come as those of a scan.</summary>
     /// <param name="stop">Nobody wants its rows any more: the call fails soon, with 57014, and the branch goes on.</param>
     ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop = default);
+
+    /// <summary>Counts the rows of a table, and gives up to so many of them; fewer when they are long.</summary>
+    ValueTask<BranchSample> SampleAsync(uint spaceId, int count);
 
     /// <summary>Begins a scan of what the branch has written (<see cref="Transaction.OpenWrites"/>).</summary>
     ValueTask<BranchRows> WritesAsync();

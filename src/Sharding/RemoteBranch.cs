@@ -121,6 +121,15 @@ internal sealed class RemoteBranch : IBranch
         return new BranchRows(reply.Bytes, (int)reply.First);
     }
 
+    public async ValueTask<BranchSample> SampleAsync(uint spaceId, int count)
+    {
+        MsgPackWriter call = link.Open(BranchCall.Sample);
+        call.WriteUInt64(spaceId);
+        call.WriteInt64(count);
+        BranchReply reply = await CallAsync().ConfigureAwait(false);
+        return new BranchSample(reply.First, reply.Second, reply.Bytes);
+    }
+
     public ValueTask<BranchRows> WritesAsync()
     {
         link.Open(BranchCall.Writes);

@@ -140,8 +140,6 @@ internal sealed class ShardMap
 /// <summary>Maps as transactions at home see them (S1): always read from their rows, and parsed once. Thread-safe.</summary>
 internal sealed class ShardMaps(string home)
 {
-    private const long UnknownRows = 100_000;
-
     private readonly System.Collections.Concurrent.ConcurrentDictionary<uint, (byte[] Row, ShardMap Map)> parsed = new();
 
     /// <summary>The map of a table in the statement's view.</summary>
@@ -177,14 +175,8 @@ internal sealed class ShardMaps(string home)
         return tables;
     }
 
-    /// <summary>Rows of a table that are not at home, supposing that its buckets have about as many rows each. Many when the home has none to tell by.</summary>
-    public long EstimateElsewhere(uint spaceId, long rowsAtHome)
-    {
-        if (!parsed.TryGetValue(spaceId, out (byte[] Row, ShardMap Map) known))
-            return 0;
-        int buckets = known.Map.BucketCount, atHome = known.Map.CountOf(home);
-        return atHome == 0 ? UnknownRows : rowsAtHome * (buckets - atHome) / atHome;
-    }
+    /// <summary>The map of a table that anybody has read last; null before that.</summary>
+    public ShardMap? Last(uint spaceId) => parsed.TryGetValue(spaceId, out (byte[] Row, ShardMap Map) known) ? known.Map : null;
 
     private ShardMap Parse(uint spaceId, ReadOnlySpan<byte> row)
     {

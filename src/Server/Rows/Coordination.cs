@@ -15,13 +15,11 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
 
     public Coordinator Coordinator => coordinator;
 
-    public bool HasOlderMembers => engine!.HasOlderMembers;
-
     public IReadOnlyList<SpreadTable> Tables => engine!.SpreadTables;
 
     public IReadOnlyList<(int Last, string Owner)> RangesOf(SpreadTable table) => coordinator.RangesOf(table);
 
-    public long EstimateRows(SpreadTable table) => database.Statistics(table.SpaceId).Rows + coordinator.EstimateRows(table.SpaceId);
+    public long EstimateRows(SpreadTable table) => coordinator.RowsToMove(table.SpaceId);
 
     public Task<MovedBuckets> MoveAsync(SpreadTable table, IReadOnlyCollection<int> buckets, IEnumerable<int> next, string target, CancellationToken cancel) => coordinator.MoveAsync(table, buckets, next, target, cancel);
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Sharding;
+using Picodata.Sql;
 using Picodata.Storage;
 
 namespace Picodata.Server;
@@ -44,6 +45,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
             Random = Random.Shared,
             Log = words,
             OwnerPatience = FailoverPatience + (member.Timings.RoundTrip * 20),
+            AreMembersCurrent = () => MemberVersions.AreCurrent(member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion)),
             PermitTime = PermitTime,
             HoldTime = TimeSpan.FromMilliseconds(20) + (member.Timings.RoundTrip * 2),
             Tiers = plan,
@@ -62,7 +64,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     /// <summary>As the home's primary: permits for an owner's direct statements.</summary>
     public Task ServePermitsAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         sql.Beside is Coordination reign
-            ? reign.Coordinator.ServePermitsAsync(member.Identity.ClusterUuid, opening, stream, () => !reign.HasOlderMembers, cancel)
+            ? reign.Coordinator.ServePermitsAsync(member.Identity.ClusterUuid, opening, stream, cancel)
             : throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} is not the home's primary");
 
     public Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>

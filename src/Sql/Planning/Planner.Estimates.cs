@@ -16,11 +16,11 @@ public sealed partial class Planner
     /// <summary>The statistics that the plan rests on.</summary>
     internal TableStatistics[] UsedStatistics => [.. statisticsOf.Values];
 
-    /// <summary>None under a policy, where estimates would tell of hidden rows, and none where the rows are at other instances.</summary>
+    /// <summary>None under a policy, where estimates would tell of hidden rows.</summary>
     private ColumnStatistics? StatisticsOf(BoundExpression expression)
     {
         if (Statistics is null || (keyFieldOf?.GetValueOrDefault(expression) ?? Conditions.Bare(Substitute(expression))) is not BoundColumn column
-            || tableOf.GetValueOrDefault(column.Range) is not { Policy: null, Table: { IsSystem: false } table } source || IsSpread(source))
+            || tableOf.GetValueOrDefault(column.Range) is not { Policy: null, Table: { IsSystem: false } table })
         {
             return null;
         }

@@ -353,7 +353,11 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     }
 
     /// <summary>True while a member of the cluster runs an earlier version.</summary>
-    public bool HasOlderMembers() => engine.HasOlderMembers;
+    public bool HasOlderMembers()
+    {
+        using Transaction look = engine.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
+        return !MemberVersions.AreCurrent(look);
+    }
 
     private int Find(string name)
     {

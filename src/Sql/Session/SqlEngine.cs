@@ -39,16 +39,6 @@ public sealed partial class SqlEngine : ISqlEngine
     /// <summary>Sessions that act for those of other instances.</summary>
     public DirectSessions Direct { get; }
 
-    /// <summary>True while a member of the cluster runs an earlier version.</summary>
-    public bool HasOlderMembers
-    {
-        get
-        {
-            using Transaction look = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-            return !MemberVersions.AreCurrent(look);
-        }
-    }
-
     internal Database Database { get; }
 
     internal SqlEngineOptions Options { get; }
@@ -63,7 +53,7 @@ public sealed partial class SqlEngine : ISqlEngine
 
     internal StatisticsCache Statistics { get; } = new();
 
-    internal TableStatistics StatisticsOf(TableDef table) => Statistics.Of(Database, table);
+    internal TableStatistics StatisticsOf(TableDef table) => Statistics.Of(Database, table, Options.Shards);
 
     /// <summary>Half of the threads that the pool gives without hesitation (<c>InstanceHost</c>).</summary>
     internal PoolSeats Seats { get; } = new(16);

@@ -58,6 +58,8 @@ public sealed partial class SqlSession
                 Gate.RequireAdmin(AccessCommand.Checkpoint, "Checkpoint");
                 await engine.Database.CheckpointAsync(work.Token).ConfigureAwait(false);
                 return UtilityResult.Of("CHECKPOINT");
+            case VacuumStatement vacuum:
+                return UtilityResult.Of(await VacuumAsync(vacuum).ConfigureAwait(false));
             case BackupStatement backup:
                 return await BackupAsync(backup).ConfigureAwait(false);
             default:
@@ -107,8 +109,6 @@ public sealed partial class SqlSession
                 return UtilityResult.Of(RunChannelStatement(statement));
             case BuiltInExtensionStatement:
                 return UtilityResult.Of("CREATE EXTENSION");
-            case VacuumStatement vacuum:
-                return UtilityResult.Of(Vacuum(vacuum));
             case UnsupportedStatement other:
                 throw Unsupported(other.What, null);
             default:
@@ -265,7 +265,7 @@ public sealed partial class SqlSession
         }
     }
 
-    private string Vacuum(VacuumStatement vacuum)
+    private async ValueTask<string> VacuumAsync(VacuumStatement vacuum)
     {
         if (vacuum.IsVacuum && (transaction.InBlock || !isAlone))
         {
@@ -274,7 +274,16 @@ public sealed partial class SqlSession
 
         foreach (ObjectName? table in vacuum.Tables.DefaultIfEmpty())
         {
-            engine.Statistics.Discard(table is null ? null : Catalog.Catalog.GetRelation(table.Schema, table.Name, table.Position));
+            Relation? relation = table is null ? null : Catalog.Catalog.GetRelation(table.Schema, table.Name, table.Position);
+            if (engine.Options.Shards is { } shards)
+            {
+                foreach (TableDef sampled in (relation is null ? Catalog.Catalog.AllRelations : [relation]).OfType<TableDef>())
+                {
+                    await shards.SampleAsync(sampled.SpaceId, work.Token).ConfigureAwait(false);
+                }
+            }
+
+            engine.Statistics.Discard(relation);
         }
 
         return vacuum.IsVacuum ? "VACUUM" : "ANALYZE";

@@ -18,6 +18,14 @@ public interface IShards
     /// <summary>Rows of a table that are not at home, roughly; 0 for tables that are not spread. Never waits.</summary>
     long EstimateRows(uint spaceId);
 
+    /// <summary>
+    /// Tuples from all over a table that has no buckets at home: the same list until the table has changed much. Null for other tables, and while there is none yet. Never waits.
+    /// </summary>
+    IReadOnlyList<byte[]>? SampleOf(uint spaceId);
+
+    /// <summary>Has such a table counted and sampled anew. Does nothing when its owner is away.</summary>
+    Task SampleAsync(uint spaceId, CancellationToken cancel);
+
     /// <summary>Replicasets that a statement would ask, by the newest maps; for EXPLAIN.</summary>
     IReadOnlyCollection<string> PlacesOf(Transaction home, IReadOnlyList<ShardAccess> accesses);
 

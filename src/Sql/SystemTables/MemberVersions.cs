@@ -8,13 +8,13 @@ namespace Picodata.Sql;
 /// Members of a cluster are exchanged one by one: an older program would not keep what it does not know, and it may be the next primary. So what hangs on new kinds of rows can be asked for when all
 /// members know them.
 /// </summary>
-internal static class MemberVersions
+public static class MemberVersions
 {
     /// <summary>The first version that keeps attributes of users, and policies of tables.</summary>
     private static readonly Version Needed = new(0, 2, 0);
 
     /// <summary>0A000 while a member does not know the type of one of the columns.</summary>
-    public static void RequireTypes(Transaction transaction, IEnumerable<ColumnDef> columns)
+    internal static void RequireTypes(Transaction transaction, IEnumerable<ColumnDef> columns)
     {
         if (columns.Select(column => column.Type.Element ?? column.Type).FirstOrDefault(IsAdded) is { } added)
         {
@@ -26,7 +26,7 @@ internal static class MemberVersions
         !type.IsUserDefined && (type.Kind == DatumKind.Custom || type == SqlType.RefCursor || type.IsObjectReference) && type.Name is not ("jsonb" or "regclass" or "regtype" or "regproc" or "regnamespace");
 
     /// <summary>0A000 while a member could not read the value as the codec stores it.</summary>
-    public static void RequireForm(Transaction transaction, Types.ColumnCodec codec, in Datum value)
+    internal static void RequireForm(Transaction transaction, Types.ColumnCodec codec, in Datum value)
     {
         if (codec is Types.ArrayColumn array && array.StoresBounds(value))
         {
@@ -41,7 +41,7 @@ internal static class MemberVersions
 
     /// <summary>0A000 while a member runs an older version.</summary>
     /// <param name="what">As the statement calls it: <c>VALID UNTIL</c>.</param>
-    public static void Require(Transaction transaction, string what)
+    internal static void Require(Transaction transaction, string what)
     {
         if (FindOlder(transaction) is var (name, version))
         {
@@ -52,7 +52,12 @@ internal static class MemberVersions
     }
 
     /// <summary>False while a member runs an older version.</summary>
-    public static bool AreCurrent(Transaction transaction) => FindOlder(transaction) is null;
+    internal static bool AreCurrent(Transaction transaction) => FindOlder(transaction) is null;
+
+    /// <summary>The same, by the versions that the members have said.</summary>
+    public static bool AreCurrent(IEnumerable<string> versions) => !versions.Any(IsOlder);
+
+    private static bool IsOlder(string version) => Version.TryParse(version.Split('-')[0], out Version? runs) && runs < Needed;
 
     private static (string Name, string Version)? FindOlder(Transaction transaction)
     {
@@ -88,7 +93,7 @@ internal static class MemberVersions
                 }
             }
 
-            if (!isExpelled && Version.TryParse(version.Split('-')[0], out Version? runs) && runs < Needed)
+            if (!isExpelled && IsOlder(version))
             {
                 older ??= (name, version);
             }

@@ -107,7 +107,7 @@ internal sealed class PermitDoor(Picodata.Sharding.Coordinator coordinator) : IP
     public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => throw new NotSupportedException();
 
     public Task ServeAsync(string service, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
-        coordinator.ServePermitsAsync(TestOwner.Cluster, opening, stream, () => true, cancel);
+        coordinator.ServePermitsAsync(TestOwner.Cluster, opening, stream, cancel);
 }
 
 /// <summary>Finds the network of a place by its name in front of the address.</summary>

@@ -79,6 +79,26 @@ public sealed class TierTests : IDisposable
         await restored.ScalarAsync("INSERT INTO t VALUES (0, 'new')");
     }
 
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task The_planner_knows_a_table_that_has_no_rows_at_the_home()
+    {
+        InstanceProcess home = await StartAsync("i1", "default");
+        await StartAsync("i2", "cold");
+        await ScenarioCluster.WaitAsync(home, "SELECT count(*) FROM _pico_bucket", "2");
+        await home.ScalarAsync("CREATE TABLE t (id INT PRIMARY KEY, kind INT) DISTRIBUTED BY (id) IN TIER cold");
+        await home.ScalarAsync("INSERT INTO t SELECT g, (g % 10 = 0)::int FROM generate_series(1, 1000) AS x(g)");
+
+        await home.ScalarAsync("ANALYZE t");
+
+        Assert.Equal(["1000"], await ScenarioCluster.RowsAsync(home, "SELECT reltuples FROM pg_class WHERE relname = 't'"));
+        Assert.Matches(@"rows=(9\d|10\d)\b", (string)(await home.ScalarAsync("EXPLAIN (COSTS) SELECT * FROM t WHERE kind = 1"))!);
+
+        // and by itself
+        await home.ScalarAsync("INSERT INTO t SELECT g, 1 FROM generate_series(1001, 3000) AS x(g)");
+        await ScenarioCluster.WaitAsync(home, "SELECT reltuples FROM pg_class WHERE relname = 't'", "3000");
+    }
+
     /// <summary>Nobody leaves who has rows; the tier's last replicaset may, when its tables are gone.</summary>
     [Fact]
     [Trait("speed", "long")]

@@ -169,6 +169,8 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask<BranchRows> TakeAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys) => CallAsync("write", () => branch.TakeAsync(spaceId, primaryKeys));
 
+    public ValueTask<BranchSample> SampleAsync(uint spaceId, int count) => CallAsync("sample", () => branch.SampleAsync(spaceId, count));
+
     public ValueTask<BranchRows> WritesAsync() => CallAsync("scan", branch.WritesAsync);
 
     public ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop) => CallAsync("run", () => branch.RunAsync(fragment, stop));

@@ -6,8 +6,11 @@ using Picodata.Storage;
 
 namespace Picodata.Sql;
 
-/// <summary>Statistics of a table's committed rows at this instance. A column is sampled when a plan first asks for it. Thread-safe.</summary>
-internal sealed class TableStatistics(Database database, TableDef table)
+/// <summary>
+/// Statistics of a table's committed rows. A column is sampled when a plan first asks for it. Of a spread table the rows here stand for all; where there are none, an owner's do. Thread-safe.
+/// </summary>
+/// <param name="shards">Null where only the rows here count.</param>
+internal sealed class TableStatistics(Database database, TableDef table, IShards? shards)
 {
     private const int SampleRows = 2000, LeastRows = 20, LeastChanges = 20, LongestText = 64;
 
@@ -15,6 +18,8 @@ internal sealed class TableStatistics(Database database, TableDef table)
     private const int SampleBytes = 8 << 20;
 
     private readonly SpaceStatistics start = database.Statistics(table.SpaceId);
+    private readonly long rowsElsewhere = shards?.EstimateRows(table.SpaceId) ?? 0;
+    private readonly IReadOnlyList<byte[]>? ofOwner = shards?.SampleOf(table.SpaceId);
     private readonly ConcurrentDictionary<int, ColumnStatistics?> columns = new();
     private volatile bool isDiscarded;
 
@@ -24,14 +29,15 @@ internal sealed class TableStatistics(Database database, TableDef table)
         get
         {
             SpaceStatistics now = database.Statistics(table.SpaceId);
-            return isDiscarded || Math.Max(Math.Abs(now.Writes - start.Writes), Math.Abs(now.Rows - start.Rows)) >= LeastChanges + (start.Rows / 5);
+            return isDiscarded || !ReferenceEquals(ofOwner, shards?.SampleOf(table.SpaceId))
+                || Math.Max(Math.Abs(now.Writes - start.Writes), Math.Abs(now.Rows - start.Rows)) >= LeastChanges + (start.Rows / 5);
         }
     }
 
     public void Discard() => isDiscarded = true;
 
     /// <summary>Null for a table of a few rows, and for types with large or unordered values.</summary>
-    public ColumnStatistics? Column(int ordinal) => start.Rows < LeastRows ? null : columns.GetOrAdd(ordinal, Sample);
+    public ColumnStatistics? Column(int ordinal) => (ofOwner?.Count ?? start.Rows) < LeastRows ? null : columns.GetOrAdd(ordinal, Sample);
 
     private ColumnStatistics? Sample(int ordinal)
     {
@@ -45,13 +51,19 @@ internal sealed class TableStatistics(Database database, TableDef table)
         var row = new Datum[1];
         var values = new List<Datum>();
         int count = (int)Math.Clamp(SampleBytes * start.Rows / Math.Max(1, start.RowBytes), LeastRows, SampleRows);
+        void Take(ReadOnlySpan<byte> tuple)
+        {
+            decoder.Decode(tuple, row);
+            values.Add(row[0].Kind == DatumKind.Text && row[0].AsText.Length > LongestText ? Datum.Text(row[0].AsText[..LongestText]) : row[0]);
+        }
+
         try
         {
-            database.Sample(table.SpaceId, count, tuple =>
+            database.Sample(table.SpaceId, count, Take);
+            foreach (byte[] tuple in ofOwner ?? [])
             {
-                decoder.Decode(tuple, row);
-                values.Add(row[0].Kind == DatumKind.Text && row[0].AsText.Length > LongestText ? Datum.Text(row[0].AsText[..LongestText]) : row[0]);
-            });
+                Take(tuple);
+            }
         }
         catch (Exception error) when (error is DbException or InvalidDataException)
         {
@@ -59,7 +71,7 @@ internal sealed class TableStatistics(Database database, TableDef table)
             return null;
         }
 
-        return values.Count == 0 ? null : new ColumnStatistics(values, start.Rows);
+        return values.Count == 0 ? null : new ColumnStatistics(values, start.Rows + rowsElsewhere);
     }
 }
 
@@ -68,11 +80,11 @@ internal sealed class StatisticsCache
 {
     private readonly ConditionalWeakTable<TableDef, TableStatistics> tables = [];
 
-    public TableStatistics Of(Database database, TableDef table)
+    public TableStatistics Of(Database database, TableDef table, IShards? shards)
     {
         if (!tables.TryGetValue(table, out TableStatistics? statistics) || statistics.IsOutdated)
         {
-            statistics = new TableStatistics(database, table);
+            statistics = new TableStatistics(database, table, shards);
             tables.AddOrUpdate(table, statistics);
         }
 

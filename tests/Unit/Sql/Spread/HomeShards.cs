@@ -28,6 +28,10 @@ internal sealed class HomeShards(Database database) : IShards
         return 0;
     }
 
+    public IReadOnlyList<byte[]>? SampleOf(uint spaceId) => null;
+
+    public Task SampleAsync(uint spaceId, CancellationToken cancel) => Task.CompletedTask;
+
     public IReadOnlyCollection<string> PlacesOf(Transaction home, IReadOnlyList<ShardAccess> accesses) => ["home"];
 
     public bool TryPlace(Transaction home, SpreadTable table) => throw new NotSupportedException("there is one tier");
