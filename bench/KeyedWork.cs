@@ -12,15 +12,15 @@ internal sealed record KeyedWork(double PerSecond, double[] Seconds)
 
     private const int Statements = 100_000, Clients = 8;
 
-    /// <summary>Behind a quarter as many, in which the runtime translates the code.</summary>
     /// <param name="script">A file that may be written.</param>
-    public static KeyedWork Measure(string script, string sql, int accounts, InstanceProcess[] entries, InstanceProcess[] watched)
+    /// <param name="warmSeconds">They run so long before, for the runtime to translate the code.</param>
+    public static KeyedWork Measure(string script, string sql, int accounts, int warmSeconds, InstanceProcess[] entries, InstanceProcess[] watched)
     {
         File.WriteAllText(script, $"\\set aid random(1, {accounts})\n{sql};\n");
-        Run(script, entries, Statements / 4);
+        Run(script, entries, $"--time={warmSeconds}");
         TimeSpan[] before = [.. watched.Select(IdleRun.ProcessorTime)];
         var watch = Stopwatch.StartNew();
-        Run(script, entries, Statements);
+        Run(script, entries, $"--transactions={Statements / Clients}");
         return new KeyedWork(Statements / watch.Elapsed.TotalSeconds, [.. watched.Select((instance, i) => (IdleRun.ProcessorTime(instance) - before[i]).TotalSeconds)]);
     }
 
@@ -30,11 +30,11 @@ internal sealed record KeyedWork(double PerSecond, double[] Seconds)
 
     public override string ToString() => $"{PerSecond:N0} a second, processor {string.Join(" + ", Seconds.Select(seconds => $"{seconds:F2}"))} s";
 
-    private static void Run(string script, InstanceProcess[] entries, int statements) => Task.WaitAll(entries.Select(entry => Task.Factory.StartNew(
+    private static void Run(string script, InstanceProcess[] entries, string length) => Task.WaitAll(entries.Select(entry => Task.Factory.StartNew(
         () =>
         {
             using var peer = new InstancePeer(entry);
-            peer.PgBench("-n", "-M", "prepared", "-c", $"{Clients / entries.Length}", "-t", $"{statements / Clients}", "-f", script);
+            peer.PgBench("-n", "-M", "prepared", "-c", $"{Clients / entries.Length}", length, "-f", script);
         },
         TaskCreationOptions.LongRunning)));
 }
