@@ -12,12 +12,14 @@ internal sealed record KeyedWork(double PerSecond, double[] Seconds)
 
     private const int Statements = 100_000, Clients = 8;
 
+    /// <summary>They run so long before. On two busy cores the runtime takes ten seconds to translate the code, and until then a statement costs three times as much.</summary>
+    private const int WarmSeconds = 15;
+
     /// <param name="script">A file that may be written.</param>
-    /// <param name="warmSeconds">They run so long before, for the runtime to translate the code.</param>
-    public static KeyedWork Measure(string script, string sql, int accounts, int warmSeconds, InstanceProcess[] entries, InstanceProcess[] watched)
+    public static KeyedWork Measure(string script, string sql, int accounts, InstanceProcess[] entries, InstanceProcess[] watched)
     {
         File.WriteAllText(script, $"\\set aid random(1, {accounts})\n{sql};\n");
-        Run(script, entries, $"--time={warmSeconds}");
+        Run(script, entries, $"--time={WarmSeconds}");
         TimeSpan[] before = [.. watched.Select(IdleRun.ProcessorTime)];
         var watch = Stopwatch.StartNew();
         Run(script, entries, $"--transactions={Statements / Clients}");

@@ -82,7 +82,7 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
             Keyed(KeyedWork.Read, used, used), Keyed(KeyedWork.Write, used, used), PgBenchRuns.Tps(home, 8, seconds, "prepared", ["-N"]), await MedianAsync(cluster, Aggregate), await MedianAsync(cluster, Join));
     }
 
-    private KeyedWork Keyed(string sql, InstanceProcess[] entries, InstanceProcess[] watched) => KeyedWork.Measure(Path.Combine(root, "script"), sql, scale * 100_000, seconds, entries, watched);
+    private KeyedWork Keyed(string sql, InstanceProcess[] entries, InstanceProcess[] watched) => KeyedWork.Measure(Path.Combine(root, "script"), sql, scale * 100_000, entries, watched);
 
     /// <summary>Milliseconds of a statement.</summary>
     private static async Task<double> MedianAsync(ClusterProcesses cluster, string sql)
