@@ -189,7 +189,7 @@ public interface ISqlSession : IAsyncDisposable
 
     /// <summary>
     /// What another instance needs to act for the session (<see cref="DirectSessions.Rent"/>); null when its statements cannot be direct ones.
-    /// The same array as long as nothing changes. Asked between transactions.
+    /// Null in a transaction, too. The same array as long as nothing changes.
     /// </summary>
     byte[]? DirectProfile => null;
 

@@ -15,6 +15,11 @@ public sealed partial class SqlSession
     {
         get
         {
+            if (transaction.HasBegun)
+            {
+                return null;
+            }
+
             if (profile.OfSettings != settings.Version)
             {
                 byte[]? now = MakeProfile();

@@ -141,6 +141,48 @@ public sealed class DirectStatementTests(DirectCluster cluster)
         await cluster.UntilDirectAsync(client, write);
     }
 
+    [Theory]
+    [InlineData("k varchar(6)", "'k{n}     '", "rpad('k{n}', 6)")]
+    [InlineData("k varchar(6)", "'k{n}'", "'k{n}'")]
+    [InlineData("k timestamp(0)", "'2024-01-01 00:00:{n}.6'", "'2024-01-01 00:00:{n}'::timestamp + interval '1 s'")]
+    [InlineData("k int", "{n}.6", "{n} + 1")]
+    [InlineData("k int GENERATED ALWAYS AS (v + 1) STORED", "DEFAULT", "{n} + 1")]
+    public async Task A_row_is_put_where_its_stored_key_belongs(string column, string given, string stored)
+    {
+        string t = await cluster.TableAsync() + "_keys";
+        await cluster.AtHomeAsync($"CREATE TABLE {t} (gone int, v int, {column}, PRIMARY KEY (v, k)) DISTRIBUTED BY (k); ALTER TABLE {t} DROP gone");
+        await using NpgsqlConnection client = await cluster.Processes["i1"].OpenAsync();
+        await cluster.Processes.UntilAsync($"{t} is spread", () => ClusterProcesses.IsSpreadAsync(client, t));
+        for (int n = 10; n < 40; n++)
+        {
+            await RunAsync(client, $"INSERT INTO {t} (k, v) VALUES ({given.Replace("{n}", $"{n}")}, {n})");
+        }
+
+        await RunAsync(client, "BEGIN ISOLATION LEVEL REPEATABLE READ");
+        for (int n = 10; n < 40; n++)
+        {
+            Assert.Equal(n, await RunAsync(client, $"SELECT v FROM {t} WHERE v = {n} AND k = {stored.Replace("{n}", $"{n}")}"));
+        }
+    }
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i3")]
+    public async Task A_session_whose_role_was_dropped_can_reset_it(string instance)
+    {
+        string t = await cluster.TableAsync(), read = $"SELECT n FROM {t} WHERE id = {Key}";
+        await cluster.AtHomeAsync($"CREATE ROLE reader_{t}; GRANT SELECT ON {t} TO reader_{t}");
+        await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+        await RunAsync(client, $"SET ROLE reader_{t}");
+        await cluster.UntilDirectAsync(client, read);
+
+        await cluster.AtHomeAsync($"REVOKE SELECT ON {t} FROM reader_{t}; DROP ROLE reader_{t}");
+
+        Assert.Equal("42704", await StateOfAsync(client, read));
+        await RunAsync(client, "RESET ROLE");
+        Assert.Equal(0, await RunAsync(client, read));
+    }
+
     [Fact]
     public async Task Foreign_keys_hold()
     {
