@@ -47,8 +47,11 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
         ];
         List<string> expected = await TalkAsync(instance, t, "off", rounds);
 
+        await using NpgsqlConnection probe = await cluster.Processes[instance].OpenAsync();
         await cluster.Processes.UntilAsync("all that can be direct was", async () =>
         {
+            // behind ALTER TABLE the table gets no permit for a while
+            await cluster.UntilDirectAsync(probe, $"SELECT n FROM {t} WHERE id = {key}");
             double before = await cluster.CountAsync();
             Assert.Equal(expected, await TalkAsync(instance, t, "on", rounds));
             return await cluster.CountAsync() - before >= rounds.Where(round => round.IsDirect).Sum(round => Ends(round.Round));

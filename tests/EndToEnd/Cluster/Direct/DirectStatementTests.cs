@@ -240,6 +240,9 @@ public sealed class DirectStatementTests(DirectCluster cluster)
         }
 
         Assert.Equal("42501", await refused);
+
+        // the next test needs the owner again
+        await ScenarioCluster.PatientlyAsync(cluster.Processes["i1"], $"UPDATE {t} SET n = 1");
     }
 
     private static async Task<string> StateOfAsync(NpgsqlConnection connection, string sql) => (await Assert.ThrowsAsync<PostgresException>(() => RunAsync(connection, sql))).SqlState;
