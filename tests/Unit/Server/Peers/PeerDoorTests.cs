@@ -130,9 +130,16 @@ public sealed class PeerDoorTests : IAsyncLifetime
         {
             await stream.WriteAsync(Encoding.ASCII.GetBytes(Word(opening)), cancel);
             byte[] piece = new byte[100];
-            while (await stream.ReadAsync(piece, cancel) is > 0 and int count)
+            try
             {
-                await stream.WriteAsync(Encoding.ASCII.GetBytes(Encoding.ASCII.GetString(piece, 0, count).ToUpperInvariant()), cancel);
+                while (await stream.ReadAsync(piece, cancel) is > 0 and int count)
+                {
+                    await stream.WriteAsync(Encoding.ASCII.GetBytes(Encoding.ASCII.GetString(piece, 0, count).ToUpperInvariant()), cancel);
+                }
+            }
+            catch (OperationCanceledException)
+            {
+                // the end of the connection may be told before the end of its bytes
             }
 
             ended.SetResult();
