@@ -97,7 +97,12 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                     await PoolThread.Reach;
                 }
 
-                ValueTask handling = reader.Refusal is { } refusal ? throw refusal : body.Length > LongMessage.Least ? HandleLongAsync(type, body) : HandleAsync(type, body);
+                if (reader.Refusal is { } refusal)
+                {
+                    throw refusal;
+                }
+
+                ValueTask handling = body.Length > LongMessage.Least ? HandleLongAsync(type, body) : HandleAsync(type, body);
                 wasWaiting = !handling.IsCompleted;
                 await handling.ConfigureAwait(false);
             }

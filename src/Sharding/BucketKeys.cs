@@ -23,7 +23,9 @@ internal sealed class BucketKeys
 
     /// <summary>By bucket; null for those that are not collected, or have moved.</summary>
     private readonly MsgPackWriter?[] keys;
-    private readonly HashSet<byte[]> noted = new(new SameBytes());
+
+    /// <summary>Keys are compared, not their hashes: one that was left out would be a row that stays behind.</summary>
+    private readonly HashSet<byte[]> noted = new(SameBytes.Instance);
     private bool isOver;
 
     /// <param name="buckets">That are going to move, in their order.</param>
@@ -133,19 +135,6 @@ internal sealed class BucketKeys
             for (int skipped = 0; skipped < field; skipped++)
                 reader.Skip();
             output.WriteRaw(reader.ReadRaw());
-        }
-    }
-
-    /// <summary>Keys are compared, not their hashes: one that was left out would be a row that stays behind.</summary>
-    private sealed class SameBytes : IEqualityComparer<byte[]>
-    {
-        public bool Equals(byte[]? left, byte[]? right) => left.AsSpan().SequenceEqual(right);
-
-        public int GetHashCode(byte[] bytes)
-        {
-            var hash = default(HashCode);
-            hash.AddBytes(bytes);
-            return hash.ToHashCode();
         }
     }
 }

@@ -76,17 +76,7 @@ internal sealed class OwnerSamples(Coordinator coordinator, Func<bool> mayAsk, C
         }
     }
 
-    private static List<byte[]> Split(ReadOnlySpan<byte> tuples)
-    {
-        var all = new List<byte[]>();
-        while (!tuples.IsEmpty)
-        {
-            all.Add(tuples[..Branch.LengthOfFirst(tuples)].ToArray());
-            tuples = tuples[all[^1].Length..];
-        }
-
-        return all;
-    }
+    private static List<byte[]> Split(ReadOnlyMemory<byte> tuples) => ShardedTransaction.RowsOf(tuples.Span).ConvertAll(row => tuples[row].ToArray());
 
     /// <param name="scale">All buckets against those of the owner.</param>
     private async Task TakeAsync(Place place, uint spaceId, double scale, bool isForced)
@@ -97,7 +87,7 @@ internal sealed class OwnerSamples(Coordinator coordinator, Func<bool> mayAsk, C
         Volatile.Write(ref known.Rows, (long)(now.Rows * scale));
         if (isForced || known.Sample is not { } last || !ReferenceEquals(last.Definition, definition) || Math.Abs(now.Writes - last.Writes) >= LeastChanges + (last.Rows / 5))
         {
-            List<byte[]> tuples = await place.AskAsync(async branch => Split((await branch.SampleAsync(spaceId, SampleRows).ConfigureAwait(false)).Tuples.Span)).ConfigureAwait(false);
+            List<byte[]> tuples = await place.AskAsync(async branch => Split((await branch.SampleAsync(spaceId, SampleRows).ConfigureAwait(false)).Tuples)).ConfigureAwait(false);
             known.Sample = new Sample(definition, now.Rows, now.Writes, tuples);
         }
     }

@@ -94,7 +94,7 @@ internal sealed partial class ShardedTransaction
     }
 
     /// <summary>Rows of a page, one after the other.</summary>
-    private static List<Range> RowsOf(ReadOnlySpan<byte> page)
+    internal static List<Range> RowsOf(ReadOnlySpan<byte> page)
     {
         var ranges = new List<Range>();
         var reader = new MsgPackReader(page);

@@ -76,21 +76,7 @@ internal abstract partial class WriteRun(ExecutionContext context, Evaluator[] r
 /// <summary>Keys of rows found by a statement, each once when asked to.</summary>
 internal sealed class FoundKeys(bool unique)
 {
-    private sealed class ByteEquality : IEqualityComparer<byte[]>
-    {
-        public static readonly ByteEquality Instance = new();
-
-        public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
-
-        public int GetHashCode(byte[] bytes)
-        {
-            HashCode hash = default;
-            hash.AddBytes(bytes);
-            return hash.ToHashCode();
-        }
-    }
-
-    private readonly HashSet<byte[]>? seen = unique ? new HashSet<byte[]>(ByteEquality.Instance) : null;
+    private readonly HashSet<byte[]>? seen = unique ? new HashSet<byte[]>(SameBytes.Instance) : null;
 
     /// <summary>Notes a key; false when it was noted before.</summary>
     public bool Add(byte[] key) => seen is null || seen.Add(key);

@@ -15,7 +15,7 @@ public sealed class DirectSessions
 
     private readonly Lock gate = new();
     private readonly SqlEngine engine;
-    private readonly Dictionary<byte[], Stack<SqlSession>> idle = new(new ProfileComparer());
+    private readonly Dictionary<byte[], Stack<SqlSession>> idle = new(SameBytes.Instance);
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int idleCount;
     private int rented;
@@ -147,17 +147,5 @@ public sealed class DirectSessions
 
         idle.Clear();
         idleCount = 0;
-    }
-
-    private sealed class ProfileComparer : IEqualityComparer<byte[]>
-    {
-        public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);
-
-        public int GetHashCode(byte[] obj)
-        {
-            var hash = default(HashCode);
-            hash.AddBytes(obj);
-            return hash.ToHashCode();
-        }
     }
 }
