@@ -36,6 +36,8 @@ internal ref struct MessageParser(ReadOnlySpan<byte> body)
 
     public int Int32() => BinaryPrimitives.ReadInt32BigEndian(Take(4));
 
+    public long Int64() => BinaryPrimitives.ReadInt64BigEndian(Take(8));
+
     public readonly bool IsAtEnd => _rest.IsEmpty;
 
     /// <summary>A count and so many oids, as in Parse; 0 where the type is left open.</summary>

@@ -189,7 +189,7 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
 
         // a direct statement has no spans
         DirectStatements? direct = opened.Startup.Place == SessionPlace.Anywhere && !Traces.IsOn ? service.Options.Direct : null;
-        bool wantsNotes = direct is { MaySpread: true };
+        bool wantsNotes = direct is { Places.MaySpread: true };
         if (service.Options.Router is { } router
             && await router.OpenAsync(opened.Startup.Place, service.Options.TrustedUser, connection.RemoteEndPoint?.ToString(), _openingCancel.Token, wantsNotes).ConfigureAwait(false) is { } upstream)
         {

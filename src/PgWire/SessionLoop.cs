@@ -9,6 +9,7 @@
 //   P B D E C    their answers; an error skips to Sync
 //   H            flushes          S  ends the implicit transaction, ReadyForQuery
 //   d c f        left over from a COPY that failed: ignored (f: see TracedRelay)      F  refused, ReadyForQuery      X  close
+//   y            another instance hands a block over (SessionNotes); no answer
 //
 // Invariants
 // 1. Exactly one ReadyForQuery for each Query, FunctionCall and Sync; none for others; it tells the session's status.
@@ -54,7 +55,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>Not null: the client is another instance, which has asked for them.</summary>
     public SessionNotes? Notes { get; init; }
 
-    private bool MayBeDirect => _isAtRest && reader.NextType is (byte)'Q' or (byte)'B' && Direct is { IsSpread: true };
+    private bool MayBeDirect => _isAtRest && reader.NextType is (byte)'Q' or (byte)'B' && Direct is { Places.IsSpread: true };
 
     /// <summary>Until Terminate or the end of the stream. Fatal conditions are thrown.</summary>
     public async Task RunAsync()
@@ -234,7 +235,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>False when the next messages are still to be carried out.</summary>
     private async ValueTask<bool> TryDirectAsync()
     {
-        if (session.DirectProfile is not { } profile || DirectRound.Read(reader.Unread, _names) is not { } round
+        if (session.DirectProfile is not { } profile || DirectRound.Read(reader.Unread, _names) is not { HasEnd: true } round
             || (round.Text ?? session.DirectTextOf(round.StatementName)) is not { } text
             || await Direct!.RunAsync(round.RequestOf(profile, text)).ConfigureAwait(false) is not { } answer)
         {
@@ -296,6 +297,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                 return default;
             case (byte)'d' or (byte)'c' or (byte)'f':
                 return default;
+            case SessionNotes.Type when Notes?.ReadHandOver(body.Span) is { } block:
+                return session.TakeOverAsync(block);
             case (byte)'F':
                 throw new DbException(SqlStates.FeatureNotSupported, "function call messages are not supported", hint: "use SELECT");
             default:

@@ -36,6 +36,7 @@ internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, S
         await upstream.DisposeAsync().ConfigureAwait(false);
         bool clientFailed = await QuietlyAsync(up).ConfigureAwait(false);
         await QuietlyAsync(down).ConfigureAwait(false);
+        await (sorting?.EndAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         traced?.Close();
         cancel.ThrowIfCancellationRequested();
         return clientEnded || clientFailed || !_frames.MayEndWithError;

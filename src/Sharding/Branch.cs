@@ -9,10 +9,10 @@ namespace Picodata.Sharding;
 /// A branch directly on a database of this process: what an owner's primary does for the coordinator.
 ///
 /// Nothing leaves it before all that it may tell of is acknowledged (B2): the outcomes of writes too. Locks that are in the way are waited for here; the coordinator holds the locks of all who are alive, so such a
-/// wait is for an end that is on its way, or for a direct statement.
+/// wait is for an end that is on its way, or for a direct statement or block.
 /// </summary>
 /// <param name="prepared">Of the owner; one for all branches there.</param>
-public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) : IBranch
+public sealed partial class Branch(PreparedBranches prepared, IsolationLevel isolation) : IBranch
 {
     /// <summary>A page of a scan ends with the row that makes it as long as this.</summary>
     private const int PageLength = 64 << 10;
@@ -23,9 +23,9 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
     private const int SampleBytes = 256 << 10;
 
     private readonly Database database = prepared.Database;
-    private readonly Transaction transaction = prepared.Database.BeginTransaction(isolation, readOnly: false);
     private readonly MsgPackWriter given = new();
     private readonly Stack<(Dictionary<int, Scan> Scans, CancellationToken Statement)> suspended = [];
+    private Transaction transaction = prepared.Database.BeginTransaction(isolation, readOnly: false);
     private Dictionary<int, Scan> scans = [];
     private CancellationToken statement;
     private DirectCommits.Hold? hold;
@@ -204,11 +204,11 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
         {
             ReadOnlyMemory<byte> key = primaryKeys.Slice(end, LengthOfFirst(primaryKeys.Span[end..]));
             end += key.Length;
-            BranchAnswer found = await LockAsync(spaceId, key, asFound: false).ConfigureAwait(false);
+            BranchAnswer found = await WaitHereAsync(() => LockAsync(spaceId, key, asFound: false)).ConfigureAwait(false);
             if (found.Outcome == WriteOutcome.Gone)
                 continue;
             rows.WriteRaw(found.Tuple.Span);
-            if (found.Outcome != WriteOutcome.Done || (await WriteAsync(BranchWrite.Delete, spaceId, key, default).ConfigureAwait(false)).Outcome != WriteOutcome.Done)
+            if (found.Outcome != WriteOutcome.Done || (await WaitHereAsync(() => WriteAsync(BranchWrite.Delete, spaceId, key, default)).ConfigureAwait(false)).Outcome != WriteOutcome.Done)
                 throw new DbException(SqlStates.InternalError, $"a row that moves met {found.Outcome}");
         }
         return new BranchRows(rows.WrittenMemory, end < primaryKeys.Length ? end : 0);
@@ -278,6 +278,7 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
     private ValueTask LeaveAsync()
     {
         EndHold();
+        adopting?.GiveUp();
         while (suspended.Count > 0)
         {
             _ = ResumeAsync();
@@ -300,7 +301,10 @@ public sealed class Branch(PreparedBranches prepared, IsolationLevel isolation) 
     {
         WriteResult result;
         while ((result = write()).Outcome == WriteOutcome.MustWait)
-            await result.Wait!.WaitAsync(statement).ConfigureAwait(false);
+        {
+            if (await WaitForLockAsync(result.Wait!).ConfigureAwait(false) is { } copied)
+                return new BranchAnswer(WriteOutcome.MustWait, copied.IndexId, Hash: copied.Hash);
+        }
         await WaitAcknowledgedAsync().ConfigureAwait(false);
         return new BranchAnswer(result.Outcome, result.Index?.Id ?? 0, given.WrittenMemory);
     }

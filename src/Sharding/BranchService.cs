@@ -121,7 +121,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
 
     private async Task ShakeAsync(BranchOpening asked, Visit[] older, BranchFrames frames, BranchStream serving, CancellationToken cancel)
     {
-        permit?.Return(); // it may be of the reign before
+        permit?.ReturnUnlessOf(asked.Process);
         await EndAsync(older).ConfigureAwait(false);
         IReadOnlyList<Guid> open = prepared.Open;
         MsgPackWriter question = frames.Open(BranchCall.Prepared);

@@ -224,8 +224,13 @@ internal sealed class BranchStream(
                 BranchRows rows = await Scan(call, body).ConfigureAwait(false);
                 return new BranchReply(rows.Scan, 0, 0, rows.Rows);
             case BranchCall.Lock or BranchCall.LockAll or BranchCall.Write or BranchCall.WriteAll:
-                BranchAnswer answer = await Write(call, body).ConfigureAwait(false);
-                return new BranchReply((long)answer.Outcome, answer.IndexId, 0, answer.Tuple);
+                return BranchReply.Of(await Write(call, body).ConfigureAwait(false));
+            case BranchCall.Adopt:
+                AdoptedBlock block = await Adopt(new MsgPackReader(body.Span)).ConfigureAwait(false);
+                return new BranchReply(block.Writes, 0, 0, block.Locks);
+            case BranchCall.ConfirmAdoption:
+                await Running.ConfirmAdoptionAsync().ConfigureAwait(false);
+                return default;
             default:
                 throw new InvalidDataException($"a frame {call} that does not belong here");
         }
@@ -236,6 +241,8 @@ internal sealed class BranchStream(
         branch = new Branch(prepared, (IsolationLevel)reader.ReadInt64()) { Fragments = Fragments() };
         term = reader.ReadInt64();
     }
+
+    private ValueTask<AdoptedBlock> Adopt(MsgPackReader reader) => Running.AdoptAsync(new Guid(reader.ReadBinary()), (int)reader.ReadInt64());
 
     private ValueTask<BranchSample> Sample(MsgPackReader reader) => Running.SampleAsync(reader.ReadUInt32(), (int)reader.ReadInt64());
 

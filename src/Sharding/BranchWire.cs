@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Storage;
 using Picodata.Storage.Files;
 
 namespace Picodata.Sharding;
@@ -132,6 +133,11 @@ internal enum BranchCall : byte
     /// <summary>Space, most tuples. The answer's numbers are the table's rows and writes. Since 0.2.0.</summary>
     Sample = 35,
 
+    /// <summary>UUID of a direct block, its statements. The answer has its writes as first number, and its locks. Since 0.2.0, as the blocks.</summary>
+    Adopt = 36,
+
+    ConfirmAdoption = 37,
+
     Prepared = 64,
 
     Done = 65,
@@ -155,7 +161,17 @@ internal enum BranchCall : byte
 /// <param name="Second">The index of a duplicate.</param>
 /// <param name="Savepoint">What <see cref="IBranch.SavepointAsync"/> would give behind this call.</param>
 /// <param name="Bytes">Rows.</param>
-internal readonly record struct BranchReply(long First, long Second, long Savepoint, ReadOnlyMemory<byte> Bytes);
+internal readonly record struct BranchReply(long First, long Second, long Savepoint, ReadOnlyMemory<byte> Bytes)
+{
+    /// <summary>Of a lock or a write. With MustWait the index is in the upper half of the first number, and the second one is the key's hash.</summary>
+    public BranchAnswer Answer => (WriteOutcome)(int)First == WriteOutcome.MustWait
+        ? new BranchAnswer(WriteOutcome.MustWait, (uint)(First >> 32), Bytes, (ulong)Second)
+        : new BranchAnswer((WriteOutcome)First, (uint)Second, Bytes);
+
+    public static BranchReply Of(BranchAnswer answer) => answer.Outcome == WriteOutcome.MustWait
+        ? new BranchReply((long)answer.Outcome | ((long)answer.IndexId << 32), (long)answer.Hash, 0, answer.Tuple)
+        : new BranchReply((long)answer.Outcome, answer.IndexId, 0, answer.Tuple);
+}
 
 /// <summary>What the coordinator says when it opens a stream.</summary>
 /// <param name="Cluster">UUID of the cluster.</param>

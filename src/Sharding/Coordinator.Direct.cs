@@ -13,6 +13,9 @@ public sealed partial class Coordinator
     /// <summary>Complete when a stream of permits no longer uses the database.</summary>
     private readonly List<Task> permitStreams = [];
 
+    /// <inheritdoc cref="IOwners.Process"/>
+    internal Guid Process => owners.Process;
+
     /// <inheritdoc/>
     public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes)
     {

@@ -12,10 +12,16 @@ public enum BranchWrite : byte
 }
 
 /// <summary>Answer of an owner to a lock or a write.</summary>
-/// <param name="Outcome">Never <see cref="WriteOutcome.MustWait"/>: the coordinator holds the locks at home; what is still in the way of a dead one is waited for by the owner.</param>
-/// <param name="IndexId">For Duplicate: the unique index.</param>
+/// <param name="Outcome">MustWait only for a lock of an adopted block, which has to be waited for at home. Whatever else is in the way is waited for by the owner.</param>
+/// <param name="IndexId">For Duplicate and MustWait: the unique index.</param>
 /// <param name="Tuple">For a lock that is Done: the newest version.</param>
-public readonly record struct BranchAnswer(WriteOutcome Outcome, uint IndexId = 0, ReadOnlyMemory<byte> Tuple = default);
+/// <param name="Hash">For MustWait: of the key.</param>
+public readonly record struct BranchAnswer(WriteOutcome Outcome, uint IndexId = 0, ReadOnlyMemory<byte> Tuple = default, ulong Hash = 0);
+
+/// <summary>What a direct block has done until it was adopted.</summary>
+/// <param name="Writes">How many.</param>
+/// <param name="Locks">As <see cref="Transaction.WriteLocks"/> gives them.</param>
+public readonly record struct AdoptedBlock(int Writes, ReadOnlyMemory<byte> Locks);
 
 /// <summary>Part of a scan at an owner.</summary>
 /// <param name="Rows">Tuples one after the other, in the order of the scan.</param>
@@ -51,6 +57,12 @@ public interface IBranch : IAsyncDisposable
 
     /// <summary>Ends the hold. True when no direct commit was applied since it began, whether or not its time has run out.</summary>
     ValueTask<bool> ConfirmHoldAsync();
+
+    /// <summary>As the first call: the branch goes on with the transaction of a direct block. 40001 when that is lost, or has run another number of statements.</summary>
+    ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements);
+
+    /// <summary>The home holds the block's locks now. 40001 when the permit has not stood for them until now.</summary>
+    ValueTask ConfirmAdoptionAsync();
 
     /// <summary>Ends the running statement.</summary>
     /// <param name="takesBack">Its writes are undone.</param>
@@ -147,6 +159,9 @@ public interface IDecisions
 /// <summary>The way to the primaries of other replicasets. Thread-safe.</summary>
 public interface IOwners
 {
+    /// <summary>By which owners know this coordinator.</summary>
+    Guid Process { get; }
+
     /// <summary>Says whom to ask at handshakes; once, before anything else.</summary>
     void Ask(IDecisions decisions);
 

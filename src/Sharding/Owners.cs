@@ -36,6 +36,8 @@ public sealed class Owners(IPeerNetwork network, OwnersOptions options, ILogger 
     private readonly CancellationTokenSource life = new();
     private IDecisions? decisions;
 
+    public Guid Process => options.Process;
+
     public void Ask(IDecisions decisions) => this.decisions = decisions;
 
     public async ValueTask<IBranch> BeginAsync(string replicaset, IsolationLevel isolation, CancellationToken cancel)

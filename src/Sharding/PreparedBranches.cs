@@ -15,7 +15,8 @@ public sealed class PreparedBranches
     /// <param name="time">Null for the system's.</param>
     public PreparedBranches(Database database, TimeProvider? time = null)
     {
-        (Database, Buckets, Commits) = (database, new PreparedBuckets(database), new DirectCommits(time ?? TimeProvider.System));
+        Time = time ?? TimeProvider.System;
+        (Database, Buckets, Commits) = (database, new PreparedBuckets(database), new DirectCommits(Time));
         foreach (Guid id in database.PreparedTransactions())
         {
             holders.Add(id, database.LockPrepared(id));
@@ -25,11 +26,16 @@ public sealed class PreparedBranches
 
     public Database Database { get; }
 
+    internal TimeProvider Time { get; }
+
     /// <summary>What direct statements keep away from.</summary>
     internal PreparedBuckets Buckets { get; }
 
     /// <summary>Where branches hold direct commits.</summary>
     internal DirectCommits Commits { get; }
+
+    /// <summary>What branches adopt.</summary>
+    internal OpenBlocks Blocks { get; } = new();
 
     /// <summary>All that wait for the coordinator's word.</summary>
     public IReadOnlyList<Guid> Open

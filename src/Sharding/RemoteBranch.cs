@@ -60,6 +60,21 @@ internal sealed class RemoteBranch : IBranch
         return (await link.CallAsync(CancellationToken.None).ConfigureAwait(false)).First != 0;
     }
 
+    public async ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements)
+    {
+        MsgPackWriter call = link.Open(BranchCall.Adopt);
+        call.WriteBinary(block.ToByteArray());
+        call.WriteInt64(statements);
+        BranchReply reply = await CallAsync().ConfigureAwait(false);
+        return new AdoptedBlock((int)reply.First, reply.Bytes);
+    }
+
+    public async ValueTask ConfirmAdoptionAsync()
+    {
+        link.Open(BranchCall.ConfirmAdoption);
+        await CallAsync().ConfigureAwait(false);
+    }
+
     public ValueTask SuspendAsync()
     {
         suspended.Push((statement, before, hasView));
@@ -265,11 +280,7 @@ internal sealed class RemoteBranch : IBranch
         return new BranchRows(reply.Bytes, (int)reply.First);
     }
 
-    private async ValueTask<BranchAnswer> AnswerAsync()
-    {
-        BranchReply reply = await CallAsync().ConfigureAwait(false);
-        return new BranchAnswer((WriteOutcome)reply.First, (uint)reply.Second, reply.Bytes);
-    }
+    private async ValueTask<BranchAnswer> AnswerAsync() => (await CallAsync().ConfigureAwait(false)).Answer;
 
     private async ValueTask<Task> EndAsync()
     {

@@ -189,6 +189,12 @@ internal sealed partial class ShardedTransaction
     {
         place.CountWrites(1);
         BranchAnswer answer = await place.AskAsync(branch => branch.WriteAllAsync(write, table.SpaceId, rows)).ConfigureAwait(false);
+        while (answer.Outcome == WriteOutcome.MustWait)
+        {
+            // nobody else may write the table: a rollback is on its way
+            rows = rows[RowsOf(rows.Span).Find(row => rows.Span[row].SequenceEqual(answer.Tuple.Span)).Start..];
+            answer = await place.AskAsync(branch => branch.WriteAllAsync(write, table.SpaceId, rows)).ConfigureAwait(false);
+        }
         Expect(new WriteResult(answer.Outcome));
     }
 

@@ -121,7 +121,7 @@ internal sealed partial class ShardedTransaction
         {
             BranchAnswer answer = Wait(asked);
             if (answer.Outcome != WriteOutcome.Done)
-                return new WriteResult(answer.Outcome);
+                return ResultOf(answer, table);
             List<Range> found = RowsOf(answer.Tuple.Span);
             for (int i = 0; i < rows.Count; i++)
                 newest[rows[i]] = answer.Tuple[found[i]];
@@ -159,49 +159,6 @@ internal sealed partial class ShardedTransaction
         if (owner is null)
             return result;
         return InsertAt(owner, table, tuple);
-    }
-
-    public WriteResult InsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done)
-    {
-        var elsewhere = new Dictionary<string, List<int>>();
-        WriteResult result = default;
-        for (done = 0; done < tuples.Count; done++)
-        {
-            ReadOnlySpan<byte> tuple = tuples[done].Span;
-            result = OwnerToWrite(table, tuple, table.KeyFields, out string? owner);
-            if (owner is not null)
-                result = owner == coordinator.Home ? home.Insert(table.SpaceId, tuple) : home.LockKeys(table.SpaceId, tuple, default);
-            if (result.Outcome != WriteOutcome.Done)
-                break;
-            if (owner == coordinator.Home)
-                continue;
-            if (!elsewhere.TryGetValue(owner!, out List<int>? rows))
-                elsewhere.Add(owner!, rows = []);
-            rows.Add(done);
-        }
-        found = null;
-        foreach ((List<int> rows, Task<BranchAnswer> sent) in elsewhere.Select(pair => (pair.Value, SendAllAsync(table, pair.Key, pair.Value, tuples))).ToList())
-        {
-            BranchAnswer answer = Wait(sent);
-            int refused = answer.Outcome == WriteOutcome.Done ? int.MaxValue : rows.Find(row => tuples[row].Span.SequenceEqual(answer.Tuple.Span));
-            if (refused < done)
-                (done, result) = (refused, new WriteResult(answer.Outcome, answer.Outcome == WriteOutcome.Duplicate ? IndexOf(table, answer.IndexId) : null));
-        }
-        return result;
-    }
-
-    private Task<BranchAnswer> SendAllAsync(SpreadTable table, string owner, List<int> rows, IReadOnlyList<ReadOnlyMemory<byte>> tuples)
-    {
-        var page = new MsgPackWriter();
-        foreach (int row in rows)
-            page.WriteRaw(tuples[row].Span);
-        Place place = PlaceOf(owner, needsView: false);
-        place.CountWrites(rows.Count);
-        return place.AskAsync(async branch =>
-        {
-            BranchAnswer answer = await branch.WriteAllAsync(BranchWrite.Insert, table.SpaceId, page.WrittenMemory).ConfigureAwait(false);
-            return answer with { Tuple = answer.Tuple.ToArray() };
-        });
     }
 
     public WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple)
@@ -315,7 +272,7 @@ internal sealed partial class ShardedTransaction
             tuple = answer.Tuple.Span;
             found = (table.SpaceId, key, answer.Tuple);
         }
-        return new WriteResult(answer.Outcome);
+        return ResultOf(answer, table);
     }
 
     private WriteResult Write(SpreadTable table, string owner, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
@@ -335,12 +292,12 @@ internal sealed partial class ShardedTransaction
         BranchAnswer answer = Wait(asked);
         if (answer.Outcome == WriteOutcome.Done)
             place.CountWrites(1);
-        return new WriteResult(answer.Outcome, answer.Outcome == WriteOutcome.Duplicate ? IndexOf(table, answer.IndexId) : null);
+        return ResultOf(answer, table);
     }
 
-    /// <summary>The row is locked, and no unique key changes: only an error can come of it.</summary>
+    /// <summary>The row is locked, and no other unique key has to be: only an error can come of it.</summary>
     private bool IsCertain(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple) =>
-        write != BranchWrite.Insert && WasLockedAsFound(table, key) && (write == BranchWrite.Delete || (!HasOtherUniqueKeys(table) && KeepsKey(table, key, tuple)));
+        write != BranchWrite.Insert && WasLockedAsFound(table, key) && !HasOtherUniqueKeys(table) && (write == BranchWrite.Delete || KeepsKey(table, key, tuple));
 
     private static bool KeepsKey(SpreadTable table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
     {

@@ -101,6 +101,8 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
             return;
         isRunning = false;
         found = null;
+        if (takesBack)
+            insertedEarly.Clear();
         fragments.ForEach(fragment => fragment.Stop());
         fragments.Clear();
         foreach (Place place in places.Values)

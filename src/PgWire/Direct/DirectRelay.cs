@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Picodata.Core;
 using Picodata.Sql;
@@ -8,45 +7,37 @@ using Picodata.Sql.Types;
 namespace Picodata.PgWire;
 
 /// <summary>
-/// The two directions of a <see cref="SessionRelay"/> that keeps direct statements from the home (docs/internals/direct.md).
+/// The two directions of a <see cref="SessionRelay"/> that keeps direct statements and blocks from the home (docs/internals/direct.md).
 ///
 /// 1. A statement is tried only while the session is at rest: its last note says that it has read all that was passed on.
-/// 2. Notes come only for what was passed on. So what they tell does not change while the session is at rest.
-/// 3. The client is written to in turns, and a turn ends between two messages.
-/// 4. The home does not hear of a direct round. What that did to the unnamed statement is done there by a round of its own, in front of the next bytes.
+/// 2. The client is written to in turns, and a turn ends between two messages.
+/// 3. The home does not hear of a direct round. What that did to the unnamed statement is done there by a round of its own, in front of the next bytes.
+/// 4. A block is handed over before any byte is passed on, and when it is old. Only who has <see cref="stepping"/> uses or ends it.
 /// </summary>
 /// <param name="passing">Is shown all bytes of the home that go to the client.</param>
 internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, Stream upstream, DirectStatements direct, Action<ReadOnlySpan<byte>> passing)
 {
-    private const int HeadBytes = 5;
+    /// <summary>A block that is handed over costs more than one that begins at the home. So the next ones do, up to so many.</summary>
+    private const int MostSkipped = 63;
 
     private static readonly byte[] CloseUnnamed = [(byte)'C', 0, 0, 0, 6, (byte)'S', 0];
     private static readonly byte[] Sync = [(byte)'S', 0, 0, 0, 4];
     private static readonly byte[] ParseComplete = [(byte)'1', 0, 0, 0, 4];
     private static readonly byte[] Ready = [(byte)'Z', 0, 0, 0, 5, (byte)TransactionStatus.Idle];
+    private static readonly byte[] ReadyInBlock = [(byte)'Z', 0, 0, 0, 5, (byte)TransactionStatus.InTransaction];
 
-    private readonly SemaphoreSlim turn = new(1);
+    private readonly SemaphoreSlim turn = new(1), stepping = new(1);
     private readonly NameCache names = new(TypeContext.Default);
-    private readonly Dictionary<string, DirectText> statements = new(StringComparer.Ordinal);
-    private readonly ArrayBufferWriter<byte> note = new();
-    private readonly byte[] head = new byte[HeadBytes];
-    private byte[]? profile;
+    private readonly HomeMessages home = new(toClient, passing);
+    private ClientBlock? block;
+    private ITimer? blockLimit;
     private long passedOn;
-    private long restsAt = -1;
+
+    /// <summary>Blocks that are still to begin at the home, and how many will behind the next one that is handed over.</summary>
+    private (int Left, int Next) skipped;
 
     /// <summary>The round that the home is owed, or null.</summary>
     private byte[]? owed;
-
-    /// <summary>The answer to an owed round has not ended yet. It is not for the client.</summary>
-    private volatile bool dropsAnswer;
-
-    /// <summary>The home's present message is for the client.</summary>
-    private bool isForClient;
-
-    private int headBytes;
-
-    /// <summary>Bytes of the body of the home's present message that are still to come.</summary>
-    private long rest;
 
     /// <summary>The client's bytes; true when it ended.</summary>
     public async Task<bool> ForwardAsync(CancellationToken cancel)
@@ -95,13 +86,13 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
                 await turn.WaitAsync(cancel).ConfigureAwait(false);
             }
 
-            Sort(buffer.AsSpan(0, count));
+            home.Sort(buffer.AsSpan(0, count));
             if ((await toClient.FlushAsync(cancel).ConfigureAwait(false)).IsCompleted)
             {
                 return;
             }
 
-            hasTurn = rest > 0;
+            hasTurn = home.IsInMessage;
             if (!hasTurn)
             {
                 turn.Release();
@@ -109,108 +100,154 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
         }
     }
 
-    /// <summary>Gives the bytes of the round that it has answered; 0 when nothing has happened.</summary>
+    /// <summary>Behind both directions: a block that is open is rolled back.</summary>
+    public async Task EndAsync()
+    {
+        blockLimit?.Dispose();
+        await stepping.WaitAsync().ConfigureAwait(false);
+        block?.Leave(commits: false);
+        block = null;
+        stepping.Release();
+    }
+
+    /// <summary>Gives the bytes of the round that it has answered; 0 when they are for the home.</summary>
     private async ValueTask<int> TryRunAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
     {
-        if (Volatile.Read(ref restsAt) != passedOn || profile is null || !direct.IsSpread || DirectRound.Read(buffer, names) is not { } round
-            || (round.Text ?? statements.GetValueOrDefault(round.StatementName)) is not { } text
-            || await direct.RunAsync(round.RequestOf(profile, text)).ConfigureAwait(false) is not { } answer)
+        DirectRound round = default;
+        byte[]? answer = null, ready;
+        await stepping.WaitAsync(cancel).ConfigureAwait(false);
+        try
         {
-            return 0;
-        }
+            if (home.RestsAt == passedOn && home.Profile is { } profile && direct.Places.IsSpread && DirectRound.Read(buffer, names) is { } read
+                && (read.Text ?? home.Statements.GetValueOrDefault(read.StatementName)) is { } text)
+            {
+                (round, answer) = (read, await (block is null ? RunAtRestAsync(read, profile, text) : RunInBlockAsync(read, profile, text)).ConfigureAwait(false));
+            }
 
-        if (round.Text is not null)
+            if (answer is null)
+            {
+                await HandOverAsync(cancel).ConfigureAwait(false);
+                return 0;
+            }
+
+            if (round.Text is not null)
+            {
+                home.Statements.Remove("");
+                owed = [.. CloseUnnamed, .. round.Parse.Span, .. Sync];
+            }
+
+            ready = !round.HasEnd ? [] : block is null ? Ready : ReadyInBlock;
+        }
+        finally
         {
-            statements.Remove("");
-            owed = [.. CloseUnnamed, .. round.Parse.Span, .. Sync];
+            stepping.Release();
         }
 
         await turn.WaitAsync(cancel).ConfigureAwait(false);
         toClient.Write(round.Parse.IsEmpty ? [] : ParseComplete);
         toClient.Write(answer);
-        toClient.Write(Ready);
-        await toClient.FlushAsync(cancel).ConfigureAwait(false);
+        toClient.Write(ready);
+        await (round.HasEnd ? toClient.FlushAsync(cancel) : default).ConfigureAwait(false);
         turn.Release();
         return round.Length;
     }
 
-    private async ValueTask PassOnAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
+    private ValueTask<byte[]?> RunAtRestAsync(DirectRound round, byte[] profile, DirectText text)
     {
-        // these put an end to the unnamed statement themselves
-        if (owed is not null && buffer.FirstSpan is not ([(byte)'Q' or (byte)'X', ..] or [(byte)'P', _, _, _, _, 0, ..]))
+        if (round.CommandOf(text) is not { } command)
         {
-            (dropsAnswer, passedOn) = (true, passedOn + owed.Length);
-            await upstream.WriteAsync(owed, cancel).ConfigureAwait(false);
+            return round.HasEnd ? direct.RunAsync(round.RequestOf(profile, text)) : default;
         }
 
-        (owed, passedOn) = (null, passedOn + buffer.Length);
-        foreach (ReadOnlyMemory<byte> piece in buffer)
+        if (!command.Begins || home.Key == 0 || skipped.Left > 0)
         {
-            await upstream.WriteAsync(piece, cancel).ConfigureAwait(false);
+            skipped.Left -= command.Begins && skipped.Left > 0 ? 1 : 0;
+            return default;
+        }
+
+        TimeProvider time = direct.Places.Time;
+        block = new ClientBlock(direct, profile, new BlockState(Guid.NewGuid(), time.GetUtcNow(), command.IsReadOnly) { LastText = text.Sql });
+        blockLimit ??= time.CreateTimer(_ => _ = HandOverOldAsync(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        blockLimit.Change(direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
+        return new ValueTask<byte[]?>(round.AnswerOf(command));
+    }
+
+    private async ValueTask<byte[]?> RunInBlockAsync(DirectRound round, byte[] profile, DirectText text)
+    {
+        BlockCommand? command = round.CommandOf(text);
+        if (!round.HasEnd || command is { Begins: true })
+        {
+            return null;
+        }
+
+        if (command is null)
+        {
+            return await block!.RunAsync(round.RequestOf(profile, text)).ConfigureAwait(false);
+        }
+
+        if ((command == BlockCommand.Commit ? await block!.CommitAsync().ConfigureAwait(false) : block!.Leave(commits: false)) is not { } error)
+        {
+            return null;
+        }
+
+        blockLimit!.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        (block, skipped.Next) = (null, skipped.Next / 2);
+        return round.AnswerOf(command, error);
+    }
+
+    private async Task HandOverOldAsync()
+    {
+        await stepping.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            await HandOverAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (Exception ended) when (PgConnection.IsLoss(ended))
+        {
+            // the connection ends
+        }
+        finally
+        {
+            stepping.Release();
         }
     }
 
-    /// <summary>Takes the notes out of the home's bytes, and gives the client the others.</summary>
-    private void Sort(ReadOnlySpan<byte> bytes)
+    /// <summary>Nothing when no block is open.</summary>
+    private async ValueTask HandOverAsync(CancellationToken cancel)
     {
-        while (!bytes.IsEmpty)
-        {
-            int taken = (int)Math.Min(rest > 0 ? rest : HeadBytes - headBytes, bytes.Length);
-            if (rest > 0)
-            {
-                TakeBody(bytes[..taken]);
-            }
-            else
-            {
-                TakeHead(bytes[..taken]);
-            }
-
-            bytes = bytes[taken..];
-        }
-    }
-
-    private void TakeHead(ReadOnlySpan<byte> piece)
-    {
-        piece.CopyTo(head.AsSpan(headBytes));
-        headBytes = (headBytes + piece.Length) % HeadBytes;
-        if (headBytes > 0)
+        if (block is not { State: var state })
         {
             return;
         }
 
-        rest = BinaryPrimitives.ReadUInt32BigEndian(head.AsSpan(1)) - 4;
-        isForClient = head[0] != SessionNotes.Type && (!dropsAnswer || head[0] is (byte)'A' or (byte)'S');
-        if (isForClient)
+        blockLimit!.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        skipped = state.Statements == 0 ? skipped : (skipped.Next, Math.Min((skipped.Next * 2) + 1, MostSkipped));
+
+        // in front of the block: an error that nobody is told of must not fail it
+        await SendAsync(SessionNotes.HandOver(home.Key, state), paysOwed: true, cancel).ConfigureAwait(false);
+        block = null;
+    }
+
+    private async ValueTask PassOnAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
+    {
+        foreach (ReadOnlyMemory<byte> piece in buffer)
         {
-            Give(head);
-        }
-        else if (head[0] == (byte)'Z')
-        {
-            dropsAnswer = false;
+            await SendAsync(piece, paysOwed: !EndsUnnamed(piece.Span), cancel).ConfigureAwait(false);
         }
     }
 
-    private void TakeBody(ReadOnlySpan<byte> piece)
+    private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, bool paysOwed, CancellationToken cancel)
     {
-        rest -= piece.Length;
-        if (isForClient)
+        if (owed is not null && paysOwed)
         {
-            Give(piece);
+            home.DropAnswer();
+            bytes = (byte[])[.. owed, .. bytes.Span];
         }
-        else if (head[0] == SessionNotes.Type)
-        {
-            note.Write(piece);
-            if (rest == 0)
-            {
-                Volatile.Write(ref restsAt, SessionNotes.Read(note.WrittenSpan, ref profile, statements));
-                note.ResetWrittenCount();
-            }
-        }
+
+        (owed, passedOn) = (null, passedOn + bytes.Length);
+        await upstream.WriteAsync(bytes, cancel).ConfigureAwait(false);
     }
 
-    private void Give(ReadOnlySpan<byte> bytes)
-    {
-        passing(bytes);
-        toClient.Write(bytes);
-    }
+    /// <summary>True for messages that put an end to the unnamed statement themselves.</summary>
+    private static bool EndsUnnamed(ReadOnlySpan<byte> next) => next is [(byte)'Q' or (byte)'X', ..] or [(byte)'P', _, _, _, _, 0, ..];
 }

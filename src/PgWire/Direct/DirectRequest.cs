@@ -8,4 +8,11 @@ namespace Picodata.PgWire;
 /// <param name="Binding">The client's Bind message behind its two names; empty in the simple protocol.</param>
 /// <param name="Describes">The answer has a RowDescription, or NoData.</param>
 /// <param name="IsLimited">Execute has named a number of rows: a statement that gives rows may have to be suspended, and is no direct one.</param>
-public sealed record DirectRequest(byte[] Profile, DirectText Text, ReadOnlyMemory<byte> Binding, bool Describes, bool IsLimited);
+public sealed record DirectRequest(byte[] Profile, DirectText Text, ReadOnlyMemory<byte> Binding, bool Describes, bool IsLimited)
+{
+    /// <summary>Null when the statement is a transaction by itself.</summary>
+    public BlockState? Block { get; init; }
+
+    /// <summary>Not null: the block is to be committed (true) or rolled back, and there is no statement. A success has an empty answer.</summary>
+    public bool? Commits { get; init; }
+}

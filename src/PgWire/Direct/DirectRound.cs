@@ -6,8 +6,8 @@ using Picodata.Sql;
 namespace Picodata.PgWire;
 
 /// <summary>
-/// A client's messages that make one transaction of one statement: a Query; or Bind, Execute and Sync of the unnamed portal, perhaps with Parse of the
-/// unnamed statement in front and Describe between. Its memory is the caller's.
+/// A client's messages that make one statement: a Query; or Bind, Execute and Sync of the unnamed portal, perhaps with Parse of the
+/// unnamed statement in front and Describe between. Some drivers send BEGIN without a Sync. Its memory is the caller's.
 /// </summary>
 internal readonly struct DirectRound
 {
@@ -18,6 +18,9 @@ internal readonly struct DirectRound
 
     /// <summary>Bytes of all its messages.</summary>
     public int Length { get; private init; }
+
+    /// <summary>False when other messages follow in place of its Sync.</summary>
+    public bool HasEnd { get; private init; }
 
     /// <summary>Its Parse message with the head; empty when it has none.</summary>
     public ReadOnlyMemory<byte> Parse { get; private init; }
@@ -55,6 +58,34 @@ internal readonly struct DirectRound
 
     public DirectRequest RequestOf(byte[] profile, DirectText text) => new(profile, text, Binding, Describes, IsLimited);
 
+    /// <summary>What the round says of a block; null for other statements, and when it has parameters.</summary>
+    public BlockCommand? CommandOf(DirectText text) =>
+        text.ParameterOids is null || (text.ParameterOids is [] && Binding.Span is [0, 0, 0, 0, 0, 0] or [0, 0, 0, 0, 0, 1, 0, 0 or 1]) ? BlockCommand.Of(text.Sql) : null;
+
+    /// <summary>The answer to a command without rows, as <see cref="DirectStatements"/> gives answers.</summary>
+    /// <param name="error">An ErrorResponse in place of its completion; empty for none.</param>
+    public byte[] AnswerOf(BlockCommand command, ReadOnlySpan<byte> error = default)
+    {
+        using var writer = new FrameWriter();
+        if (!Binding.IsEmpty)
+        {
+            writer.Empty((byte)'2');
+        }
+
+        if (Describes)
+        {
+            writer.Empty((byte)'n');
+        }
+
+        writer.Bytes(error);
+        if (error.IsEmpty)
+        {
+            writer.CommandComplete(command.Tag);
+        }
+
+        return writer.Written.ToArray();
+    }
+
     private static DirectRound? Read(ReadOnlyMemory<byte> all, NameCache names)
     {
         ReadOnlyMemory<byte> rest = all;
@@ -63,11 +94,12 @@ internal readonly struct DirectRound
             var message = new MessageParser(query.Span);
             string sql = message.CString();
             message.End();
-            return new DirectRound { Length = all.Length - rest.Length, Text = new DirectText(sql, null), StatementName = "" };
+            return new DirectRound { Length = all.Length - rest.Length, HasEnd = true, Text = new DirectText(sql, null), StatementName = "" };
         }
 
         ReadOnlyMemory<byte>? parse = Take(ref rest, 'P'), bind = Take(ref rest, 'B'), describe = Take(ref rest, 'D'), execute = Take(ref rest, 'E');
-        if (Take(ref rest, 'S') is not { IsEmpty: true } || bind is not { Span: [0, ..] } || execute is not { Span: [0, _, _, _, _] }
+        bool hasEnd = rest.Span is not [(byte)'P' or (byte)'B', ..];
+        if ((hasEnd && Take(ref rest, 'S') is not { IsEmpty: true }) || bind is not { Span: [0, ..] } || execute is not { Span: [0, _, _, _, _] }
             || describe is not (null or { Span: [(byte)'P', 0] }) || (parse is not null && (parse is not { Span: [0, ..] } || bind is not { Span: [0, 0, ..] })))
         {
             return null;
@@ -77,6 +109,7 @@ internal readonly struct DirectRound
         return new DirectRound
         {
             Length = all.Length - rest.Length,
+            HasEnd = hasEnd,
             Parse = parse is null ? default : all[..(HeadBytes + parse.Value.Length)],
             Text = parse is null ? null : TextOf(parse.Value.Span[1..]),
             StatementName = names.Get(name),

@@ -13,117 +13,37 @@ namespace Picodata.PgWire;
 /// </summary>
 public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
 {
-    /// <inheritdoc cref="IDirectPlaces.MaySpread"/>
-    internal bool MaySpread => places.MaySpread;
-
-    /// <inheritdoc cref="IDirectPlaces.IsSpread"/>
-    internal bool IsSpread => places.IsSpread;
+    internal IDirectPlaces Places => places;
 
     /// <summary>For another instance: the rows are here, or there is no answer.</summary>
-    public ValueTask<byte[]?> ServeAsync(DirectRequest request) => RunAsync(request, mayPassOn: false);
+    /// <param name="lost">Cancelled when nothing more can come from there.</param>
+    public ValueTask<byte[]?> ServeAsync(DirectRequest request, CancellationToken lost) =>
+        AnswerAsync(request, request.Block is null ? RunAloneAsync(request, mayPassOn: false) : StepHereAsync(request, lost));
 
-    /// <summary>For a client of this instance.</summary>
-    internal ValueTask<byte[]?> RunAsync(DirectRequest request) => RunAsync(request, mayPassOn: true);
+    /// <summary>For a client of this instance: a statement that is a transaction by itself.</summary>
+    internal ValueTask<byte[]?> RunAsync(DirectRequest request) => AnswerAsync(request, RunAloneAsync(request, mayPassOn: true));
 
-    private static byte[] AnswerOf(DbException error)
+    /// <summary>For a client of this instance: a statement of a block, or its end.</summary>
+    internal ValueTask<byte[]?> StepAsync(DirectOwner owner, DirectRequest request) => AnswerAsync(request, owner.Address.Length == 0
+        ? StepHereAsync(request, CancellationToken.None)
+        : places.SendAsync(owner.Address, request, writes: request.Commits == true && request.Block!.HasWritten));
+
+    /// <summary>Who has the rows of a statement, and whether it writes them; null when it is no direct one.</summary>
+    internal async ValueTask<(DirectOwner Owner, bool Writes)?> RouteAsync(DirectRequest request)
     {
-        using var writer = new FrameWriter();
-        writer.Error(error, "ERROR");
-        return writer.Written.ToArray();
-    }
-
-    /// <summary>Null when the statement has no bucket, or is not what the client takes it for.</summary>
-    private static Bound? Bind(IDirectSession session, DirectStatement? statement, DirectRequest request)
-    {
-        if (statement is null || (request.Text.Shape != 0 && request.Text.Shape != statement.Shape) || (request.IsLimited && statement.Columns is not null))
+        if (places.Sessions?.Rent(request.Profile) is not { } session)
         {
             return null;
         }
 
         try
         {
-            var message = new MessageParser(request.Binding.Span);
-            (Datum[] parameters, short[] formats) = statement.Literals is { } literals ? (literals, []) : BindMessage.Read(ref message, statement, session.Types);
-            return (formats.Length <= 1 || formats.Length == statement.Columns?.Count) && session.BucketOf(statement, parameters) is { } bucket
-                ? new Bound(statement, parameters, formats, bucket)
-                : null;
-        }
-        catch (DbException)
-        {
-            return null; // the home tells what is wrong
-        }
-    }
-
-    private static async ValueTask<byte[]?> RunHereAsync(IDirectSession session, Bound bound, IDirectTicket ticket, DirectRequest request)
-    {
-        using var writer = new FrameWriter { Types = session.Types, Memory = session.Memory };
-        IReadOnlyList<ResultColumn>? columns = bound.Statement.Columns;
-        bool isSimple = request.Text.ParameterOids is null;
-        if (!isSimple)
-        {
-            writer.Empty((byte)'2');
-        }
-
-        if (isSimple ? columns is not null : request.Describes)
-        {
-            writer.RowDescription(columns, bound.Formats);
-        }
-
-        var output = new DirectOutput(writer, columns is null ? null : new RowEncoder(columns, bound.Formats, session.Types));
-        return await session.RunAsync(bound.Statement, bound.Parameters, ticket, output).ConfigureAwait(false) ? writer.Written.ToArray() : null;
-    }
-
-    private async ValueTask<byte[]?> RunAsync(DirectRequest request, bool mayPassOn)
-    {
-        try
-        {
-            (byte[]? answer, string? owner, bool writes) = await RunOrRouteAsync(request, mayPassOn).ConfigureAwait(false);
-            return owner is null ? answer : await places.SendAsync(owner, request, writes).ConfigureAwait(false);
-        }
-        catch (DbException error)
-        {
-            return AnswerOf(error);
+            return await new DirectCall(session, request).BindAsync().ConfigureAwait(false) is { } bound && OwnerOf(bound) is { } owner ? (owner, bound.Statement.Writes) : null;
         }
         catch (Exception failure)
         {
             logger.LogError(failure, "internal error in a direct statement");
-            return AnswerOf(new DbException(SqlStates.InternalError, "internal error", hint: "the log of the instance that has the row tells more"));
-        }
-    }
-
-    /// <summary>Gives the answer, or the other instance that has to run the statement.</summary>
-    private async ValueTask<(byte[]? Answer, string? Owner, bool Writes)> RunOrRouteAsync(DirectRequest request, bool mayPassOn)
-    {
-        if (places.Sessions?.Rent(request.Profile) is not { } session)
-        {
-            return default;
-        }
-
-        try
-        {
-            IDirectRows? rows = places.OwnRows;
-            for (bool hasAsked = false; ; hasAsked = true)
-            {
-                IDirectTicket? ticket = rows?.Begin();
-                if (Bind(session, await session.PlanAsync(request.Text).ConfigureAwait(false), request) is not { } bound)
-                {
-                    return default;
-                }
-
-                SpreadTable table = bound.Statement.Table;
-                if (mayPassOn && places.OwnerOf(table.Tier, bound.Bucket) is var owner and not "")
-                {
-                    return (null, owner, bound.Statement.Writes);
-                }
-
-                if (ticket?.Has(table.SpaceId) != false || hasAsked)
-                {
-                    return ticket?.Admits(table, bound.Bucket) == true ? (await RunHereAsync(session, bound, ticket, request).ConfigureAwait(false), null, false) : default;
-                }
-
-                // newer definitions may come with the permit
-                await rows!.AskAsync(table.SpaceId).ConfigureAwait(false);
-            }
+            return null;
         }
         finally
         {
@@ -131,5 +51,105 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
         }
     }
 
-    private readonly record struct Bound(DirectStatement Statement, Datum[] Parameters, short[] Formats, int Bucket);
+    private DirectOwner? OwnerOf(DirectCall.Bound bound) => places.OwnerOf(bound.Statement.Table.Tier, bound.Bucket);
+
+    /// <summary>Only what may have committed gives an error. A statement of a block is left to the home.</summary>
+    private async ValueTask<byte[]?> AnswerAsync(DirectRequest request, ValueTask<byte[]?> running)
+    {
+        DbException error;
+        try
+        {
+            return await running.ConfigureAwait(false);
+        }
+        catch (DbException known)
+        {
+            error = known;
+        }
+        catch (Exception failure)
+        {
+            logger.LogError(failure, "internal error in a direct statement");
+            error = new DbException(SqlStates.InternalError, "internal error", hint: "the log of the instance that has the row tells more");
+        }
+
+        if (request is { Block: not null, Commits: null })
+        {
+            return null;
+        }
+
+        using var writer = new FrameWriter();
+        writer.Error(error, "ERROR");
+        return writer.Written.ToArray();
+    }
+
+    private async ValueTask<byte[]?> RunAloneAsync(DirectRequest request, bool mayPassOn)
+    {
+        if (places.Sessions?.Rent(request.Profile) is not { } session)
+        {
+            return null;
+        }
+
+        DirectOwner? owner;
+        bool writes;
+        try
+        {
+            var call = new DirectCall(session, request);
+            IDirectRows? rows = places.OwnRows;
+            IDirectTicket? ticket = rows?.Begin();
+            if (await call.BindAsync().ConfigureAwait(false) is not { } bound)
+            {
+                return null;
+            }
+
+            (owner, writes) = (OwnerOf(bound), bound.Statement.Writes);
+            if (!mayPassOn || owner is { Address: "" })
+            {
+                return rows is null ? null : await call.RunAsync(bound, rows, ticket!, null).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            session.GiveBack();
+        }
+
+        return owner is null ? null : await places.SendAsync(owner.Address, request, writes).ConfigureAwait(false);
+    }
+
+    private async ValueTask<byte[]?> StepHereAsync(DirectRequest request, CancellationToken lost)
+    {
+        // the session also keeps the database open
+        if (places.OwnRows is not { } rows || places.Sessions?.Rent(request.Profile) is not { } session)
+        {
+            return null;
+        }
+
+        IDirectBlock? block = null;
+        try
+        {
+            block = rows.Enter(request.Block!.Id, request.Block.Statements, lost);
+            if (block is null || request.Commits == false)
+            {
+                block?.GiveUp();
+                return null;
+            }
+
+            if (request.Commits == true)
+            {
+                return await session.CommitAsync(block).ConfigureAwait(false) ? [] : null;
+            }
+
+            var call = new DirectCall(session, request);
+            IDirectTicket ticket = block.Begin();
+            return await call.BindAsync().ConfigureAwait(false) is { } bound ? await call.RunAsync(bound, rows, ticket, block).ConfigureAwait(false) : null;
+        }
+        catch
+        {
+            block?.GiveUp();
+            throw;
+        }
+        finally
+        {
+            block?.Dispose();
+            session.GiveBack();
+        }
+    }
 }

@@ -11,21 +11,27 @@ public interface IDirectPlaces
     /// <summary>Some buckets are elsewhere now.</summary>
     bool IsSpread { get; }
 
+    /// <summary>A block that is open for so long is handed over to the home. A small part of a permit's time.</summary>
+    TimeSpan BlockTime { get; }
+
+    TimeProvider Time { get; }
+
     /// <summary>Of this instance's engine; null while there is none.</summary>
     DirectSessions? Sessions { get; }
 
     /// <summary>Null unless this instance is the primary of another replicaset than the home.</summary>
     IDirectRows? OwnRows { get; }
 
-    /// <summary>
-    /// The iproto address of the primary that has a bucket, as far as is known here; empty for this instance itself.
-    /// Null when the bucket is the home's, is being moved, or has no primary.
-    /// </summary>
-    string? OwnerOf(string tier, int bucket);
+    /// <summary>Who has a bucket, as far as is known here. Null when the bucket is the home's, is being moved, or has no primary.</summary>
+    DirectOwner? OwnerOf(string tier, int bucket);
 
     /// <summary>
-    /// Has an owner run the request (<see cref="DirectStatements.ServeAsync"/>), and gives its answer. Null when nothing has happened.
-    /// Throws <see cref="Core.DbException"/> 40003 when the owner is lost with a statement that writes.
+    /// Has the owner at an iproto address run the request (<see cref="DirectStatements.ServeAsync"/>), and gives its answer. Null when nothing has happened.
+    /// Throws <see cref="Core.DbException"/> 40003 when the owner is lost with a request that commits writes.
     /// </summary>
-    ValueTask<byte[]?> SendAsync(string owner, DirectRequest request, bool writes);
+    ValueTask<byte[]?> SendAsync(string address, DirectRequest request, bool writes);
 }
+
+/// <summary>The primary of another replicaset than the home.</summary>
+/// <param name="Address">Its iproto address; empty for this instance itself.</param>
+public sealed record DirectOwner(string Replicaset, string Address);

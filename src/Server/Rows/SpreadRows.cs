@@ -17,8 +17,10 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
 
     private volatile BranchService? branches;
 
+    private TimeSpan PermitTime => PermitTimeOf(member);
+
     /// <summary>About a failover: changes of definitions wait so long for an owner that has died.</summary>
-    private TimeSpan PermitTime => TimeSpan.FromSeconds(1) + (member.Timings.RoundTrip * 40);
+    public static TimeSpan PermitTimeOf(Membership member) => TimeSpan.FromSeconds(1) + (member.Timings.RoundTrip * 40);
 
     /// <summary>As the home's primary: the way to the rows of others. <see cref="Coordination.Begin"/> starts what needs the engine.</summary>
     public Coordination Coordinate(DataPath path)

@@ -12,15 +12,38 @@ namespace Picodata.Sharding;
 /// <param name="permitTime">How long a grant holds, from before it was asked for.</param>
 internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, TimeProvider time, TimeSpan permitTime)
 {
+    /// <summary>A block that is older than so many permits has lost its client's instance: that would have handed it over.</summary>
+    private const int BlockLife = 2;
+
     private volatile Grant? grant;
+    private volatile bool isRecalled;
 
     /// <summary>A statement has begun since this was last set to false.</summary>
     public bool IsUsed { get; set; }
 
-    public IDirectTicket Begin()
+    /// <summary>Only open blocks go on.</summary>
+    public bool IsRecalled => isRecalled;
+
+    public PreparedBranches Prepared => prepared;
+
+    public Ticket Begin(bool isInBlock = false)
     {
         IsUsed = true;
-        return new Ticket(this, grant is { } now && Holds(now) ? now : null, prepared.Buckets.Now);
+        return new Ticket(this, grant is { } now && Holds(now) && (isInBlock || !isRecalled) ? now : null, prepared.Buckets.Now);
+    }
+
+    /// <inheritdoc cref="IDirectRows.Enter"/>
+    public DirectBlock? Enter(Guid id, int statements, CancellationToken lost)
+    {
+        if (statements == 0)
+        {
+            return new DirectBlock(this, id, prepared.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false), lost) { BegunAt = time.GetTimestamp() };
+        }
+
+        lock (prepared.Commits.Turn)
+        {
+            return prepared.Blocks.Enter(id, statements);
+        }
     }
 
     /// <summary>Takes a grant whose definitions are here.</summary>
@@ -35,31 +58,84 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
         }
     }
 
-    /// <summary>From here on no statement that runs is committed or shown.</summary>
+    /// <summary>Nothing new begins. Completes when the open blocks have ended, or the home has taken them over.</summary>
+    public Task RecallAsync()
+    {
+        lock (prepared.Commits.Turn)
+        {
+            isRecalled = true;
+            return prepared.Blocks.Emptied;
+        }
+    }
+
+    /// <summary>From here on no statement that runs is committed or shown, and open blocks are lost.</summary>
     public void Drop()
     {
         lock (prepared.Commits.Turn)
         {
-            grant = null;
+            (grant, isRecalled) = (null, false);
+            EndLostBlocks();
         }
+    }
+
+    /// <summary>Rolls back the blocks that nobody is going to end.</summary>
+    public void EndLostBlocks()
+    {
+        lock (prepared.Commits.Turn)
+        {
+            prepared.Blocks.GiveUp(block => !block.IsAlive || block.IsLost || time.GetElapsedTime(block.BegunAt) > permitTime * BlockLife);
+        }
+    }
+
+    /// <summary>True when a <see cref="Ticket.Permit"/> has held without a gap until now.</summary>
+    public bool Holds(object? permit) => grant is { } now && ReferenceEquals(now.Permit, permit) && Holds(now);
+
+    /// <summary>Commits writes behind the holds that stand. Null when that is not allowed any more.</summary>
+    /// <param name="isAllowed">Asked in the turn.</param>
+    public async ValueTask<long?> CommitAsync(Transaction transaction, Func<bool> isAllowed)
+    {
+        if (TryCommit(transaction, isAllowed, out long? number) is { } holds)
+        {
+            // holds may follow each other without a gap; then the home commits, whose gate takes turns
+            await holds.ConfigureAwait(false);
+            _ = TryCommit(transaction, isAllowed, out number);
+        }
+
+        return number;
     }
 
     private bool Holds(Grant given) => time.GetElapsedTime(given.AskedAt) < permitTime;
 
-    /// <param name="Permit">The same object in all grants that renew one permit.</param>
-    private sealed record Grant(object Permit, long AskedAt, FrozenDictionary<uint, ShardMap> Tables);
-
     private bool IsOwn(ShardMap map, SpreadTable table, int bucket) => map.BucketCount == table.BucketCount && map.OwnerOf(bucket) == replicaset;
 
-    private PreparedBranches Prepared => prepared;
+    /// <summary>Gives the holds that are in the way, or null.</summary>
+    private Task? TryCommit(Transaction transaction, Func<bool> isAllowed, out long? number)
+    {
+        number = null;
+        lock (prepared.Commits.Turn)
+        {
+            if (!isAllowed())
+            {
+                return null;
+            }
 
-    private sealed class Ticket(OwnerPermit owner, Grant? given, PreparedBuckets.Look atStart) : IDirectTicket
+            Task? holds = prepared.Commits.TryEnter();
+            number = holds is null ? transaction.Commit() : null;
+            return holds;
+        }
+    }
+
+    /// <param name="Permit">The same object in all grants that renew one permit.</param>
+    public sealed record Grant(object Permit, long AskedAt, FrozenDictionary<uint, ShardMap> Tables);
+
+    public sealed class Ticket(OwnerPermit owner, Grant? given, PreparedBuckets.Look atStart) : IDirectTicket
     {
         private (uint SpaceId, int Bucket)? admitted;
 
+        public object? Permit => given?.Permit;
+
         /// <summary>What was prepared meanwhile may be applied elsewhere, and missing in the statement's view.</summary>
-        private bool Holds => admitted is not null && owner.grant is { } now && ReferenceEquals(now.Permit, given!.Permit) && owner.Holds(now)
-            && owner.Prepared.Buckets.Now.Added == atStart.Added;
+        public bool Holds => admitted is not null && owner.Holds(Permit) && owner.Prepared.Buckets.Now.Added == atStart.Added;
 
         public bool Has(uint spaceId) => given?.Tables.ContainsKey(spaceId) == true;
 
@@ -74,46 +150,13 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
             return admitted is not null;
         }
 
-        public ValueTask<long?> CommitAsync(Transaction transaction)
-        {
-            if (!transaction.HasWrites)
-            {
-                return new ValueTask<long?>(Holds ? transaction.Commit() : null);
-            }
+        /// <summary>True when the writes from a savepoint on are in its bucket. The plan has promised that; a row in the wrong place would be lost.</summary>
+        public bool HasAdmitted(Transaction transaction, int first) =>
+            transaction.WriteCount == first || owner.Prepared.Buckets.BucketsOf(transaction, first).All(written => written == admitted);
 
-            // the plan has promised that; a row in the wrong place would be lost
-            if (owner.Prepared.Buckets.BucketsOf(transaction).Any(written => written != admitted))
-            {
-                return default;
-            }
-
-            return TryCommit(transaction, out long? number) is { } holds ? CommitBehindAsync(holds, transaction) : new ValueTask<long?>(number);
-        }
-
-        /// <summary>Holds may follow each other without a gap. Then the statement goes to the home, whose gate takes turns.</summary>
-        private async ValueTask<long?> CommitBehindAsync(Task holds, Transaction transaction)
-        {
-            await holds.ConfigureAwait(false);
-            _ = TryCommit(transaction, out long? number);
-            return number;
-        }
-
-        /// <summary>Gives the holds that are in the way, or null.</summary>
-        private Task? TryCommit(Transaction transaction, out long? number)
-        {
-            number = null;
-            DirectCommits commits = owner.Prepared.Commits;
-            lock (commits.Turn)
-            {
-                if (!Holds)
-                {
-                    return null;
-                }
-
-                Task? holds = commits.TryEnter();
-                number = holds is null ? transaction.Commit() : null;
-                return holds;
-            }
-        }
+        public ValueTask<long?> CommitAsync(Transaction transaction) =>
+            !transaction.HasWrites ? new ValueTask<long?>(Holds ? transaction.Commit() : null)
+            : HasAdmitted(transaction, 0) ? owner.CommitAsync(transaction, () => Holds)
+            : default;
     }
 }

@@ -33,6 +33,12 @@ internal sealed class PermitClient(
     /// <summary>The question that is on its way.</summary>
     private Question? open;
 
+    /// <summary>Completes when a recalled permit can be returned; null without a recall.</summary>
+    private Task? recall;
+
+    /// <summary>The coordinator at the other end of the stream, from its first grant on.</summary>
+    private Guid? giver;
+
     private Task running = Task.CompletedTask;
     private bool isRunning;
     private bool mustReturn;
@@ -46,6 +52,8 @@ internal sealed class PermitClient(
 
     public IDirectTicket Begin() => permit.Begin();
 
+    public IDirectBlock? Enter(Guid id, int statements, CancellationToken lost) => permit.Enter(id, statements, lost);
+
     public async Task AskAsync(uint spaceId)
     {
         if (AnswerFor(spaceId) is { } answer)
@@ -54,8 +62,23 @@ internal sealed class PermitClient(
         }
     }
 
+    /// <summary>At a handshake: a new coordinator counts the permits of those before it as ended.</summary>
+    public void ReturnUnlessOf(Guid coordinator)
+    {
+        lock (gate)
+        {
+#if PLANTED_BUGS
+            giver = PlantedBugs.KeepsPermitOfOldReign ? coordinator : giver;
+#endif
+            if (giver != coordinator)
+            {
+                Return();
+            }
+        }
+    }
+
     /// <summary>Gives the permit up at once, with any grant that is on its way, and tells the home.</summary>
-    public void Return()
+    private void Return()
     {
         lock (gate)
         {
@@ -68,7 +91,7 @@ internal sealed class PermitClient(
 
             open?.IsVoid = true;
             wanted.Clear();
-            mustReturn = true;
+            (mustReturn, recall) = (true, null);
             woken.TrySetResult();
         }
     }
@@ -87,10 +110,10 @@ internal sealed class PermitClient(
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private static List<byte[]> MapsIn(ReadOnlySpan<byte> grant, out long lsn)
+    private static List<byte[]> MapsIn(ReadOnlySpan<byte> grant, out Guid from, out long lsn)
     {
         var reader = new MsgPackReader(grant);
-        lsn = reader.ReadInt64();
+        (from, lsn) = (new Guid(reader.ReadBinary()), reader.ReadInt64());
         var maps = new List<byte[]>();
         while (!reader.AtEnd)
         {
@@ -156,7 +179,7 @@ internal sealed class PermitClient(
                 permit.Drop();
                 EndQuestion();
                 nextAnswer?.TrySetResult();
-                (nextAnswer, isRunning, askedAt) = (null, false, time.GetTimestamp());
+                (nextAnswer, recall, giver, isRunning, askedAt) = (null, null, null, false, time.GetTimestamp());
             }
         }
     }
@@ -199,7 +222,8 @@ internal sealed class PermitClient(
                 (idle, permit.IsUsed, askedAt) = (permit.IsUsed ? 0 : idle + 1, false, time.GetTimestamp());
             }
 
-            if (idle > IdleRenewals)
+            permit.EndLostBlocks();
+            if (idle > IdleRenewals || recall is { IsCompleted: true })
             {
                 Return();
             }
@@ -222,7 +246,7 @@ internal sealed class PermitClient(
             }
 
             (mustReturn, nextAnswer, woken) = (false, isDue ? null : nextAnswer, NewSignal());
-            wake = woken.Task;
+            wake = recall is null ? woken.Task : Task.WhenAny(woken.Task, recall);
             return returns || asks;
         }
     }
@@ -236,12 +260,16 @@ internal sealed class PermitClient(
 
         if (frames.Kind == BranchCall.Recall)
         {
-            Return();
+            lock (gate)
+            {
+                recall = permit.RecallAsync();
+            }
+
             return;
         }
 
         List<byte[]> maps = frames.Kind == BranchCall.Grant && open is not null
-            ? MapsIn(frames.Body.Span, out long lsn)
+            ? MapsIn(frames.Body.Span, out Guid from, out long lsn)
             : throw new InvalidDataException($"a frame {frames.Kind} that does not belong here");
         if (maps.Count > 0 && lsn != definitions)
         {
@@ -257,6 +285,7 @@ internal sealed class PermitClient(
 
         lock (gate)
         {
+            giver = from;
             if (maps.Count > 0 && !open.IsVoid)
             {
                 permit.Take(maps, askedAt);

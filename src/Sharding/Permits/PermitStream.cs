@@ -84,6 +84,7 @@ internal sealed class PermitStream(Coordinator coordinator, string replicaset, B
         }
 
         MsgPackWriter grant = frames.Open(BranchCall.Grant);
+        grant.WriteBinary(coordinator.Process.ToByteArray());
         grant.WriteInt64(definitions.Lsn);
         foreach (byte[] map in maps.Values.Where(_ => isGiven))
         {

@@ -8,8 +8,9 @@ namespace Picodata.Sharding;
 ///
 /// The owner opens a stream with [version, UUID of the cluster, its replicaset]. Frames are as those of <see cref="BranchWire"/>:
 ///   ASK       owner: ids of spaces. One at a time; each renews the permit.
-///   GRANT     home: the LSN up to which the global rows have to be there, then the maps of all permitted tables. No maps: nothing is given or renewed.
-///   RECALL    home: somebody waits for the permit.
+///   GRANT     home: the coordinator's UUID, the LSN up to which the global rows have to be there, then the maps of all permitted tables.
+///             No maps: nothing is given or renewed.
+///   RECALL    home: somebody waits for the permit. The owner returns it behind its open blocks.
 ///   RETURNED  owner: it uses no GRANT that answers an earlier ASK.
 ///
 /// The owner counts a permit's time from before its ASK, the home from behind it, and a tenth longer. So the owner's ends first.
@@ -18,7 +19,7 @@ internal static class PermitWire
 {
     public const string Service = "permit";
 
-    private const int Version = 1;
+    private const int Version = 2;
 
     /// <summary>How long the home keeps a permit that the owner has for this time.</summary>
     public static TimeSpan AtHome(TimeSpan permitTime) => permitTime * 1.1;

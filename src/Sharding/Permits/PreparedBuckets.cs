@@ -54,10 +54,10 @@ internal sealed class PreparedBuckets(Database database)
         }
     }
 
-    /// <summary>Spaces and buckets of a transaction's writes.</summary>
-    public IEnumerable<(uint SpaceId, int Bucket)> BucketsOf(Transaction transaction)
+    /// <summary>Spaces and buckets of a transaction's writes, from a savepoint on.</summary>
+    public IEnumerable<(uint SpaceId, int Bucket)> BucketsOf(Transaction transaction, int first = 0)
     {
-        using IndexCursor writes = transaction.OpenWrites();
+        using IndexCursor writes = transaction.OpenWrites(first);
         while (writes.MoveNext())
         {
             KeptWrite write = KeptWrite.ReadAll(writes.Current.ToArray()).First();

@@ -196,6 +196,12 @@ public interface ISqlSession : IAsyncDisposable
     /// <summary>Null when there is no such prepared statement, or it cannot be a direct one.</summary>
     DirectText? DirectTextOf(string statementName) => null;
 
+    /// <summary>
+    /// Opens the block that another instance has begun for the session. When what it has written is lost, the block is a failed one, and its next statement says why.
+    /// Only where there is a <see cref="DirectProfile"/>.
+    /// </summary>
+    ValueTask TakeOverAsync(BlockState block) => throw new DbException(SqlStates.ProtocolViolation, "this session has no direct blocks");
+
     /// <summary>From here on the names of prepared statements that come or go are added to the set. The caller empties it between the calls.</summary>
     void WatchStatements(HashSet<string> changed)
     {

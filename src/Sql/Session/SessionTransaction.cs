@@ -31,6 +31,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     /// <summary><see cref="WaitsForOwners"/> of each suspended statement, and the mark of <see cref="Channels"/> at its beginning.</summary>
     private readonly Stack<(bool WaitsForOwners, int Channels)> suspended = [];
     private CatalogState? own;
+    private DbException? loss;
     private bool isStatementOpen;
     private bool hasCheckedMembers;
     private int channelsAtStatement;
@@ -124,6 +125,19 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         InBlock = true;
         modes = Modes;
         evaluation.TransactionTimestamp = evaluation.StatementTimestamp;
+    }
+
+    /// <summary>Opens a block that was begun at another instance.</summary>
+    /// <param name="storage">Where its statements have run, to be given back by <see cref="HandOver"/>; null at the home.</param>
+    public void OpenBlock(BlockState block, Transaction? storage = null)
+    {
+        modes = Modes with { IsReadOnly = block.IsReadOnly ?? IsReadOnly };
+        OpenBlock();
+        Storage = storage;
+        if (storage is not null || block.Statements > 0)
+        {
+            evaluation.TransactionTimestamp = (block.StartedAt.UtcTicks - EvaluationContext.Epoch.Ticks) / TimeSpan.TicksPerMicrosecond;
+        }
     }
 
     /// <summary>Storage's transaction, begun when there is none.</summary>
@@ -431,7 +445,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         return true;
     }
 
-    /// <summary>It is prepared or committed, and no longer the session's. Its settings stay, as at a commit.</summary>
+    /// <summary>It is prepared, committed or kept by an owner, and no longer the session's. Its settings stay, as at a commit.</summary>
     public void HandOver()
     {
         (Storage, Elsewhere) = (null, null);
@@ -479,9 +493,19 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         }
     }
 
+    /// <summary>As <see cref="Fail"/>, between two statements: the client is still to be told.</summary>
+    public void Lose(DbException reason)
+    {
+        Fail();
+        loss = reason;
+    }
+
+    /// <summary>What <see cref="Lose"/> was given, once; else null.</summary>
+    public DbException? TakeLoss() => Interlocked.Exchange(ref loss, null);
+
     private void Leave()
     {
-        (modes, hasCheckedMembers, FirstStamp) = (null, false, ++Stamp);
+        (modes, loss, hasCheckedMembers, FirstStamp) = (null, null, false, ++Stamp);
         savepoints.Clear();
         auditedChanges.Clear();
         Channels.RollbackTo(0);

@@ -263,6 +263,7 @@ public sealed partial class SqlSession
             AddNotice(NoticeSeverity.Warning, SqlStates.NoActiveSqlTransaction, "there is no transaction in progress");
         }
 
+        RequireNotLost();
         (TransactionCharacteristics modes, bool failed) = (transaction.Modes, transaction.IsFailed);
         if (failed)
         {
@@ -319,7 +320,7 @@ public sealed partial class SqlSession
     {
         if (transaction.IsFailed && !EndsFailedBlock(statement) && statement is not EmptyStatement)
         {
-            throw new DbException(SqlStates.InFailedSqlTransaction, "current transaction is aborted, commands ignored until end of transaction block");
+            throw transaction.TakeLoss() ?? new DbException(SqlStates.InFailedSqlTransaction, "current transaction is aborted, commands ignored until end of transaction block");
         }
     }
 }

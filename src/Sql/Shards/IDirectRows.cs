@@ -10,6 +10,29 @@ public interface IDirectRows
 
     /// <summary>Asks the home to permit a table. Completes with the answer, or soon without one; never fails.</summary>
     Task AskAsync(uint spaceId);
+
+    /// <summary>A block for its next step; null when it is lost, or has run another number of statements.</summary>
+    /// <param name="statements">Those that its client knows of; 0 begins it.</param>
+    /// <param name="lost">Cancelled when nothing more can come from its client: it is rolled back soon.</param>
+    IDirectBlock? Enter(Guid id, int statements, CancellationToken lost);
+}
+
+/// <summary>A transaction of several direct statements, for one step: a statement, or its end. Disposing ends the step. Used by one thread at a time.</summary>
+public interface IDirectBlock : IDisposable
+{
+    Transaction Transaction { get; }
+
+    /// <summary>As <see cref="IDirectRows.Begin"/>, for its next statement.</summary>
+    IDirectTicket Begin();
+
+    /// <summary>Behind that statement. False when the permit has not held: the statement is to be taken back, and nothing of it may be shown.</summary>
+    bool TryKeep();
+
+    /// <summary>As <see cref="IDirectTicket.CommitAsync"/>, but behind null the block is as it was.</summary>
+    ValueTask<long?> CommitAsync();
+
+    /// <summary>It is rolled back at the end of the step.</summary>
+    void GiveUp();
 }
 
 /// <summary>The permit as one statement has found it. Used by one thread at a time.</summary>

@@ -147,7 +147,7 @@ public interface IShardedTransaction : IDisposable
 
     /// <summary>
     /// Inserts rows in their order, with one question to each place for all of them. Gives what came of the first that was not inserted, and its place in the list in <paramref name="done"/>; the rows before it are in. When it
-    /// has to wait, so are none behind it.
+    /// has to wait, the statement is taken back, or the very same rows are given again from that one on.
     /// </summary>
     WriteResult InsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done);
 
@@ -184,6 +184,13 @@ public interface IShardedTransaction : IDisposable
     /// locks, is the caller's again; when it throws, this is still to be rolled back. No statement runs.
     /// </summary>
     Task GiveUpWritesAsync(Action<ReadOnlyMemory<byte>> take, CancellationToken cancel);
+
+    /// <summary>
+    /// Makes a direct block this transaction's part at its owner, before anything else. The home's part gets its locks. Waits for no lock.
+    /// 40001 when the owner has lost the block, 08006 when it is away; then this is to be rolled back.
+    /// </summary>
+    /// <param name="statements">Those that its client knows of.</param>
+    Task AdoptAsync(string owner, Guid block, int statements, CancellationToken cancel);
 
     /// <summary>Ends everything without a trace; also done when disposed of without a commit. The home's part is rolled back too.</summary>
     void Rollback();

@@ -80,6 +80,35 @@ internal sealed class LockTable
         }
     }
 
+    /// <summary>When another was given a row lock that the transaction holds for a change, it lets go and waits. The task to wait for, or null.</summary>
+    public Task? Yield(Transaction transaction, in LockKey key)
+    {
+        RowLockMode mode = ModeOf(transaction, key), kept = mode;
+        if (mode < RowLockMode.NoKeyUpdate || RowsAround(key)[key].CanGrant(transaction, mode))
+        {
+            return null;
+        }
+
+        // the entries keep their places: savepoints count them
+        List<HeldRow> held = transaction.HeldRows;
+        for (int i = held.Count - 1; kept >= RowLockMode.NoKeyUpdate; i--)
+        {
+            if (held[i].Key == key)
+            {
+                (kept, held[i]) = (held[i].Before, held[i] with { Key = default });
+            }
+        }
+
+        ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(RowsAround(key), key);
+        slot.Set(transaction, kept);
+        if (slot.Waiters is not null)
+        {
+            GrantRow(key);
+        }
+
+        return AcquireRow(transaction, key, mode);
+    }
+
     /// <summary>Who is in the way of the request that has this task; nobody when it is not waited for any more.</summary>
     public IEnumerable<Transaction> BlockersOf(Task wait) => holders.Find(waiter => waiter.Waiting?.Source.Task == wait) is { } found ? BlockersOf(found.Waiting!) : [];
 
@@ -157,6 +186,11 @@ internal sealed class LockTable
         for (int i = held.Count - 1; i >= kept; i--)
         {
             (LockKey key, RowLockMode before, _) = held[i];
+            if (key == default)
+            {
+                continue;
+            }
+
             ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(RowsAround(key), key);
             slot.Set(transaction, before);
             if (slot.Waiters is { Count: > 0 })
@@ -319,7 +353,7 @@ internal sealed class LockTable
         return false;
     }
 
-    private IEnumerable<Transaction> BlockersOf(LockWait wait)
+    public IEnumerable<Transaction> BlockersOf(LockWait wait)
     {
         if (wait.Table is not { } table)
         {

@@ -19,6 +19,7 @@ public enum RowLockMode : byte
 }
 
 /// <summary>A row lock that a transaction has got, or made stronger.</summary>
+/// <param name="Key">The default when it has yielded the lock.</param>
 /// <param name="Before">What it held until then.</param>
 /// <param name="Writes">How many writes it had made.</param>
 internal readonly record struct HeldRow(LockKey Key, RowLockMode Before, int Writes);

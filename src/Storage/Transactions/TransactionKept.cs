@@ -43,7 +43,8 @@ public sealed unsafe partial class Transaction
     /// The writes in their order, each a <see cref="KeptWrite"/>. Nothing is written meanwhile. 0A000 when it comes to one of a system table, or
     /// of a table whose rows are not logged.
     /// </summary>
-    public IndexCursor OpenWrites() => new JournalCursor(this);
+    /// <param name="first">A <see cref="Savepoint"/>: the writes before it are left out.</param>
+    public IndexCursor OpenWrites(int first = 0) => new JournalCursor(this, first);
 
     /// <summary>Appends the locks that are held, for <see cref="TakeLocks"/>: <c>[space, modes]</c> of tables, <c>[space, index, hash, mode]</c> of rows.</summary>
     public void WriteLocks(MsgPackWriter target)
@@ -189,10 +190,10 @@ public sealed unsafe partial class Transaction
         }
     }
 
-    private sealed class JournalCursor(Transaction owner) : IndexCursor
+    private sealed class JournalCursor(Transaction owner, int first) : IndexCursor
     {
         private readonly MsgPackWriter current = new(), key = new(32);
-        private int next;
+        private int next = first;
 
         public override ReadOnlySpan<byte> Current => current.WrittenSpan;
 

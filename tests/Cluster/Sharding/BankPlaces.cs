@@ -16,7 +16,7 @@ internal interface IBankPlace : IAsyncDisposable
     string Address { get; }
 
     /// <summary>Of its primary.</summary>
-    DirectOwner Direct { get; }
+    OwnerSessions Direct { get; }
 
     /// <summary>Where its instances find the home.</summary>
     MemoryNetwork Network { get; }
@@ -37,7 +37,7 @@ internal sealed class SinglePlace(TestOwner owner) : IBankPlace
 
     public string Address => owner.Address;
 
-    public DirectOwner Direct => owner.Direct;
+    public OwnerSessions Direct => owner.Direct;
 
     public MemoryNetwork Network => owner.Network;
 
@@ -67,7 +67,7 @@ internal sealed class ReplicatedPlace(TestReplicaset set, HomeWay way) : IBankPl
 
     public string Address => set[set.Authority.Current.Primary].Address;
 
-    public DirectOwner Direct => primary.Direct;
+    public OwnerSessions Direct => primary.Direct;
 
     public MemoryNetwork Network => set.Network;
 

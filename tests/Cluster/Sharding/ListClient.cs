@@ -21,6 +21,9 @@ internal sealed class ListClient(SpreadBank bank, History history, HistoryTransa
 
     private IShardedTransaction Sharded => sharded ??= coordinator.Begin(home, isolation);
 
+    /// <summary>Before any statement.</summary>
+    public Task TakeOverAsync(TestBlock block) => block.HandOverAsync(Sharded);
+
     /// <summary>SELECT by the key.</summary>
     public Task ReadAsync(long key) => RunAsync(TableLockMode.Shared, new ShardAccess(Spread, TestTables.Tuple(key), NeedsView: true), readsHome: false, () =>
     {

@@ -16,13 +16,13 @@ internal sealed class OwnerPrimary : IPeerService, IAsyncDisposable
     {
         (this.set, Member) = (set, set[name]);
         service = new BranchService(Member.Database, TestReplicaset.Cluster, (_, _) => default, TimeProvider.System, NullLogger.Instance) { Permit = home?.From(set.Network, Member.Address) };
-        Direct = new DirectOwner(Member.Database, service);
+        Direct = new OwnerSessions(Member.Database, service);
         set.Network.Listen(Member.Address, this);
     }
 
     public TestMember Member { get; }
 
-    public DirectOwner Direct { get; }
+    public OwnerSessions Direct { get; }
 
     public async Task CrashAsync(Survival survival = Survival.Nothing, int seed = 1)
     {

@@ -101,7 +101,7 @@ public sealed class PermitTests
     /// <summary>For the time of several permits.</summary>
     private static async Task NeverDirectAsync(SpreadBank bank)
     {
-        for (var watch = Stopwatch.StartNew(); watch.Elapsed < SpreadBank.PermitTime * 5; await Task.Delay(1))
+        for (var watch = Stopwatch.StartNew(); watch.Elapsed < bank.PermitTime * 5; await Task.Delay(1))
         {
             Assert.False(await bank.TryDirectlyAsync(Table, Key, _ => default));
         }

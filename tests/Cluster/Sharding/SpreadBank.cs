@@ -25,7 +25,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     public static readonly SpreadTable[] Tables = [Spread, SpreadLists.Spread];
 
     /// <summary>Short, so that permits run out.</summary>
-    public static readonly TimeSpan PermitTime = TimeSpan.FromMilliseconds(60);
+    public static readonly TimeSpan ShortPermit = TimeSpan.FromMilliseconds(60);
 
     private readonly Lock gate = new();
     private readonly Random random;
@@ -38,7 +38,9 @@ internal sealed class SpreadBank : IAsyncDisposable
     private int term;
     private int directStatements;
 
-    private SpreadBank(int seed) => random = new Random(seed);
+    private SpreadBank(int seed, TimeSpan permitTime) => (random, PermitTime) = (new Random(seed), permitTime);
+
+    public TimeSpan PermitTime { get; }
 
     public Dictionary<string, IBankPlace> Places { get; } = [];
 
@@ -53,12 +55,15 @@ internal sealed class SpreadBank : IAsyncDisposable
     /// <summary>Of the present reign.</summary>
     public Coordinator Coordinator => coordinator;
 
-    public static async Task<SpreadBank> StartAsync(int seed, bool isReplicated)
+    /// <summary>Of the present reign.</summary>
+    public Owners Owners => owners;
+
+    public static async Task<SpreadBank> StartAsync(int seed, bool isReplicated, TimeSpan? permitTime = null)
     {
-        var bank = new SpreadBank(seed);
+        var bank = new SpreadBank(seed, permitTime ?? ShortPermit);
         foreach (string name in (string[])["east", "west"])
         {
-            var way = new HomeWay(name, () => $"home{bank.term}:1", PermitTime);
+            var way = new HomeWay(name, () => $"home{bank.term}:1", bank.PermitTime);
             bank.Places.Add(name, isReplicated ? await ReplicatedPlace.StartAsync(way) : new SinglePlace(await TestOwner.StartAsync(TestOwner.Name, new MemoryNetwork(), way)));
         }
         await bank.OpenHomeAsync();
@@ -231,11 +236,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     {
         term++;
         home = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, new StorageEnvironment(disk), CancellationToken.None);
-        var ways = new WaysToPlaces(Places, $"home{term}:1");
-        owners = new Owners(
-            new CuttingNetwork(ways) { Pause = PauseAsync },
-            new OwnersOptions { Cluster = TestOwner.Cluster, Name = "home", Term = () => term, Process = new Guid(term, 0, 0, new byte[8]), AddressOf = ways.AddressOf, Definitions = () => home.DefinitionsLsn },
-            NullLogger.Instance);
+        owners = OwnersOf(term);
         coordinator = new Coordinator(home, "home", owners, new CoordinatorEnvironment
         {
             Random = new Random(random.Next()),
@@ -244,6 +245,16 @@ internal sealed class SpreadBank : IAsyncDisposable
         });
         foreach (IBankPlace place in Places.Values)
             place.Network.Listen($"home{term}:1", new PermitDoor(coordinator));
+    }
+
+    /// <summary>The way to the places for the coordinator of a reign.</summary>
+    public Owners OwnersOf(int term)
+    {
+        var ways = new WaysToPlaces(Places, $"home{term}:1");
+        return new Owners(
+            new CuttingNetwork(ways) { Pause = PauseAsync },
+            new OwnersOptions { Cluster = TestOwner.Cluster, Name = "home", Term = () => term, Process = new Guid(term, 0, 0, new byte[8]), AddressOf = ways.AddressOf, Definitions = () => home.DefinitionsLsn },
+            NullLogger.Instance);
     }
 
     /// <summary>Now and then a frame is overtaken by others.</summary>

@@ -7,15 +7,14 @@ namespace Picodata.ClusterUnit.Sharding;
 /// <summary>Clients of a <see cref="SpreadBank"/> at work while lines break, owners and the coordinator lose their power, and buckets move. What is drawn from a seed is the same each time; threads come as they come.</summary>
 internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts cuts, int seed)
 {
-    private const int Payers = 3, ListClients = 4, DirectClients = 2;
+    private const int Payers = 3, ListClients = 4, DirectClients = 2, BlockClients = 3;
 
     /// <summary>Between troubles, at most.</summary>
     private const int MostPause = 8;
 
     private readonly Random random = new(seed);
 
-    /// <summary>Gives the number of transactions that were acknowledged, of backups that were restored, and of the direct statements among the transactions.</summary>
-    public static async Task<(int Transactions, int Backups, int Direct)> RunAsync(int seed, int rounds, bool isReplicated)
+    public static async Task<ChaosCounts> RunAsync(int seed, int rounds, bool isReplicated)
     {
         SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated);
         var lists = new SpreadLists(bank);
@@ -24,7 +23,8 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         for (int round = 0; round < rounds; round++)
             await chaos.RunAsync(round);
         await bank.DisposeAsync(); // not behind a failure: somebody may be at work there still, and would read memory that is freed
-        return (bank.Acknowledged + lists.History.Transactions.Count(transaction => transaction.End == TransactionEnd.Committed), cuts.Restored, bank.DirectStatements);
+        int acknowledged = bank.Acknowledged + lists.History.Transactions.Count(transaction => transaction.End == TransactionEnd.Committed);
+        return new ChaosCounts(acknowledged, bank.DirectStatements, lists.Blocks.Direct, lists.Blocks.Adopted, cuts.Restored);
     }
 
     private async Task RunAsync(int round)
@@ -37,6 +37,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             .. Enumerable.Range(Payers, ListClients).Select(i => Task.Run(() => lists.WorkAsync(own + i, end.Token, kill.Token))),
             Task.Run(() => cuts.WorkAsync(own + Payers + ListClients, end.Token)),
             .. Enumerable.Range(Payers + ListClients + 1, DirectClients).Select(i => Task.Run(() => lists.WorkDirectlyAsync(own + i, end.Token, kill.Token))),
+            .. Enumerable.Range(1, BlockClients).Select(i => Task.Run(() => lists.WorkInBlocksAsync(~(own + i) & int.MaxValue, end.Token, kill.Token))),
             Task.Run(() => bank.NoteDirectlyAsync(end.Token)),
         ];
         string when = $"seed {seed}, round {round}, ";
@@ -87,4 +88,13 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         SpreadTable table = random.GetItems(SpreadBank.Tables, 1)[0];
         await bank.MoveAsync(table, random.GetItems(["home", "east", "west"], 1)[0], bucket => bucket >= first && bucket < first + 4);
     }
+}
+
+/// <summary>What runs of <see cref="SpreadChaos"/> have done.</summary>
+/// <param name="Transactions">Acknowledged ones; the direct statements and blocks are among them.</param>
+/// <param name="Backups">Restored ones.</param>
+internal readonly record struct ChaosCounts(int Transactions, int DirectStatements, int DirectBlocks, int AdoptedBlocks, int Backups)
+{
+    public static ChaosCounts operator +(ChaosCounts a, ChaosCounts b) => new(
+        a.Transactions + b.Transactions, a.DirectStatements + b.DirectStatements, a.DirectBlocks + b.DirectBlocks, a.AdoptedBlocks + b.AdoptedBlocks, a.Backups + b.Backups);
 }

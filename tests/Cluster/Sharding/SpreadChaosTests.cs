@@ -32,16 +32,18 @@ public sealed class SpreadChaosTests
     [Trait("speed", "long")]
     public async Task And_under_many_seeds()
     {
-        int first = SimulationTests.Number("PICODATA_FIRST_SEED", 1), count = SimulationTests.Number("PICODATA_SEEDS", 500), done = 0, acknowledged = 0, restored = 0, direct = 0;
+        int first = SimulationTests.Number("PICODATA_FIRST_SEED", 1), count = SimulationTests.Number("PICODATA_SEEDS", 500), done = 0;
+        ChaosCounts all = default;
         var clock = Stopwatch.StartNew();
         await Parallel.ForEachAsync(Enumerable.Range(first, count), new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (seed, _) =>
         {
-            (int transactions, int backups, int directStatements) = await SpreadChaos.RunAsync(seed, 2, isReplicated: false);
-            Interlocked.Add(ref acknowledged, transactions);
-            Interlocked.Add(ref restored, backups);
-            Interlocked.Add(ref direct, directStatements);
-            if (Interlocked.Increment(ref done) is var number && (number % 100 == 0 || number == count))
-                Console.WriteLine($"{number} of {count} seeds from {first} on in {clock.Elapsed.TotalSeconds:F0} s: {acknowledged} transactions were acknowledged, {direct} of them direct, {restored} backups restored");
+            ChaosCounts counts = await SpreadChaos.RunAsync(seed, 2, isReplicated: false);
+            lock (clock)
+            {
+                all += counts;
+                if (++done % 100 == 0 || done == count)
+                    Console.WriteLine($"{done} of {count} seeds from {first} on in {clock.Elapsed.TotalSeconds:F0} s: {all}");
+            }
         });
     }
 }

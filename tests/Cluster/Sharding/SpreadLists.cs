@@ -26,7 +26,12 @@ internal sealed class SpreadLists(SpreadBank bank)
     /// <summary>Direct appends without an answer. Their clients have seen nothing, so they count only where their elements turn out to be there.</summary>
     private readonly ConcurrentQueue<(HistoryTransaction Noted, long Began, Append Append)> unanswered = [];
 
+    private int directBlocks, adoptedBlocks;
+
     public History History { get; } = new();
+
+    /// <summary>Blocks that their owners have committed, and those that the home has adopted.</summary>
+    public (int Direct, int Adopted) Blocks => (directBlocks, adoptedBlocks);
 
     /// <summary>Works until the end; errors are those that clients see.</summary>
     /// <param name="kill">Ends what waits for locks too, as the end of the process does.</param>
@@ -78,6 +83,26 @@ internal sealed class SpreadLists(SpreadBank bank)
             }
 
             await Task.Delay(chance.Next(16) == 0 ? 1 : 0, CancellationToken.None);
+        }
+    }
+
+    /// <summary>Runs direct blocks until the end.</summary>
+    public async Task WorkInBlocksAsync(int seed, CancellationToken end, CancellationToken kill)
+    {
+        var chance = new Random(seed);
+        while (!end.IsCancellationRequested)
+        {
+            HistoryTransaction noted = History.Begin(isRepeatable: false);
+            try
+            {
+                await RunBlockAsync(noted, chance, kill);
+                noted.Ends(TransactionEnd.Committed);
+            }
+            catch (Exception failure) when (failure is DbException or OperationCanceledException)
+            {
+                noted.Ends(failure is DbException { SqlState: SqlStates.StatementCompletionUnknown } ? TransactionEnd.Unknown : TransactionEnd.NotCommitted);
+                await Task.Delay(1, CancellationToken.None);
+            }
         }
     }
 
@@ -135,44 +160,50 @@ internal sealed class SpreadLists(SpreadBank bank)
 
     private async Task<bool> TryDirectlyAsync(HistoryTransaction noted, long key, bool appends)
     {
-        (long began, long element) = (History.Now(), noted.NextElement());
-        var seen = new SeenList(key, []);
-        WriteResult Run(Transaction transaction)
-        {
-            byte[] primary = TestTables.Tuple(key);
-            if (!appends)
-            {
-                seen = transaction.TryGet(Spread.SpaceId, 0, primary, out ReadOnlySpan<byte> found) ? Read(found) : new SeenList(key, []);
-                return default;
-            }
-
-            WriteResult locked = transaction.LockRow(Spread.SpaceId, primary, isShown: true, out ReadOnlySpan<byte> row);
-            seen = locked.Outcome == WriteOutcome.Done ? Read(row) : new SeenList(key, []);
-            byte[] longer = TestTables.Tuple([key, seen.List.Count + 1, .. seen.List, element]);
-            return locked.Outcome switch
-            {
-                WriteOutcome.Done => transaction.Update(Spread.SpaceId, primary, longer),
-                WriteOutcome.Gone => transaction.Insert(Spread.SpaceId, longer),
-                _ => locked,
-            };
-        }
-
+        (long began, var statement) = (History.Now(), new ListStatement(key, appends ? noted.NextElement() : null));
         noted.Commits();
         try
         {
-            if (!await bank.TryDirectlyAsync(Spread, key, Run))
+            if (!await bank.TryDirectlyAsync(Spread, key, statement.Run))
             {
                 return false;
             }
         }
         catch (DbException) when (appends)
         {
-            unanswered.Enqueue((noted, began, new Append(key, element, seen.List)));
+            unanswered.Enqueue((noted, began, statement.Appends[0]));
             throw;
         }
 
-        noted.Note(began, appends ? [] : [seen], appends ? [new Append(key, element, seen.List)] : []);
+        noted.Note(began, statement.Reads, statement.Appends);
         return true;
+    }
+
+    /// <summary>Mostly of one list. What its owner does not run or commit goes on at home.</summary>
+    private async Task RunBlockAsync(HistoryTransaction noted, Random chance, CancellationToken kill)
+    {
+        using var block = new TestBlock(bank);
+        int left = chance.Next(1, MostStatements + 1);
+        for (long key = chance.Next(1, FirstWhole); left > 0; left--, key = chance.Next(4) == 0 ? chance.Next(1, FirstWhole) : key)
+        {
+            (long began, var statement) = (History.Now(), new ListStatement(key, chance.Next(3) == 0 ? null : noted.NextElement()));
+            if (!await block.TryRunAsync(Spread, key, statement.Run, losesAnswer: chance.Next(40) == 0))
+                break;
+            noted.Note(began, statement.Reads, statement.Appends);
+            await Task.Delay(chance.Next(100) == 0 ? SpreadBank.ShortPermit * chance.NextDouble() * 2 : TimeSpan.Zero, kill);
+        }
+        noted.Commits();
+        if (left == 0 && chance.Next(4) != 0 && await block.TryCommitAsync())
+        {
+            Interlocked.Increment(ref directBlocks);
+            return;
+        }
+        using var client = new ListClient(bank, History, noted, IsolationLevel.ReadCommitted, kill);
+        await client.TakeOverAsync(block);
+        Interlocked.Add(ref adoptedBlocks, Math.Min(block.Statements, 1));
+        for (; left > 0; left--)
+            await RunAsync(client, chance);
+        await client.CommitAsync();
     }
 
     /// <summary>One statement for each list: what is seen in one place must not be missing in the next.</summary>

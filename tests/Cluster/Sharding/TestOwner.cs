@@ -26,7 +26,7 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
 
     public Database Database { get; private set; } = null!;
 
-    public DirectOwner Direct { get; private set; } = null!;
+    public OwnerSessions Direct { get; private set; } = null!;
 
     /// <summary>LSNs that definitions were waited for.</summary>
     public List<long> Waited { get; } = [];
@@ -90,7 +90,7 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
     {
         Database = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, new StorageEnvironment(Disk), CancellationToken.None);
         service = new BranchService(Database, Cluster, WaitDefinitionsAsync, TimeProvider.System, NullLogger.Instance) { Fragments = () => Fragments, Permit = home?.From(network, Address) };
-        Direct = new DirectOwner(Database, service);
+        Direct = new OwnerSessions(Database, service);
         Network.Listen(Address, this);
     }
 

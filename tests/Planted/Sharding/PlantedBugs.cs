@@ -43,4 +43,19 @@ internal static class PlantedBugs
 
     /// <summary>An owner goes on with a permit that it has returned.</summary>
     public static bool KeepsReturnedPermit { get; set; }
+
+    /// <summary>An owner goes on with the permit of an earlier coordinator behind a handshake.</summary>
+    public static bool KeepsPermitOfOldReign { get; set; }
+
+    /// <summary>A block goes on when the permit of its beginning has ended.</summary>
+    public static bool BlockOutlivesPermit { get; set; }
+
+    /// <summary>A block goes on with a statement whose answer was lost.</summary>
+    public static bool ForgetsUnansweredStatement { get; set; }
+
+    /// <summary>The permit stops standing for a block before the home has its locks.</summary>
+    public static bool ReturnsPermitBeforeLocks { get; set; }
+
+    /// <summary>The home adopts a block and takes none of its locks.</summary>
+    public static bool AdoptsWithoutLocks { get; set; }
 }

@@ -36,6 +36,8 @@ internal sealed class TestOwners(IReadOnlyDictionary<string, PreparedBranches> o
     {
     }
 
+    public Guid Process { get; } = Guid.NewGuid();
+
     /// <summary>Asked for each call: owner and name of the call.</summary>
     public Func<string, string, Fate> FateOf { get; set; } = (_, _) => Fate.Arrives;
 
@@ -127,6 +129,8 @@ internal sealed class TestOwners(IReadOnlyDictionary<string, PreparedBranches> o
 /// <summary>The owners as one coordinator reaches them.</summary>
 internal sealed class Way(TestOwners owners, Func<string, IsolationLevel, ValueTask<IBranch>> begin, Func<string, CancellationToken, ValueTask> settle) : IOwners
 {
+    public Guid Process { get; } = Guid.NewGuid();
+
     public void Ask(IDecisions decisions) => owners.Ask(decisions);
 
     public ValueTask<IBranch> BeginAsync(string replicaset, IsolationLevel isolation, CancellationToken cancel) => begin(replicaset, isolation);
@@ -156,6 +160,10 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
     public ValueTask ReleaseAsync() => CallAsync("release", branch.ReleaseAsync);
 
     public ValueTask<bool> ConfirmHoldAsync() => CallAsync("release", branch.ConfirmHoldAsync);
+
+    public ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements) => CallAsync("adopt", () => branch.AdoptAsync(block, statements));
+
+    public ValueTask ConfirmAdoptionAsync() => CallAsync("adopt", branch.ConfirmAdoptionAsync);
 
     public ValueTask SuspendAsync() => CallAsync("suspend", branch.SuspendAsync);
 

@@ -21,6 +21,10 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public bool IsSpread => Now?.Buckets.Count > 0;
 
+    public TimeSpan BlockTime => SpreadRows.PermitTimeOf(member) / 10;
+
+    public TimeProvider Time => here.Time;
+
     public DirectSessions? Sessions => sql.Direct;
 
     public IDirectRows? OwnRows => (sql.Beside as BranchService)?.Direct;
@@ -28,7 +32,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
     /// <summary>Null before the instance has a catalog.</summary>
     private Owners? Now => member.CatalogIfOpen?.Image is not { } image ? null : owners is { } known && ReferenceEquals(known.Image, image) ? known : owners = Look(image);
 
-    public string? OwnerOf(string tier, int bucket) => Now!.Buckets.GetValueOrDefault(tier) is { } all && bucket <= all.Length ? all[bucket - 1] : null;
+    public DirectOwner? OwnerOf(string tier, int bucket) => Now!.Buckets.GetValueOrDefault(tier) is { } all && bucket <= all.Length ? all[bucket - 1] : null;
 
     public ValueTask<byte[]?> SendAsync(string owner, DirectRequest request, bool writes) =>
         lines.GetValueOrDefault(owner).Line is { IsCompletedSuccessfully: true, Result: { IsOpen: true } line }
@@ -38,13 +42,14 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
     private Owners Look(CatalogImage image)
     {
         ClusterModel model = ClusterModel.From(image);
-        var buckets = new Dictionary<string, string?[]>(StringComparer.Ordinal);
+        var buckets = new Dictionary<string, DirectOwner?[]>(StringComparer.Ordinal);
         foreach (BucketRow row in model.Buckets.Where(row => row.TargetReplicaset is null && row.CurrentReplicaset != model.DataReplicaset))
         {
-            if (model.ReignOf(row.CurrentReplicaset) is { } reign && model.Instances.TryGetValue(reign.Primary, out InstanceRow? primary) && model.Tiers.TryGetValue(row.Tier, out TierRow? tier))
+            if (model.ReignOf(row.CurrentReplicaset) is { } reign && model.Instances.TryGetValue(reign.Primary, out InstanceRow? primary) && model.Tiers.TryGetValue(row.Tier, out TierRow? tier)
+                && (primary.Name == member.SelfIfKnown?.Name ? "" : model.AddressOf(primary)) is { } address)
             {
-                string?[] all = buckets.GetValueOrDefault(row.Tier) ?? (buckets[row.Tier] = new string?[tier.BucketCount]);
-                all.AsSpan((int)row.Start - 1, (int)row.Count).Fill(primary.Name == member.SelfIfKnown?.Name ? "" : model.AddressOf(primary));
+                DirectOwner?[] all = buckets.GetValueOrDefault(row.Tier) ?? (buckets[row.Tier] = new DirectOwner?[tier.BucketCount]);
+                all.AsSpan((int)row.Start - 1, (int)row.Count).Fill(new DirectOwner(row.CurrentReplicaset, address));
             }
         }
 
@@ -80,7 +85,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         {
             using var limit = new CancellationTokenSource(here.Network.Patience, here.Time);
             Stream stream = await here.Network.OpenAsync(owner, DirectFrames.Service, DirectFrames.Opening, limit.Token);
-            return new DirectLine(stream, () => !here.Ending.IsCancellationRequested && Now!.Buckets.Values.Any(all => all.Contains(owner)), here.Time);
+            return new DirectLine(stream, () => !here.Ending.IsCancellationRequested && Now!.Buckets.Values.Any(all => Array.Exists(all, known => known?.Address == owner)), here.Time);
         }
         catch (Exception failed) when (failed is PeerException or OperationCanceledException)
         {
@@ -90,5 +95,5 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
     }
 
     /// <param name="Buckets">For each tier with buckets elsewhere, what <see cref="OwnerOf"/> gives.</param>
-    private sealed record Owners(CatalogImage Image, bool MaySpread, Dictionary<string, string?[]> Buckets);
+    private sealed record Owners(CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner?[]> Buckets);
 }

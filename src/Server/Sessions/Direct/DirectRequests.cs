@@ -18,10 +18,17 @@ internal static class DirectRequests
             oids[i] = reader.ReadUInt32();
         }
 
-        return new DirectRequest(profile, new DirectText(sql, oids, shape), reader.ReadBinary().ToArray(), reader.ReadBoolean(), reader.ReadBoolean());
+        return new DirectRequest(profile, new DirectText(sql, oids, shape), reader.ReadBinary().ToArray(), reader.ReadBoolean(), reader.ReadBoolean())
+        {
+            Block = reader.AtEnd ? null : ReadBlock(ref reader),
+            Commits = reader.AtEnd ? null : reader.ReadBoolean(),
+        };
     }
 
-    /// <summary>Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the two flags.</summary>
+    /// <summary>
+    /// Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the two flags.
+    /// In a block also its UUID, its start in ticks, whether it is read-only or nil, and its statements; at its end whether it commits.
+    /// </summary>
     public static void Write(DirectRequest request, MsgPackWriter writer)
     {
         writer.WriteBinary(request.Profile);
@@ -43,5 +50,36 @@ internal static class DirectRequests
         writer.WriteBinary(request.Binding.Span);
         writer.WriteBoolean(request.Describes);
         writer.WriteBoolean(request.IsLimited);
+        if (request.Block is { } block)
+        {
+            WriteBlock(block, writer);
+        }
+
+        if (request.Commits is { } commits)
+        {
+            writer.WriteBoolean(commits);
+        }
+    }
+
+    private static BlockState ReadBlock(ref MsgPackReader reader) =>
+        new(new Guid(reader.ReadBinary()), new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero), reader.TryReadNil() ? null : reader.ReadBoolean())
+        {
+            Statements = (int)reader.ReadInt64(),
+        };
+
+    private static void WriteBlock(BlockState block, MsgPackWriter writer)
+    {
+        writer.WriteBinary(block.Id.ToByteArray());
+        writer.WriteInt64(block.StartedAt.UtcTicks);
+        if (block.IsReadOnly is { } isReadOnly)
+        {
+            writer.WriteBoolean(isReadOnly);
+        }
+        else
+        {
+            writer.WriteNil();
+        }
+
+        writer.WriteInt64(block.Statements);
     }
 }

@@ -17,6 +17,7 @@ internal sealed class DirectService(DirectStatements statements)
         }
 
         var frames = new DirectFrames(stream);
+        using var lost = new CancellationTokenSource();
         try
         {
             for (int count = 1; ; count++)
@@ -32,12 +33,16 @@ internal sealed class DirectService(DirectStatements statements)
                     return;
                 }
 
-                Take(frames);
+                Take(frames, lost.Token);
             }
         }
-        catch (Exception lost) when (DirectFrames.IsLoss(lost))
+        catch (Exception ended) when (DirectFrames.IsLoss(ended))
         {
             // statements that run go on to their ends; the other instance has told its clients that it does not know them
+        }
+        finally
+        {
+            await lost.CancelAsync().ConfigureAwait(false);
         }
     }
 
@@ -49,7 +54,7 @@ internal sealed class DirectService(DirectStatements statements)
         frames.Send();
     }
 
-    private void Take(DirectFrames frames)
+    private void Take(DirectFrames frames, CancellationToken lost)
     {
         if (frames.Kind != DirectFrame.Run)
         {
@@ -57,7 +62,7 @@ internal sealed class DirectService(DirectStatements statements)
             return;
         }
 
-        ValueTask<byte[]?> running = statements.ServeAsync(DirectRequests.Read(frames.Body));
+        ValueTask<byte[]?> running = statements.ServeAsync(DirectRequests.Read(frames.Body), lost);
         if (running.IsCompletedSuccessfully)
         {
             Write(frames, frames.Number, running.Result);

@@ -20,6 +20,8 @@ public enum SqlEvent
     PortalClosed,
     GlobalWrite,
     DirectRun,
+    DirectBlock,
+    BlockTakenOver,
     ReplicaRead,
 }
 

@@ -87,6 +87,14 @@ public interface IDirectSession
     /// <param name="output">Its flush throws when the result is too large to be held.</param>
     ValueTask<bool> RunAsync(DirectStatement statement, Datum[] parameters, IDirectTicket ticket, ISessionOutput output);
 
+    /// <summary>
+    /// Runs a statement that the block's last ticket admits. True: the output may be shown. False: the home has to take the block over, and run the statement.
+    /// </summary>
+    ValueTask<bool> RunAsync(DirectStatement statement, Datum[] parameters, IDirectBlock block, BlockState state, ISessionOutput output);
+
+    /// <summary>Commits a block. False: it is as it was, and the home has to take it over. A <see cref="DbException"/> is its end, which the client has to be told.</summary>
+    ValueTask<bool> CommitAsync(IDirectBlock block);
+
     /// <summary>The statement is over, however: the session serves others from here on.</summary>
     void GiveBack();
 }

@@ -35,7 +35,8 @@ public sealed partial class SqlSession
     public DirectText? DirectTextOf(string statementName)
     {
         // an owner reads the text anew: in another time zone its literals would be other values
-        if (statements.Find(statementName) is not { Planned.Plan.Keyed: not null, Text.Length: <= DirectText.Longest } prepared || !ReferenceEquals(prepared.ReadUnder, Plans))
+        if (statements.Find(statementName) is not { Text.Length: <= DirectText.Longest } prepared
+            || (BlockCommand.Of(prepared.Planned.Statement) is null && (prepared.Planned.Plan?.Keyed is null || !ReferenceEquals(prepared.ReadUnder, Plans))))
         {
             return null;
         }

@@ -38,6 +38,7 @@ public sealed partial class SqlSession
             AddNotice(NoticeSeverity.Warning, SqlStates.NoActiveSqlTransaction, "there is no transaction in progress");
         }
 
+        RequireNotLost();
         if (transaction.IsFailed || !IsInAnyBlock)
         {
             Rollback();

@@ -22,6 +22,9 @@ public sealed class DirectCluster : IAsyncLifetime
         return await command.ExecuteScalarAsync();
     }
 
+    /// <summary>The SQLSTATE of a statement that has to fail.</summary>
+    public static async Task<string> StateOfAsync(NpgsqlConnection connection, string sql) => (await Assert.ThrowsAsync<PostgresException>(() => RunAsync(connection, sql))).SqlState;
+
     public async ValueTask InitializeAsync()
     {
         IEnumerable<NodePlan> plans = ClusterProcesses.Apart(3).Select(plan => plan.Name == "i2" ? plan with { Arguments = Scraped.Listen(door) } : plan);
@@ -46,8 +49,8 @@ public sealed class DirectCluster : IAsyncLifetime
 
     public Task<object?> AtHomeAsync(string sql) => Processes["i1"].ScalarAsync(sql);
 
-    /// <summary>Direct statements that i2 has run.</summary>
-    public async Task<double> CountAsync() => (await Scraped.FromAsync(door)).Sum("pico_sql_direct_statements_total");
+    /// <summary>Direct statements that i2 has run, or direct blocks that it has committed.</summary>
+    public async Task<double> CountAsync(string what = "statements") => (await Scraped.FromAsync(door)).Sum($"pico_sql_direct_{what}_total");
 
     /// <summary>A new table whose distribution key is its column id, with a row for each of the first ten <see cref="Keys"/>: n is 0.</summary>
     public async Task<string> TableAsync(string more = "")

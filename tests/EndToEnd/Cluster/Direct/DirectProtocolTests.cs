@@ -58,6 +58,52 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
         });
     }
 
+    [Theory]
+    [InlineData("i2")]
+    [InlineData("i3")]
+    public async Task And_so_are_those_of_blocks(string instance)
+    {
+        string t = await cluster.TableAsync(), key = $"{cluster.Keys[0]}", add = $"UPDATE {t} SET n = n + 1 WHERE id = $1 RETURNING n";
+        await cluster.AtHomeAsync($"CREATE USER raw_{t} WITH PASSWORD 'Passw0rd' USING md5; ALTER TABLE {t} OWNER TO raw_{t}");
+        byte[] simple = Query(add.Replace("$1", key)), unnamed = [.. Parse("", add), .. Bind("", key), .. Describe, .. Execute, .. Sync];
+        (bool IsDirect, byte[] Round)[] rounds =
+        [
+            (false, [.. Parse("b", "BEGIN"), .. Parse("c", "END;"), .. Parse("s", add), .. Sync]),
+            (true, [.. Query("begin;"), .. simple, .. unnamed, .. Query("COMMIT WORK")]),
+            (true, [.. Bind("b"), .. Describe, .. Execute, .. Sync, .. Bind("s", key), .. Execute, .. Sync, .. Bind("c"), .. Describe, .. Execute, .. Sync]),
+            (true, [.. Parse("", "BEGIN"), .. Bind(""), .. Execute, .. unnamed, .. Bind("c"), .. Execute, .. Sync]),
+            (false, [.. Query("START TRANSACTION"), .. simple, .. Query("ROLLBACK"), .. simple, .. Query("BEGIN"), .. Query("COMMIT"), .. Query("COMMIT")]),
+            (false, [.. Query("BEGIN"), .. unnamed, .. Bind("", key), .. Execute, .. Sync, .. Query("BEGIN"), .. Query("COMMIT")]),
+            (false, [.. Parse("", "BEGIN"), .. Bind(""), .. Execute, .. Bind("none", key), .. Execute, .. Sync, .. simple, .. Query("COMMIT")]),
+            (false, [.. Query("BEGIN"), .. Query("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"), .. simple, .. Query("COMMIT")]),
+            (false, [.. Query("BEGIN"), .. simple, .. Query("SET TRANSACTION ISOLATION LEVEL SERIALIZABLE"), .. Query("COMMIT")]),
+            (false, [.. Query("LISTEN x"), .. Query("BEGIN"), .. simple, .. Query("COMMIT")]),
+            (false, Query($"UPDATE {t} SET n = 0")),
+        ];
+        List<string> expected = await TalkAsync(instance, t, "off", rounds);
+
+        await cluster.Processes.UntilAsync("all that can be direct was", async () =>
+        {
+            double before = await cluster.CountAsync("blocks");
+            Assert.Equal(expected, await TalkAsync(instance, t, "on", rounds));
+            return await cluster.CountAsync("blocks") - before == rounds.Count(round => round.IsDirect);
+        });
+    }
+
+    [Fact]
+    public async Task A_client_cannot_hand_a_block_over()
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync($"CREATE USER raw_{t} WITH PASSWORD 'Passw0rd' USING md5");
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using RawClient client = await RawClient.ConnectAsync(cluster.Processes["i3"], limit.Token);
+        await client.LogInAsync($"raw_{t}", "Passw0rd", limit.Token);
+
+        await client.SendAsync(Message('y', new byte[40]), limit.Token);
+
+        Assert.Contains("08P01", Encoding.UTF8.GetString((await client.ReadAsync(limit.Token)).Body), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_direct_statement_that_is_wrong_by_now_does_not_fail_the_next_one()
     {
@@ -106,6 +152,8 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
     private static byte[] Query(string sql) => Message('Q', Text(sql));
 
     private static byte[] Parse(string name, string sql) => Message('P', Text(name), Text(sql), [0, 0]);
+
+    private static byte[] Bind(string name) => Message('B', Text(""), Text(name), new byte[6]);
 
     private static byte[] Bind(string name, string value, bool isBinary = false) =>
         Message('B', Text(""), Text(name), [0, 0, 0, 1], Int32(value.Length), Encoding.UTF8.GetBytes(value), [0, 1, 0, (byte)(isBinary ? 1 : 0)]);

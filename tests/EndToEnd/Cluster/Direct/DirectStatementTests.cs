@@ -58,7 +58,7 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     [InlineData("SET default_transaction_isolation = 'repeatable read'")]
     [InlineData("SET idle_session_timeout = '1h'")]
     [InlineData("CREATE TEMP TABLE own (id int)")]
-    [InlineData("BEGIN")]
+    [InlineData("BEGIN ISOLATION LEVEL REPEATABLE READ")]
     public async Task So_does_everything_of_some_sessions(string setting)
     {
         string t = await cluster.TableAsync();
@@ -244,8 +244,6 @@ public sealed class DirectStatementTests(DirectCluster cluster)
         // the next test needs the owner again
         await ScenarioCluster.PatientlyAsync(cluster.Processes["i1"], $"UPDATE {t} SET n = 1");
     }
-
-    private static async Task<string> StateOfAsync(NpgsqlConnection connection, string sql) => (await Assert.ThrowsAsync<PostgresException>(() => RunAsync(connection, sql))).SqlState;
 
     /// <summary>A client of i3 whose reads of the table are direct.</summary>
     private async Task<NpgsqlConnection> ConnectAsync(string table)

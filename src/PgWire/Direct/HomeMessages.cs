@@ -1,0 +1,113 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>
+/// Takes the notes out of the bytes of a session at the home, and gives the client the others. One thread sorts.
+/// What the notes have told may be read by another while the session is at rest: notes come only for what was passed on.
+/// </summary>
+/// <param name="passing">Is shown all bytes that go to the client.</param>
+internal sealed class HomeMessages(PipeWriter toClient, Action<ReadOnlySpan<byte>> passing)
+{
+    private const int HeadBytes = 5;
+
+    private readonly ArrayBufferWriter<byte> note = new();
+    private readonly byte[] head = new byte[HeadBytes];
+    private byte[]? profile;
+    private long key;
+    private long restsAt = -1;
+
+    /// <summary>An answer that is not for the client has not ended yet.</summary>
+    private volatile bool dropsAnswer;
+
+    /// <summary>The present message is for the client.</summary>
+    private bool isForClient;
+
+    private int headBytes;
+
+    /// <summary>Bytes of the body of the present message that are still to come.</summary>
+    private long rest;
+
+    /// <summary>The bytes that the session had read when it last came to rest.</summary>
+    public long RestsAt => Volatile.Read(ref restsAt);
+
+    /// <summary>Null when the session has no direct statements.</summary>
+    public byte[]? Profile => profile;
+
+    /// <summary>For handing blocks over; 0 when the session has no direct blocks.</summary>
+    public long Key => key;
+
+    /// <summary>The prepared statements that may be direct, by their names.</summary>
+    public Dictionary<string, DirectText> Statements { get; } = new(StringComparer.Ordinal);
+
+    public bool IsInMessage => rest > 0;
+
+    /// <summary>The client does not get the answer to the next round.</summary>
+    public void DropAnswer() => dropsAnswer = true;
+
+    public void Sort(ReadOnlySpan<byte> bytes)
+    {
+        while (!bytes.IsEmpty)
+        {
+            int taken = (int)Math.Min(rest > 0 ? rest : HeadBytes - headBytes, bytes.Length);
+            if (rest > 0)
+            {
+                TakeBody(bytes[..taken]);
+            }
+            else
+            {
+                TakeHead(bytes[..taken]);
+            }
+
+            bytes = bytes[taken..];
+        }
+    }
+
+    private void TakeHead(ReadOnlySpan<byte> piece)
+    {
+        piece.CopyTo(head.AsSpan(headBytes));
+        headBytes = (headBytes + piece.Length) % HeadBytes;
+        if (headBytes > 0)
+        {
+            return;
+        }
+
+        rest = BinaryPrimitives.ReadUInt32BigEndian(head.AsSpan(1)) - 4;
+        isForClient = head[0] != SessionNotes.Type && (!dropsAnswer || head[0] is (byte)'A' or (byte)'S');
+        if (isForClient)
+        {
+            Give(head);
+        }
+        else if (head[0] == (byte)'Z')
+        {
+            dropsAnswer = false;
+        }
+    }
+
+    private void TakeBody(ReadOnlySpan<byte> piece)
+    {
+        rest -= piece.Length;
+        if (isForClient)
+        {
+            Give(piece);
+        }
+        else if (head[0] == SessionNotes.Type)
+        {
+            note.Write(piece);
+            if (rest == 0)
+            {
+                Volatile.Write(ref restsAt, SessionNotes.Read(note.WrittenSpan, out key, ref profile, Statements));
+                note.ResetWrittenCount();
+            }
+        }
+    }
+
+    private void Give(ReadOnlySpan<byte> bytes)
+    {
+        passing(bytes);
+        toClient.Write(bytes);
+    }
+}

@@ -1,0 +1,133 @@
+using Picodata.Sql;
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>
+/// A direct block at its owner (docs/internals/direct.md). It is one of the <see cref="OpenBlocks"/> from its first statement that is kept.
+/// Whoever has entered or adopted it ends its transaction; else who ends the block does. Its state changes in the turn of direct commits.
+/// </summary>
+/// <param name="lost">Cancelled when nothing more can come from its client.</param>
+internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transaction, CancellationToken lost) : IDirectBlock
+{
+    private OwnerPermit.Ticket? ticket;
+
+    /// <summary>What its statements have run under; null before the first one.</summary>
+    private object? permit;
+
+    private int statements;
+    private int checkedWrites;
+    private bool isEntered = true;
+    private bool isOver;
+
+    public Guid Id => id;
+
+    public Transaction Transaction => transaction;
+
+    /// <summary>A timestamp.</summary>
+    public required long BegunAt { get; init; }
+
+    /// <summary>In the turn. False when it can neither go on nor be committed.</summary>
+    public bool IsAlive
+    {
+        get
+        {
+#if PLANTED_BUGS
+            if (PlantedBugs.BlockOutlivesPermit)
+            {
+                return !isOver;
+            }
+#endif
+            return !isOver && owner.Holds(permit);
+        }
+    }
+
+    public bool IsLost => lost.IsCancellationRequested;
+
+    private Lock Turn => owner.Prepared.Commits.Turn;
+
+    /// <summary>In the turn.</summary>
+    public bool TryEnter(int known)
+    {
+#if PLANTED_BUGS
+        known = PlantedBugs.ForgetsUnansweredStatement ? statements : known;
+#endif
+        return !isEntered && known == statements && IsAlive && (isEntered = true);
+    }
+
+    public IDirectTicket Begin() => ticket = owner.Begin(isInBlock: permit is not null);
+
+    public bool TryKeep()
+    {
+        if (!ticket!.HasAdmitted(transaction, checkedWrites))
+        {
+            return false;
+        }
+
+        lock (Turn)
+        {
+            if (!ticket.Holds || (permit is null ? owner.IsRecalled || !owner.Prepared.Blocks.TryAdd(this) : !IsAlive))
+            {
+                return false;
+            }
+
+            (permit, statements, checkedWrites) = (ticket.Permit, statements + 1, transaction.WriteCount);
+            return true;
+        }
+    }
+
+    public async ValueTask<long?> CommitAsync()
+    {
+        bool ends = true;
+        try
+        {
+            long? number = transaction.HasWrites ? await owner.CommitAsync(transaction, () => IsAlive).ConfigureAwait(false) : 0;
+            ends = number is not null;
+            return number;
+        }
+        finally
+        {
+            if (ends)
+            {
+                GiveUp();
+            }
+        }
+    }
+
+    public void GiveUp()
+    {
+        lock (Turn)
+        {
+            isOver = true;
+            owner.Prepared.Blocks.Remove(this);
+            if (!isEntered)
+            {
+                transaction.Dispose();
+            }
+        }
+    }
+
+    /// <summary>Behind the home's taking of its locks. True when the permit has held until now. From here on the permit does not wait for it.</summary>
+    public bool Confirm()
+    {
+        lock (Turn)
+        {
+            bool hasHeld = IsAlive;
+            GiveUp();
+            transaction.NoteLocksCopied();
+            return hasHeld;
+        }
+    }
+
+    public void Dispose()
+    {
+        lock (Turn)
+        {
+            isEntered = false;
+            if (isOver || permit is null)
+            {
+                GiveUp();
+            }
+        }
+    }
+}

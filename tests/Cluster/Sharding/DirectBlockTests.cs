@@ -1,0 +1,187 @@
+using System.Diagnostics;
+using Picodata.Core;
+using Picodata.Sql;
+using Picodata.Storage;
+using Picodata.Unit.Durability;
+using Xunit;
+
+namespace Picodata.ClusterUnit.Sharding;
+
+/// <summary>What keeps a direct block safe until it ends, or the home has it (docs/internals/direct.md).</summary>
+[Collection(nameof(Picodata.ClusterUnit.Replication))]
+public sealed class DirectBlockTests
+{
+    private static readonly SpreadTable Table = SpreadLists.Spread;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    /// <summary>Keys whose rows are at the place "east".</summary>
+    private static readonly long[] Keys = [.. Enumerable.Range(1, 100).Where(key => BucketHash.Of(TestTables.Tuple(key), [0], Table.BucketCount) % 3 == 0)];
+
+    [Fact]
+    public async Task Who_wants_the_table_waits_for_an_open_block_and_no_new_one_begins()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        using Transaction locker = Begin(bank);
+        Task granted = locker.LockTable(Table.SpaceId, TableLockMode.Exclusive).Wait!;
+
+        await UntilAsync(async () => !await bank.TryDirectlyAsync(Table, Keys[1], _ => default));
+        using var late = new TestBlock(bank);
+        Assert.False(await InsertAsync(late, Keys[2]));
+        Assert.True(await InsertAsync(block, Keys[1]));
+        Assert.False(granted.IsCompleted);
+
+        Assert.True(await block.TryCommitAsync());
+        await granted.WaitAsync(Patience);
+        Assert.Equal(Keys[..2], RowsOf(bank));
+    }
+
+    [Fact]
+    public async Task The_home_has_the_locks_of_a_block_that_it_has_adopted()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        using Transaction home = Begin(bank), other = Begin(bank);
+        using IShardedTransaction adopted = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
+
+        await block.HandOverAsync(adopted);
+
+        using IDisposable recalled = await bank.Coordinator.RecallPermitsAsync().AsTask().WaitAsync(Patience);
+        Assert.False(other.TryLockTable(Table.SpaceId, TableLockMode.ShareWrite));
+        Assert.Equal(WriteOutcome.MustWait, other.LockRow(Table.SpaceId, TestTables.Tuple(Keys[0])).Outcome);
+        Assert.False(await block.TryCommitAsync());
+        await adopted.CommitAsync();
+        Assert.Equal(Keys[..1], RowsOf(bank));
+    }
+
+    [Fact]
+    public async Task A_circle_that_began_at_the_owner_is_found_at_home()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        using Transaction home = Begin(bank), otherHome = Begin(bank);
+        using IShardedTransaction adopted = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted), other = bank.Coordinator.Begin(otherHome, IsolationLevel.ReadCommitted);
+        await other.BeginStatementAsync([], readsHome: false, CancellationToken.None);
+        TestTables.Done(other.Insert(Table, TestTables.Tuple(Keys[1], 0)));
+        TestTables.Done(otherHome.LockRow(Table.SpaceId, TestTables.Tuple(Keys[0])));
+        Task<WriteResult> meeting = Task.Run(() => other.Insert(Table, TestTables.Tuple(Keys[0], 0)));
+
+        await block.HandOverAsync(adopted);
+
+        Task waiting = (await meeting.WaitAsync(Patience)).Wait!;
+        Assert.False(waiting.IsCompleted);
+        DbException circle = await Assert.ThrowsAsync<DbException>(() => home.LockRow(Table.SpaceId, TestTables.Tuple(Keys[1])).Wait!.WaitAsync(Patience));
+        Assert.Equal(SqlStates.DeadlockDetected, circle.SqlState);
+        adopted.Rollback();
+        await waiting.WaitAsync(Patience);
+    }
+
+    [Fact]
+    public async Task Rows_behind_one_that_meets_a_block_are_inserted_once()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        using Transaction home = Begin(bank), otherHome = Begin(bank);
+        using IShardedTransaction adopted = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted), other = bank.Coordinator.Begin(otherHome, IsolationLevel.ReadCommitted);
+        long[] keys = [200, 201, Keys[0], .. Enumerable.Range(202, 20)];
+        ReadOnlyMemory<byte>[] rows = [.. keys.Select(key => TestTables.Tuple(key, 0))];
+        await other.BeginStatementAsync([], readsHome: false, CancellationToken.None);
+        TestTables.Done(otherHome.LockRow(Table.SpaceId, TestTables.Tuple(Keys[0])));
+        await block.HandOverAsync(adopted);
+
+        Task waiting = other.InsertAll(Table, rows, out int done).Wait!;
+        adopted.Rollback();
+        await waiting.WaitAsync(Patience);
+        for (rows = rows[done..]; rows.Length > 0; rows = rows[done..])
+        {
+            Assert.NotEqual(WriteOutcome.Duplicate, other.InsertAll(Table, rows, out done).Outcome);
+        }
+
+        await other.CommitAsync();
+        Assert.Equal(keys.Order(), await bank.ReadAsync("at the end", Table, (at, all) => SpreadLists.ReadAll(at, all).Select(list => list.Key)));
+    }
+
+    [Fact]
+    public async Task A_block_with_a_statement_that_its_client_has_not_heard_of_is_not_adopted()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        await block.TryRunAsync(Table, Keys[1], transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(Keys[1], 0)), losesAnswer: true);
+
+        await NotAdoptedAsync(bank, block);
+    }
+
+    [Fact]
+    public async Task A_block_whose_permit_has_run_out_is_neither_committed_nor_adopted()
+    {
+        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(1));
+        using TestBlock block = await OpenAsync(bank);
+        IBankPlace east = bank.Places["east"];
+        east.Network.Cut("home1:1", east.Address);
+        using (Transaction locker = Begin(bank))
+        {
+            await (locker.LockTable(Table.SpaceId, TableLockMode.Exclusive).Wait ?? Task.CompletedTask).WaitAsync(Patience);
+            Assert.False(await block.TryCommitAsync());
+        }
+
+        east.Network.Mend("home1:1", east.Address);
+        await NotAdoptedAsync(bank, block);
+    }
+
+    [Fact]
+    public async Task The_locks_of_a_block_whose_instance_has_gone_are_freed()
+    {
+        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(20));
+        (await OpenAsync(bank)).Dispose();
+
+        await UntilAsync(() => bank.TryDirectlyAsync(Table, Keys[0], transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(Keys[0], 1))));
+    }
+
+    [Fact]
+    public async Task A_handshake_ends_blocks_only_when_the_coordinator_is_a_new_one()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        await bank.Owners.SettleAsync("east", CancellationToken.None);
+        Assert.True(await InsertAsync(block, Keys[1]));
+
+        // the old one does not know of the new one, and goes on giving its permit
+        await using Picodata.Sharding.Owners next = bank.OwnersOf(term: 2);
+        next.Ask(new TestDecisions());
+        await next.SettleAsync("east", CancellationToken.None);
+
+        Assert.False(await block.TryCommitAsync());
+    }
+
+    private static Task<SpreadBank> StartAsync(TimeSpan? permitTime = null) => SpreadBank.StartAsync(seed: 1, isReplicated: false, permitTime ?? Patience);
+
+    private static Transaction Begin(SpreadBank bank) => bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+
+    private static long[] RowsOf(SpreadBank bank) => [.. TestTables.Read(bank.Places["east"].Database, Table.SpaceId).Keys];
+
+    private static Task<bool> InsertAsync(TestBlock block, long key) => block.TryRunAsync(Table, key, transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(key, 0)));
+
+    /// <summary>A block that has inserted the first key.</summary>
+    private static async Task<TestBlock> OpenAsync(SpreadBank bank)
+    {
+        var block = new TestBlock(bank);
+        await UntilAsync(() => InsertAsync(block, Keys[0]));
+        return block;
+    }
+
+    private static async Task NotAdoptedAsync(SpreadBank bank, TestBlock block)
+    {
+        using Transaction home = Begin(bank);
+        using IShardedTransaction sharded = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
+        Assert.Equal(SqlStates.SerializationFailure, (await Assert.ThrowsAsync<DbException>(() => block.HandOverAsync(sharded))).SqlState);
+        Assert.Empty(RowsOf(bank));
+    }
+
+    private static async Task UntilAsync(Func<Task<bool>> isSo)
+    {
+        for (var watch = Stopwatch.StartNew(); !await isSo(); await Task.Delay(1))
+        {
+            Assert.True(watch.Elapsed < Patience, "it has not come");
+        }
+    }
+}

@@ -1,0 +1,155 @@
+using Picodata.Core;
+using Picodata.Harness.Cluster;
+using Picodata.Sharding;
+using Picodata.Sql;
+using Picodata.Storage;
+
+namespace Picodata.ClusterUnit.Sharding;
+
+/// <summary>How an owner of a test finds the home.</summary>
+internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpan PermitTime)
+{
+    public PermitOptions From(MemoryNetwork network, string owner) => new(Replicaset, network.From(owner), Address, PermitTime);
+}
+
+/// <summary>Runs direct statements and blocks on one reign of an owner, in the steps of a session. Closed before the database is.</summary>
+internal sealed class OwnerSessions(Database database, BranchService service)
+{
+    private const int MostStatements = 64;
+
+    private readonly SemaphoreSlim running = new(MostStatements);
+    private readonly CancellationTokenSource closing = new();
+
+    /// <summary>False: nothing has happened. 40003 when the end of the commit is not known.</summary>
+    /// <param name="key">The distribution key.</param>
+    /// <param name="body">Reads and writes; anything but Done leaves the statement to the home.</param>
+    public Task<bool> TryRunAsync(SpreadTable table, byte[] key, Func<Transaction, WriteResult> body) =>
+        InSessionAsync(async rows => await AdmitAsync(rows.Begin, table, key) is { } ticket && await TryRunAsync(ticket, body));
+
+    /// <summary>The same for a statement of a block. False: the home has to take the block over.</summary>
+    public Task<bool> TryStepAsync(Guid id, int statements, SpreadTable table, byte[] key, Func<Transaction, WriteResult> body, CancellationToken lost = default) =>
+        InSessionAsync(async rows =>
+        {
+            using IDirectBlock? block = rows.Enter(id, statements, lost);
+            return block is not null && await AdmitAsync(block.Begin, table, key) is not null && await TryKeepAsync(block, body);
+        });
+
+    /// <summary>False: the block is as it was, or lost. 40003 when the end of the commit is not known.</summary>
+    public Task<bool> TryCommitAsync(Guid id, int statements) => InSessionAsync(async rows =>
+    {
+        using IDirectBlock? block = rows.Enter(id, statements, default);
+        return block is not null && await block.CommitAsync() is { } number && await WaitDurableAsync(number);
+    });
+
+    public async Task CloseAsync()
+    {
+        if (closing.IsCancellationRequested)
+        {
+            return;
+        }
+
+        await closing.CancelAsync();
+        for (int i = 0; i < MostStatements; i++)
+        {
+            await running.WaitAsync();
+        }
+    }
+
+    private async Task<bool> TryRunAsync(IDirectTicket ticket, Func<Transaction, WriteResult> body)
+    {
+        using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        long number;
+        try
+        {
+            await SpreadBank.PauseAsync();
+            transaction.BeginStatement();
+            if (body(transaction).Outcome != WriteOutcome.Done)
+            {
+                return false;
+            }
+
+            transaction.EndStatement();
+            long read = transaction.ReadLsn;
+            await SpreadBank.PauseAsync();
+            if (await ticket.CommitAsync(transaction) is not { } committed)
+            {
+                return false;
+            }
+
+            number = Math.Max(read, committed);
+        }
+        catch (DbException)
+        {
+            return false;
+        }
+
+        return await WaitDurableAsync(number);
+    }
+
+    private async Task<bool> TryKeepAsync(IDirectBlock block, Func<Transaction, WriteResult> body)
+    {
+        Transaction transaction = block.Transaction;
+        TransactionMark before = transaction.Mark();
+        try
+        {
+            await SpreadBank.PauseAsync();
+            transaction.BeginStatement();
+            bool isDone = body(transaction).Outcome == WriteOutcome.Done;
+            transaction.EndStatement();
+            await SpreadBank.PauseAsync();
+            if (isDone && block.TryKeep())
+            {
+                return await WaitDurableAsync(transaction.ReadLsn);
+            }
+
+            transaction.RollbackTo(before, keepsLocks: false);
+        }
+        catch (DbException)
+        {
+            block.GiveUp();
+        }
+
+        return false;
+    }
+
+    private async Task<bool> InSessionAsync(Func<IDirectRows, Task<bool>> work)
+    {
+        if (closing.IsCancellationRequested || !await running.WaitAsync(0))
+        {
+            return false;
+        }
+
+        try
+        {
+            return await work(service.Direct!);
+        }
+        finally
+        {
+            running.Release();
+        }
+    }
+
+    private async Task<IDirectTicket?> AdmitAsync(Func<IDirectTicket> begin, SpreadTable table, byte[] key)
+    {
+        if (!begin().Has(table.SpaceId))
+        {
+            await service.Direct!.AskAsync(table.SpaceId);
+        }
+
+        IDirectTicket ticket = begin();
+        return ticket.Admits(table, BucketHash.Of(key, table.KeyInPrimary, table.BucketCount)) ? ticket : null;
+    }
+
+    private async Task<bool> WaitDurableAsync(long number)
+    {
+        try
+        {
+            await database.WaitDurableAsync(number, closing.Token);
+            return true;
+        }
+        catch (Exception lost) when (lost is DbException or OperationCanceledException)
+        {
+            throw new DbException(SqlStates.StatementCompletionUnknown, "the owner was lost");
+        }
+    }
+}

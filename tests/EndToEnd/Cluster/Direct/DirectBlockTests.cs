@@ -1,0 +1,200 @@
+using Npgsql;
+using Xunit;
+using static Picodata.EndToEnd.Cluster.DirectCluster;
+
+namespace Picodata.EndToEnd.Cluster;
+
+/// <summary>Blocks that begin at the replicaset that has their rows, and that clients cannot tell whether they end there (docs/internals/direct.md).</summary>
+[Collection(nameof(DirectCluster))]
+[Trait("speed", "slow")]
+public sealed class DirectBlockTests(DirectCluster cluster)
+{
+    private long Key => cluster.Keys[0];
+
+    private long Second => cluster.Keys[1];
+
+    [Theory]
+    [InlineData("i2")]
+    [InlineData("i3")]
+    public async Task A_block_of_one_replicaset_runs_without_the_home(string instance)
+    {
+        string t = await cluster.TableAsync(), other = await cluster.TableAsync(", at timestamptz");
+        int runs = 0;
+        await cluster.Processes.UntilAsync("the home does not hear of a block", async () =>
+        {
+            await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+            await RunAsync(client, "SELECT 'mark'");
+            await using NpgsqlTransaction block = await client.BeginTransactionAsync();
+            await RunAsync(client, $"UPDATE {t} SET n = n + 1 WHERE id = {Key}");
+            object? now = await RunAsync(client, $"UPDATE {other} SET n = n - 1, at = now() WHERE id = {Second} RETURNING at");
+            Assert.Equal(++runs, await RunAsync(client, $"SELECT n FROM {t} WHERE id = {Key}"));
+            Assert.Equal(now, await RunAsync(client, $"SELECT now() FROM {t} WHERE id = {Key}"));
+            await block.CommitAsync();
+            return await cluster.AtHomeAsync($"SELECT query FROM pg_stat_activity WHERE pid = {client.ProcessID}") is "SELECT 'mark'";
+        });
+
+        Assert.Equal($"{runs} {-runs}", await cluster.AtHomeAsync($"SELECT (SELECT sum(n) FROM {t}) || ' ' || (SELECT sum(n) FROM {other})"));
+    }
+
+    [Theory]
+    [InlineData("SELECT sum(n) FROM {t}", "COMMIT", 1)]
+    [InlineData("UPDATE {t} SET n = n + 1", "COMMIT", 11)]
+    [InlineData("INSERT INTO {t} SELECT g, 1 FROM generate_series(1001, 1020) g", "COMMIT", 21)]
+    [InlineData("INSERT INTO {t} SELECT g, 1 FROM generate_series(1001, 1020) g", "ROLLBACK", 0)]
+    [InlineData("SAVEPOINT s; DELETE FROM {t}; ROLLBACK TO s", "COMMIT", 1)]
+    [InlineData("SELECT n FROM {t} FOR UPDATE", "COMMIT", 1)]
+    [InlineData("ALTER TABLE {t} ADD CHECK (n < 2)", "COMMIT", 1)]
+    [InlineData("TRUNCATE {t}", "COMMIT", 0)]
+    [InlineData("PREPARE TRANSACTION '{t}'", "COMMIT PREPARED '{t}'", 1)]
+    [InlineData("UPDATE {t} SET n = 5000000000 WHERE id = {second}", "COMMIT", 5_000_000_001)]
+    [InlineData("COMMIT AND CHAIN", "ROLLBACK", 1)]
+    public async Task The_home_goes_on_with_what_the_owner_cannot_run(string next, string end, long sum)
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await OpenAsync(t);
+
+        await RunAsync(client, next.Replace("{t}", t).Replace("{second}", $"{Second}"));
+        await RunAsync(client, end.Replace("{t}", t));
+
+        Assert.Equal(sum, await cluster.AtHomeAsync($"SELECT coalesce(sum(n), 0)::bigint FROM {t}"));
+    }
+
+    [Fact]
+    public async Task It_keeps_its_time_its_mode_and_its_writes_and_an_error_fails_it()
+    {
+        string t = await cluster.TableAsync(", at timestamptz");
+        await using NpgsqlConnection client = await OpenAsync(t, statement: $"UPDATE {t} SET at = now() WHERE id = {Key}");
+        await using NpgsqlConnection reader = await OpenAsync(t, "START TRANSACTION READ ONLY", $"SELECT n FROM {t} WHERE id = {Key}");
+
+        Assert.Equal(true, await RunAsync(client, $"SELECT max(at) = now() FROM {t}"));
+        Assert.Equal("23505", await StateOfAsync(client, $"INSERT INTO {t} VALUES ({Second})"));
+        Assert.Equal("25P02", await StateOfAsync(client, $"SELECT n FROM {t} WHERE id = {Key}"));
+        await RunAsync(client, "COMMIT");
+
+        Assert.Equal("25006", await StateOfAsync(reader, $"DELETE FROM {t} WHERE id = {Second}"));
+        Assert.Equal(0L, await cluster.AtHomeAsync($"SELECT count(at) FROM {t}"));
+    }
+
+    [Fact]
+    public async Task A_block_that_is_left_open_shows_at_the_home_and_can_be_ended_there()
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await OpenAsync(t), waiter = await cluster.Processes["i1"].OpenAsync();
+        Task<object?> waiting = RunAsync(waiter, $"UPDATE {t} SET n = n + 10 WHERE id + 0 = {Key} RETURNING n");
+
+        await cluster.Processes.UntilAsync("the waiter is seen", async () =>
+            await cluster.AtHomeAsync($"SELECT wait_event_type FROM pg_stat_activity WHERE pid = {waiter.ProcessID}") is "Lock");
+        Assert.Equal($"idle in transaction: UPDATE {t} SET n = n + 1 WHERE id = {Key}", await cluster.AtHomeAsync($"SELECT state || ': ' || query FROM pg_stat_activity WHERE pid = {client.ProcessID}"));
+        await cluster.AtHomeAsync($"SELECT pg_terminate_backend({client.ProcessID})");
+
+        Assert.Equal(10, await waiting);
+    }
+
+    [Fact]
+    public async Task A_change_of_its_table_waits_for_it()
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await OpenAsync(t), admin = await cluster.Processes["i1"].OpenAsync();
+        Task<string> refused = StateOfAsync(admin, $"ALTER TABLE {t} ADD CHECK (n = 0)");
+        await cluster.Processes.UntilAsync("it waits", async () => await cluster.AtHomeAsync($"SELECT wait_event_type FROM pg_stat_activity WHERE pid = {admin.ProcessID}") is "Lock");
+
+        await RunAsync(client, $"UPDATE {t} SET n = 2 WHERE id = {Second}");
+        await RunAsync(client, "COMMIT");
+
+        Assert.Equal("23514", await refused);
+    }
+
+    [Fact]
+    public async Task One_of_two_blocks_that_wait_for_each_other_is_told_so()
+    {
+        string t = await cluster.TableAsync(), first = $"UPDATE {t} SET n = n + 1 WHERE id = {Key}", second = $"UPDATE {t} SET n = n + 1 WHERE id = {Second}";
+        await using NpgsqlConnection one = await OpenAsync(t, statement: first), two = await OpenAsync(t, statement: second);
+
+        Exception?[] ends = await Task.WhenAll(Record.ExceptionAsync(() => RunAsync(one, second)).AsTask(), Record.ExceptionAsync(() => RunAsync(two, first)).AsTask());
+        await Task.WhenAll(RunAsync(one, "COMMIT"), RunAsync(two, "COMMIT"));
+
+        Assert.Equal("40P01", Assert.Single(ends.OfType<PostgresException>()).SqlState);
+        Assert.Equal(2L, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
+    }
+
+    [Theory]
+    [InlineData("COMMIT", "SELECT 1")]
+    [InlineData("PREPARE TRANSACTION 'lost'", "SELECT 1")]
+    [InlineData("SELECT 1", "ROLLBACK")]
+    public async Task A_block_whose_instance_stands_still_loses_its_locks_and_is_told_so(string told, string next)
+    {
+        // the instance may have handed it over before it stands still; then the home keeps it
+        await cluster.Processes.UntilAsync("it stands still in time", async () =>
+        {
+            string t = await cluster.TableAsync();
+            await using NpgsqlConnection client = await OpenAsync(t);
+            await cluster.Processes["i3"].PauseAsync();
+            Exception? kept = await Record.ExceptionAsync(() => cluster.AtHomeAsync($"SET lock_timeout = 100; UPDATE {t} SET n = n + 10 WHERE id = {Key}"));
+            await cluster.Processes["i3"].ResumeAsync();
+            if (kept is null)
+            {
+                Assert.Equal("40001", await StateOfAsync(client, told));
+                await RunAsync(client, next);
+                Assert.Equal(10, await RunAsync(client, $"SELECT n FROM {t} WHERE id = {Key}"));
+            }
+
+            return kept is null;
+        });
+
+        // the next test needs i3's rows again
+        await ScenarioCluster.PatientlyAsync(cluster.Processes["i1"], "UPDATE sample SET id = id");
+    }
+
+    [Fact]
+    public async Task No_transfer_is_lost_among_blocks_of_all_kinds_and_changes_of_definitions()
+    {
+        const int each = 100;
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync($"INSERT INTO {t} SELECT generate_series(1001, 1003)");
+        long[] keys = [.. cluster.Keys[..4], 1001, 1002, 1003];
+        int[] expected = new int[keys.Length];
+        await (await OpenAsync(t, statement: $"SELECT n FROM {t} WHERE id = {Key}")).DisposeAsync();
+
+        await Task.WhenAll(((string[])["i1", "i2", "i2", "i3", "i3"]).Select(async (instance, seed) =>
+        {
+            var chance = new Random(seed);
+            await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+            for (int i = 1; i <= each; i++)
+            {
+                (int from, int to) = (chance.Next(4), chance.Next(chance.Next(4) == 0 ? keys.Length : 4));
+                await RunAsync(client, "BEGIN");
+                Exception? failure = await Record.ExceptionAsync(async () =>
+                {
+                    await RunAsync(client, $"UPDATE {t} SET n = n - 1 WHERE id = {keys[from]}");
+                    await RunAsync(client, $"UPDATE {t} SET n = n + 1 WHERE id = {keys[to]}");
+                });
+                await RunAsync(client, "COMMIT");
+                Assert.True(failure is null or PostgresException { SqlState: "40P01" }, failure?.Message);
+                Interlocked.Add(ref expected[from], failure is null ? -1 : 0);
+                Interlocked.Add(ref expected[to], failure is null ? 1 : 0);
+                Assert.Equal(0L, await RunAsync(client, i % 10 == 0 ? $"SELECT sum(n) FROM {t}" : "SELECT 0::bigint"));
+                await RunAsync(client, seed == 0 && i % 25 == 0 ? $"CREATE ROLE r{i}_{t}" : "SELECT 1");
+            }
+        }));
+
+        Assert.Equal(expected, await cluster.AtHomeAsync($"SELECT array_agg(n ORDER BY id) FROM {t} WHERE id IN ({string.Join(',', keys)})"));
+    }
+
+    /// <summary>A client of i3 in a block whose one statement has run at the owner.</summary>
+    /// <param name="statement">By default it adds 1 to the first row.</param>
+    private async Task<NpgsqlConnection> OpenAsync(string table, string begin = "BEGIN", string? statement = null)
+    {
+        NpgsqlConnection? client = null;
+        await cluster.Processes.UntilAsync("a block begins at the owner", async () =>
+        {
+            await (client?.DisposeAsync() ?? default);
+            client = await cluster.Processes["i3"].OpenAsync();
+            await cluster.UntilDirectAsync(client, $"SELECT n FROM {table} WHERE id = {Key}");
+            double before = await cluster.CountAsync();
+            await RunAsync(client, begin);
+            await RunAsync(client, statement ?? $"UPDATE {table} SET n = n + 1 WHERE id = {Key}");
+            return await cluster.CountAsync() > before;
+        });
+        return client!;
+    }
+}
