@@ -9,7 +9,7 @@
 //   P B D E C    their answers; an error skips to Sync
 //   H            flushes          S  ends the implicit transaction, ReadyForQuery
 //   d c f        left over from a COPY that failed: ignored (f: see TracedRelay)      F  refused, ReadyForQuery      X  close
-//   y            another instance hands a block over (SessionNotes); no answer
+//   y            from the instance that passes the bytes on (RelayNotes); no answer
 //
 // Invariants
 // 1. Exactly one ReadyForQuery for each Query, FunctionCall and Sync; none for others; it tells the session's status.
@@ -297,8 +297,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                 return default;
             case (byte)'d' or (byte)'c' or (byte)'f':
                 return default;
-            case SessionNotes.Type when Notes?.ReadHandOver(body.Span) is { } block:
-                return session.TakeOverAsync(block);
+            case SessionNotes.Type when Notes?.Hear(body.Span) is { } heard:
+                return heard;
             case (byte)'F':
                 throw new DbException(SqlStates.FeatureNotSupported, "function call messages are not supported", hint: "use SELECT");
             default:

@@ -30,7 +30,7 @@ public sealed partial class Branch
             early.Confirm();
         }
 #endif
-        return new ValueTask<AdoptedBlock>(new AdoptedBlock(transaction.WriteCount, given.WrittenMemory));
+        return new ValueTask<AdoptedBlock>(new AdoptedBlock(transaction.WriteCount + transaction.KeepRowLocks(), given.WrittenMemory));
     }
 
     public ValueTask ConfirmAdoptionAsync()

@@ -216,6 +216,12 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
 
     public ValueTask<int> SavepointAsync() => new(transaction.Savepoint());
 
+    public ValueTask KeepLocksAsync()
+    {
+        transaction.KeepRowLocks();
+        return default;
+    }
+
     public ValueTask RollbackToAsync(int savepoint)
     {
         EndScans();

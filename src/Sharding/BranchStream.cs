@@ -212,6 +212,9 @@ internal sealed class BranchStream(
             case BranchCall.EndScan:
                 await Running.EndScanAsync((int)new MsgPackReader(body.Span).ReadInt64()).ConfigureAwait(false);
                 return default;
+            case BranchCall.KeepLocks:
+                await Running.KeepLocksAsync().ConfigureAwait(false);
+                return default;
             case BranchCall.RollbackTo:
                 await Running.RollbackToAsync((int)new MsgPackReader(body.Span).ReadInt64()).ConfigureAwait(false);
                 return default;

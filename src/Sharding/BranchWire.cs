@@ -76,6 +76,9 @@ internal enum BranchCall : byte
 
     Release = 12,
 
+    /// <summary>Nothing. Since 0.2.0.</summary>
+    KeepLocks = 13,
+
     /// <summary>As <see cref="Statement"/>, with a view. From here on calls are answered.</summary>
     View = 16,
 

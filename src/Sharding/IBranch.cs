@@ -19,7 +19,7 @@ public enum BranchWrite : byte
 public readonly record struct BranchAnswer(WriteOutcome Outcome, uint IndexId = 0, ReadOnlyMemory<byte> Tuple = default, ulong Hash = 0);
 
 /// <summary>What a direct block has done until it was adopted.</summary>
-/// <param name="Writes">How many.</param>
+/// <param name="Writes">Its writes and row locks; 0 when nothing depends on it.</param>
 /// <param name="Locks">As <see cref="Transaction.WriteLocks"/> gives them.</param>
 public readonly record struct AdoptedBlock(int Writes, ReadOnlyMemory<byte> Locks);
 
@@ -126,6 +126,9 @@ public interface IBranch : IAsyncDisposable
 
     /// <summary>A number for <see cref="RollbackToAsync"/>.</summary>
     ValueTask<int> SavepointAsync();
+
+    /// <summary><see cref="RollbackToAsync"/> frees none of the locks that are held now.</summary>
+    ValueTask KeepLocksAsync();
 
     /// <summary>Takes back the writes since a savepoint, and frees the locks that were taken behind the last write before it.</summary>
     ValueTask RollbackToAsync(int savepoint);

@@ -32,6 +32,9 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     /// <summary>A statement has read, locked or written here.</summary>
     public bool IsUsed { get; set; }
 
+    /// <summary>A row was locked here since <see cref="KeepLocks"/>.</summary>
+    public bool HasNewLocks { get; set; }
+
     /// <summary>Writes that were not taken back.</summary>
     public int Writes { get; private set; }
 
@@ -99,6 +102,16 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     }
 
     public void CountWrites(int count) => Writes += count;
+
+    /// <inheritdoc cref="Sql.IShardedTransaction.KeepLocks"/>
+    public void KeepLocks()
+    {
+        if (!HasNewLocks)
+            return;
+        HasNewLocks = false;
+        CountWrites(1);
+        Send(branch => branch.KeepLocksAsync());
+    }
 
     /// <summary>A number for <see cref="RollbackTo"/>, that comes when the branch has told it.</summary>
     public Task<int> Savepoint()

@@ -207,6 +207,12 @@ internal sealed class RemoteBranch : IBranch
 
     public ValueTask<int> SavepointAsync() => new(savepoint);
 
+    public ValueTask KeepLocksAsync()
+    {
+        link.Open(BranchCall.KeepLocks);
+        return default;
+    }
+
     public ValueTask RollbackToAsync(int savepoint)
     {
         this.savepoint = savepoint;

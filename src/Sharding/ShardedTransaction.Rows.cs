@@ -262,7 +262,9 @@ internal sealed partial class ShardedTransaction
         if (locked.Outcome != WriteOutcome.Done)
             return locked;
         byte[] key = primaryKey.ToArray();
-        BranchAnswer answer = Wait(PlaceOf(owner, needsView: asFound).AskAsync(async branch =>
+        Place place = PlaceOf(owner, needsView: asFound);
+        place.HasNewLocks = true;
+        BranchAnswer answer = Wait(place.AskAsync(async branch =>
         {
             BranchAnswer given = await branch.LockAsync(table.SpaceId, key, asFound).ConfigureAwait(false);
             return given with { Tuple = given.Tuple.ToArray() };

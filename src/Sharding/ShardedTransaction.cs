@@ -62,6 +62,12 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
 
     public void RollbackStatement() => EndStatement(takesBack: true);
 
+    public void KeepLocks()
+    {
+        foreach (Place place in places.Values)
+            place.KeepLocks();
+    }
+
     public int Savepoint()
     {
         Dictionary<Place, (Task<int> Savepoint, int Writes)> newestMark = savepoints[^1];

@@ -34,7 +34,16 @@ public sealed partial class Database
     {
         lock (Engine.Gate)
         {
-            return Engine.Sequences.Next(sequenceId);
+            return Engine.Sequences.Next(sequenceId, 1).Next;
+        }
+    }
+
+    /// <summary>False when the values that are left of a range must not be given out: the sequence was set, changed or dropped since.</summary>
+    public bool IsCurrent(SequenceRange range)
+    {
+        lock (Engine.Gate)
+        {
+            return Engine.Sequences.IsCurrent(range);
         }
     }
 

@@ -27,7 +27,7 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
             bound = anew;
         }
 
-        if (!ticket.Admits(bound.Statement.Table, bound.Bucket))
+        if (!ticket.Admits(bound.Statement.Table, bound.Bucket) || (bound.Statement.Drawn is not null && request.Ranges!.Lsn < ticket.Lsn))
         {
             return null;
         }
@@ -43,6 +43,11 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
     private Bound? Bind(DirectStatement? statement)
     {
         if (statement is null || (request.Text.Shape != 0 && request.Text.Shape != statement.Shape) || (request.IsLimited && statement.Columns is not null))
+        {
+            return null;
+        }
+
+        if (statement.SequenceOid != 0 && (statement.Drawn = request.Ranges?.Offer(statement.SequenceOid)) is null)
         {
             return null;
         }

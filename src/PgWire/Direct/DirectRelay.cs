@@ -39,6 +39,9 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
     /// <summary>The round that the home is owed, or null.</summary>
     private byte[]? owed;
 
+    /// <summary>Null unless the session is at rest.</summary>
+    private SessionRest? Rest => home.LastRest is { } last && last.Read == passedOn ? last : null;
+
     /// <summary>The client's bytes; true when it ended.</summary>
     public async Task<bool> ForwardAsync(CancellationToken cancel)
     {
@@ -118,10 +121,11 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            if (home.RestsAt == passedOn && home.Profile is { } profile && direct.Places.IsSpread && DirectRound.Read(buffer, names) is { } read
+            if (Rest is { Profile: not null } rest && direct.Places.IsSpread && DirectRound.Read(buffer, names) is { } read
                 && (read.Text ?? home.Statements.GetValueOrDefault(read.StatementName)) is { } text)
             {
-                (round, answer) = (read, await (block is null ? RunAtRestAsync(read, profile, text) : RunInBlockAsync(read, profile, text)).ConfigureAwait(false));
+                (round, answer) = (read, await (block is null ? RunAtRestAsync(read, rest, text) : RunInBlockAsync(read, rest, text)).ConfigureAwait(false));
+                rest.Ranges?.Settle(hasRun: answer is not null);
             }
 
             if (answer is null)
@@ -152,27 +156,27 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
         return round.Length;
     }
 
-    private ValueTask<byte[]?> RunAtRestAsync(DirectRound round, byte[] profile, DirectText text)
+    private ValueTask<byte[]?> RunAtRestAsync(DirectRound round, SessionRest rest, DirectText text)
     {
         if (round.CommandOf(text) is not { } command)
         {
-            return round.HasEnd ? direct.RunAsync(round.RequestOf(profile, text)) : default;
+            return round.HasEnd ? direct.RunAsync(round.RequestOf(rest.Profile!, text, rest.Ranges)) : default;
         }
 
-        if (!command.Begins || home.Key == 0 || skipped.Left > 0)
+        if (!command.Begins || !rest.HasBlocks || skipped.Left > 0)
         {
             skipped.Left -= command.Begins && skipped.Left > 0 ? 1 : 0;
             return default;
         }
 
         TimeProvider time = direct.Places.Time;
-        block = new ClientBlock(direct, profile, new BlockState(Guid.NewGuid(), time.GetUtcNow(), command.IsReadOnly) { LastText = text.Sql });
+        block = new ClientBlock(direct, rest.Profile!, new BlockState(Guid.NewGuid(), time.GetUtcNow(), command.IsReadOnly) { LastText = text.Sql });
         blockLimit ??= time.CreateTimer(_ => _ = HandOverOldAsync(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         blockLimit.Change(direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
         return new ValueTask<byte[]?>(round.AnswerOf(command));
     }
 
-    private async ValueTask<byte[]?> RunInBlockAsync(DirectRound round, byte[] profile, DirectText text)
+    private async ValueTask<byte[]?> RunInBlockAsync(DirectRound round, SessionRest rest, DirectText text)
     {
         BlockCommand? command = round.CommandOf(text);
         if (!round.HasEnd || command is { Begins: true })
@@ -182,7 +186,7 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
 
         if (command is null)
         {
-            return await block!.RunAsync(round.RequestOf(profile, text)).ConfigureAwait(false);
+            return await block!.RunAsync(round.RequestOf(rest.Profile!, text, rest.Ranges)).ConfigureAwait(false);
         }
 
         if ((command == BlockCommand.Commit ? await block!.CommitAsync().ConfigureAwait(false) : block!.Leave(commits: false)) is not { } error)
@@ -224,7 +228,7 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
         skipped = state.Statements == 0 ? skipped : (skipped.Next, Math.Min((skipped.Next * 2) + 1, MostSkipped));
 
         // in front of the block: an error that nobody is told of must not fail it
-        await SendAsync(SessionNotes.HandOver(home.Key, state), paysOwed: true, cancel).ConfigureAwait(false);
+        await SendAsync(default, paysOwed: true, cancel).ConfigureAwait(false);
         block = null;
     }
 
@@ -236,14 +240,16 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
         }
     }
 
+    /// <summary>The first bytes that end a rest tell the session what it has missed.</summary>
     private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, bool paysOwed, CancellationToken cancel)
     {
-        if (owed is not null && paysOwed)
+        byte[] round = paysOwed ? owed ?? [] : [], note = Rest is { } rest ? RelayNotes.Write(rest, block?.State) : [];
+        if (round.Length > 0)
         {
             home.DropAnswer();
-            bytes = (byte[])[.. owed, .. bytes.Span];
         }
 
+        bytes = round.Length + note.Length == 0 ? bytes : (byte[])[.. round, .. note, .. bytes.Span];
         (owed, passedOn) = (null, passedOn + bytes.Length);
         await upstream.WriteAsync(bytes, cancel).ConfigureAwait(false);
     }

@@ -10,6 +10,9 @@ namespace Picodata.PgWire;
 /// <param name="IsLimited">Execute has named a number of rows: a statement that gives rows may have to be suspended, and is no direct one.</param>
 public sealed record DirectRequest(byte[] Profile, DirectText Text, ReadOnlyMemory<byte> Binding, bool Describes, bool IsLimited)
 {
+    /// <summary>Values of sequences that the statement may take one of; null for none.</summary>
+    public LentRanges? Ranges { get; init; }
+
     /// <summary>Null when the statement is a transaction by itself.</summary>
     public BlockState? Block { get; init; }
 

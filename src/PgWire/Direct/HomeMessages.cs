@@ -16,9 +16,7 @@ internal sealed class HomeMessages(PipeWriter toClient, Action<ReadOnlySpan<byte
 
     private readonly ArrayBufferWriter<byte> note = new();
     private readonly byte[] head = new byte[HeadBytes];
-    private byte[]? profile;
-    private long key;
-    private long restsAt = -1;
+    private volatile SessionRest? lastRest;
 
     /// <summary>An answer that is not for the client has not ended yet.</summary>
     private volatile bool dropsAnswer;
@@ -31,14 +29,8 @@ internal sealed class HomeMessages(PipeWriter toClient, Action<ReadOnlySpan<byte
     /// <summary>Bytes of the body of the present message that are still to come.</summary>
     private long rest;
 
-    /// <summary>The bytes that the session had read when it last came to rest.</summary>
-    public long RestsAt => Volatile.Read(ref restsAt);
-
-    /// <summary>Null when the session has no direct statements.</summary>
-    public byte[]? Profile => profile;
-
-    /// <summary>For handing blocks over; 0 when the session has no direct blocks.</summary>
-    public long Key => key;
+    /// <summary>Null before the first note.</summary>
+    public SessionRest? LastRest => lastRest;
 
     /// <summary>The prepared statements that may be direct, by their names.</summary>
     public Dictionary<string, DirectText> Statements { get; } = new(StringComparer.Ordinal);
@@ -99,7 +91,7 @@ internal sealed class HomeMessages(PipeWriter toClient, Action<ReadOnlySpan<byte
             note.Write(piece);
             if (rest == 0)
             {
-                Volatile.Write(ref restsAt, SessionNotes.Read(note.WrittenSpan, out key, ref profile, Statements));
+                lastRest = SessionNotes.Read(note.WrittenSpan, lastRest?.Profile, Statements);
                 note.ResetWrittenCount();
             }
         }

@@ -6,12 +6,10 @@ namespace Picodata.PgWire;
 /// <summary>
 /// What a session at the home tells the instance that passes its bytes on, behind each ReadyForQuery outside of a transaction. No client ever gets it.
 ///
-/// The message has type <see cref="Type"/>. Its body: the bytes of the client that the session has read (int64); its key (int64; 0: no blocks);
-/// the length of the profile (int32; 0: none; -1: as before) and the profile; then prepared statements that have come or gone. Each is its name and its
-/// text (empty: gone), and behind a text the oids of its parameters as in Parse, and its shape (int64).
-///
-/// In the other direction a message of this type hands a block over: the key, then the fields of <see cref="BlockState"/>.
-/// It comes among the client's bytes. The key shows that it is not the client's.
+/// The message has type <see cref="Type"/>. Its body: the bytes of the client that the session has read (int64); its key (int64); 1 when it has direct blocks;
+/// the length of the profile (int32; 0: none; -1: as before) and the profile; the number of lent ranges (int16), and unless that is 0 their LSN and fields;
+/// then prepared statements that have come or gone. Each is its name and its text (empty: gone), and behind a text the oids of its parameters as in Parse,
+/// and its shape (int64).
 /// </summary>
 internal sealed class SessionNotes
 {
@@ -23,7 +21,7 @@ internal sealed class SessionNotes
     private readonly ISqlSession session;
     private readonly HashSet<string> changed = new(StringComparer.Ordinal);
     private readonly HashSet<string> told = new(StringComparer.Ordinal);
-    private readonly long key = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8)) | 1;
+    private readonly long key = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8));
     private byte[]? toldProfile;
 
     public SessionNotes(ISqlSession session)
@@ -32,14 +30,20 @@ internal sealed class SessionNotes
         session.WatchStatements(changed);
     }
 
-    /// <summary>Takes a note's body into what the other instance knows. Gives the bytes that the session has read.</summary>
-    public static long Read(ReadOnlySpan<byte> body, out long key, ref byte[]? profile, Dictionary<string, DirectText> statements)
+    /// <summary>Takes a note's body into what the other instance knows.</summary>
+    /// <param name="profile">Of the note before.</param>
+    public static SessionRest Read(ReadOnlySpan<byte> body, byte[]? profile, Dictionary<string, DirectText> statements)
     {
         var message = new MessageParser(body);
-        long read = message.Int64();
-        key = message.Int64();
-        int length = message.Int32();
+        (long read, long key, bool hasBlocks, int length) = (message.Int64(), message.Int64(), message.Byte() != 0, message.Int32());
         profile = length < 0 ? profile : length == 0 ? null : message.Take(length).ToArray();
+        int count = message.UInt16();
+        LentRanges? ranges = count == 0 ? null : new LentRanges(message.Int64());
+        for (int i = 0; i < count; i++)
+        {
+            ranges!.Add(new LentRange((uint)message.Int32(), message.Int64(), message.Int64(), message.Int32()));
+        }
+
         while (!message.IsAtEnd)
         {
             (string name, string sql) = (message.CString(), message.CString());
@@ -53,43 +57,11 @@ internal sealed class SessionNotes
             }
         }
 
-        return read;
+        return new SessionRest(read, key, hasBlocks, profile, ranges);
     }
 
-    /// <summary>The whole message that hands a block over.</summary>
-    public static byte[] HandOver(long key, BlockState block)
-    {
-        using var writer = new FrameWriter();
-        writer.Begin(Type);
-        writer.Int64(key);
-        writer.Bytes(block.Id.ToByteArray());
-        writer.Int64(block.StartedAt.UtcTicks);
-        writer.Byte(block.IsReadOnly switch { null => 0, false => 1, true => 2 });
-        writer.Int32(block.Statements);
-        writer.CString(block.Owner);
-        writer.Byte((byte)(block.HasWritten ? 1 : 0));
-        writer.CString(block.LastText);
-        writer.End();
-        return writer.Written.ToArray();
-    }
-
-    /// <summary>Null when the message is not the other instance's.</summary>
-    public BlockState? ReadHandOver(ReadOnlySpan<byte> body)
-    {
-        var message = new MessageParser(body);
-        if (body.Length < sizeof(long) || message.Int64() != key)
-        {
-            return null;
-        }
-
-        return new BlockState(new Guid(message.Take(16)), new DateTimeOffset(message.Int64(), TimeSpan.Zero), message.Byte() switch { 0 => null, var mode => mode == 2 })
-        {
-            Statements = message.Int32(),
-            Owner = message.CString(),
-            HasWritten = message.Byte() != 0,
-            LastText = message.CString(),
-        };
-    }
+    /// <inheritdoc cref="RelayNotes.Tell"/>
+    public ValueTask? Hear(ReadOnlySpan<byte> body) => RelayNotes.Tell(session, key, body);
 
     /// <param name="read">Bytes of the client behind its start-up packet; they end between two messages.</param>
     public void Write(FrameWriter writer, long read)
@@ -97,11 +69,13 @@ internal sealed class SessionNotes
         byte[]? profile = session.DirectProfile;
         writer.Begin(Type);
         writer.Int64(read);
+        writer.Int64(key);
 
         // a notification would reach the client in the middle of a block
-        writer.Int64(session.NotificationsArrive is null ? key : 0);
+        writer.Byte((byte)(session.NotificationsArrive is null ? 1 : 0));
         writer.Int32(ReferenceEquals(profile, toldProfile) ? -1 : profile?.Length ?? 0);
         writer.Bytes(ReferenceEquals(profile, toldProfile) ? default : profile);
+        Write(writer, profile is null ? null : session.LendRanges());
         if (!ReferenceEquals(profile, toldProfile))
         {
             // their literals may mean something else now
@@ -125,6 +99,24 @@ internal sealed class SessionNotes
         }
 
         writer.End();
+    }
+
+    private static void Write(FrameWriter writer, LentRanges? lent)
+    {
+        LentRange[] ranges = [.. lent?.All ?? []];
+        writer.Int16((short)ranges.Length);
+        if (ranges.Length > 0)
+        {
+            writer.Int64(lent!.Lsn);
+        }
+
+        foreach (LentRange range in ranges)
+        {
+            writer.Int32((int)range.SequenceOid);
+            writer.Int64(range.Next);
+            writer.Int64(range.Step);
+            writer.Int32(range.Count);
+        }
     }
 
     private void Write(FrameWriter writer, string name)

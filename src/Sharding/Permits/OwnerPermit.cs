@@ -48,13 +48,14 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
 
     /// <summary>Takes a grant whose definitions are here.</summary>
     /// <param name="askedAt">A timestamp of before the question.</param>
-    public void Take(IEnumerable<byte[]> maps, long askedAt)
+    /// <param name="lsn">Of the home's log, up to which the definitions are here.</param>
+    public void Take(IEnumerable<byte[]> maps, long askedAt, long lsn)
     {
         FrozenDictionary<uint, ShardMap> tables = maps.ToFrozenDictionary(row => ShardMap.SpaceOf(row), row => ShardMap.Read(row, home: ""));
         lock (prepared.Commits.Turn)
         {
             // in a gap the home may have changed anything
-            grant = new Grant(grant is { } before && Holds(before) ? before.Permit : new object(), askedAt, tables);
+            grant = new Grant(grant is { } before && Holds(before) ? before.Permit : new object(), askedAt, lsn, tables);
         }
     }
 
@@ -126,13 +127,15 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
     }
 
     /// <param name="Permit">The same object in all grants that renew one permit.</param>
-    public sealed record Grant(object Permit, long AskedAt, FrozenDictionary<uint, ShardMap> Tables);
+    public sealed record Grant(object Permit, long AskedAt, long Lsn, FrozenDictionary<uint, ShardMap> Tables);
 
     public sealed class Ticket(OwnerPermit owner, Grant? given, PreparedBuckets.Look atStart) : IDirectTicket
     {
         private (uint SpaceId, int Bucket)? admitted;
 
         public object? Permit => given?.Permit;
+
+        public long Lsn => given?.Lsn ?? long.MaxValue;
 
         /// <summary>What was prepared meanwhile may be applied elsewhere, and missing in the statement's view.</summary>
         public bool Holds => admitted is not null && owner.Holds(Permit) && owner.Prepared.Buckets.Now.Added == atStart.Added;

@@ -288,7 +288,7 @@ internal sealed class PermitClient(
             giver = from;
             if (maps.Count > 0 && !open.IsVoid)
             {
-                permit.Take(maps, askedAt);
+                permit.Take(maps, askedAt, lsn);
             }
 
             EndQuestion();

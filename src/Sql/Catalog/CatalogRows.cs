@@ -108,7 +108,7 @@ internal static class SequenceRow
         row.WriteInt64(sequence.Minimum);
         row.WriteInt64(sequence.Maximum);
         row.WriteInt64(sequence.Start);
-        row.WriteInt64(0); // Tarantool's cache
+        row.WriteInt64(sequence.Cache > 1 ? sequence.Cache : 0); // Tarantool's default is 0
         row.WriteBoolean(sequence.IsCycle);
         return row.ToArray();
     }

@@ -101,6 +101,7 @@ internal static partial class SequenceDdl
             Minimum = minimum,
             Maximum = maximum,
             Start = start,
+            Cache = options.Cache ?? old?.Cache ?? 1,
             IsCycle = options.IsCycle ?? old?.IsCycle ?? false,
             IsOwnerUnknown = old?.IsOwnerUnknown ?? false,
         };

@@ -89,7 +89,7 @@ internal static class TableLike
         else if (column.Identity != IdentityKind.None && like.Including.Contains("identity"))
         {
             SequenceDef? from = DropDdl.OwnedBy(context, (TableDef)source).FirstOrDefault(sequence => SequenceDdl.Fills(sequence, column));
-            var options = new SequenceOptions { Start = from?.Start, Increment = from?.Increment, Minimum = from?.Minimum, Maximum = from?.Maximum, IsCycle = from?.IsCycle };
+            var options = new SequenceOptions { Start = from?.Start, Increment = from?.Increment, Minimum = from?.Minimum, Maximum = from?.Maximum, Cache = from?.Cache, IsCycle = from?.IsCycle };
             constraints.Add(new IdentityConstraint(column.Identity == IdentityKind.Always, options));
         }
 

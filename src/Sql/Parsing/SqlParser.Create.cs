@@ -424,13 +424,7 @@ public sealed partial class SqlParser
 
         if (AcceptWord("cache"))
         {
-            long cache = SignedInteger();
-            if (cache > 1)
-            {
-                Unused(UnusedClause.Cache);
-            }
-
-            return options with { Cache = cache };
+            return options with { Cache = SignedInteger() };
         }
 
         if (AcceptWord("cycle"))

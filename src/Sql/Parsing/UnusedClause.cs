@@ -3,7 +3,7 @@ namespace Picodata.Sql.Parsing;
 /// <summary>Clauses and statements that are read, and from which nothing follows here. What would change a row, a right or a guarantee is not among them: it is built, or refused.</summary>
 public enum UnusedClause
 {
-    Analyze, Cache, Clustering, Collation, ColumnStorage, Concurrently, Deferrable, Extension, Freeze, NoInherit, NotValid, OperatorClass, Reindex, ReplicaIdentity,
+    Analyze, Clustering, Collation, ColumnStorage, Concurrently, Deferrable, Extension, Freeze, NoInherit, NotValid, OperatorClass, Reindex, ReplicaIdentity,
     Rules, SchemaTimeout, Storage, Tablespace, Vacuum, Vinyl,
 }
 
@@ -13,7 +13,6 @@ public static class UnusedClauses
     public static readonly IReadOnlyDictionary<UnusedClause, string> Notices = new Dictionary<UnusedClause, string>
     {
         [UnusedClause.Analyze] = "ANALYZE has nothing to do here: tables are counted as they are written",
-        [UnusedClause.Cache] = "CACHE has no effect here: sequences are in memory",
         [UnusedClause.Clustering] = "CLUSTER has no effect here: rows are kept by the primary key",
         [UnusedClause.Collation] = "COLLATE has no effect here: text is ordered by its code points",
         [UnusedClause.ColumnStorage] = "options of columns have no effect here: rows are in memory",

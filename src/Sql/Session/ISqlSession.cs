@@ -202,6 +202,14 @@ public interface ISqlSession : IAsyncDisposable
     /// </summary>
     ValueTask TakeOverAsync(BlockState block) => throw new DbException(SqlStates.ProtocolViolation, "this session has no direct blocks");
 
+    /// <summary>What sequences' CACHE has left to the session; null for nothing. Only where there is a <see cref="DirectProfile"/>.</summary>
+    LentRanges? LendRanges() => null;
+
+    /// <summary>Direct statements have taken so many values of a range that was lent last. The last of them is the session's <c>currval</c> and <c>lastval</c>.</summary>
+    void NoteTaken(uint sequenceOid, int count)
+    {
+    }
+
     /// <summary>From here on the names of prepared statements that come or go are added to the set. The caller empties it between the calls.</summary>
     void WatchStatements(HashSet<string> changed)
     {

@@ -1,11 +1,14 @@
 using Picodata.Core;
 using Picodata.Sql.Functions;
+using Picodata.Storage;
 
 namespace Picodata.Sql;
 
 /// <summary>Sequences as one session sees them: <c>currval</c> and <c>lastval</c> know what it has drawn itself.</summary>
 internal sealed class SessionSequences(SessionTransaction transaction, SessionIdentity identity) : ISequenceAccess
 {
+    private const int MostCached = 1 << 30;
+
     private readonly HashSet<(AccessCommand, uint)> allowed = [];
     private UserCatalog? askedBy;
     private uint askedFor;
@@ -13,13 +16,54 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
     private readonly Dictionary<uint, long> values = [];
     private uint? last;
 
+    /// <summary>What CACHE has left, with the commit that the session rested on when it drew.</summary>
+    private readonly Dictionary<uint, (SequenceRange Range, long Lsn)> cached = [];
+
+    /// <summary>In a direct statement: the one value that its client's session has for it.</summary>
+    public long? Given { get; set; }
+
     public long NextValue(uint sequenceOid)
     {
         SequenceDef sequence = Find(sequenceOid, AccessCommand.NextValue);
-        long value = transaction.Storage!.NextSequenceValue(sequence.SequenceId);
-        values[sequenceOid] = value;
-        last = sequenceOid;
-        return value;
+        if (transaction.IsDirect)
+        {
+            return Given ?? throw new DbException(SqlStates.FeatureNotSupported, "sequences are at the home");
+        }
+
+        Transaction storage = transaction.Storage!;
+        cached.Remove(sequenceOid, out (SequenceRange Range, long) before);
+        SequenceRange range = storage.NextSequenceValues(sequence.SequenceId, (int)Math.Min(sequence.Cache, MostCached), before.Range);
+        return Take(sequenceOid, range, 1, storage.ReadLsn);
+    }
+
+    /// <summary>The ranges that another instance may give out: they are current, and no crash takes them back.</summary>
+    public LentRanges? Lend(Database database)
+    {
+        if (cached.Count == 0)
+        {
+            return null;
+        }
+
+        // read first: a change behind the look has a higher one
+        var lent = new LentRanges(database.LogLsn);
+        foreach ((uint oid, (SequenceRange range, long lsn)) in cached.Take(LentRanges.Most))
+        {
+            if (database.MayAnswer(lsn) && database.IsCurrent(range))
+            {
+                lent.Add(new LentRange(oid, range.Next, range.Step, range.Count));
+            }
+        }
+
+        return lent;
+    }
+
+    /// <summary>Another instance has given out so many values of a range that was lent.</summary>
+    public void NoteTaken(uint sequenceOid, int count)
+    {
+        if (cached.Remove(sequenceOid, out (SequenceRange Range, long Lsn) lent))
+        {
+            Take(sequenceOid, lent.Range, count, lent.Lsn);
+        }
     }
 
     public long CurrentValue(uint sequenceOid)
@@ -51,7 +95,20 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
     public void Forget()
     {
         values.Clear();
+        cached.Clear();
         last = null;
+    }
+
+    /// <summary>Gives the last of the values that are taken.</summary>
+    private long Take(uint sequenceOid, SequenceRange range, int count, long lsn)
+    {
+        if (range.Count > count)
+        {
+            cached.Add(sequenceOid, (range.Skip(count), lsn));
+        }
+
+        last = sequenceOid;
+        return values[sequenceOid] = range.Skip(count - 1).Next;
     }
 
     private SequenceDef Find(uint oid, AccessCommand command)

@@ -99,6 +99,8 @@ public sealed partial class SqlSession
             WritesGlobalTable = bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { IsSystem: false, Distribution.Kind: DistributionKind.Global } }),
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
             Keyed = callsRoutines || variables is not null ? null : KeyedPlan.Of(bound, whole),
+            LocksAtOwners = !callsRoutines && whole is LockRowsNode { Mode: >= RowLockMode.NoKeyUpdate } locks
+                && bound.Accesses.Count(access => access is { Locks: true, Relation: TableDef }) == locks.Targets.Count,
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
             Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>().Select(table => (table.SpaceId, RowsOf(table.SpaceId)))],
@@ -165,6 +167,7 @@ public sealed partial class SqlSession
             StatementOutcome outcome = plan.Plan.Execute(context);
             if (outcome.Wait is null)
             {
+                KeepOwnersLocks(plan, context);
                 await CheckWritesAsync(planned, context).ConfigureAwait(false);
                 await FireAfterAsync(plan, context).ConfigureAwait(false);
                 if (plan.ClusterTable is not { } table || engine.Options.ClusterRows is not { } cluster || await PassOnAsync(table, cluster, outcome).ConfigureAwait(false))

@@ -75,7 +75,7 @@ public sealed partial class SqlSession
         engine.Options.Shards?.IsSpread(spaceId) == true ? current.LockTable(spaceId, TableLockMode.RowLocks).Wait : null;
 
     /// <summary>
-    /// The same for the tables of FOR UPDATE and FOR SHARE, and for those that are written around calls of functions: a function's savepoint frees the owners' locks.
+    /// The same for the tables of locks that owners do not keep, and for those that are written around calls of functions: a function's savepoint frees the owners' locks.
     /// No direct statement writes a table with triggers.
     /// </summary>
     private Task? KeepRowLocksHere(Transaction current, CachedPlan plan)
@@ -84,13 +84,25 @@ public sealed partial class SqlSession
         for (int i = 0; i < accesses.Count; i++)
         {
             if (accesses[i] is { Relation: TableDef table } access && (access.Locks || (access.Writes && plan.CallsRoutines && table.Triggers.Count == 0))
-                && KeepRowLocksHere(current, table.SpaceId) is { } wait)
+                && engine.Options.Shards?.IsSpread(table.SpaceId) == true && !DoOwnersKeepLocks(plan) && KeepRowLocksHere(current, table.SpaceId) is { } wait)
             {
                 return wait;
             }
         }
 
         return null;
+    }
+
+    /// <summary>True for FOR UPDATE whose locks last to the transaction's end: an owner could not tell which of them a savepoint frees.</summary>
+    private bool DoOwnersKeepLocks(CachedPlan plan) => plan.LocksAtOwners && call is null && transaction.LastSavepoint is null && !transaction.HasOlderMembers();
+
+    /// <summary>Behind the run of a statement.</summary>
+    private void KeepOwnersLocks(CachedPlan plan, ExecutionContext context)
+    {
+        if (context.Spread is { } spread && DoOwnersKeepLocks(plan))
+        {
+            spread.Transaction.KeepLocks();
+        }
     }
 
     private async ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, SpreadAccesses accesses, SpreadTable[] spread, Datum[] parameters)

@@ -38,6 +38,9 @@ public interface IDirectBlock : IDisposable
 /// <summary>The permit as one statement has found it. Used by one thread at a time.</summary>
 public interface IDirectTicket
 {
+    /// <summary>An LSN of the home's log: no definition has changed behind it.</summary>
+    long Lsn { get; }
+
     /// <summary>False when the home has not permitted the table.</summary>
     bool Has(uint spaceId);
 

@@ -166,6 +166,12 @@ public interface IShardedTransaction : IDisposable
     /// <summary>As <see cref="BringHome"/>, for DDL that removes all rows: they are not brought, but go at the owners when these learn of that. Nothing may have been written elsewhere by this transaction.</summary>
     void Forget(SpreadTable table);
 
+    /// <summary>
+    /// Owners keep the row locks that were taken so far until the end, and count as written: the commit fails when one has lost them.
+    /// Only while there is no savepoint, and no member runs 0.1.0. Never waits.
+    /// </summary>
+    void KeepLocks();
+
     /// <summary>A number for <see cref="RollbackTo"/>: of the writes elsewhere, beside <see cref="Transaction.Savepoint"/>. 0 stands before all of them.</summary>
     int Savepoint();
 

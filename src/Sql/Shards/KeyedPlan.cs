@@ -1,6 +1,7 @@
 using Picodata.Core;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Plans;
+using Picodata.Storage;
 
 namespace Picodata.Sql;
 
@@ -19,7 +20,11 @@ internal sealed class KeyedPlan
 
     public SpreadTable Table => table.Spread!;
 
+    /// <summary>It writes or locks rows.</summary>
     public bool Writes { get; }
+
+    /// <summary>The sequence that an INSERT draws one value from; 0 for none.</summary>
+    public uint SequenceOid { get; private init; }
 
     /// <summary>Null for any other plan.</summary>
     /// <param name="root">As the planner has made it, without fragments.</param>
@@ -27,16 +32,18 @@ internal sealed class KeyedPlan
     {
         if (bound.Accesses.Select(access => access.Relation).Where(relation => relation is not ViewDef).Distinct().ToArray()
                 is not [TableDef { Spread: not null, IsInTree: false, Partition: null, View: null } table]
-            || bound.Accesses.Any(access => access.Locks)
+            || (bound.Accesses.Any(access => access.Locks) && !LocksAtOwner(root, table))
             || (root is WriteNode write && !StaysInBucket(write)))
         {
             return null;
         }
 
+        BoundExpression? drawn = root is InsertNode insert ? insert.Values.FirstOrDefault(value => SequenceOf(value) != 0) : null;
         BoundExpression[]? key = null;
         for (PlanNode? node = root; node is not null; node = node.Children is [var only] ? only : null)
         {
-            if (ExpressionsOf(node)?.All(PortableExpressions.IsPortable) != true)
+            if (ExpressionsOf(node)?.Where(expression => !PortableExpressions.IsPortable(expression)).ToArray() is not { } others
+                || (others.Length > 0 && !(others is [var one] && ReferenceEquals(one, drawn))))
             {
                 return null;
             }
@@ -44,13 +51,15 @@ internal sealed class KeyedPlan
             key ??= KeyOf(node);
         }
 
-        return key is not null && Array.TrueForAll(key, IsKnownBeforeRun) && table.Distribution.Columns.All(ordinal => KeepsValues(table.Columns[ordinal]))
-            ? new KeyedPlan(table, key, root is WriteNode)
+        return key is not null && Array.TrueForAll(key, value => IsKnownBeforeRun(value) || ReferenceEquals(value, drawn))
+            && table.Distribution.Columns.All(ordinal => KeepsValues(table.Columns[ordinal]))
+            ? new KeyedPlan(table, key, root is WriteNode or LockRowsNode) { SequenceOid = SequenceOf(drawn) }
             : null;
     }
 
     /// <summary>The bucket of a run with these parameters; null when its key is NULL, or may not be stored as it is given.</summary>
-    public int? BucketOf(Datum[] parameters, EvaluationContext evaluation)
+    /// <param name="drawn">The value of <see cref="SequenceOid"/>; null when it is not known yet.</param>
+    public int? BucketOf(Datum[] parameters, EvaluationContext evaluation, long? drawn = null)
     {
         try
         {
@@ -58,7 +67,7 @@ internal sealed class KeyedPlan
             for (int i = 0; i < values.Length; i++)
             {
                 ColumnDef column = table.Columns[table.Distribution.Columns[i]];
-                values[i] = ValueOf(key[i], parameters, evaluation);
+                values[i] = SequenceOf(key[i]) == 0 ? ValueOf(key[i], parameters, evaluation) : drawn is { } number ? Datum.Int(number) : Datum.Null;
 
                 // a varchar that is too long loses the blanks at its end
                 if (values[i].Kind != column.Type.Kind || (values[i].Kind == DatumKind.Text && values[i].AsText.EndsWith(' ')))
@@ -74,6 +83,19 @@ internal sealed class KeyedPlan
             return null; // the statement itself tells what is wrong
         }
     }
+
+    /// <summary>Shared locks are the home's alone. So are those by which a foreign key keeps a row, and FOR UPDATE would have to wait for them.</summary>
+    private static bool LocksAtOwner(PlanNode root, TableDef table) =>
+        root is LockRowsNode { Mode: RowLockMode.NoKeyUpdate } || (root is LockRowsNode { Mode: RowLockMode.Update } && table.ReferringKeys.Count == 0);
+
+    /// <summary>The sequence whose next value this is, as an integer of any width; 0 for other expressions.</summary>
+    private static uint SequenceOf(BoundExpression? value) => value switch
+    {
+        BoundCall { Function: { Name: "nextval", Definition.Stored: null }, Arguments: [BoundConstant { Value.IsNull: false } sequence] } => (uint)sequence.Value.AsInt,
+        BoundRelabel relabel => SequenceOf(relabel.Operand),
+        BoundCast cast when cast.Type == SqlType.Int4 || cast.Type == SqlType.Int2 => SequenceOf(cast.Operand),
+        _ => 0,
+    };
 
     /// <summary>No row gets another distribution key, and no foreign key has to be checked.</summary>
     private static bool StaysInBucket(WriteNode write)
@@ -97,7 +119,7 @@ internal sealed class KeyedPlan
     /// <summary>Null for a kind of node that a keyed plan does not have.</summary>
     private static IEnumerable<BoundExpression?>? ExpressionsOf(PlanNode node) => node switch
     {
-        OneRowNode or DistinctNode => [],
+        OneRowNode or DistinctNode or LockRowsNode => [],
         FilterNode filter => [filter.Condition],
         ProjectNode project => Of(project.Outputs),
         SortNode sort => Of(sort.Keys),

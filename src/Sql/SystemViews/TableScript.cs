@@ -129,7 +129,8 @@ internal sealed class TableScript
     private string Renamed(string old) => old.StartsWith(table.Name, StringComparison.Ordinal) ? name + old[table.Name.Length..] : $"{name}_{old}";
 
     private static string Options(SequenceDef sequence) => string.Create(
-        CultureInfo.InvariantCulture, $" INCREMENT BY {sequence.Increment} MINVALUE {sequence.Minimum} MAXVALUE {sequence.Maximum} START WITH {sequence.Start}{(sequence.IsCycle ? " CYCLE" : "")}");
+        CultureInfo.InvariantCulture, $" INCREMENT BY {sequence.Increment} MINVALUE {sequence.Minimum} MAXVALUE {sequence.Maximum} START WITH {sequence.Start}{(sequence.IsCycle ? " CYCLE" : "")}")
+        + (sequence.Cache > 1 ? string.Create(CultureInfo.InvariantCulture, $" CACHE {sequence.Cache}") : "");
 
     private IEnumerable<string> Comments()
     {

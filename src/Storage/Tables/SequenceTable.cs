@@ -16,24 +16,29 @@ internal sealed unsafe class SequenceTable(Engine engine)
 
     private readonly Dictionary<uint, State> states = [];
     private bool isLogging;
+    private long lastVersion;
 
-    public long Next(uint id)
+    /// <summary>Up to so many values in a row; fewer at the sequence's end.</summary>
+    public SequenceRange Next(uint id, int most)
     {
         State state = Find(id);
-        long value = state.Definition.After(state.HasValue, state.Value);
-        if (state.Left == 0)
+        int steps = 0;
+        long first = state.Definition.After(state.HasValue, state.Value), last = most == 1 ? first : state.Definition.Ahead(first, most - 1, out steps);
+        if (state.Left <= steps)
         {
-            long ahead = state.Definition.Ahead(value, LogAhead - 1, out int count);
-            Log(id, ahead);
-            state.Left = count + 1;
+            Log(id, state.Definition.Ahead(last, LogAhead - 1, out int count));
+            state.Left = steps + 1 + count;
         }
 
-        state.Left--;
-        state.Value = value;
+        state.Left -= steps + 1;
+        state.Value = last;
         state.HasValue = true;
         state.IsUncalled = false;
-        return value;
+        return new SequenceRange(id, first, state.Definition.Step, steps + 1, state.Version);
     }
+
+    /// <summary>False when the sequence was set or changed since the range was drawn, or its logged row may have been taken back.</summary>
+    public bool IsCurrent(SequenceRange range) => states.GetValueOrDefault(range.SequenceId)?.Version == range.Version;
 
     public void Set(uint id, long value, bool isCalled)
     {
@@ -43,7 +48,7 @@ internal sealed unsafe class SequenceTable(Engine engine)
         state.Value = last;
         state.HasValue = true;
         state.IsUncalled = !isCalled;
-        state.Left = 0;
+        (state.Left, state.Version) = (0, ++lastVersion);
     }
 
     /// <summary>Where the sequence stands. Keeps no state: on a replica that would fall behind.</summary>
@@ -58,7 +63,7 @@ internal sealed unsafe class SequenceTable(Engine engine)
     {
         foreach (State state in states.Values)
         {
-            state.Left = 0;
+            (state.Left, state.Version) = (0, ++lastVersion);
         }
     }
 
@@ -97,7 +102,7 @@ internal sealed unsafe class SequenceTable(Engine engine)
         }
         else
         {
-            state.Left = 0;
+            (state.Left, state.Version) = (0, ++lastVersion);
             state.Definition = SequenceDefinition.Read(RowArena.Span(entry.Row));
         }
     }
@@ -107,6 +112,7 @@ internal sealed unsafe class SequenceTable(Engine engine)
         if (!states.TryGetValue(id, out State? state))
         {
             states.Add(id, state = Read(id));
+            state.Version = ++lastVersion;
         }
 
         return state;
@@ -168,6 +174,9 @@ internal sealed unsafe class SequenceTable(Engine engine)
 
         /// <summary>Values that may be given out before a row must be logged.</summary>
         public int Left { get; set; }
+
+        /// <summary>Of the ranges that may still be used.</summary>
+        public long Version { get; set; }
     }
 }
 

@@ -85,14 +85,18 @@ public sealed unsafe partial class Transaction
     /// Next value of a sequence. As <see cref="Database.NextSequenceValue"/>, but also for a sequence that this transaction made (or altered)
     /// and has not committed yet, whose values then belong to the transaction.
     /// </summary>
-    public long NextSequenceValue(uint sequenceId)
+    public long NextSequenceValue(uint sequenceId) => NextSequenceValues(sequenceId, 1, default).Next;
+
+    /// <summary>As <see cref="NextSequenceValue"/>, with up to so many values; one of a sequence of the transaction's own.</summary>
+    /// <param name="left">Of an earlier range: it is given back as it is while it has values and is current.</param>
+    public SequenceRange NextSequenceValues(uint sequenceId, int most, SequenceRange left)
     {
         BeginChange();
         if (OwnSequence(sequenceId) is not { } sequence)
         {
             lock (engine.Gate)
             {
-                long next = engine.Sequences.Next(sequenceId);
+                SequenceRange next = left.Count > 0 && engine.Sequences.IsCurrent(left) ? left : engine.Sequences.Next(sequenceId, most);
                 NoteRead(engine.Catalog.Find(SystemSpaces.SequenceData)!.State);
                 return next;
             }
@@ -101,7 +105,7 @@ public sealed unsafe partial class Transaction
         bool hasValue = TryGetSequenceData(sequenceId, out long last);
         long value = sequence.After(hasValue, last);
         WriteSequenceData(sequenceId, value, hasValue);
-        return value;
+        return new SequenceRange(sequenceId, value, sequence.Step, 1, 0);
     }
 
     /// <summary>Where a sequence stands now, whatever moment the transaction reads; 42P01 when it is gone. On a replica it may be up to 31 values ahead.</summary>

@@ -197,6 +197,8 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask<int> SavepointAsync() => CallAsync("savepoint", branch.SavepointAsync);
 
+    public ValueTask KeepLocksAsync() => CallAsync("savepoint", branch.KeepLocksAsync);
+
     public ValueTask RollbackToAsync(int savepoint) => CallAsync("savepoint", () => branch.RollbackToAsync(savepoint));
 
     public ValueTask CertifyAsync() => CallAsync("certify", branch.CertifyAsync);

@@ -20,13 +20,15 @@ internal static class DirectRequests
 
         return new DirectRequest(profile, new DirectText(sql, oids, shape), reader.ReadBinary().ToArray(), reader.ReadBoolean(), reader.ReadBoolean())
         {
+            Ranges = reader.TryReadNil() ? null : ReadDrawn(ref reader),
             Block = reader.AtEnd ? null : ReadBlock(ref reader),
             Commits = reader.AtEnd ? null : reader.ReadBoolean(),
         };
     }
 
     /// <summary>
-    /// Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the two flags.
+    /// Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the two flags;
+    /// nil, or the LSN, the oid and the value of the sequence that it draws from.
     /// In a block also its UUID, its start in ticks, whether it is read-only or nil, and its statements; at its end whether it commits.
     /// </summary>
     public static void Write(DirectRequest request, MsgPackWriter writer)
@@ -50,6 +52,17 @@ internal static class DirectRequests
         writer.WriteBinary(request.Binding.Span);
         writer.WriteBoolean(request.Describes);
         writer.WriteBoolean(request.IsLimited);
+        if (request.Ranges?.Offered is { } drawn)
+        {
+            writer.WriteInt64(request.Ranges.Lsn);
+            writer.WriteUInt64(drawn.SequenceOid);
+            writer.WriteInt64(drawn.Next);
+        }
+        else
+        {
+            writer.WriteNil();
+        }
+
         if (request.Block is { } block)
         {
             WriteBlock(block, writer);
@@ -59,6 +72,13 @@ internal static class DirectRequests
         {
             writer.WriteBoolean(commits);
         }
+    }
+
+    private static LentRanges ReadDrawn(ref MsgPackReader reader)
+    {
+        var ranges = new LentRanges(reader.ReadInt64());
+        ranges.Add(new LentRange(reader.ReadUInt32(), reader.ReadInt64(), Step: 0, Count: 1));
+        return ranges;
     }
 
     private static BlockState ReadBlock(ref MsgPackReader reader) =>

@@ -380,6 +380,11 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
             }
 
             WriteResult result = Context.Transaction.LockRow(space, key, shape.Mode);
+            if (result.Outcome == WriteOutcome.Done)
+            {
+                result = shape.Mode < RowLockMode.NoKeyUpdate ? Context.CheckFound(space, key) : Context.LockFound(space, key, out _);
+            }
+
             if (result.Outcome == WriteOutcome.MustWait && shape.Waiting != RowLockWait.Wait)
             {
                 Context.Transaction.StopWaiting();
@@ -387,11 +392,6 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
                 return shape.Waiting == RowLockWait.SkipLocked
                     ? null
                     : throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on row in relation \"{target.Target.Table.Name}\"");
-            }
-
-            if (result.Outcome == WriteOutcome.Done)
-            {
-                result = shape.Mode < RowLockMode.NoKeyUpdate ? Context.CheckFound(space, key) : Context.LockFound(space, key, out _);
             }
 
             if (Unless(result, target.Target, null) is { } wait)

@@ -12,7 +12,7 @@ public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadO
     /// <summary>The replicaset that has run them; empty before the first one.</summary>
     public string Owner { get; init; } = "";
 
-    /// <summary>One of them was an INSERT, UPDATE or DELETE.</summary>
+    /// <summary>One of them may have written or locked a row.</summary>
     public bool HasWritten { get; init; }
 
     /// <summary>The last text, for pg_stat_activity.</summary>

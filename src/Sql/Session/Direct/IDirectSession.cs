@@ -31,7 +31,14 @@ public sealed class DirectStatement : IPreparedStatement
 
     public SpreadTable Table => Plan.Keyed!.Table;
 
+    /// <summary>It writes or locks rows.</summary>
     public bool Writes => Plan.Keyed!.Writes;
+
+    /// <summary>The sequence that it draws one value from; 0 for none.</summary>
+    public uint SequenceOid => Plan.Keyed!.SequenceOid;
+
+    /// <summary>That value. To be set before its bucket is asked for.</summary>
+    public long? Drawn { get; set; }
 
     /// <summary>A hash of the types of parameters, and of the names and types of columns. The same in every process; never 0.</summary>
     public ulong Shape => ShapeOf(this);

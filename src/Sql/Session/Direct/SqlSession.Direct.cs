@@ -51,7 +51,7 @@ public sealed partial class SqlSession : IDirectSession
         }
     }
 
-    int? IDirectSession.BucketOf(DirectStatement statement, Datum[] parameters) => statement.Plan.Keyed!.BucketOf(parameters, evaluation);
+    int? IDirectSession.BucketOf(DirectStatement statement, Datum[] parameters) => statement.Plan.Keyed!.BucketOf(parameters, evaluation, statement.Drawn);
 
     /// <summary>It has no transaction, no statements and no locks to end.</summary>
     internal void EndDirect()

@@ -115,7 +115,7 @@ public sealed partial class SqlSession
             return false;
         }
 
-        direct = statement.Planned;
+        (direct, sequences.Given) = (statement.Planned, statement.Drawn);
         work.Begin(null);
         using ITimer? limit = plan.IsBrief ? null : engine.Time.CreateTimer(_ => work.Cancel(CancelReason.StatementTimeout), null, longest, Timeout.InfiniteTimeSpan);
         try

@@ -45,6 +45,12 @@ public sealed partial class SqlSession
     }
 
     /// <inheritdoc/>
+    public LentRanges? LendRanges() => sequences.Lend(engine.Database);
+
+    /// <inheritdoc/>
+    public void NoteTaken(uint sequenceOid, int count) => sequences.NoteTaken(sequenceOid, count);
+
+    /// <inheritdoc/>
     public void WatchStatements(HashSet<string> changed) => statements.Changed = changed;
 
     private byte[]? MakeProfile()

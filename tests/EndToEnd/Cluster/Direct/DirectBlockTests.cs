@@ -91,6 +91,45 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task A_row_that_it_has_only_locked_stays_locked_and_other_rows_stay_direct()
+    {
+        string t = await cluster.TableAsync(), write = $"UPDATE {t} SET n = 1 WHERE id = {Key}";
+        await using NpgsqlConnection client = await OpenAsync(t, statement: $"SELECT n FROM {t} WHERE id = {Key} FOR UPDATE"), other = await cluster.Processes["i2"].OpenAsync();
+
+        Assert.Equal(9L, await RunAsync(other, $"SELECT count(*) FROM (SELECT id FROM {t} FOR UPDATE SKIP LOCKED) free"));
+        Assert.Equal(Second, await RunAsync(other, $"SELECT id FROM {t} ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"));
+        await RunAsync(client, $"SAVEPOINT s; UPDATE {t} SET n = 5; ROLLBACK TO s");
+        await RunAsync(other, "SET lock_timeout = 100");
+        Assert.Equal("55P03", await StateOfAsync(other, $"SELECT n FROM {t} WHERE id = {Key} FOR UPDATE NOWAIT"));
+        Assert.Equal("55P03", await StateOfAsync(other, write));
+        await cluster.UntilDirectAsync(other, $"UPDATE {t} SET n = 1 WHERE id = {Second}");
+
+        await RunAsync(client, "COMMIT");
+        await cluster.UntilDirectAsync(other, write);
+    }
+
+    [Fact]
+    public async Task No_update_is_lost_under_FOR_UPDATE_at_any_instance()
+    {
+        const int each = 60;
+        string t = await cluster.TableAsync();
+        string[] instances = ["i1", "i2", "i3", "i3"];
+        await Task.WhenAll(instances.Select(async instance =>
+        {
+            await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+            for (int i = 0; i < each; i++)
+            {
+                await using NpgsqlTransaction block = await client.BeginTransactionAsync();
+                int n = (int)(await RunAsync(client, $"SELECT n FROM {t} WHERE id = {cluster.Keys[i % 3]} FOR UPDATE"))!;
+                await RunAsync(client, $"UPDATE {t} SET n = {n + 1} WHERE id = {cluster.Keys[i % 3]}");
+                await block.CommitAsync();
+            }
+        }));
+
+        Assert.Equal((long)instances.Length * each, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
+    }
+
+    [Fact]
     public async Task A_change_of_its_table_waits_for_it()
     {
         string t = await cluster.TableAsync();

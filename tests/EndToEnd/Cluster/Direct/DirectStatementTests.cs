@@ -44,7 +44,7 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     [InlineData("SELECT n FROM {t} WHERE id = {key} OR id = 1")]
     [InlineData("SELECT repeat('x', 100000) FROM {t} WHERE id = {key}")]
     [InlineData("UPDATE {t} SET id = id WHERE id = {key}")]
-    [InlineData("SELECT n FROM {t} WHERE id = {key} FOR UPDATE")]
+    [InlineData("SELECT n FROM {t} WHERE id = {key} FOR SHARE")]
     public async Task What_needs_more_than_one_bucket_runs_at_the_home(string sql)
     {
         string t = await cluster.TableAsync();
@@ -125,6 +125,10 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     [InlineData("UPDATE {t} SET n = 1 WHERE id = {key}")]
     [InlineData("SELECT n FROM {t} WHERE id = {key} FOR SHARE")]
     [InlineData("SELECT n FROM {t} WHERE id = {key} FOR UPDATE; SAVEPOINT s; ROLLBACK TO s")]
+    [InlineData("SELECT n FROM {t} FOR UPDATE; SAVEPOINT s; UPDATE {t} SET n = 1; ROLLBACK TO s")]
+    [InlineData("SAVEPOINT s; SELECT n FROM {t} FOR UPDATE; SAVEPOINT r; ROLLBACK TO r")]
+    [InlineData("SELECT n FROM {t} FOR NO KEY UPDATE; INSERT INTO {t} SELECT generate_series(1001, 1020)")]
+    [InlineData("SELECT n FROM {t} WHERE id = {key} FOR UPDATE; PREPARE TRANSACTION '{t}'")]
     [InlineData("LOCK TABLE {t} IN SHARE MODE NOWAIT")]
     [InlineData("UPDATE {t} SET n = 1 WHERE id = {key}; PREPARE TRANSACTION '{t}'")]
     public async Task Locks_of_transactions_keep_direct_writers_waiting(string locking)

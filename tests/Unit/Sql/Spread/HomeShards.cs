@@ -138,6 +138,11 @@ internal sealed class HomeShards(Database database) : IShards
             return default;
         }
 
+        public void KeepLocks()
+        {
+            // all locks are the home's here
+        }
+
         public Task AdoptAsync(string owner, Guid block, int statements, CancellationToken cancel) => throw new NotSupportedException();
 
         public Task GiveUpWritesAsync(Action<ReadOnlyMemory<byte>> take, CancellationToken cancel) => Task.CompletedTask;

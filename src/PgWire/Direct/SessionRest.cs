@@ -1,0 +1,11 @@
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>What the last of a session's <see cref="SessionNotes"/> has told.</summary>
+/// <param name="Read">Bytes that the session had read when it came to rest.</param>
+/// <param name="Key">For what is told to the session.</param>
+/// <param name="HasBlocks">Its blocks may be direct ones.</param>
+/// <param name="Profile">Null when it has no direct statements.</param>
+/// <param name="Ranges">Null for none.</param>
+internal sealed record SessionRest(long Read, long Key, bool HasBlocks, byte[]? Profile, LentRanges? Ranges);
