@@ -11,7 +11,7 @@ internal static unsafe partial class Epoll
     public const uint Readable = 0x001, Writable = 0x004, Failed = 0x008, Closed = 0x010, PeerClosed = 0x2000, EdgeTriggered = 1u << 31;
 
     private const int CloseOnExec = 0x80000;
-    private const int Add = 1;
+    private const int Add = 1, Delete = 2;
 
     // struct epoll_event is packed on x64 only
     private static readonly int DataAt = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 4 : 8;
@@ -27,6 +27,9 @@ internal static unsafe partial class Epoll
         *(long*)(watched + DataAt) = number;
         Checked(epoll_ctl(set, Add, socket, watched), "epoll_ctl");
     }
+
+    /// <summary>Watches a socket no more.</summary>
+    public static void Forget(int set, int socket) => Checked(epoll_ctl(set, Delete, socket, null), "epoll_ctl");
 
     /// <summary>Waits for one event, whose memory the caller gives.</summary>
     public static (uint Events, long Number) Wait(int set, byte* place)

@@ -10,7 +10,7 @@ namespace Picodata.Server;
 /// One client's socket. System calls are made by whoever reads or writes, and never wait; <see cref="SocketPoll"/> tells when to try again.
 /// One reader and one writer at a time; <see cref="Abort()"/> may come from any thread.
 /// </summary>
-internal sealed class PolledConnection : ConnectionContext, IDuplexPipe, IConnectionSocketFeature
+internal sealed class PolledConnection : ConnectionContext, IDuplexPipe, IConnectionSocketFeature, IPolledSocket
 {
     /// <summary>Unread bytes that are thrown away before the socket is closed.</summary>
     private const int LastBytes = 1 << 20;
@@ -60,7 +60,22 @@ internal sealed class PolledConnection : ConnectionContext, IDuplexPipe, IConnec
     /// <summary>The client has closed its side, or the connection is broken: its end will not be told again.</summary>
     public bool IsClosing => isClosing;
 
-    /// <summary>On a polling thread: who waits for this goes on right here.</summary>
+    /// <summary>Gives the socket away, while nobody reads or writes. Null when it has bytes that were not read, or ends: then it stays.</summary>
+    public Socket? TryDetach()
+    {
+        if (input.HasUnread || isClosing || isAborted)
+        {
+            return null;
+        }
+
+        SocketPoll.Shared.Remove(number, (int)socket.SafeHandle.DangerousGetHandle());
+        isDisposed = 1;
+        input.Free();
+        output.Free();
+        return socket;
+    }
+
+    /// <inheritdoc/>
     public void Tell(uint events)
     {
         if ((events & (Epoll.PeerClosed | Epoll.Closed | Epoll.Failed)) != 0)

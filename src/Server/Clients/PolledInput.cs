@@ -25,6 +25,8 @@ internal sealed class PolledInput(PolledConnection connection) : PipeReader
     /// <summary>Told when there may be something to receive, and when the wait is to end.</summary>
     public Readiness Readable { get; } = new();
 
+    public bool HasUnread => start < end;
+
     public override ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();

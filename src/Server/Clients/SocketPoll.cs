@@ -5,13 +5,20 @@
 //
 // 1. Nothing that is ready waits while a polling thread is free. Each takes one event at a time, from a set that all share.
 // 2. The relief rule: a thread that is at the same event when the watch looks again is relieved. Another one polls in its place.
-// 3. Only clients' sockets are here. Heartbeats, Raft and the log's way to replicas use the runtime's sockets and the pool.
+// 3. Only clients' sockets are here, and the streams that carry their statements to other instances. Heartbeats, Raft and the log's way to replicas use the runtime's sockets and the pool.
 using System.Collections.Concurrent;
 using Picodata.Core;
 
 namespace Picodata.Server;
 
-/// <summary>Tells <see cref="PolledConnection"/>s of their events. Lives as long as the process, as the runtime's own polling threads do.</summary>
+/// <summary>A socket of <see cref="SocketPoll"/>.</summary>
+internal interface IPolledSocket
+{
+    /// <summary>On a polling thread: who waits for these events of <see cref="Epoll"/> goes on right here.</summary>
+    void Tell(uint events);
+}
+
+/// <summary>Tells sockets of their events. Lives as long as the process, as the runtime's own polling threads do.</summary>
 internal sealed unsafe class SocketPoll
 {
     /// <summary>A thread that is held is relieved after one to two such pauses.</summary>
@@ -24,7 +31,7 @@ internal sealed unsafe class SocketPoll
     private const int MostThreads = 16;
 
     private readonly int set = Epoll.Create();
-    private readonly ConcurrentDictionary<long, PolledConnection> connections = new();
+    private readonly ConcurrentDictionary<long, IPolledSocket> connections = new();
     private readonly Turn[] turns = new Turn[Math.Min(Environment.ProcessorCount, MostThreads)];
     private readonly WaitingThreads threads = new("picodata client", int.MaxValue);
     private readonly AutoResetEvent awake = new(false);
@@ -47,7 +54,7 @@ internal sealed unsafe class SocketPoll
     public long NextNumber() => Interlocked.Increment(ref lastNumber);
 
     /// <summary>From here on the connection hears of its events. <see cref="IOException"/> when the system has no room for that.</summary>
-    public void Add(long number, PolledConnection connection, int socket)
+    public void Add(long number, IPolledSocket connection, int socket)
     {
         connections[number] = connection;
         try
@@ -64,6 +71,13 @@ internal sealed unsafe class SocketPoll
     /// <summary>An event that is on its way finds nobody. Closing the socket takes it out of the set.</summary>
     public void Remove(long number) => connections.TryRemove(number, out _);
 
+    /// <summary>As <see cref="Remove(long)"/>, for a socket that stays open.</summary>
+    public void Remove(long number, int socket)
+    {
+        Epoll.Forget(set, socket);
+        Remove(number);
+    }
+
     private void Begin(Turn turn) => threads.Run(() => Poll(turn));
 
     private void Poll(Turn turn)
@@ -79,7 +93,7 @@ internal sealed unsafe class SocketPoll
                 awake.Set();
             }
 
-            if (connections.TryGetValue(number, out PolledConnection? connection))
+            if (connections.TryGetValue(number, out IPolledSocket? connection))
             {
                 connection.Tell(events);
             }

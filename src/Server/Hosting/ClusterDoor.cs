@@ -25,10 +25,11 @@ internal static class ClusterDoor
             sockets.UnsafePreferInlineScheduling = true;
             sockets.WaitForDataBeforeAllocatingBuffer = false;
         });
+        builder.Services.AddSingleton<IConnectionListenerFactory, PolledTransport>();
         builder.WebHost.ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
-            kestrel.Listen(listen, options => options.Run(door.RunAsync));
+            kestrel.Listen(PolledTransport.At(listen), options => options.Run(door.RunAsync));
         });
         WebApplication app = builder.Build();
         app.Run(static _ => Task.CompletedTask);

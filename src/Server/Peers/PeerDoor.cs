@@ -32,15 +32,15 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
     /// <summary>Serves one connection to its end. Never throws for what a peer does.</summary>
     public async Task RunAsync(ConnectionContext connection)
     {
-        await using var bytes = new PipeStream(connection.Transport, Counters) { IsInline = true };
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(stopping, connection.ConnectionClosed);
+        await using var socket = new PeerSocket(connection, Counters);
         Counters.Accepted.Add();
         try
         {
-            (Stream stream, PeerPass pass) = tls is null ? (bytes, PeerPass.None) : await tls.AcceptAsync(connection.Transport, bytes, ending.Token).ConfigureAwait(false);
+            (Stream stream, PeerPass pass) = tls is null ? (socket.Bytes, PeerPass.None) : await tls.AcceptAsync(connection.Transport, socket.Bytes, ending.Token).ConfigureAwait(false);
             await using (stream.ConfigureAwait(false))
             {
-                await new PeerVisit(this, bytes, stream, connection.RemoteEndPoint?.ToString() ?? "a peer", pass).ServeAsync(ending.Token).ConfigureAwait(false);
+                await new PeerVisit(this, socket, stream, connection.RemoteEndPoint?.ToString() ?? "a peer", pass).ServeAsync(ending.Token).ConfigureAwait(false);
             }
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException or ConnectionAbortedException or InvalidOperationException or ObjectDisposedException)
@@ -50,13 +50,11 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         finally
         {
             Counters.Closed.Add();
-            await connection.Transport.Output.CompleteAsync().ConfigureAwait(false);
-            await connection.Transport.Input.CompleteAsync().ConfigureAwait(false);
         }
     }
 
     /// <summary>One connection: greeting, proof, hello, then calls side by side or one stream.</summary>
-    private sealed class PeerVisit(PeerDoor door, PipeStream bytes, Stream stream, string address, PeerPass pass)
+    private sealed class PeerVisit(PeerDoor door, PeerSocket socket, Stream stream, string address, PeerPass pass)
     {
         private static readonly TimeSpan GreetingLimit = TimeSpan.FromSeconds(10);
 
@@ -64,10 +62,13 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         private readonly byte[] salt = RandomNumberGenerator.GetBytes(Iproto.SaltSize);
         private bool isProved = pass is { IsService: true, Refusal: null };
         private bool hasSaidHello;
+        private bool staysPolled;
 
-        public async Task ServeAsync(CancellationToken cancel)
+        public async Task ServeAsync(CancellationToken stop)
         {
-            await GreetAsync(cancel).ConfigureAwait(false);
+            await GreetAsync(stop).ConfigureAwait(false);
+            using var ending = CancellationTokenSource.CreateLinkedTokenSource(stop, hasSaidHello && !staysPolled ? socket.LeavePoll() : default);
+            CancellationToken cancel = ending.Token;
             while (hasSaidHello && await Iproto.ReadFrameAsync(stream, cancel).ConfigureAwait(false) is { } frame)
             {
                 Request request = Request.Of(frame);
@@ -178,9 +179,10 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         private ReadOnlyMemory<byte>? Hello(Request request)
         {
             var reader = new MsgPackReader(request.Arguments.Span);
-            reader.ReadArrayHead();
+            int fields = reader.ReadArrayHead();
             string name = reader.ReadString();
             string uuid = reader.ReadString();
+            staysPolled = fields > 2 && reader.ReadBoolean();
             PeerIdentity own = door.CurrentIdentity;
             if (name.Length > 0 && name != own.ClusterName)
             {
@@ -208,7 +210,9 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         private async Task OpenAsync(Request request, CancellationToken cancel)
         {
             (string service, ReadOnlyMemory<byte> opening) = OpeningOf(request.Arguments);
-            bytes.ReadsBriefly = service is DataPath.Service or DirectFrames.Service; // acknowledgements; statements that leave the thread unless they are brief
+
+            // acknowledgements; statements that leave the thread unless they are brief
+            socket.Bytes.ReadsBriefly = service is DataPath.Service or DirectFrames.Service || (staysPolled && socket.IsPolled);
             var guarded = new OpenedStream(stream, Iproto.Frame(Iproto.Ok, request.Sync, body => WriteData(body, null)));
             try
             {

@@ -37,16 +37,17 @@ internal sealed class PeerLine : IAsyncDisposable
     public bool IsUsable => broken is null;
 
     /// <summary>Connects, proves who it is, compares the cluster. Throws <see cref="PeerException"/>.</summary>
-    public static async Task<PeerLine> ConnectAsync(string address, PeerProof proof, PeerIdentity identity, TimeSpan patience, CancellationToken cancel)
+    /// <param name="isPolled">It is going to carry clients' statements: <see cref="SocketPoll"/> serves it, at both ends.</param>
+    public static async Task<PeerLine> ConnectAsync(string address, PeerProof proof, PeerIdentity identity, TimeSpan patience, CancellationToken cancel, bool isPolled = false)
     {
         PeerLine? line = null;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(patience);
         try
         {
-            Stream dialled = await DialAsync(address, limit.Token).ConfigureAwait(false);
+            Stream dialled = await DialAsync(address, isPolled, limit.Token).ConfigureAwait(false);
             line = new PeerLine(proof.Tls is null ? dialled : await proof.Tls.ConnectAsync(dialled, address, limit.Token).ConfigureAwait(false));
-            await line.IntroduceAsync(proof.Password, identity, limit.Token).ConfigureAwait(false);
+            await line.IntroduceAsync(proof.Password, identity, isPolled, limit.Token).ConfigureAwait(false);
             return line;
         }
         catch (Exception failed)
@@ -111,7 +112,7 @@ internal sealed class PeerLine : IAsyncDisposable
         closing.Dispose();
     }
 
-    private static async Task<Stream> DialAsync(string address, CancellationToken cancel)
+    private static async Task<Stream> DialAsync(string address, bool isPolled, CancellationToken cancel)
     {
         int colon = address.LastIndexOf(':');
         if (colon <= 0 || !int.TryParse(address.AsSpan(colon + 1), out int port))
@@ -119,10 +120,16 @@ internal sealed class PeerLine : IAsyncDisposable
             throw new PeerException(PeerFailure.Unreachable, $"\"{address}\" is not an address (HOST:PORT)");
         }
 
+        string host = address[..colon].Trim('[', ']');
+        if (isPolled && OperatingSystem.IsLinux())
+        {
+            return await PolledStream.ConnectAsync(host, port, cancel).ConfigureAwait(false);
+        }
+
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            await socket.ConnectAsync(address[..colon].Trim('[', ']'), port, cancel).ConfigureAwait(false);
+            await socket.ConnectAsync(host, port, cancel).ConfigureAwait(false);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch
@@ -132,7 +139,7 @@ internal sealed class PeerLine : IAsyncDisposable
         }
     }
 
-    private async Task IntroduceAsync(string? password, PeerIdentity identity, CancellationToken cancel)
+    private async Task IntroduceAsync(string? password, PeerIdentity identity, bool isPolled, CancellationToken cancel)
     {
         byte[] greeting = new byte[Iproto.GreetingSize];
         await stream.ReadExactlyAsync(greeting, cancel).ConfigureAwait(false);
@@ -142,9 +149,10 @@ internal sealed class PeerLine : IAsyncDisposable
         }
 
         var hello = new MsgPackWriter();
-        hello.WriteArrayHead(2);
+        hello.WriteArrayHead(3);
         hello.WriteString(identity.ClusterName);
         hello.WriteString(identity.ClusterUuid == Guid.Empty ? "" : identity.ClusterUuid.ToString("D"));
+        hello.WriteBoolean(isPolled);
         await AskAsync(Request(Iproto.Call, ++lastSync, ".proc_hello", hello.WrittenMemory), cancel).ConfigureAwait(false);
     }
 

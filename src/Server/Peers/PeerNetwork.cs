@@ -35,7 +35,8 @@ internal sealed class PeerNetwork(PeerProof proof, Func<PeerIdentity> identity) 
 
     public async ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel)
     {
-        PeerLine line = await PeerLine.ConnectAsync(address, proof, identity(), Patience, cancel).ConfigureAwait(false);
+        bool isPolled = service is DirectFrames.Service or SessionRouter.Service;
+        PeerLine line = await PeerLine.ConnectAsync(address, proof, identity(), Patience, cancel, isPolled).ConfigureAwait(false);
         try
         {
             return await line.OpenAsync(service, opening, cancel).ConfigureAwait(false);

@@ -45,6 +45,9 @@ internal abstract class SocketLikeStream : Stream
 /// <summary>An accepted connection's two pipes as a stream. The pipes are not completed by it. One reader and one writer at a time.</summary>
 internal sealed class PipeStream(IDuplexPipe pipes, PeerCounters? counters = null) : SocketLikeStream
 {
+    /// <summary>May be exchanged while nobody reads or writes.</summary>
+    public IDuplexPipe Pipes { get; set; } = pipes;
+
     /// <summary>
     /// The pipes go on with whoever waits on the thread that serves the socket. That must not be kept: it would not hear that the connection is closed.
     /// </summary>
@@ -57,7 +60,7 @@ internal sealed class PipeStream(IDuplexPipe pipes, PeerCounters? counters = nul
     {
         while (true)
         {
-            ValueTask<ReadResult> reading = pipes.Input.ReadAsync(cancellationToken);
+            ValueTask<ReadResult> reading = Pipes.Input.ReadAsync(cancellationToken);
             bool leaves = IsInline && !reading.IsCompleted;
             ReadResult result;
             try
@@ -76,7 +79,7 @@ internal sealed class PipeStream(IDuplexPipe pipes, PeerCounters? counters = nul
             ReadOnlySequence<byte> available = result.Buffer;
             int count = (int)Math.Min(available.Length, buffer.Length);
             available.Slice(0, count).CopyTo(buffer.Span);
-            pipes.Input.AdvanceTo(available.GetPosition(count));
+            Pipes.Input.AdvanceTo(available.GetPosition(count));
             counters?.Received.Add(count);
             if (count > 0 || result.IsCompleted || buffer.IsEmpty) // TLS asks for nothing to hear that there is something
             {
@@ -88,7 +91,7 @@ internal sealed class PipeStream(IDuplexPipe pipes, PeerCounters? counters = nul
     public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         counters?.Sent.Add(buffer.Length);
-        ValueTask<FlushResult> writing = pipes.Output.WriteAsync(buffer, cancellationToken);
+        ValueTask<FlushResult> writing = Pipes.Output.WriteAsync(buffer, cancellationToken);
         bool leaves = IsInline && !writing.IsCompleted;
         try
         {

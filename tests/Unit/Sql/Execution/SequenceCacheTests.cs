@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Unit.Golden;
 using Xunit;
 
@@ -18,7 +19,7 @@ public sealed class SequenceCacheTests
         string[] drawn = [await first.RunAsync(Next), await second.RunAsync(Next), await first.RunAsync(Next), await first.RunAsync(Next), await first.RunAsync(Next)];
 
         Assert.Equal(["(1)", "(7)", "(3)", "(5)", "(13)"], drawn);
-        Assert.Contains("2200H", await first.RunAsync(Next), StringComparison.Ordinal);
+        Assert.Equal("2200H", (await Assert.ThrowsAsync<DbException>(() => first.RunAsync(Next))).SqlState);
         Assert.Equal("(9)", await second.RunAsync(Next));
     }
 
