@@ -23,13 +23,6 @@ public sealed partial class Branch
         transaction = adopting.Transaction;
         given.Clear();
         transaction.WriteLocks(given);
-#if PLANTED_BUGS
-        if (PlantedBugs.ReturnsPermitBeforeLocks)
-        {
-            (DirectBlock early, adopting) = (adopting, null);
-            early.Confirm();
-        }
-#endif
         return new ValueTask<AdoptedBlock>(new AdoptedBlock(transaction.WriteCount + transaction.KeepRowLocks(), given.WrittenMemory));
     }
 

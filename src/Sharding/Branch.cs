@@ -218,6 +218,9 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
 
     public ValueTask KeepLocksAsync()
     {
+#if PLANTED_BUGS
+        if (!PlantedBugs.FreesKeptLocks)
+#endif
         transaction.KeepRowLocks();
         return default;
     }

@@ -109,6 +109,9 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
         if (!HasNewLocks)
             return;
         HasNewLocks = false;
+#if PLANTED_BUGS
+        if (!PlantedBugs.CommitsWithLostLocks)
+#endif
         CountWrites(1);
         Send(branch => branch.KeepLocksAsync());
     }

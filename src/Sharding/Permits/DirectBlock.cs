@@ -114,6 +114,12 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
         {
             bool hasHeld = IsAlive;
             GiveUp();
+#if PLANTED_BUGS
+            if (PlantedBugs.HidesWaiters)
+            {
+                return hasHeld;
+            }
+#endif
             transaction.NoteLocksCopied();
             return hasHeld;
         }

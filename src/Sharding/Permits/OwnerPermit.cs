@@ -155,6 +155,9 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
 
         /// <summary>True when the writes from a savepoint on are in its bucket. The plan has promised that; a row in the wrong place would be lost.</summary>
         public bool HasAdmitted(Transaction transaction, int first) =>
+#if PLANTED_BUGS
+            PlantedBugs.WritesOtherBucket ||
+#endif
             transaction.WriteCount == first || owner.Prepared.Buckets.BucketsOf(transaction, first).All(written => written == admitted);
 
         public ValueTask<long?> CommitAsync(Transaction transaction) =>

@@ -263,6 +263,9 @@ internal sealed class PermitClient(
             lock (gate)
             {
                 recall = permit.RecallAsync();
+#if PLANTED_BUGS
+                recall = PlantedBugs.ReturnsPermitOfOpenBlock ? Task.CompletedTask : recall;
+#endif
             }
 
             return;
@@ -271,6 +274,9 @@ internal sealed class PermitClient(
         List<byte[]> maps = frames.Kind == BranchCall.Grant && open is not null
             ? MapsIn(frames.Body.Span, out Guid from, out long lsn)
             : throw new InvalidDataException($"a frame {frames.Kind} that does not belong here");
+#if PLANTED_BUGS
+        definitions = PlantedBugs.AcceptsOldDefinitions ? lsn : definitions;
+#endif
         if (maps.Count > 0 && lsn != definitions)
         {
             using var limit = new CancellationTokenSource(options.PermitTime, time);

@@ -116,5 +116,9 @@ internal sealed class PermitStream(Coordinator coordinator, string replicaset, B
     }
 
     /// <summary>The mover has to hear of each new row.</summary>
-    private bool IsMoving(uint space) => coordinator.KeysOf(space) is not null;
+    private bool IsMoving(uint space) =>
+#if PLANTED_BUGS
+        !PlantedBugs.PermitsMovingTable &&
+#endif
+        coordinator.KeysOf(space) is not null;
 }

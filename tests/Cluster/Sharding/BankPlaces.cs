@@ -33,6 +33,8 @@ internal sealed class SinglePlace(TestOwner owner) : IBankPlace
 {
     private string home = "";
 
+    public TestOwner Owner => owner;
+
     public Database Database => owner.Database;
 
     public string Address => owner.Address;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Picodata.Core;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
@@ -83,6 +84,66 @@ public sealed class PermitTests
         Assert.Equal(10, runs);
     }
 
+    [Fact]
+    public async Task Not_before_the_owner_has_the_definitions()
+    {
+        await using SpreadBank bank = await StartAsync();
+        TestOwner east = ((SinglePlace)bank.Places["east"]).Owner;
+        using (await bank.Coordinator.RecallPermitsAsync())
+        {
+            east.Lag = TimeSpan.FromHours(1);
+            using Transaction change = bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+            TestTables.Create(change, SpreadLists.Whole + 1, withSecondary: false);
+            await bank.Home.WaitDurableAsync(change.Commit(), CancellationToken.None);
+        }
+
+        await NeverDirectAsync(bank);
+
+        east.Lag = TimeSpan.Zero;
+        await UntilDirectAsync(bank);
+    }
+
+    [Fact]
+    public async Task Not_on_a_row_whose_lock_is_kept_behind_a_rollback_to_a_savepoint()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using Transaction home = bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        using IShardedTransaction locker = await LockAsync(bank, home);
+        locker.RollbackTo(locker.Savepoint());
+
+        // behind an answer the owner has done all that came before
+        await locker.BeginStatementAsync([], readsHome: false, CancellationToken.None);
+        locker.TryGetLatest(Table, 0, TestTables.Tuple(Key), out _);
+
+        await UntilDirectAsync(bank);
+        await NeverDirectAsync(bank, transaction => transaction.LockRow(Table.SpaceId, TestTables.Tuple(Key)));
+    }
+
+    [Fact]
+    public async Task A_transaction_whose_kept_lock_is_lost_does_not_commit()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using Transaction home = bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        using IShardedTransaction locker = await LockAsync(bank, home);
+        TestTables.Put(home, SpreadLists.Whole, 1, 0);
+
+        await ((SinglePlace)bank.Places["east"]).Owner.LosePowerAsync();
+
+        Assert.Equal(SqlStates.ConnectionFailure, (await Assert.ThrowsAsync<DbException>(async () => await locker.CommitAsync())).SqlState);
+        Assert.Empty(TestTables.Read(bank.Home, SpreadLists.Whole));
+    }
+
+    /// <summary>As FOR UPDATE does.</summary>
+    private static async Task<IShardedTransaction> LockAsync(SpreadBank bank, Transaction home)
+    {
+        IShardedTransaction locker = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
+        await locker.BeginStatementAsync([], readsHome: false, CancellationToken.None);
+        locker.LockRow(Table, TestTables.Tuple(Key), out _);
+        locker.KeepLocks();
+        locker.EndStatement();
+        return locker;
+    }
+
     private static async Task<SpreadBank> StartAsync()
     {
         SpreadBank bank = await SpreadBank.StartAsync(seed: 1, isReplicated: false);
@@ -99,11 +160,11 @@ public sealed class PermitTests
     }
 
     /// <summary>For the time of several permits.</summary>
-    private static async Task NeverDirectAsync(SpreadBank bank)
+    private static async Task NeverDirectAsync(SpreadBank bank, Func<Transaction, WriteResult>? body = null)
     {
         for (var watch = Stopwatch.StartNew(); watch.Elapsed < bank.PermitTime * 5; await Task.Delay(1))
         {
-            Assert.False(await bank.TryDirectlyAsync(Table, Key, _ => default));
+            Assert.False(await bank.TryDirectlyAsync(Table, Key, body ?? (_ => default)));
         }
     }
 }

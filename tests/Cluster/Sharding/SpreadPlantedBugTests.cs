@@ -10,9 +10,46 @@ public sealed class SpreadPlantedBugTests
 {
     private const int AtOnce = 6;
 
-    public static TheoryData<string> Bugs => [.. typeof(PlantedBugs).GetProperties().Select(bug => bug.Name).Where(name => Environment.GetEnvironmentVariable("PICODATA_PLANTED") is not { } only || only.Split(',').Contains(name))];
+    /// <summary>Bugs that need an order of events which seeds do not bring, or do harm that no history shows. Each has a test that must fail with it.</summary>
+    private static readonly Dictionary<string, Func<Task>> Scenes = new()
+    {
+        [nameof(PlantedBugs.KeepsPermitOfOldReign)] = new DirectBlockTests().A_handshake_ends_blocks_only_when_the_coordinator_is_a_new_one,
+        [nameof(PlantedBugs.BlockOutlivesPermit)] = new DirectBlockTests().A_block_whose_permit_has_run_out_is_neither_committed_nor_adopted,
+        [nameof(PlantedBugs.ReturnsPermitOfOpenBlock)] = new DirectBlockTests().Who_wants_the_table_waits_for_an_open_block_and_no_new_one_begins,
+        [nameof(PlantedBugs.AcceptsOldDefinitions)] = new PermitTests().Not_before_the_owner_has_the_definitions,
+        [nameof(PlantedBugs.PermitsMovingTable)] = new PermitTests().Not_while_the_mover_keeps_the_keys_of_the_table,
+        [nameof(PlantedBugs.WritesOtherBucket)] = new PermitTests().A_row_of_another_bucket_is_never_committed,
+        [nameof(PlantedBugs.FreesKeptLocks)] = new PermitTests().Not_on_a_row_whose_lock_is_kept_behind_a_rollback_to_a_savepoint,
+        [nameof(PlantedBugs.CommitsWithLostLocks)] = new PermitTests().A_transaction_whose_kept_lock_is_lost_does_not_commit,
+        [nameof(PlantedBugs.AdoptsWithoutLocks)] = new DirectBlockTests().The_home_has_the_locks_of_a_block_that_it_has_adopted,
+        [nameof(PlantedBugs.HidesWaiters)] = new DirectBlockTests().A_circle_that_began_at_the_owner_is_found_at_home,
+    };
 
-    [Theory]
+    public static TheoryData<string> Bugs => [.. Chosen.Except(Scenes.Keys)];
+
+    public static TheoryData<string> BugsOfScenes => [.. Chosen.Intersect(Scenes.Keys)];
+
+    private static IEnumerable<string> Chosen =>
+        typeof(PlantedBugs).GetProperties().Select(bug => bug.Name).Where(name => Environment.GetEnvironmentVariable("PICODATA_PLANTED") is not { } only || only.Split(',').Contains(name));
+
+    [Theory(SkipTestWithoutData = true)]
+    [MemberData(nameof(BugsOfScenes))]
+    [Trait("speed", "long")]
+    public async Task Others_fail_their_tests(string name)
+    {
+        await Scenes[name]();
+        typeof(PlantedBugs).GetProperty(name)!.SetValue(null, true);
+        try
+        {
+            Console.WriteLine($"{name}: {(await Assert.ThrowsAnyAsync<Exception>(Scenes[name])).Message.ReplaceLineEndings(" ")}");
+        }
+        finally
+        {
+            typeof(PlantedBugs).GetProperty(name)!.SetValue(null, false);
+        }
+    }
+
+    [Theory(SkipTestWithoutData = true)]
     [MemberData(nameof(Bugs))]
     [Trait("speed", "long")]
     public async Task Planted_bugs_are_found(string name)

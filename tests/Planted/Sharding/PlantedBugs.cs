@@ -53,8 +53,26 @@ internal static class PlantedBugs
     /// <summary>A block goes on with a statement whose answer was lost.</summary>
     public static bool ForgetsUnansweredStatement { get; set; }
 
-    /// <summary>The permit stops standing for a block before the home has its locks.</summary>
-    public static bool ReturnsPermitBeforeLocks { get; set; }
+    /// <summary>An owner returns a recalled permit without waiting for its blocks.</summary>
+    public static bool ReturnsPermitOfOpenBlock { get; set; }
+
+    /// <summary>An owner uses a permit before the definitions that it names have come.</summary>
+    public static bool AcceptsOldDefinitions { get; set; }
+
+    /// <summary>A table is permitted while the mover keeps its keys.</summary>
+    public static bool PermitsMovingTable { get; set; }
+
+    /// <summary>An owner commits a row of another bucket than the one that it has admitted.</summary>
+    public static bool WritesOtherBucket { get; set; }
+
+    /// <summary>A rollback to a savepoint frees the locks of an earlier FOR UPDATE at the owner.</summary>
+    public static bool FreesKeptLocks { get; set; }
+
+    /// <summary>A transaction commits although an owner has lost the locks of its FOR UPDATE.</summary>
+    public static bool CommitsWithLostLocks { get; set; }
+
+    /// <summary>Who waits at an owner for an adopted block goes on waiting there, where no circle is found.</summary>
+    public static bool HidesWaiters { get; set; }
 
     /// <summary>The home adopts a block and takes none of its locks.</summary>
     public static bool AdoptsWithoutLocks { get; set; }
