@@ -23,7 +23,7 @@ internal sealed partial class ShardedTransaction
     private (uint SpaceId, IReadOnlyList<ReadOnlyMemory<byte>> Keys, int Next) locked = (0, [], 0);
 
     /// <summary>Writes that were sent and not waited for.</summary>
-    private readonly List<Task<BranchAnswer>> unheard = [];
+    private readonly List<(SpreadTable Table, Task<BranchAnswer> Answer)> unheard = [];
 
     /// <summary>The row elsewhere that was locked last, with its key: a change of it needs no second question.</summary>
     private (uint SpaceId, byte[] Key, ReadOnlyMemory<byte> Tuple)? found;
@@ -130,15 +130,16 @@ internal sealed partial class ShardedTransaction
         return default;
     }
 
-    public void Settle()
+    public Task? Settle()
     {
-        List<Task<BranchAnswer>> all = [.. unheard];
+        List<(SpreadTable Table, Task<BranchAnswer> Answer)> all = [.. unheard];
         unheard.Clear();
-        foreach (Task<BranchAnswer> write in all)
+        foreach ((SpreadTable table, Task<BranchAnswer> write) in all)
         {
-            if (Wait(write).Outcome is not WriteOutcome.Done and var outcome)
-                throw new DbException(SqlStates.InternalError, $"a write to a locked row met {outcome}");
+            if (ResultOf(Wait(write), table) is { Outcome: not WriteOutcome.Done } result)
+                return result.Wait ?? throw new DbException(SqlStates.InternalError, $"a write to a locked row met {result.Outcome}");
         }
+        return null;
     }
 
     private Task<BranchAnswer> LockAllAsync(SpreadTable table, string owner, List<int> rows, IReadOnlyList<ReadOnlyMemory<byte>> primaryKeys)
@@ -286,10 +287,8 @@ internal sealed partial class ShardedTransaction
         if (IsCertain(table, write, key, tuple))
         {
             place.CountWrites(1);
-            unheard.Add(asked);
-            if (unheard.Count >= MostUnheard)
-                Settle();
-            return default;
+            unheard.Add((table, asked));
+            return unheard.Count >= MostUnheard && Settle() is { } wait ? new WriteResult(WriteOutcome.MustWait, Wait: wait) : default;
         }
         BranchAnswer answer = Wait(asked);
         if (answer.Outcome == WriteOutcome.Done)
@@ -297,9 +296,9 @@ internal sealed partial class ShardedTransaction
         return ResultOf(answer, table);
     }
 
-    /// <summary>The row is locked, and no other unique key has to be: only an error can come of it.</summary>
+    /// <summary>The row is locked, and no unique key changes: only an error can come of it, or the lock of an adopted block.</summary>
     private bool IsCertain(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple) =>
-        write != BranchWrite.Insert && WasLockedAsFound(table, key) && !HasOtherUniqueKeys(table) && (write == BranchWrite.Delete || KeepsKey(table, key, tuple));
+        write != BranchWrite.Insert && WasLockedAsFound(table, key) && (write == BranchWrite.Delete || (!HasOtherUniqueKeys(table) && KeepsKey(table, key, tuple)));
 
     private static bool KeepsKey(SpreadTable table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
     {

@@ -1,3 +1,5 @@
+using Picodata.Sql;
+
 namespace Picodata.Sharding;
 
 /// <summary>
@@ -66,7 +68,7 @@ internal sealed partial class ShardedTransaction
     {
         public required List<KeyValuePair<uint, Reach>> Reach { get; init; }
 
-        public required Task<BranchAnswer>[] Unheard { get; init; }
+        public required (SpreadTable, Task<BranchAnswer>)[] Unheard { get; init; }
 
         public required PlaceCursor[] Fragments { get; init; }
 

@@ -14,12 +14,12 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
     /// <param name="block">Null when the statement is a transaction by itself.</param>
     public async ValueTask<byte[]?> RunAsync(Bound bound, IDirectRows rows, IDirectTicket ticket, IDirectBlock? block)
     {
-        if (!ticket.Has(bound.Statement.Table.SpaceId))
+        if (!Has(ticket, bound.Statement))
         {
             // newer definitions may come with the permit
-            await rows.AskAsync(bound.Statement.Table.SpaceId).ConfigureAwait(false);
+            await Task.WhenAll(bound.Statement.Spaces.Select(rows.AskAsync)).ConfigureAwait(false);
             ticket = block?.Begin() ?? rows.Begin();
-            if (await BindAsync().ConfigureAwait(false) is not { } anew)
+            if (await BindAsync().ConfigureAwait(false) is not { } anew || !Has(ticket, anew.Statement))
             {
                 return null;
             }
@@ -38,6 +38,19 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
             ? session.RunAsync(bound.Statement, bound.Parameters, ticket, output)
             : session.RunAsync(bound.Statement, bound.Parameters, block, request.Block!, output);
         return await running.ConfigureAwait(false) ? writer.Written.ToArray() : null;
+    }
+
+    private static bool Has(IDirectTicket ticket, DirectStatement statement)
+    {
+        for (int i = 0; i < statement.Spaces.Count; i++)
+        {
+            if (!ticket.Has(statement.Spaces[i]))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     private Bound? Bind(DirectStatement? statement)

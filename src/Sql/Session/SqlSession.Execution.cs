@@ -98,9 +98,8 @@ public sealed partial class SqlSession
             CallsRoutines = callsRoutines,
             WritesGlobalTable = bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { IsSystem: false, Distribution.Kind: DistributionKind.Global } }),
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
-            Keyed = callsRoutines || variables is not null ? null : KeyedPlan.Of(bound, whole),
-            LocksAtOwners = !callsRoutines && whole is LockRowsNode { Mode: >= RowLockMode.NoKeyUpdate } locks
-                && bound.Accesses.Count(access => access is { Locks: true, Relation: TableDef }) == locks.Targets.Count,
+            Keyed = callsRoutines || variables is not null ? null : KeyedPlan.Of(bound, whole, catalog.Catalog),
+            LocksAtOwners = !callsRoutines && KeyedPlan.LocksAtOwners(bound, whole),
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
             Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>().Select(table => (table.SpaceId, RowsOf(table.SpaceId)))],

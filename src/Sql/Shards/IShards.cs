@@ -135,9 +135,9 @@ public interface IShardedTransaction : IDisposable
 
     /// <summary>
     /// Waits for writes that were only sent: changes of rows that <see cref="LockAllFound"/> has locked, when no unique key changes. Throws what an owner says against one. To be called at the end of a statement that
-    /// has written.
+    /// has written. Not null: one has met a lock, and the statement is to be run again behind that.
     /// </summary>
-    void Settle();
+    Task? Settle();
 
     /// <inheritdoc cref="Transaction.TryGetLatest(uint, uint, ReadOnlySpan{byte}, out ReadOnlySpan{byte})"/>
     bool TryGetLatest(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple);

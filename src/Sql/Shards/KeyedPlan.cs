@@ -26,14 +26,26 @@ internal sealed class KeyedPlan
     /// <summary>The sequence that an INSERT draws one value from; 0 for none.</summary>
     public uint SequenceOid { get; private init; }
 
+    /// <summary>Of its table, and of the parents that it looks for.</summary>
+    public uint[] Spaces { get; private init; } = [];
+
+    /// <summary>
+    /// True for a plan whose row locks can all be kept at the rows' owners. Shared locks cannot. Nor can FOR UPDATE of a parent: the home's checks of
+    /// foreign keys share rows at home alone, and its FOR UPDATE is a weaker lock at an owner.
+    /// </summary>
+    public static bool LocksAtOwners(BoundStatement bound, PlanNode root) =>
+        root is LockRowsNode { Mode: >= RowLockMode.NoKeyUpdate } rows
+        && bound.Accesses.Where(access => access.Locks).Select(access => access.Relation).OfType<TableDef>().ToArray() is var locked
+        && locked.Length == rows.Targets.Count && (rows.Mode == RowLockMode.NoKeyUpdate || Array.TrueForAll(locked, table => table.ReferringKeys.Count == 0));
+
     /// <summary>Null for any other plan.</summary>
     /// <param name="root">As the planner has made it, without fragments.</param>
-    public static KeyedPlan? Of(BoundStatement bound, PlanNode root)
+    public static KeyedPlan? Of(BoundStatement bound, PlanNode root, CatalogSnapshot catalog)
     {
         if (bound.Accesses.Select(access => access.Relation).Where(relation => relation is not ViewDef).Distinct().ToArray()
                 is not [TableDef { Spread: not null, IsInTree: false, Partition: null, View: null } table]
-            || (bound.Accesses.Any(access => access.Locks) && !LocksAtOwner(root, table))
-            || (root is WriteNode write && !StaysInBucket(write)))
+            || (bound.Accesses.Any(access => access.Locks) && !LocksAtOwners(bound, root))
+            || (root is WriteNode write && !StaysInBucket(write, catalog)))
         {
             return null;
         }
@@ -53,7 +65,11 @@ internal sealed class KeyedPlan
 
         return key is not null && Array.TrueForAll(key, value => IsKnownBeforeRun(value) || ReferenceEquals(value, drawn))
             && table.Distribution.Columns.All(ordinal => KeepsValues(table.Columns[ordinal]))
-            ? new KeyedPlan(table, key, root is WriteNode or LockRowsNode) { SequenceOid = SequenceOf(drawn) }
+            ? new KeyedPlan(table, key, root is WriteNode or LockRowsNode)
+            {
+                SequenceOid = SequenceOf(drawn),
+                Spaces = [table.SpaceId, .. root is InsertNode ? table.ForeignKeys.Select(foreign => foreign.ParentSpace) : []],
+            }
             : null;
     }
 
@@ -84,10 +100,6 @@ internal sealed class KeyedPlan
         }
     }
 
-    /// <summary>Shared locks are the home's alone. So are those by which a foreign key keeps a row, and FOR UPDATE would have to wait for them.</summary>
-    private static bool LocksAtOwner(PlanNode root, TableDef table) =>
-        root is LockRowsNode { Mode: RowLockMode.NoKeyUpdate } || (root is LockRowsNode { Mode: RowLockMode.Update } && table.ReferringKeys.Count == 0);
-
     /// <summary>The sequence whose next value this is, as an integer of any width; 0 for other expressions.</summary>
     private static uint SequenceOf(BoundExpression? value) => value switch
     {
@@ -97,8 +109,8 @@ internal sealed class KeyedPlan
         _ => 0,
     };
 
-    /// <summary>No row gets another distribution key, and no foreign key has to be checked.</summary>
-    private static bool StaysInBucket(WriteNode write)
+    /// <summary>No row gets another distribution key, no child has to be looked for, and no parent in another bucket.</summary>
+    private static bool StaysInBucket(WriteNode write, CatalogSnapshot catalog)
     {
         TableDef table = write.Table;
         IEnumerable<int> keyColumns = table.Distribution.Columns
@@ -109,12 +121,17 @@ internal sealed class KeyedPlan
 
         return write switch
         {
-            InsertNode insert => insert.Source is OneRowNode && !table.HasKeys && KeepsKeys(insert.Conflict.Assignments),
+            InsertNode insert => insert.Source is OneRowNode && table.ForeignKeys.All(key => HasParentInBucket(table, key, catalog)) && KeepsKeys(insert.Conflict.Assignments),
             PointUpdateNode update => KeepsKeys(update.Assignments),
             UpdateNode update => KeepsKeys(update.Assignments),
-            _ => !table.HasKeys,
+            _ => table.ReferringKeys.Count == 0,
         };
     }
+
+    /// <summary>The key says that the parent's distribution key is the child's.</summary>
+    private static bool HasParentInBucket(TableDef child, ForeignKey key, CatalogSnapshot catalog) =>
+        catalog.FindTableBySpace(key.ParentSpace) is { Spread: { } spread, IsInTree: false, Partition: null } parent && spread.Tier == child.Spread!.Tier
+        && parent.Distribution.Columns.Select(ordinal => key.ParentColumns.ToList().IndexOf(ordinal) is >= 0 and var place ? key.Columns[place] : -1).SequenceEqual(child.Distribution.Columns);
 
     /// <summary>Null for a kind of node that a keyed plan does not have.</summary>
     private static IEnumerable<BoundExpression?>? ExpressionsOf(PlanNode node) => node switch

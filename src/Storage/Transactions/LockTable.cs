@@ -80,27 +80,17 @@ internal sealed class LockTable
         }
     }
 
-    /// <summary>When another was given a row lock that the transaction holds for a change, it lets go and waits. The task to wait for, or null.</summary>
+    /// <summary>When another was given a row lock that the transaction holds for a change, it keeps what goes with that, and waits. The task to wait for, or null.</summary>
     public Task? Yield(Transaction transaction, in LockKey key)
     {
-        RowLockMode mode = ModeOf(transaction, key), kept = mode;
+        RowLockMode mode = ModeOf(transaction, key);
         if (mode < RowLockMode.NoKeyUpdate || RowsAround(key)[key].CanGrant(transaction, mode))
         {
             return null;
         }
 
-        // the entries keep their places: savepoints count them
-        List<HeldRow> held = transaction.HeldRows;
-        for (int i = held.Count - 1; kept >= RowLockMode.NoKeyUpdate; i--)
-        {
-            if (held[i].Key == key)
-            {
-                (kept, held[i]) = (held[i].Before, held[i] with { Key = default });
-            }
-        }
-
         ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(RowsAround(key), key);
-        slot.Set(transaction, kept);
+        slot.Set(transaction, slot.CanGrant(transaction, RowLockMode.NoKeyUpdate) ? RowLockMode.NoKeyUpdate : ForgetChange(transaction.HeldRows, key, mode));
         if (slot.Waiters is not null)
         {
             GrantRow(key);
@@ -226,6 +216,20 @@ internal sealed class LockTable
 
             GrantTable(space.Lock);
         }
+    }
+
+    /// <summary>Takes out the steps by which a lock became one for a change; gives the mode before them. The others keep their places: savepoints count them.</summary>
+    private static RowLockMode ForgetChange(List<HeldRow> held, LockKey key, RowLockMode mode)
+    {
+        for (int i = held.Count - 1; mode >= RowLockMode.NoKeyUpdate; i--)
+        {
+            if (held[i].Key == key)
+            {
+                (mode, held[i]) = (held[i].Before, held[i] with { Key = default });
+            }
+        }
+
+        return mode;
     }
 
     private static bool IsBehindWaiters(TableLock table, TableLockMode mode)

@@ -77,9 +77,7 @@ internal sealed class ListClient(SpreadBank bank, History history, HistoryTransa
         WriteResult result = Sharded.LockAllFound(Spread, [.. found.Select(list => (ReadOnlyMemory<byte>)TestTables.Tuple(list.Key))], out IReadOnlyList<ReadOnlyMemory<byte>> rows);
         for (int i = 0; i < found.Length && result.Outcome == WriteOutcome.Done; i++)
             result = Sharded.Update(Spread, TestTables.Tuple(found[i].Key), Longer(SpreadLists.Read(rows[i].Span)));
-        if (result.Outcome == WriteOutcome.Done)
-            Sharded.Settle();
-        return result;
+        return result.Outcome == WriteOutcome.Done && Sharded.Settle() is { } wait ? new WriteResult(WriteOutcome.MustWait, Wait: wait) : result;
     });
 
     public async Task CommitAsync()

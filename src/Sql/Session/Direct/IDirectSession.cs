@@ -31,6 +31,9 @@ public sealed class DirectStatement : IPreparedStatement
 
     public SpreadTable Table => Plan.Keyed!.Table;
 
+    /// <summary>The tables that the permit has to name.</summary>
+    public IReadOnlyList<uint> Spaces => Plan.Keyed!.Spaces;
+
     /// <summary>It writes or locks rows.</summary>
     public bool Writes => Plan.Keyed!.Writes;
 

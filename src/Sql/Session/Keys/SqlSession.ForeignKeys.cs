@@ -60,7 +60,8 @@ public sealed partial class SqlSession
 
         foreach (KeyBatch batch in batches)
         {
-            if (batch.Action == KeyAction.NoAction && DeferredKeys.IsDeferred(batch.Key))
+            // an owner keeps no checks for later: a parent that is there stays, and the home looks for one that is not
+            if (batch.Action == KeyAction.NoAction && !transaction.IsDirect && DeferredKeys.IsDeferred(batch.Key))
             {
                 DeferredKeys.Add(batch, transaction.Stamp);
             }

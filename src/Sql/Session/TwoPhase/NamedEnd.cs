@@ -57,7 +57,7 @@ internal sealed class NamedEnd : IDisposable
         }
 
         SendBatch();
-        elsewhere?.Settle();
+        Expect(elsewhere?.Settle() is null ? default : new WriteResult(WriteOutcome.MustWait));
         elsewhere?.EndStatement();
     }
 

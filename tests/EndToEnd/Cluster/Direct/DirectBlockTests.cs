@@ -51,7 +51,7 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     public async Task The_home_goes_on_with_what_the_owner_cannot_run(string next, string end, long sum)
     {
         string t = await cluster.TableAsync();
-        await using NpgsqlConnection client = await OpenAsync(t);
+        await using NpgsqlConnection client = await cluster.BeginAsync(t);
 
         await RunAsync(client, next.Replace("{t}", t).Replace("{second}", $"{Second}"));
         await RunAsync(client, end.Replace("{t}", t));
@@ -63,8 +63,8 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     public async Task It_keeps_its_time_its_mode_and_its_writes_and_an_error_fails_it()
     {
         string t = await cluster.TableAsync(", at timestamptz");
-        await using NpgsqlConnection client = await OpenAsync(t, statement: $"UPDATE {t} SET at = now() WHERE id = {Key}");
-        await using NpgsqlConnection reader = await OpenAsync(t, "START TRANSACTION READ ONLY", $"SELECT n FROM {t} WHERE id = {Key}");
+        await using NpgsqlConnection client = await cluster.BeginAsync(t, statement: $"UPDATE {t} SET at = now() WHERE id = {Key}");
+        await using NpgsqlConnection reader = await cluster.BeginAsync(t, "START TRANSACTION READ ONLY", $"SELECT n FROM {t} WHERE id = {Key}");
 
         Assert.Equal(true, await RunAsync(client, $"SELECT max(at) = now() FROM {t}"));
         Assert.Equal("23505", await StateOfAsync(client, $"INSERT INTO {t} VALUES ({Second})"));
@@ -79,7 +79,7 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     public async Task A_block_that_is_left_open_shows_at_the_home_and_can_be_ended_there()
     {
         string t = await cluster.TableAsync();
-        await using NpgsqlConnection client = await OpenAsync(t), waiter = await cluster.Processes["i1"].OpenAsync();
+        await using NpgsqlConnection client = await cluster.BeginAsync(t), waiter = await cluster.Processes["i1"].OpenAsync();
         Task<object?> waiting = RunAsync(waiter, $"UPDATE {t} SET n = n + 10 WHERE id + 0 = {Key} RETURNING n");
 
         await cluster.Processes.UntilAsync("the waiter is seen", async () =>
@@ -94,7 +94,7 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     public async Task A_row_that_it_has_only_locked_stays_locked_and_other_rows_stay_direct()
     {
         string t = await cluster.TableAsync(), write = $"UPDATE {t} SET n = 1 WHERE id = {Key}";
-        await using NpgsqlConnection client = await OpenAsync(t, statement: $"SELECT n FROM {t} WHERE id = {Key} FOR UPDATE"), other = await cluster.Processes["i2"].OpenAsync();
+        await using NpgsqlConnection client = await cluster.BeginAsync(t, statement: $"SELECT n FROM {t} WHERE id = {Key} FOR UPDATE"), other = await cluster.Processes["i2"].OpenAsync();
 
         Assert.Equal(9L, await RunAsync(other, $"SELECT count(*) FROM (SELECT id FROM {t} FOR UPDATE SKIP LOCKED) free"));
         Assert.Equal(Second, await RunAsync(other, $"SELECT id FROM {t} ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED"));
@@ -133,7 +133,7 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     public async Task A_change_of_its_table_waits_for_it()
     {
         string t = await cluster.TableAsync();
-        await using NpgsqlConnection client = await OpenAsync(t), admin = await cluster.Processes["i1"].OpenAsync();
+        await using NpgsqlConnection client = await cluster.BeginAsync(t), admin = await cluster.Processes["i1"].OpenAsync();
         Task<string> refused = StateOfAsync(admin, $"ALTER TABLE {t} ADD CHECK (n = 0)");
         await cluster.Processes.UntilAsync("it waits", async () => await cluster.AtHomeAsync($"SELECT wait_event_type FROM pg_stat_activity WHERE pid = {admin.ProcessID}") is "Lock");
 
@@ -147,7 +147,7 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     public async Task One_of_two_blocks_that_wait_for_each_other_is_told_so()
     {
         string t = await cluster.TableAsync(), first = $"UPDATE {t} SET n = n + 1 WHERE id = {Key}", second = $"UPDATE {t} SET n = n + 1 WHERE id = {Second}";
-        await using NpgsqlConnection one = await OpenAsync(t, statement: first), two = await OpenAsync(t, statement: second);
+        await using NpgsqlConnection one = await cluster.BeginAsync(t, statement: first), two = await cluster.BeginAsync(t, statement: second);
 
         Exception?[] ends = await Task.WhenAll(Record.ExceptionAsync(() => RunAsync(one, second)).AsTask(), Record.ExceptionAsync(() => RunAsync(two, first)).AsTask());
         await Task.WhenAll(RunAsync(one, "COMMIT"), RunAsync(two, "COMMIT"));
@@ -166,7 +166,7 @@ public sealed class DirectBlockTests(DirectCluster cluster)
         await cluster.Processes.UntilAsync("it stands still in time", async () =>
         {
             string t = await cluster.TableAsync();
-            await using NpgsqlConnection client = await OpenAsync(t);
+            await using NpgsqlConnection client = await cluster.BeginAsync(t);
             await cluster.Processes["i3"].PauseAsync();
             Exception? kept = await Record.ExceptionAsync(() => cluster.AtHomeAsync($"SET lock_timeout = 100; UPDATE {t} SET n = n + 10 WHERE id = {Key}"));
             await cluster.Processes["i3"].ResumeAsync();
@@ -192,7 +192,7 @@ public sealed class DirectBlockTests(DirectCluster cluster)
         await cluster.AtHomeAsync($"INSERT INTO {t} SELECT generate_series(1001, 1003)");
         long[] keys = [.. cluster.Keys[..4], 1001, 1002, 1003];
         int[] expected = new int[keys.Length];
-        await (await OpenAsync(t, statement: $"SELECT n FROM {t} WHERE id = {Key}")).DisposeAsync();
+        await (await cluster.BeginAsync(t, statement: $"SELECT n FROM {t} WHERE id = {Key}")).DisposeAsync();
 
         await Task.WhenAll(((string[])["i1", "i2", "i2", "i3", "i3"]).Select(async (instance, seed) =>
         {
@@ -217,23 +217,5 @@ public sealed class DirectBlockTests(DirectCluster cluster)
         }));
 
         Assert.Equal(expected, await cluster.AtHomeAsync($"SELECT array_agg(n ORDER BY id) FROM {t} WHERE id IN ({string.Join(',', keys)})"));
-    }
-
-    /// <summary>A client of i3 in a block whose one statement has run at the owner.</summary>
-    /// <param name="statement">By default it adds 1 to the first row.</param>
-    private async Task<NpgsqlConnection> OpenAsync(string table, string begin = "BEGIN", string? statement = null)
-    {
-        NpgsqlConnection? client = null;
-        await cluster.Processes.UntilAsync("a block begins at the owner", async () =>
-        {
-            await (client?.DisposeAsync() ?? default);
-            client = await cluster.Processes["i3"].OpenAsync();
-            await cluster.UntilDirectAsync(client, $"SELECT n FROM {table} WHERE id = {Key}");
-            double before = await cluster.CountAsync();
-            await RunAsync(client, begin);
-            await RunAsync(client, statement ?? $"UPDATE {table} SET n = n + 1 WHERE id = {Key}");
-            return await cluster.CountAsync() > before;
-        });
-        return client!;
     }
 }

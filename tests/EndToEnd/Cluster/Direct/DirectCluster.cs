@@ -70,6 +70,24 @@ public sealed class DirectCluster : IAsyncLifetime
         object? value = await RunAsync(connection, sql);
         return (value, await AtHomeAsync($"SELECT query FROM pg_stat_activity WHERE pid = {connection.ProcessID}") is "SELECT 'mark'");
     }
+
+    /// <summary>A client of i3 in a block whose one statement has run at the owner.</summary>
+    /// <param name="statement">By default it adds 1 to the first row.</param>
+    public async Task<NpgsqlConnection> BeginAsync(string table, string begin = "BEGIN", string? statement = null)
+    {
+        NpgsqlConnection? client = null;
+        await Processes.UntilAsync("a block begins at the owner", async () =>
+        {
+            await (client?.DisposeAsync() ?? default);
+            client = await Processes["i3"].OpenAsync();
+            await UntilDirectAsync(client, $"SELECT n FROM {table} WHERE id = {Keys[0]}");
+            double before = await CountAsync();
+            await RunAsync(client, begin);
+            await RunAsync(client, statement ?? $"UPDATE {table} SET n = n + 1 WHERE id = {Keys[0]}");
+            return await CountAsync() > before;
+        });
+        return client!;
+    }
 }
 
 /// <summary>The tests that share one <see cref="DirectCluster"/>.</summary>

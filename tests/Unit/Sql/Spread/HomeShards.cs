@@ -147,9 +147,7 @@ internal sealed class HomeShards(Database database) : IShards
 
         public Task GiveUpWritesAsync(Action<ReadOnlyMemory<byte>> take, CancellationToken cancel) => Task.CompletedTask;
 
-        public void Settle()
-        {
-        }
+        public Task? Settle() => null;
 
         public bool TryGetLatest(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple) => Use(table, false).TryGetLatest(table.SpaceId, indexId, key, out tuple);
 
