@@ -73,7 +73,7 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
             Values = ["serializable", "repeatable read", "read committed", "read uncommitted"],
         },
         new("default_transaction_read_only", SettingKind.Bool, "off") { IsReported = true },
-        new("direct_statements", SettingKind.Bool, "on") { Description = "Lets statements by the distribution key go straight to the replicaset that has the rows." },
+        new("direct_statements", SettingKind.Bool, "on") { Description = "Lets statements by the distribution key, and blocks of them, go straight to the replicaset that has the rows." },
         new("enable_hashjoin", SettingKind.Bool, "on") { WithoutEffect = PlansByCost },
         new("enable_indexscan", SettingKind.Bool, "on") { WithoutEffect = PlansByCost },
         new("enable_mergejoin", SettingKind.Bool, "on") { WithoutEffect = PlansByCost },
