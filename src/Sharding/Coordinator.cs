@@ -104,6 +104,8 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
 
     internal TimeProvider Time => environment.Time;
 
+    internal bool AreMembersCurrent => environment.AreMembersCurrent();
+
     internal TimeSpan HoldTime => environment.HoldTime;
 
     internal Decisions Decisions { get; }

@@ -31,6 +31,9 @@ internal sealed class PlaceCursor : IndexCursor
         coming = Fetch(branch => begin(branch, unwanted.Token));
     }
 
+    /// <summary>The owner has a <see cref="Sql.HeldCursor"/>. Its row is not one of the statement's.</summary>
+    public bool IsHeld { get; init; }
+
     public override ReadOnlySpan<byte> Current => page.Span[start..end];
 
     public override bool MoveNext()
@@ -44,7 +47,8 @@ internal sealed class PlaceCursor : IndexCursor
         var row = new MsgPackReader(page.Span, start);
         row.Skip();
         end = row.Position;
-        meter?.CountRow(end - start);
+        if (!IsHeld)
+            meter?.CountRow(end - start);
         return true;
     }
 
@@ -68,14 +72,16 @@ internal sealed class PlaceCursor : IndexCursor
     }
 
     /// <summary>A page that failed is nobody's concern any more; its scan goes with the statement.</summary>
-    private static async ValueTask EndAsync(IBranch branch, Task<BranchRows> unread)
+    private async ValueTask EndAsync(IBranch branch, Task<BranchRows> unread)
     {
         await ((Task)unread).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (unread.IsCompletedSuccessfully)
             await End(branch, (await unread.ConfigureAwait(false)).Scan).ConfigureAwait(false);
     }
 
-    private static ValueTask End(IBranch branch, int scan) => scan == 0 ? default : branch.EndScanAsync(scan);
+    /// <summary>The end of a scan rides with the next call, which may be long in coming. So a held cursor is read to its end, unless a cancel would break that call.</summary>
+    private ValueTask End(IBranch branch, int scan) =>
+        scan == 0 ? default : IsHeld && !cancel.IsCancellationRequested ? new ValueTask(branch.ContinueAsync(scan).AsTask()) : branch.EndScanAsync(scan);
 
     private bool MoveToNextPage()
     {

@@ -341,6 +341,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.AddService(GlobalFollower.Service, global.ServeAsync);
         services.AddService(BranchService.Service, spread.ServeAsync);
         services.AddService(Coordinator.PermitService, spread.ServePermitsAsync);
+        services.AddService(ExchangeService.Service, spread.ExchangeService().ServeAsync);
         services.AddService(DirectFrames.Service, new DirectService(Direct).ServeAsync);
         services.Add(GlobalRows.CurrentProcedure, global.AnswerCurrentAsync);
         backups.Serve();

@@ -63,6 +63,12 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         Permit = new PermitOptions(member.Self.ReplicasetName, here.Network, member.HomePrimaryAddress, PermitTime),
     };
 
+    /// <summary>As any primary: the way to rows that others send to this replicaset.</summary>
+    public ExchangePeers ExchangePeers() => new(here.Network, replicaset => member.PrimaryAddress(_ => replicaset), here.Time);
+
+    /// <summary>As any primary: the rows that this replicaset sends to others.</summary>
+    public ExchangeService ExchangeService() => new(() => sql.Outboxes);
+
     /// <summary>As the home's primary: permits for an owner's direct statements.</summary>
     public Task ServePermitsAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         sql.Beside is Coordination reign

@@ -46,6 +46,7 @@ internal sealed class RoleEngine(
             },
             HoldsGlobalRowsOnly = !isHome,
             Shards = coordinator,
+            ExchangePeers = spread.ExchangePeers(),
         }, path, coordinator));
     }
 

@@ -39,6 +39,9 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
     /// <summary>Runs parts of statements that another instance coordinates; null while there is no engine.</summary>
     public IFragments? Fragments => engine?.Sql;
 
+    /// <summary>Rows that wait for other replicasets; null while there is no engine.</summary>
+    public Outboxes? Outboxes => engine?.Sql.Outboxes;
+
     /// <summary>Sessions for direct statements; null while there is no engine.</summary>
     public DirectSessions? Direct => engine?.Sql.Direct;
 

@@ -16,18 +16,21 @@ public sealed class BucketHash
     /// <param name="tuple">A MessagePack array.</param>
     /// <param name="fields">Places of the distribution key's values in it.</param>
     /// <param name="bucketCount">Buckets of the tier.</param>
-    public static int Of(ReadOnlySpan<byte> tuple, IReadOnlyList<int> fields, int bucketCount)
+    public static int Of(ReadOnlySpan<byte> tuple, IReadOnlyList<int> fields, int bucketCount) => new BucketHash().BucketOf(tuple, fields, bucketCount);
+
+    /// <summary>As <see cref="Of"/>, for many rows without a new buffer. Forgets the values added so far.</summary>
+    public int BucketOf(ReadOnlySpan<byte> tuple, IReadOnlyList<int> fields, int bucketCount)
     {
-        var hash = new BucketHash();
+        bytes.Clear();
         for (int i = 0; i < fields.Count; i++)
         {
             var reader = new MsgPackReader(tuple);
             reader.ReadArrayHead();
             for (int skipped = 0; skipped < fields[i]; skipped++)
                 reader.Skip();
-            hash.Add(reader.ReadRaw());
+            Add(reader.ReadRaw());
         }
-        return hash.Bucket(bucketCount);
+        return Bucket(bucketCount);
     }
 
     /// <summary>The bucket of the values added so far.</summary>

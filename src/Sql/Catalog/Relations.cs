@@ -369,6 +369,9 @@ public sealed class VirtualScanContext
 
     /// <summary>Rows that came with the fragment that runs.</summary>
     internal IReadOnlyList<BroughtRows> Brought { get; init; } = [];
+
+    /// <summary>Rows that places have sent for the fragment that runs; null when there are none.</summary>
+    internal ReceivedRows? Exchanged { get; init; }
 }
 
 /// <summary>A relation that is computed: pg_catalog and information_schema.</summary>
@@ -379,6 +382,9 @@ public sealed class VirtualTableDef : Relation
 
     /// <summary>Shown as a view in pg_class (pg_settings, information_schema).</summary>
     public bool IsShownAsView { get; init; }
+
+    /// <summary>For the planner.</summary>
+    internal double EstimatedRows { get; init; } = 200;
 
     public override RelationKind Kind => IsShownAsView ? RelationKind.View : RelationKind.Table;
 }

@@ -240,6 +240,9 @@ public sealed class NodeStatistics
     /// <summary>Rows that its filter or join condition dropped.</summary>
     public long Removed { get; internal set; }
 
+    /// <summary>Of an exchange: bytes of the rows that the places have sent, also to themselves. Else 0.</summary>
+    public long Bytes { get; internal set; }
+
     /// <summary>Where batches become rows: how many threads have read them. Else 0.</summary>
     public int Threads { get; internal set; }
 

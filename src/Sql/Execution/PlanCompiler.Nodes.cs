@@ -111,23 +111,27 @@ internal sealed partial class PlanCompiler
     {
         var shape = new FragmentShape(
             [.. fragment.Scans.Select(scan => scan.Table.SpaceId).Distinct()], broughtRows, fragment.Sql, Expressions(fragment.Parameters.Select(parameter => parameter.Value)), [.. fragment.Parameters.Select(parameter => parameter.Type)],
-            [.. fragment.Columns.Select(column => column.Type)], fragment.Order.Count == 0 ? null : new SortOrder(SortKeys(fragment.Order)));
+            [.. fragment.Columns.Select(column => column.Type)], fragment.Order.Count == 0 ? null : new SortOrder(SortKeys(fragment.Order))) { Exchange = fragment.Exchanged.Count == 0 ? null : exchangeRun };
         return context => new FragmentSource(shape, context);
     }
 
     /// <summary>The state where the fragment of the join that is being compiled finds what is brought.</summary>
     private int? broughtRows;
 
+    /// <summary>The state where it finds its <see cref="ExchangeRun"/>.</summary>
+    private int? exchangeRun;
+
     private Func<ExecutionContext, RowSource> Together(TogetherNode together)
     {
         CompiledNode[] brought = [.. together.Brought.Select(Node)];
         CompiledNode apart = Node(together.Apart);
-        int? outer = broughtRows;
-        int state = NextState();
-        broughtRows = state;
+        ExchangeShape[] exchanges = [.. together.Exchanges.Select(node => new ExchangeShape(node, Expressions(node.Query.Parameters.Select(parameter => parameter.Value))))];
+        (int?, int?) outer = (broughtRows, exchangeRun);
+        int state = NextState(), exchangeState = NextState();
+        (broughtRows, exchangeRun) = (state, exchangeState);
         CompiledNode plan = Node(together.Plan);
-        broughtRows = outer;
-        var shape = new TogetherShape([.. together.Tables.Select(table => table.SpaceId)], brought, plan, apart, state);
+        (broughtRows, exchangeRun) = outer;
+        var shape = new TogetherShape([.. together.Tables.Select(table => table.SpaceId)], brought, plan, apart, state, exchanges, exchangeState);
         return context => new TogetherSource(shape, context);
     }
 

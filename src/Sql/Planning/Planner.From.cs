@@ -369,9 +369,9 @@ public sealed partial class Planner
         }
 
         BoundExpression? filter = Conditions.Join(unit.Local) is { } condition ? Translate(condition, layout) : null;
-        double rows = unit.Local.Aggregate(200.0, (r, c) => r * Selectivity.Of(c, 200));
+        double rows = unit.Local.Aggregate(source.Table.EstimatedRows, (r, c) => r * Selectivity.Of(c, source.Table.EstimatedRows));
         unit.Local.Clear();
-        return new Built(new VirtualScanNode(source.Table, source.Range.Alias, ordinals, filter) { Estimate = new PlanEstimate(Math.Max(1, rows), 400) }, layout);
+        return new Built(new VirtualScanNode(source.Table, source.Range.Alias, ordinals, filter) { Estimate = new PlanEstimate(Math.Max(1, rows), Math.Max(400, source.Table.EstimatedRows)) }, layout);
     }
 
     private Built PlanFunction(BoundFunctionSource source)

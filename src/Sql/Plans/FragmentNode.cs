@@ -17,6 +17,9 @@ public sealed record FragmentNode(IReadOnlyList<TableScanNode> Scans, string Sql
     /// <summary>Types of the columns that are brought, relation by relation.</summary>
     public IReadOnlyList<Core.SqlType[]> Brought { get; init; } = [];
 
+    /// <summary>The rows that places have sent to each other before, in the order of their numbers.</summary>
+    public IReadOnlyList<ExchangedRelation> Exchanged { get; init; } = [];
+
     /// <summary>What places do with their rows before these leave, besides choosing them: <c>aggregate</c>, <c>distinct</c>, <c>first rows</c>; else empty.</summary>
     public string Program { get; init; } = "";
 
@@ -40,10 +43,14 @@ public sealed record TogetherNode(PlanNode Plan, IReadOnlyList<PlanNode> Brought
     public override IReadOnlyList<PlanColumn> Columns => Plan.Columns;
 
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanNode> Children => [Plan, .. Brought];
+    public override IReadOnlyList<PlanNode> Children => [Plan, .. Brought, .. Exchanges];
 
     /// <inheritdoc/>
-    public override string Title => Brought.Count == 0 ? "Join where the rows are" : "Join where most rows are, and bring the others there";
+    public override string Title => Exchanges.Count > 0 ? "Exchange rows between the places"
+        : Brought.Count == 0 ? "Join where the rows are" : "Join where most rows are, and bring the others there";
+
+    /// <summary>What the places send to each other before <see cref="Plan"/> runs, in this order. When there is no room for that, <see cref="Apart"/> runs.</summary>
+    public IReadOnlyList<ExchangeNode> Exchanges { get; init; } = [];
 
     /// <summary>The tables whose rows are to be at the same places.</summary>
     public IReadOnlyList<TableDef> Tables { get; init; } = [];

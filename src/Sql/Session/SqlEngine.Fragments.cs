@@ -20,6 +20,9 @@ public sealed partial class SqlEngine : IFragments
 
     private sealed record FragmentPlan(CatalogState Catalog, ExecutablePlan Plan);
 
+    /// <summary>Rows that wait here for other places.</summary>
+    public Outboxes Outboxes { get; }
+
     /// <inheritdoc/>
     public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel)
     {
@@ -27,17 +30,35 @@ public sealed partial class SqlEngine : IFragments
         Fragment asked = Fragment.Read(fragment.Span, catalog.Catalog);
         ExecutablePlan plan = PlanOf(asked, catalog);
         var evaluation = new EvaluationContext(new TypeContext()) { Time = Time, Cancel = cancel };
-        var context = new ExecutionContext(transaction, evaluation, new StatementMemory(StatementMemoryLimit))
+        var context = new ExecutionContext(transaction, evaluation, new StatementMemory(StatementMemoryLimit, asked.Exchange is null ? null : Outboxes.Memory))
         {
             Parameters = asked.Values,
-            Virtual = asked.Brought.Count == 0 ? null : new VirtualScanContext { Catalog = State.Catalog, Transaction = transaction, Cancel = cancel, Brought = asked.Brought },
+            Virtual = asked is { Brought.Count: 0, Exchange: null } ? null : new VirtualScanContext
+            {
+                Catalog = State.Catalog,
+                Transaction = transaction,
+                Cancel = cancel,
+                Brought = asked.Brought,
+                Exchanged = asked.Exchange is null ? null : new ReceivedRows(asked.Exchange, Outboxes, Options.ExchangePeers),
+            },
         };
+        if (asked.Exchange is { Output: not null } sending)
+        {
+            return new SendingCursor(plan, context, sending, Outboxes);
+        }
+
         return new FragmentCursor(plan.Execute(context).Rows!, [.. plan.Columns.Select(column => column.Type)], context);
     }
 
     private ExecutablePlan PlanOf(Fragment asked, CatalogState catalog)
     {
         string key = $"{asked.Sql}\u0002{string.Join(',', asked.Types.Select(type => type.Oid))}{string.Concat(asked.Brought.Select(rows => $"\u0002{string.Join(',', rows.Types.Select(type => type.Oid))}"))}";
+        ExchangedRelation[] exchanged = asked.Exchange is null ? [] : [.. asked.Exchange.Inputs.Select(input => input.Relation)];
+        foreach (ExchangedRelation relation in exchanged)
+        {
+            key += "\u0003" + relation.PlanKey;
+        }
+
         SqlStripe counts = Options.Counters.For(0);
         if (fragments.TryGetValue(key, out FragmentPlan? kept) && ReferenceEquals(kept.Catalog, catalog))
         {
@@ -46,7 +67,7 @@ public sealed partial class SqlEngine : IFragments
         }
 
         counts.Count(kept is null ? SqlEvent.FragmentMissed : SqlEvent.FragmentStale);
-        ExecutablePlan plan = ExecutablePlan.Compile(PlanFragment(catalog.Catalog, asked.Sql, asked.Types, [.. asked.Brought.Select(rows => rows.Types)]));
+        ExecutablePlan plan = ExecutablePlan.Compile(PlanFragment(catalog.Catalog, asked.Sql, asked.Types, [.. asked.Brought.Select(rows => rows.Types)], exchanged));
         if (fragments.Count >= MostFragments)
         {
             ForgetFragments();
@@ -66,9 +87,9 @@ public sealed partial class SqlEngine : IFragments
     private void ForgetFragments() => Options.Counters.For(0).Count(SqlEvent.FragmentEvicted, fragments.Keys.Count(key => fragments.TryRemove(key, out _)));
 
     /// <summary>The plan of a fragment for this instance's rows.</summary>
-    internal PlanNode PlanFragment(CatalogSnapshot catalog, string sql, IReadOnlyList<SqlType> types, IReadOnlyList<SqlType[]> brought)
+    internal PlanNode PlanFragment(CatalogSnapshot catalog, string sql, IReadOnlyList<SqlType> types, IReadOnlyList<SqlType[]> brought, IReadOnlyList<ExchangedRelation> exchanged)
     {
-        var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default), types) { IsFragment = true, Brought = [.. brought.Select((columns, i) => BroughtRows.Define(i, columns))] };
+        var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default), types) { IsFragment = true, Brought = [.. brought.Select((columns, i) => BroughtRows.Define(i, columns)), .. exchanged.Select(relation => relation.Define())] };
         return binder.Bind(SqlParser.ParseStatement(sql)) is BoundQuery { LockedTables.Count: 0 } bound
             ? new Planner(space => Database.Statistics(space).Rows) { Statistics = StatisticsOf }.Plan(bound)
             : throw new DbException(SqlStates.InternalError, "a fragment can only read");
@@ -96,6 +117,7 @@ public sealed partial class SqlEngine : IFragments
         {
             rows.Dispose();
             context.End();
+            context.Memory.End();
         }
     }
 }

@@ -32,6 +32,7 @@ public sealed partial class SqlEngine : ISqlEngine
         initial = database.Options;
         Plans = new PlanCaches(options.Counters.For(0));
         Direct = new DirectSessions(this);
+        Outboxes = new Outboxes(options.ClientMemory);
         Named = new NamedTransactions(database, AdvisoryLocks);
         WaitingThreads = new WaitingThreads("statement", options.MaxSessions + SessionsOfAdmin);
     }

@@ -90,6 +90,12 @@ public sealed record SqlEngineOptions
     /// <summary>The way to rows on other replicasets; null where all rows are here.</summary>
     public IShards? Shards { get; init; }
 
+    /// <summary>The way to rows that other replicasets send to this one; null where all rows are here.</summary>
+    public IExchangePeers? ExchangePeers { get; init; }
+
+    /// <summary>Places exchange rows for joins and groupings that would bring this many home, or more. Answers do not depend on it.</summary>
+    public double LeastExchanged { get; init; } = PushDown.UsualLeastExchanged;
+
     /// <summary>Null where no backups can be made.</summary>
     public BackupMaker? MakeBackup { get; init; }
 

@@ -81,7 +81,8 @@ public sealed partial class SqlSession
         PlanNode whole = planner.Plan(bound);
         PlanNode root = engine.Options.Shards is null
             ? whole
-            : new PushDown(catalog.Catalog, IsSpread, RowsOf, transaction.HasOlderMembers) { KnowTypes = catalog.Catalog.Types.IsSameAs(engine.State.Catalog.Types) }.Rewrite(whole, bound);
+            : new PushDown(catalog.Catalog, IsSpread, RowsOf, transaction.HasOlderMembers) { KnowTypes = catalog.Catalog.Types.IsSameAs(engine.State.Catalog.Types), LeastExchanged = engine.Options.LeastExchanged }
+                .Rewrite(whole, bound);
         bool callsRoutines = binder.Called.Count > 0 || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
         return new CachedPlan
         {

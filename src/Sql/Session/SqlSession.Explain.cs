@@ -77,7 +77,7 @@ public sealed partial class SqlSession
     ];
 
     private LocalStatements LocalOf(IShards shards, Datum[] parameters) => new(
-        fragment => engine.PlanFragment(Catalog.Catalog, fragment.Sql, [.. fragment.Parameters.Select(parameter => parameter.Type)], fragment.Brought),
+        fragment => engine.PlanFragment(Catalog.Catalog, fragment.Sql, [.. fragment.Parameters.Select(parameter => parameter.Type)], fragment.Brought, fragment.Exchanged),
         scans => SpreadAccesses.Of(scans, parameters) is { } accesses
             ? (shards.PlacesOf(transaction.Ensure(), accesses).Count, shards.PlacesOf(transaction.Ensure(), [.. accesses.Select(access => access with { Key = default })]).Count)
             : null);

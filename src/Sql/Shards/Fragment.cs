@@ -9,6 +9,7 @@ namespace Picodata.Sql;
 /// A part of a statement that runs at another instance: a query as SQL text, the values of its parameters, and rows that it joins with.
 ///
 /// On the wire: <c>[sql, [oid of a parameter's type, ...], values, [[oid, ...], [row, ...]], ...]</c>, values being a row as below. Behind them stand the brought rows, relation by relation.
+/// A <see cref="FragmentExchange"/> may follow that array.
 ///
 /// Rows are arrays with one element for each value: as columns have it (<see cref="ColumnCodec"/>), but numerics and arrays, which a column limits, as a binary of the type's binary form.
 /// </summary>
@@ -19,6 +20,9 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
 
     /// <summary>In the order of their numbers.</summary>
     public IReadOnlyList<BroughtRows> Brought { get; init; } = [];
+
+    /// <summary>Null when the places send no rows to each other.</summary>
+    public FragmentExchange? Exchange { get; init; }
 
     public byte[] ToBytes()
     {
@@ -38,6 +42,7 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
             }
         }
 
+        Exchange?.Write(output);
         return output.ToArray();
     }
 
@@ -64,10 +69,10 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
             brought[i] = new BroughtRows(columns, rows);
         }
 
-        return new Fragment(sql, types, values) { Brought = brought };
+        return new Fragment(sql, types, values) { Brought = brought, Exchange = reader.AtEnd ? null : FragmentExchange.Read(ref reader, catalog) };
     }
 
-    private static void WriteTypes(SqlType[] types, MsgPackWriter output)
+    public static void WriteTypes(SqlType[] types, MsgPackWriter output)
     {
         output.WriteArrayHead(types.Length);
         foreach (SqlType type in types)
@@ -76,7 +81,7 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
         }
     }
 
-    private static SqlType[] ReadTypes(ref MsgPackReader reader, CatalogSnapshot catalog)
+    public static SqlType[] ReadTypes(ref MsgPackReader reader, CatalogSnapshot catalog)
     {
         var types = new SqlType[reader.ReadArrayHead()];
         for (int i = 0; i < types.Length; i++)
@@ -113,6 +118,11 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
     public static void ReadRow(ReadOnlySpan<byte> bytes, ReadOnlySpan<SqlType> types, Span<Datum> row)
     {
         var reader = new MsgPackReader(bytes);
+        ReadRow(ref reader, types, row);
+    }
+
+    public static void ReadRow(ref MsgPackReader reader, scoped ReadOnlySpan<SqlType> types, scoped Span<Datum> row)
+    {
         reader.ReadArrayHead();
         for (int i = 0; i < types.Length; i++)
         {

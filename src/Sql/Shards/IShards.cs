@@ -113,6 +113,17 @@ public interface IShardedTransaction : IDisposable
     /// <param name="atHome">Begins the home's own part.</param>
     IReadOnlyList<IndexCursor> Run(IReadOnlyList<SpreadTable> tables, ReadOnlyMemory<byte> fragment, Func<IndexCursor> atHome);
 
+    /// <summary>
+    /// The places where the running statement may read rows of the tables. Null when they cannot exchange rows now: the maps of the tables differ, or a member of the cluster runs 0.1.0.
+    /// </summary>
+    ExchangePlaces? PlacesOfExchange(IReadOnlyList<SpreadTable> tables);
+
+    /// <summary>Runs a fragment of its own at each place, at the same time. Gives their cursors in the order of the places.</summary>
+    /// <param name="fragmentFor">Is given the number of a place.</param>
+    /// <param name="atHome">Begins the home's fragment.</param>
+    /// <param name="isHeld">The fragments give a <see cref="HeldCursor"/>. Disposing of its cursor here releases at once what it holds there.</param>
+    IReadOnlyList<IndexCursor> Run(ExchangePlaces places, Func<int, byte[]> fragmentFor, Func<byte[], IndexCursor> atHome, bool isHeld);
+
     /// <summary>From here on the running statement's reading is measured.</summary>
     void Measure();
 

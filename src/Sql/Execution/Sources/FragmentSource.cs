@@ -7,7 +7,11 @@ namespace Picodata.Sql.Execution;
 /// <param name="Spaces">Of its spread tables.</param>
 /// <param name="Brought">The state that has the rows that go with it (<see cref="TogetherSource"/>); null for none.</param>
 /// <param name="Order">Null when any order will do.</param>
-internal sealed record FragmentShape(uint[] Spaces, int? Brought, string Sql, Evaluator[] Values, SqlType[] ParameterTypes, SqlType[] Types, SortOrder? Order);
+internal sealed record FragmentShape(uint[] Spaces, int? Brought, string Sql, Evaluator[] Values, SqlType[] ParameterTypes, SqlType[] Types, SortOrder? Order)
+{
+    /// <summary>The state that has the <see cref="ExchangeRun"/> whose rows it reads; null for none.</summary>
+    public int? Exchange { get; init; }
+}
 
 /// <summary>Rows of a fragment at all places: the others work while this instance does its own part.</summary>
 internal sealed class FragmentSource(FragmentShape shape, ExecutionContext context) : RowSource(shape.Types.Length)
@@ -104,7 +108,14 @@ internal sealed class FragmentSource(FragmentShape shape, ExecutionContext conte
     private void Open()
     {
         Datum[] values = Array.ConvertAll(shape.Values, value => value.Evaluate([], context));
-        byte[] fragment = new Fragment(shape.Sql, shape.ParameterTypes, values) { Brought = shape.Brought is { } state ? (BroughtRows[])context.States[state]! : [] }.ToBytes();
+        var query = new Fragment(shape.Sql, shape.ParameterTypes, values) { Brought = shape.Brought is { } state ? (BroughtRows[])context.States[state]! : [] };
+        if (shape.Exchange is { } exchange)
+        {
+            places = [.. ((ExchangeRun)context.States[exchange]!).Run(query).Select(cursor => new Place(cursor))];
+            return;
+        }
+
+        byte[] fragment = query.ToBytes();
         SpreadTable[] tables = context.Spread?.FindAll(shape.Spaces) ?? [];
         IndexCursor Home() => context.Fragments!.Open(context.Transaction, fragment, context.Evaluation.Cancel);
         places = [.. (tables.Length > 0 ? context.Spread!.Transaction.Run(tables, fragment, Home) : [Home()]).Select(cursor => new Place(cursor))];

@@ -5,7 +5,8 @@ namespace Picodata.Sql.Execution;
 /// <summary>A compiled <see cref="Plans.TogetherNode"/>.</summary>
 /// <param name="Spaces">Of the spread tables.</param>
 /// <param name="State">Where the fragment of <paramref name="Plan"/> finds what is brought.</param>
-internal sealed record TogetherShape(uint[] Spaces, CompiledNode[] Brought, CompiledNode Plan, CompiledNode Apart, int State);
+/// <param name="ExchangeState">Where it finds the <see cref="ExchangeRun"/>.</param>
+internal sealed record TogetherShape(uint[] Spaces, CompiledNode[] Brought, CompiledNode Plan, CompiledNode Apart, int State, ExchangeShape[] Exchanges, int ExchangeState);
 
 /// <summary>Rows of joins that places make by themselves, if they can at this moment.</summary>
 internal sealed class TogetherSource(TogetherShape shape, ExecutionContext context) : RowSource(shape.Plan.Width)
@@ -15,12 +16,14 @@ internal sealed class TogetherSource(TogetherShape shape, ExecutionContext conte
 
     private readonly KeptRows kept = new(context);
     private RowSource? chosen;
+    private ExchangeRun? exchange;
 
     public override bool MoveNext()
     {
-        chosen ??= (AreTogether() && Bring() ? shape.Plan : shape.Apart).Open(context);
+        chosen ??= ((shape.Exchanges.Length == 0 ? AreTogether() && Bring() : Exchange()) ? shape.Plan : shape.Apart).Open(context);
         if (!chosen.MoveNext())
         {
+            exchange?.Dispose();
             return false;
         }
 
@@ -34,7 +37,28 @@ internal sealed class TogetherSource(TogetherShape shape, ExecutionContext conte
     {
         chosen?.Dispose();
         chosen = null;
+        exchange?.Dispose();
+        exchange = null;
         kept.Clear();
+    }
+
+    /// <summary>Has the places send their rows to each other; false when they cannot at this moment, or the rows are too many.</summary>
+    private bool Exchange()
+    {
+        SpreadTable[] spread = context.Spread?.FindAll(shape.Spaces) ?? [];
+        if (spread.Length < shape.Spaces.Length || context.Spread!.Transaction.PlacesOfExchange(spread) is not { } places || !Bring())
+        {
+            return false;
+        }
+
+        context.States[shape.ExchangeState] = exchange = new ExchangeRun(places, context);
+        if (Array.TrueForAll(shape.Exchanges, next => exchange.TrySend(next, (BroughtRows[])context.States[shape.State]!)))
+        {
+            return true;
+        }
+
+        Dispose();
+        return false;
     }
 
     /// <summary>A table that is not spread any more has its rows here, where those of the others may not be.</summary>

@@ -185,7 +185,11 @@ internal sealed class LogicalText(Movement? movement)
             Line(depth++, $"group by ({List(select.GroupBy)})");
         }
 
-        if (combines && SiteOf(select.From) is { } site)
+        if ((select.IsGrouped || select.IsDistinct) && select.From is not null && movement?.Exchange(Ranges(select.From), isForGroups: true) is { } exchange)
+        {
+            Line(depth++, exchange);
+        }
+        else if (combines && SiteOf(select.From) is { } site)
         {
             Line(depth++, Movement.Motion(site));
         }
@@ -217,6 +221,10 @@ internal sealed class LogicalText(Movement? movement)
         if (isMoved)
         {
             Line(depth++, Movement.Motion(join is null ? own : null));
+        }
+        else if (movement?.Exchange(Ranges(side), isForGroups: false) is { } exchange)
+        {
+            Line(depth++, exchange);
         }
 
         Source(side, depth);

@@ -14,6 +14,7 @@ internal sealed class Movement
     public sealed record Site(HashSet<string> Stays, HashSet<string> Comes, string Program);
 
     private readonly List<Site> sites = [];
+    private readonly List<ExchangeNode> exchanges = [];
 
     private Movement(PlanNode plan) => Add(plan, []);
 
@@ -27,6 +28,12 @@ internal sealed class Movement
     /// <summary>The line of a movement.</summary>
     public static string Motion(Site? from) => $"motion [policy: full{(from is { Program.Length: > 0 } ? ", program: " + from.Program : "")}]";
 
+    /// <summary>The line of an exchange of the rows of just these ranges; null when there is none.</summary>
+    public string? Exchange(IReadOnlyCollection<string> ranges, bool isForGroups) =>
+        exchanges.Find(exchange => exchange.IsForGroups == isForGroups && exchange.Aliases.ToHashSet().SetEquals(ranges.Where(range => SiteOf([range]) is not null))) is { } found
+            ? $"motion [policy: {(found.Key.Count == 0 ? "full" : "segment")}]"
+            : null;
+
     private void Add(PlanNode node, HashSet<string> comes)
     {
         switch (node)
@@ -39,6 +46,7 @@ internal sealed class Movement
                     Add(input, []);
                 }
 
+                exchanges.AddRange(together.Exchanges);
                 Add(together.Plan, brought);
                 return;
             case FragmentNode fragment:

@@ -47,6 +47,11 @@ internal static class PhysicalText
             lines.Add($"{below}In Batches: threads={batches.Threads}");
         }
 
+        if (statistics?.Of(node) is { Bytes: > 0 } exchanged)
+        {
+            lines.Add($"{below}Sent: bytes={exchanged.Bytes}");
+        }
+
         int inner = indent + arrow.Length + 2;
         int number = 0;
         foreach (SubPlanExpression plan in PlanExpressions.SubPlans(node))
@@ -59,9 +64,10 @@ internal static class PhysicalText
             Add(child, inner, "", costs, statistics, lines);
         }
 
-        if (node is TogetherNode { Apart: var apart } && statistics?.Of(apart).Loops > 0)
+        if (node is TogetherNode { Apart: var apart } together && statistics?.Of(apart).Loops > 0)
         {
-            Add(apart, inner, "At home: the rows were not together, or too many to be brought", costs, statistics, lines);
+            string why = together.Exchanges.Count == 0 ? "the rows were not together, or too many to be brought" : "the places could not exchange rows, or these were too many";
+            Add(apart, inner, $"At home: {why}", costs, statistics, lines);
         }
     }
 

@@ -43,7 +43,7 @@ internal static class RawText
     private static IEnumerable<FragmentNode> Fragments(PlanNode node) => node switch
     {
         FragmentNode fragment => [fragment],
-        TogetherNode together => together.Brought.Append(together.Plan).SelectMany(Fragments),
+        TogetherNode together => together.Brought.Concat(together.Exchanges.Select(exchange => exchange.Query)).Append(together.Plan).SelectMany(Fragments),
         _ => node.Children.Concat(PlanExpressions.SubPlans(node).Select(inner => inner.Plan)).SelectMany(Fragments),
     };
 }

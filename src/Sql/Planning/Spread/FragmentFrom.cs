@@ -7,11 +7,12 @@ namespace Picodata.Sql;
 /// Writes what a fragment reads: a scan of a spread table, or joins that each place can make by itself. These are
 ///
 /// 1. joins of rows that are at the same place when they match: their condition says that the distribution keys are equal;
-/// 2. joins with few rows that are brought to each place. Not all kinds: a row that has to be given when nothing matches it must not be at several places.
+/// 2. joins with few rows that are brought to each place. Not all kinds: a row that has to be given when nothing matches it must not be at several places;
+/// 3. with <see cref="LeastExchanged"/>, joins and groupings of rows that the places send to each other first.
 ///
 /// What cannot be written is null, and stays at home.
 /// </summary>
-internal sealed class FragmentFrom(FragmentText text, Func<uint, bool> isSpread, Func<uint, long> estimateRows)
+internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> isSpread, Func<uint, long> estimateRows)
 {
     /// <summary>More rows than this are not expected to be brought anywhere. What is moved in the end, <c>sql_motion_row_max</c> limits.</summary>
     private const double MostBrought = 5000;
@@ -35,6 +36,8 @@ internal sealed class FragmentFrom(FragmentText text, Func<uint, bool> isSpread,
             join.Left, join.Right, join.Kind, [.. join.LeftKeys.Zip(join.RightKeys, (left, right) => Equal(left, Behind(right, join.Left.Columns.Count))), .. Terms(join.Residual)], join.Right.Columns.Count)),
         NestedLoopJoinNode { Bindings.Count: 0 } join => Join(new Joint(join.Left, join.Right, join.Kind, Terms(join.Condition), join.Right.Columns.Count)),
         IndexLookupJoinNode join => Lookup(join),
+        AggregateNode { GroupingSets.Count: 0 } groups => Groups(groups, [.. groups.Keys.Select(key => key.Expression)], groups.Aggregates),
+        DistinctNode distinct => Groups(distinct, [.. distinct.Columns.Select((column, i) => new BoundSlot(i, column.Type))], []),
         _ => null,
     };
 
@@ -75,6 +78,7 @@ internal sealed class FragmentFrom(FragmentText text, Func<uint, bool> isSpread,
         {
             Keys = [[.. scan.Table.Distribution.Columns.Select(ordinal => Column(range, ordinal))]],
             Table = scan.Table,
+            Aliases = [scan.Alias],
             Order = [.. order.Parts.Select(part => (Column(range, part.Ordinal), part.Descending != isReversed))],
             Rest = rest,
         };
@@ -167,6 +171,9 @@ internal sealed class FragmentFrom(FragmentText text, Func<uint, bool> isSpread,
     {
         /// <summary>False where the right row is asked for at one place.</summary>
         public bool MayBring { get; init; } = true;
+
+        /// <summary>At home the right rows are asked for one by one.</summary>
+        public bool IsLookup { get; init; }
     }
 
     /// <summary>A join that finds its right rows by an index is one with a scan of the table, which has the columns of the key too.</summary>
@@ -179,13 +186,13 @@ internal sealed class FragmentFrom(FragmentText text, Func<uint, bool> isSpread,
         var scan = new FullScanNode(join.Table, join.Alias, [.. join.Ordinals, .. parts], filter) { Estimate = new PlanEstimate(Math.Max(1, estimateRows(join.Table.SpaceId)), 0) };
         IEnumerable<BoundExpression> key = join.Key.Select((value, i) => Equal(new BoundSlot(left + join.Ordinals.Count + i, join.Table.Columns[parts[i]].Type), value));
         bool isOneQuestion = IsSpread(join.Table) && join.Left.Estimate.Rows < 2 && join.Table.Distribution.Columns.All(parts.Contains);
-        return Join(new Joint(join.Left, scan, join.Kind, [.. key, .. terms[false]], join.Ordinals.Count) { MayBring = !isOneQuestion });
+        return Join(new Joint(join.Left, scan, join.Kind, [.. key, .. terms[false]], join.Ordinals.Count) { MayBring = !isOneQuestion, IsLookup = true });
     }
 
     private PlacedRows? Join(Joint join)
     {
-        ((int, int, int) texts, int scanned, int moved) mark = (text.Mark(), scans.Count, brought.Count);
-        if (Of(join.Left) is { } left && Of(join.Right) is { } right && Combine(join, left, right) is { } together)
+        Marks mark = Mark();
+        if (Of(join.Left) is { } left && Of(join.Right) is { } right && (Combine(join, left, right) ?? Exchange(join, left, right)) is { } together)
         {
             return together;
         }
@@ -196,15 +203,13 @@ internal sealed class FragmentFrom(FragmentText text, Func<uint, bool> isSpread,
             return null;
         }
 
-        if (join.Kind is JoinKind.Inner or JoinKind.Cross or JoinKind.Left or JoinKind.Semi or JoinKind.Anti && IsWorthBringing(join.Right, join.Left)
-            && Of(join.Left) is { } stays && Bring(join.Right) is { } comes && Combine(join, stays, comes) is { } there)
+        if (MayBringRight(join) && Of(join.Left) is { } stays && Bring(join.Right) is { } comes && Combine(join, stays, comes) is { } there)
         {
             return there;
         }
 
         BackTo(mark);
-        if (join.Kind is JoinKind.Inner or JoinKind.Cross && IsWorthBringing(join.Left, join.Right)
-            && Bring(join.Left) is { } first && Of(join.Right) is { } second && Combine(join, first, second) is { } turned)
+        if (MayBringLeft(join) && Bring(join.Left) is { } first && Of(join.Right) is { } second && Combine(join, first, second) is { } turned)
         {
             return turned;
         }
@@ -213,11 +218,23 @@ internal sealed class FragmentFrom(FragmentText text, Func<uint, bool> isSpread,
         return null;
     }
 
-    private void BackTo(((int, int, int) Texts, int Scans, int Brought) mark)
+    private static bool MayBringRight(Joint join) =>
+        join.Kind is JoinKind.Inner or JoinKind.Cross or JoinKind.Left or JoinKind.Semi or JoinKind.Anti && IsWorthBringing(join.Right, join.Left);
+
+    private static bool MayBringLeft(Joint join) => join.Kind is JoinKind.Inner or JoinKind.Cross && IsWorthBringing(join.Left, join.Right);
+
+    /// <summary>How much was written, for <see cref="BackTo"/>.</summary>
+    private readonly record struct Marks((int, int, int) Texts, int Scans, int Brought, int Sent, int Gains);
+
+    private Marks Mark() => new(text.Mark(), scans.Count, brought.Count, sent.Count, gains.Count);
+
+    private void BackTo(Marks mark)
     {
         text.BackTo(mark.Texts);
         scans.RemoveRange(mark.Scans, scans.Count - mark.Scans);
         brought.RemoveRange(mark.Brought, brought.Count - mark.Brought);
+        sent.RemoveRange(mark.Sent, sent.Count - mark.Sent);
+        gains.RemoveRange(mark.Gains, gains.Count - mark.Gains);
     }
 
     /// <summary>Each place gets them all, so they must be clearly fewer than those that would come home.</summary>
@@ -236,21 +253,31 @@ internal sealed class FragmentFrom(FragmentText text, Func<uint, bool> isSpread,
         return new PlacedRows(from, [], [.. types.Select((_, i) => Column(range, i))]) { Order = [(Column(range, types.Length), false)] };
     }
 
-    private PlacedRows? Combine(Joint join, PlacedRows left, PlacedRows right)
+    /// <param name="areTogether">Rows that match were sent to the same place.</param>
+    private PlacedRows? Combine(Joint join, PlacedRows left, PlacedRows right, bool areTogether = false)
     {
+        // in ON, or in another EXISTS, an EXISTS is run for each row: it would fetch the exchanged rows every time
+        if (join.Kind is not (JoinKind.Inner or JoinKind.Cross) && right.Conditions.Any(ExchangedRelation.IsNamedIn))
+        {
+            return null;
+        }
+
         BoundExpression[] both = [.. left.Row, .. right.Row];
         List<(BoundColumn, BoundColumn)> equal = Equalities(join.On, both);
-        if ((left.Keys.Count > 0 && right.Keys.Count > 0 && !AreTogether(left, right, equal)) || Write(join.On, both) is not { } on)
+        if ((!areTogether && left.Keys.Count > 0 && right.Keys.Count > 0 && !AreTogether(left, right, equal)) || Write(join.On, both) is not { } on)
         {
             return null;
         }
 
         PlacedRows joined = (left.Table is null ? right : left) with
         {
-            From = $"{left.From} {(join.Kind is JoinKind.Inner or JoinKind.Cross ? "" : join.Kind.ToString().ToUpperInvariant() + " ")}JOIN {(right.From.Contains(" JOIN ", StringComparison.Ordinal) ? $"({right.From})" : right.From)}",
+            From = $"{left.From} {(join.Kind is JoinKind.Inner or JoinKind.Cross ? "" : join.Kind.ToString().ToUpperInvariant() + " ")}JOIN {(right.IsJoin ? $"({right.From})" : right.From)}",
             Conditions = left.Conditions,
             Row = [.. left.Row, .. right.Row.Take(join.Width)],
             Order = left.Order,
+            IsJoin = true,
+            Aliases = [.. left.Aliases, .. right.Aliases],
+            HasNullKeysAnywhere = join.Kind is JoinKind.Left or JoinKind.Full || left.HasNullKeysAnywhere || right.HasNullKeysAnywhere,
         };
         bool isMissingWhole = right.Row.All(value => value is BoundColumn);
         switch (join.Kind)
@@ -289,8 +316,9 @@ internal sealed class FragmentFrom(FragmentText text, Func<uint, bool> isSpread,
 
     /// <summary>Rows that match are at the same place.</summary>
     private static bool AreTogether(PlacedRows left, PlacedRows right, List<(BoundColumn, BoundColumn)> equal) =>
-        left.Table!.BucketCount == right.Table!.BucketCount && left.Table.Tier == right.Table.Tier
-        && left.Keys.Any(one => right.Keys.Any(other => one.Length == other.Length && one.Zip(other).All(equal.Contains)));
+        AreOfOneTier(left, right) && left.Keys.Any(one => right.Keys.Any(other => one.Length == other.Length && one.Zip(other).All(equal.Contains)));
+
+    private static bool AreOfOneTier(PlacedRows left, PlacedRows right) => left.Table!.BucketCount == right.Table!.BucketCount && left.Table.Tier == right.Table.Tier;
 
     /// <summary>Further keys: columns that are equal to those of a key in every row.</summary>
     private static List<BoundColumn[]> Closure(List<BoundColumn[]> keys, List<(BoundColumn, BoundColumn)> equal)

@@ -28,10 +28,11 @@ internal sealed class FragmentQuery
     }
 
     /// <summary>Over joins that each place can make by itself; null when it cannot.</summary>
-    public static FragmentQuery? OfJoin(PlanNode join, CatalogSnapshot catalog, Func<bool> hasOlderMembers, Func<uint, bool> isSpread, Func<uint, long> estimateRows)
+    /// <param name="leastExchanged">As <see cref="FragmentFrom.LeastExchanged"/>.</param>
+    public static FragmentQuery? OfJoin(PlanNode join, CatalogSnapshot catalog, Func<bool> hasOlderMembers, Func<uint, bool> isSpread, Func<uint, long> estimateRows, double? leastExchanged = null)
     {
         var text = new FragmentText(catalog, hasOlderMembers, isAlone: false);
-        var from = new FragmentFrom(text, isSpread, estimateRows);
+        var from = new FragmentFrom(text, isSpread, estimateRows) { LeastExchanged = leastExchanged };
         return from.Of(join) is { } rows ? new FragmentQuery(text, from, rows, join.Estimate) : null;
     }
 
@@ -48,6 +49,12 @@ internal sealed class FragmentQuery
 
     /// <summary>Inputs whose rows are brought to each place.</summary>
     public IReadOnlyList<PlanNode> Brought => from.Brought;
+
+    /// <inheritdoc cref="FragmentFrom.Gain"/>
+    public ExchangeGain? Gain => from.Gain;
+
+    /// <summary>What the places send to each other first. Known behind <see cref="Node"/>.</summary>
+    public IReadOnlyList<ExchangeNode> Exchanges { get; private set; } = [];
 
     public int Add(string sql, string name, SqlType type)
     {
@@ -80,24 +87,12 @@ internal sealed class FragmentQuery
         }
 
         isAggregate = true;
-        string?[] arguments = [.. call.Arguments.Select(Text)];
-        string filter = "";
-        if (arguments.Contains(null))
+        if (text.Operands(call, rows) is not { } operands)
         {
             return null;
         }
 
-        if (call.Filter is not null)
-        {
-            if (Text(call.Filter) is not { } written)
-            {
-                return null;
-            }
-
-            filter = $" FILTER (WHERE {written})";
-        }
-
-        BoundExpression[] parts = [.. merged.Parts.Select(part => (BoundExpression)new BoundSlot(Add($"{part.Name}({(arguments.Length == 0 ? "*" : string.Join(", ", arguments))}){filter}", call.Name, part.Type), part.Type) { Name = call.Name })];
+        BoundExpression[] parts = [.. merged.Parts.Select(part => (BoundExpression)new BoundSlot(Add(part.Name + operands, call.Name, part.Type), part.Type) { Name = call.Name })];
         return new AggregateCall(merged.Merge, parts, false, null, [], call.Name, call.Type);
     }
 
@@ -143,13 +138,15 @@ internal sealed class FragmentQuery
 
         string sql = $"SELECT {head}{string.Join(", ", selected)} FROM {rows.From}{(rows.Conditions.Count == 0 ? "" : " WHERE " + string.Join(" AND ", rows.Conditions))}{tail}"
             + (order.Count == 0 ? "" : " ORDER BY " + string.Join(", ", order.Select(Key))) + limit;
-        return new FragmentNode(from.Scans, sql, text.Parameters, columns, isMerged ? order : [])
+        var node = new FragmentNode(from.Scans, sql, text.Parameters, columns, isMerged ? order : [])
         {
             Estimate = estimate,
             Brought = [.. from.Brought.Select(input => input.Columns.Select(column => column.Type).ToArray())],
             Places = PushDown.PlacesOf(from.Scans),
             Program = isAggregate || tail.Length > 0 ? "aggregate" : head.Length > 0 ? "distinct" : limit.Length > 0 ? "first rows" : "",
         };
+        Exchanges = from.ExchangesOf(sql, (query, parameters, output) => node with { Sql = query, Parameters = parameters, Output = output, Order = [], Program = "" });
+        return node with { Exchanged = [.. Exchanges.Select(exchange => exchange.Relation)] };
     }
 
     private string? Text(BoundExpression expression) => text.Of(rows.Over(expression));

@@ -37,6 +37,29 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
         return (range, name);
     }
 
+    /// <summary>Adds a subquery with columns <c>c0</c>, <c>c1</c>, ... of these types; the caller writes its text.</summary>
+    public BoundRange AddSubquery(SqlType[] types) => Add(new VirtualTableDef
+    {
+        Oid = 0,
+        Schema = BroughtRows.Schema,
+        Name = $"q{relations.Count}",
+        Columns = [.. types.Select((type, i) => new ColumnDef($"c{i}", type))],
+        Rows = _ => throw new InvalidOperationException("the relation only stands for a subquery while expressions are checked"),
+    }).Range;
+
+    /// <summary>What follows the name of an aggregate without DISTINCT and ORDER BY: arguments and FILTER. Null when they cannot be written.</summary>
+    public string? Operands(AggregateCall call, PlacedRows rows)
+    {
+        string?[] arguments = [.. call.Arguments.Select(argument => Of(rows.Over(argument)))];
+        if (arguments.Contains(null))
+        {
+            return null;
+        }
+
+        string listed = $"({(arguments.Length == 0 ? "*" : string.Join(", ", arguments))})";
+        return call.Filter is null ? listed : Of(rows.Over(call.Filter)) is { } filter ? $"{listed} FILTER (WHERE {filter})" : null;
+    }
+
     public string Column(BoundColumn column) => (isAlone ? "" : column.Range.Alias + ".") + Quote(column.Name);
 
     /// <summary>How much there is, for <see cref="BackTo"/>.</summary>
@@ -89,7 +112,7 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
             SqlType[] types = [.. parameters.Select(parameter => parameter.Type)];
             var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default), types) { IsFragment = true, Brought = brought };
             BoundStatement bound = binder.Bind(SqlParser.ParseStatement($"SELECT {text} FROM {string.Join(", ", relations.Select(relation => relation.Name))}"));
-            if (bound is not BoundQuery { Body: BoundSelect { From: { } from, IsGrouped: false } select })
+            if (bound is not BoundQuery { Body: BoundSelect { From: { } from } select } || select.IsGrouped != expression is BoundAggregate)
             {
                 return false;
             }
@@ -168,6 +191,8 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
                 return WriteAll(text, $"{Quote(call.Function.Name)}(", ", ", ")", [.. call.Arguments]);
             case BoundCast { Cast.Volatility: Volatility.Immutable, TypeModifier: -1 } cast:
                 return cast.IsExplicit && !cast.Type.IsArray ? WriteAll(text, "CAST(", "", $" AS {cast.Type.Name})", cast.Operand) : Write(cast.Operand, text);
+            case BoundAggregate aggregate:
+                return WriteAggregate(aggregate, text);
             case BoundRelabel relabel:
                 return Write(relabel.Operand, text);
             case BoundCoalesce coalesce:
@@ -181,6 +206,25 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
             default:
                 return false;
         }
+    }
+
+    /// <summary>Only aggregates that depend on no setting of the session.</summary>
+    private bool WriteAggregate(BoundAggregate call, StringBuilder text)
+    {
+        if (call.Function.Name is not ("count" or "sum" or "avg" or "min" or "max" or "string_agg" or "array_agg" or "bool_and" or "bool_or" or "every" or "bit_and" or "bit_or" or "bit_xor"
+            or "stddev" or "stddev_pop" or "stddev_samp" or "variance" or "var_pop" or "var_samp"))
+        {
+            return false;
+        }
+
+        bool isWritten = WriteAll(text, $"{call.Function.Name}({(call.IsDistinct ? "DISTINCT " : "")}", ", ", call.Arguments.Count == 0 ? "*" : "", [.. call.Arguments]);
+        foreach ((int i, BoundSortKey key) in call.OrderBy.Index())
+        {
+            isWritten &= WriteAll(text, i == 0 ? " ORDER BY " : ", ", "", $"{(key.Descending ? " DESC" : "")} NULLS {(key.NullsFirst ? "FIRST" : "LAST")}", key.Expression);
+        }
+
+        text.Append(')');
+        return isWritten && (call.Filter is null || WriteAll(text, " FILTER (WHERE ", "", ")", call.Filter));
     }
 
     private bool WriteAll(StringBuilder text, string before, string between, string behind, params ReadOnlySpan<BoundExpression> parts)

@@ -13,6 +13,15 @@ internal sealed record PlacedRows(string From, IReadOnlyList<string> Conditions,
     /// </summary>
     public IReadOnlyList<BoundColumn[]> Keys { get; init; } = [];
 
+    /// <summary>Rows with a NULL in a key may be at any place, as those that an outer join fills up.</summary>
+    public bool HasNullKeysAnywhere { get; init; }
+
+    /// <summary><see cref="From"/> is a join.</summary>
+    public bool IsJoin { get; init; }
+
+    /// <summary>What the statement calls the spread tables of <see cref="From"/>; for EXPLAIN.</summary>
+    public IReadOnlyList<string> Aliases { get; init; } = [];
+
     /// <summary>Whose distribution <see cref="Keys"/> are about; null when there are none.</summary>
     public TableDef? Table { get; init; }
 

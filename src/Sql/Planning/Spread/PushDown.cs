@@ -9,7 +9,7 @@ namespace Picodata.Sql;
 /// </summary>
 /// <param name="estimateRows">Rows of a space, roughly, wherever they are.</param>
 /// <param name="hasOlderMembers">True while a place may run an earlier version; asked only for statements over spread tables.</param>
-internal sealed class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSpread, Func<uint, long> estimateRows, Func<bool> hasOlderMembers)
+internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSpread, Func<uint, long> estimateRows, Func<bool> hasOlderMembers)
 {
     /// <summary>A join that gives more than so many times the rows of its tables is made at home: they are fewer on their way.</summary>
     private const double MostGrowth = 4;
@@ -34,7 +34,7 @@ internal sealed class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSprea
     private PlanNode Rewrite(PlanNode node, bool isOrdered)
     {
         Execution.StackGuardEvaluator.Ensure();
-        return RewriteNode(node, isOrdered);
+        return Exchanged(node, isOrdered) ?? RewriteNode(node, isOrdered);
     }
 
     private PlanNode RewriteNode(PlanNode node, bool isOrdered) => node switch
@@ -68,6 +68,7 @@ internal sealed class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSprea
     private FragmentQuery? Query(PlanNode node) => node switch
     {
         _ when !KnowTypes => null,
+        _ when tried is not null => ExchangingQuery(node, tried),
         FullScanNode or IndexScanNode => node is TableScanNode { Table: { Spread: not null, PrimaryIndex: not null } table } scan && isSpread(table.SpaceId) ? FragmentQuery.OfScan(scan, catalog, hasOlderMembers) : null,
         _ => IsJoin(node) && !atHome.Contains(JoinOf(node)) ? FragmentQuery.OfJoin(node, catalog, hasOlderMembers, isSpread, estimateRows) : null,
     };
@@ -87,16 +88,22 @@ internal sealed class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSprea
     /// <summary>The plan over a query's rows; where that is a join which places may not be able to make, with the node as it is without.</summary>
     private PlanNode Together(FragmentQuery query, PlanNode plan, PlanNode node, bool isOrdered)
     {
-        if (query.Scans.Count == 1 && query.Brought.Count == 0)
+        if (query.Scans.Count == 1 && query.Brought.Count == 0 && query.Exchanges.Count == 0)
         {
             return plan;
+        }
+
+        var together = new TogetherNode(plan, query.Brought, node) { Tables = [.. query.Scans.Select(scan => scan.Table).Distinct()], Exchanges = query.Exchanges, Estimate = node.Estimate };
+        if (tried is not null)
+        {
+            return together; // Exchanged looks at its inputs
         }
 
         PlanNode join = JoinOf(node);
         atHome.Add(join);
         PlanNode apart = Inputs(node, isOrdered);
         atHome.Remove(join);
-        return new TogetherNode(plan, [.. query.Brought.Select(input => Rewrite(input, true))], apart) { Tables = [.. query.Scans.Select(scan => scan.Table).Distinct()], Estimate = node.Estimate };
+        return together with { Brought = [.. query.Brought.Select(input => Rewrite(input, true))], Apart = apart };
     }
 
     private PlanNode? Join(PlanNode node, bool isOrdered)
@@ -210,7 +217,7 @@ internal sealed class PushDown(CatalogSnapshot catalog, Func<uint, bool> isSprea
         DistinctNode n => n with { Input = Rewrite(n.Input, isOrdered) },
         DistinctOnNode n => n with { Input = Rewrite(n.Input, true) },
         MaterialiseNode n => n with { Input = Rewrite(n.Input, isOrdered) },
-        AggregateNode n => n with { Input = Rewrite(n.Input, n.Sorted || n.Aggregates.Any(call => call.OrderBy.Count == 0 && Functions.MergingAggregates.Of(call.Function) is null)) },
+        AggregateNode n => n with { Input = Rewrite(n.Input, n.Sorted || n.Aggregates.Any(FragmentFrom.NeedsOrder)) },
         WindowNode n => n with { Input = Rewrite(n.Input, true) },
         _ => LargeInputs(node, isOrdered),
     };

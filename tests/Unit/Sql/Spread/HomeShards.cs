@@ -105,6 +105,14 @@ internal sealed class HomeShards(Database database) : IShards
             return [atHome()];
         }
 
+        public ExchangePlaces? PlacesOfExchange(IReadOnlyList<SpreadTable> tables)
+        {
+            Assert.All(tables, table => Use(table, true));
+            return new ExchangePlaces(["home"], new ushort[tables[0].BucketCount]);
+        }
+
+        public IReadOnlyList<IndexCursor> Run(ExchangePlaces places, Func<int, byte[]> fragmentFor, Func<byte[], IndexCursor> atHome, bool isHeld) => [atHome(fragmentFor(0))];
+
         public void Measure()
         {
         }
