@@ -128,9 +128,10 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
             await PoolThread.Anew; // the next row may be a matter of minutes: who called has to say meanwhile that it goes on
         given.Clear();
         bool hasMore = true;
+        int mostRows = running.Cursor is HeldCursor ? 1 : PageRows;
         await using (stop.UnsafeRegister(static scan => ((Scan)scan!).Computing?.Cancel(), running).ConfigureAwait(false))
         {
-            for (int looked = 0; looked < PageRows && given.Length < PageLength && (hasMore = running.Cursor.MoveNext()); looked++)
+            for (int looked = 0; looked < mostRows && given.Length < PageLength && (hasMore = running.Cursor.MoveNext()); looked++)
                 running.Give(given);
         }
         await WaitAcknowledgedAsync().ConfigureAwait(false);
