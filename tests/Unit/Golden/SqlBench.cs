@@ -35,7 +35,7 @@ internal sealed class SqlBench : IAsyncDisposable
     /// <param name="makeCluster">Who decides on the cluster's rows; null for the engine itself.</param>
     public static async Task<SqlBench> OpenAsync(
         ModelledDisk? existing = null, Func<Database, IShards>? makeShards = null, TimeProvider? clock = null, Func<Database, IClusterRows>? makeCluster = null,
-        double? batchCost = null)
+        double? batchCost = null, Func<SqlEngineOptions, SqlEngineOptions>? settle = null)
     {
         ModelledDisk disk = existing ?? new ModelledDisk(1, new QuietTime());
         if (existing is null)
@@ -48,7 +48,7 @@ internal sealed class SqlBench : IAsyncDisposable
         Database database = await Database.OpenAsync(options, new StorageEnvironment(disk) { Time = time, Random = new Random(1) }, CancellationToken.None);
         var about = new SqlEngineOptions { InstanceUuid = database.InstanceUuid, ReplicasetUuid = database.ReplicasetUuid, ClusterUuid = database.ReplicasetUuid, AdminPassword = "T0psecret", PgprotoAddress = "127.0.0.1:4327", Shards = makeShards?.Invoke(database), ClusterRows = makeCluster?.Invoke(database) };
         about = about with { BatchCost = batchCost ?? about.BatchCost };
-        SqlEngine engine = await SqlEngine.OpenAsync(database, about, clock ?? time, new Random(2), NullLogger.Instance, CancellationToken.None);
+        SqlEngine engine = await SqlEngine.OpenAsync(database, settle?.Invoke(about) ?? about, clock ?? time, new Random(2), NullLogger.Instance, CancellationToken.None);
         return new SqlBench(disk, database, engine);
     }
 

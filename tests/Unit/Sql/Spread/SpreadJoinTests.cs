@@ -12,6 +12,9 @@ public sealed class SpreadJoinTests
     [Fact]
     public Task Joins_made_by_chance_give_the_same_rows_on_three_places() => CompareAsync(3, seed: 1, queries: 120);
 
+    [Fact]
+    public Task Joins_made_by_chance_give_the_same_rows_when_places_exchange_rows() => CompareAsync(3, seed: 1, queries: 120, leastExchanged: 0);
+
     /// <summary><c>PICODATA_SEEDS</c> says how many times.</summary>
     [Fact]
     [Trait("speed", "long")]
@@ -21,13 +24,14 @@ public sealed class SpreadJoinTests
         for (int seed = 2; seed < seeds + 2; seed++)
         {
             await CompareAsync(seed % 2 == 0 ? 2 : 4, seed, queries: 1000);
+            await CompareAsync(seed % 2 == 0 ? 2 : 4, seed, queries: 1000, leastExchanged: 0);
         }
     }
 
-    private static async Task CompareAsync(int count, int seed, int queries)
+    private static async Task CompareAsync(int count, int seed, int queries, double? leastExchanged = null)
     {
         await using SpreadPlaces one = await SpreadPlaces.OpenAsync(1);
-        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(count);
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(count, leastExchanged: leastExchanged);
         await using var here = new SqlClient(one.Bench.Session());
         await using var spread = new SqlClient(places.Bench.Session());
         await here.RunAsync(JoinQueries.Setup);
@@ -35,7 +39,7 @@ public sealed class SpreadJoinTests
         await places.SpreadAsync();
         var made = new JoinQueries(new Random(seed));
         var differences = new StringBuilder();
-        int together = 0, brought = 0;
+        int together = 0, brought = 0, exchanged = 0;
         for (int i = 0; i < queries; i++)
         {
             if (i == queries / 3)
@@ -63,9 +67,16 @@ public sealed class SpreadJoinTests
             string plan = await spread.RunAsync("explain (costs off) " + sql);
             together += plan.Contains("Join where the rows are", StringComparison.Ordinal) ? 1 : 0;
             brought += plan.Contains("bring the others there", StringComparison.Ordinal) ? 1 : 0;
+            exchanged += plan.Contains("Send by hash", StringComparison.Ordinal) ? 1 : 0;
         }
 
         Assert.True(differences.Length == 0, $"seed {seed}, {count} places\n{differences}");
+        if (leastExchanged is not null)
+        {
+            Assert.True(exchanged > queries / 5, $"rows were exchanged for {exchanged} of {queries} joins");
+            return;
+        }
+
         Assert.True(together > queries / 20 && brought > queries / 20, $"{together} of {queries} joins were made where the rows are, {brought} with rows that were brought there");
     }
 

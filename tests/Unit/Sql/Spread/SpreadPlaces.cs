@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Core;
+using Picodata.Harness.Cluster;
 using Picodata.Harness.Disk;
 using Picodata.Sharding;
 using Picodata.Sql;
@@ -35,12 +36,29 @@ internal sealed class SpreadPlaces : IAsyncDisposable
     /// <summary>Awaited before each call to an owner, by its name.</summary>
     public Func<string, Task> Silence { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>For exchanges; a place's address is its name.</summary>
+    public MemoryNetwork Network { get; } = new();
+
+    /// <summary>Awaited before a place serves a stream of an exchange.</summary>
+    public Func<CancellationToken, Task> BeforeSending { get; set; } = _ => Task.CompletedTask;
+
+    /// <summary>What the coordinator is told of the members' versions.</summary>
+    public bool AreMembersCurrent { get; set; } = true;
+
+    /// <summary>Full outboxes at all places.</summary>
+    public int Outboxes => engines.Values.Append(Bench.Engine).Sum(engine => engine.Outboxes.Count);
+
+    /// <summary>Memory that is counted for exchanges at all places.</summary>
+    public long ExchangeBytes => engines.Values.Append(Bench.Engine).Sum(engine => engine.Outboxes.Bytes);
+
     /// <summary>Rows of users' tables at the owners.</summary>
     public long RowsElsewhere => owners.Values.Sum(owner => Bench.Engine.SpreadTables.Sum(table => owner.Schema.Space(table.SpaceId) is null ? 0 : owner.Statistics(table.SpaceId).Rows));
 
     /// <param name="places">Replicasets, the home among them.</param>
     /// <param name="clock">Of the engine; null for one whose timers never ring.</param>
-    public static async Task<SpreadPlaces> OpenAsync(int places, TimeProvider? clock = null)
+    /// <param name="leastExchanged">As <see cref="SqlEngineOptions.LeastExchanged"/>; null for the usual.</param>
+    /// <param name="version">Of the home's program, as the catalog has it; null for this one's.</param>
+    public static async Task<SpreadPlaces> OpenAsync(int places, TimeProvider? clock = null, double? leastExchanged = null, string? version = null)
     {
         var owners = new Dictionary<string, Database>();
         for (int i = 1; i < places; i++)
@@ -49,7 +67,12 @@ internal sealed class SpreadPlaces : IAsyncDisposable
         }
 
         var opened = new SpreadPlaces(owners);
-        opened.Bench = await SqlBench.OpenAsync(makeShards: opened.MakeCoordinator, clock: clock);
+        opened.Bench = await SqlBench.OpenAsync(makeShards: opened.MakeCoordinator, clock: clock, settle: options => options with
+        {
+            ExchangePeers = opened.Connect(Home, () => opened.Bench.Engine),
+            LeastExchanged = leastExchanged ?? options.LeastExchanged,
+            Version = version ?? options.Version,
+        });
         return opened;
     }
 
@@ -124,6 +147,12 @@ internal sealed class SpreadPlaces : IAsyncDisposable
         }
     }
 
+    private ExchangePeers Connect(string place, Func<SqlEngine> engine)
+    {
+        Network.Listen(place, new ExchangeDoor(new ExchangeService(() => engine().Outboxes), cancel => BeforeSending(cancel)));
+        return new ExchangePeers(Network.From(place), name => name, TimeProvider.System);
+    }
+
     private Coordinator MakeCoordinator(Database database)
     {
         var way = new TestOwners(owners.ToDictionary(pair => pair.Key, pair => new PreparedBranches(pair.Value)))
@@ -143,7 +172,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable
             },
             Fragments = owner => new WatchedFragments(engines[owner], CountComputing),
         };
-        return Coordinator = new Coordinator(database, Home, way, new CoordinatorEnvironment { Random = new Random(1) });
+        return Coordinator = new Coordinator(database, Home, way, new CoordinatorEnvironment { Random = new Random(1), AreMembersCurrent = () => AreMembersCurrent });
     }
 
     /// <summary>S6: the owner has the definitions that the home has.</summary>
@@ -169,6 +198,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable
             if (!engines.ContainsKey(owner))
             {
                 var options = new SqlEngineOptions { InstanceUuid = owners[owner].InstanceUuid, ReplicasetUuid = owners[owner].ReplicasetUuid, ClusterUuid = home.ReplicasetUuid, OwnsTopology = false, HoldsGlobalRowsOnly = true, WaitCurrent = _ => default };
+                options = options with { ExchangePeers = Connect(owner, () => engines[owner]) };
                 engines[owner] = await SqlEngine.OpenAsync(owners[owner], options, TimeProvider.System, new Random(1), NullLogger.Instance, CancellationToken.None);
             }
         }

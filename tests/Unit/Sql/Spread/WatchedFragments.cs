@@ -6,7 +6,11 @@ namespace Picodata.Unit.Sql.Spread;
 /// <summary>Counts the instances that make rows of fragments at this moment.</summary>
 internal sealed class WatchedFragments(IFragments inner, Action<int> count) : IFragments
 {
-    public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel) => new Watched(inner.Open(transaction, fragment, cancel), count);
+    public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel)
+    {
+        IndexCursor rows = inner.Open(transaction, fragment, cancel);
+        return rows is HeldCursor ? rows : new Watched(rows, count);
+    }
 
     private sealed class Watched(IndexCursor rows, Action<int> count) : IndexCursor
     {
