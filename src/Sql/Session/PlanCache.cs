@@ -19,6 +19,9 @@ internal sealed class CachedPlan
     /// <summary>The statement that it was made of.</summary>
     public required Statement Statement { get; init; }
 
+    /// <summary>What its literals were read with.</summary>
+    public required LiteralSettings Literals { get; init; }
+
     public required IReadOnlyList<ResultColumn>? Columns { get; init; }
 
     /// <summary>Rows of the tables when it was planned.</summary>
@@ -78,6 +81,15 @@ internal sealed class CachedPlan
 
     /// <summary>It shows somebody what he may see, as users and rights are now.</summary>
     public bool IsFor(RowPolicies reader) => Reader is null || (ReferenceEquals(Reader.Users, reader.Users) && (!IsPersonal || Reader.Actor == reader.Actor));
+
+    /// <summary>True when another catalog has the same search path, and defines the plan's tables and views as its own did.</summary>
+    public bool HasSameRelationsIn(CatalogState other) =>
+        Catalog.Catalog.Path.Key == other.Catalog.Path.Key && Bound.Accesses.All(access => (access.Relation, other.Catalog.FindRelation(access.Relation.Oid)) switch
+        {
+            (TableDef before, TableDef now) => ReferenceEquals(before.Space, now.Space),
+            (ViewDef before, ViewDef now) => before.Text == now.Text,
+            (_, var now) => now is not null,
+        });
 
     /// <summary>
     /// True when tables have grown, shrunk, changed or moved so much that another plan may be better. Looks at sizes only now and then, for it is asked on

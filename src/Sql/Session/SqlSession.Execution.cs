@@ -43,6 +43,11 @@ public sealed partial class SqlSession
             return kept;
         }
 
+        if (planned is { Plan: { } old, IsOfKey: false, Variables: null } && !old.Literals.AreThoseOf(settings.Types) && old.HasSameRelationsIn(catalog))
+        {
+            return planned.Plan = MakePlanWithLiteralsOf(old, planned, catalog);
+        }
+
         bool isShared = planned.CacheKey is not null && !transaction.HasDdl;
         if (isShared && Plans.Find(planned.CacheKey, catalog, Reader) is { } found && !ReferenceEquals(found, planned.Plan) && !found.HasOldStatistics)
         {
@@ -61,6 +66,10 @@ public sealed partial class SqlSession
 
         return plan;
     }
+
+    /// <summary>As in PostgreSQL, a SET behind PREPARE reaches the literals only when the statement's own relations change. Such a plan is not shared.</summary>
+    private CachedPlan MakePlanWithLiteralsOf(CachedPlan old, PlannedStatement planned, CatalogState catalog) =>
+        old.Literals.Within(settings.Types, () => MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog));
 
     private long RowsOf(uint space) => engine.Database.Statistics(space).Rows + (engine.Options.Shards?.EstimateRows(space) ?? 0);
 
@@ -90,6 +99,7 @@ public sealed partial class SqlSession
             Plan = ExecutablePlan.Compile(root, engine.Options.BatchCost),
             Catalog = catalog,
             Statement = statement,
+            Literals = LiteralSettings.Of(settings.Types),
             Reader = binder.HasAskedPolicies ? binder.Policies : null,
             IsPersonal = binder.IsPersonal,
             Guarded = binder.Guarded,

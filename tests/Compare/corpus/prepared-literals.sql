@@ -1,0 +1,28 @@
+-- Literals of a prepared statement keep their values until one of its own tables or the search path changes.
+create table pl_events (id int primary key, at timestamptz);
+insert into pl_events values (1, '2024-01-02 00:00+00');
+create view pl_view as select * from pl_events;
+prepare of_table as select extract(epoch from timestamptz '2024-01-02 00:00')::bigint, to_char(date '01/02/2024', 'MM'), extract(epoch from interval '-1 2:00:00')::bigint, at = '2024-01-02 00:00', at::text from pl_events;
+prepare of_view as select id from pl_view where at = '2024-01-02 00:00';
+execute {{of_table|of_view}};
+set timezone = 'Asia/Tokyo';
+set datestyle = dmy;
+set intervalstyle = sql_standard;
+execute {{of_table|of_view}};
+create table pl_other (a int primary key);
+execute {{of_table|of_view}};
+alter table pl_other add b int;
+create user pl_user;
+execute {{of_table|of_view}};
+create or replace view pl_view as select id, at from pl_events where id > 0;
+execute {{of_table|of_view}};
+alter table pl_events add note text;
+execute {{of_table|of_view}};
+set timezone = 'UTC';
+execute {{of_table|of_view}};
+set search_path = pg_catalog, public;
+execute {{of_table|of_view}};
+drop view pl_view;
+execute of_view;
+drop table pl_events, pl_other;
+drop user pl_user;
