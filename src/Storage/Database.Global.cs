@@ -5,21 +5,25 @@ namespace Picodata.Storage;
 /// <summary>Global rows (docs/internals/sharding.md): the home replicaset picks them out of its log, others keep a <see cref="GlobalCopy"/>.</summary>
 public sealed partial class Database
 {
-    private volatile DefinitionsMark definitions = new(-1, 0);
+    private volatile DefinitionsMark definitions = new(-1, 0, 0);
+    private long notedDefinitions;
 
     /// <summary>On the home replicaset: an LSN of the log that is not before the newest change of a definition, and stays as it is until the next one.</summary>
     public long DefinitionsLsn
     {
         get
         {
-            if (definitions.Version != Engine.Catalog.Version)
+            if (definitions is var mark && (mark.Version != Engine.Catalog.Version || mark.Noted != Volatile.Read(ref notedDefinitions)))
             {
                 lock (Engine.Gate)
-                    definitions = new DefinitionsMark(Engine.Catalog.Version, pipeline.LogLsn);
+                    definitions = new DefinitionsMark(Engine.Catalog.Version, Volatile.Read(ref notedDefinitions), pipeline.LogLsn);
             }
             return definitions.Lsn;
         }
     }
+
+    /// <summary>A definition that is an ordinary row here, such as a type, has changed: <see cref="DefinitionsLsn"/> is not before it from now on.</summary>
+    public void NoteDefinitions() => Interlocked.Increment(ref notedDefinitions);
 
     /// <summary>Up to where this replicaset has the global rows of another; null before it had any, and on the home replicaset.</summary>
     public GlobalPosition? GlobalPosition()
@@ -50,5 +54,5 @@ public sealed partial class Database
     }
 
     /// <summary>What the log had when a version of the catalog was first asked about.</summary>
-    private sealed record DefinitionsMark(long Version, long Lsn);
+    private sealed record DefinitionsMark(long Version, long Noted, long Lsn);
 }

@@ -159,6 +159,9 @@ public sealed partial class SqlEngine : ISqlEngine
             CatalogState loaded = Load(transaction);
             transaction.EndStatement();
             transaction.Rollback();
+
+            // before anybody plans with it: owners have to have the same types
+            Database.NoteDefinitions();
             Named.Follow(loaded);
             Volatile.Write(ref state, loaded);
             Volatile.Write(ref stateChanges, seen);
