@@ -77,6 +77,11 @@ public sealed partial class Restoration
             row.Skip();
             (name, replicaset) = isOwn ? (names[^1], row.ReadString()) : (name, replicaset);
         }
+        if (replicaset.Length > 0 && HomeOf(database) is { } home && home != replicaset)
+        {
+            throw new BackupException($"this copy of {name} lacks the rows of {home}, for {name} is a member of {replicaset}: restore a backup, or a copy of a member of {home} if no table is spread");
+        }
+
         using DatabaseImage image = database.OpenImage();
         while (image.MoveNext() && image.SpaceId <= SystemSpaces.Schema)
         {
@@ -84,5 +89,22 @@ public sealed partial class Restoration
                 throw new BackupException($"tables have rows in other replicasets than {replicaset}, which this copy of {name} lacks: restore a backup");
         }
         return new RestoredCopy(0, database.LogLsn, database.NewestSharedTime(), name, [.. names.Where(other => other != name)]);
+    }
+
+    /// <summary>The replicaset that has all rows but those of spread tables; null when the instance belonged to no cluster.</summary>
+    private static string? HomeOf(Database database)
+    {
+        foreach ((_, ReadOnlyMemory<byte> tuple) in database.LocalRows().Where(row => row.SpaceId == SystemSpaces.PicoProperty))
+        {
+            // [key, value]
+            var row = new MsgPackReader(tuple.Span);
+            row.ReadArrayHead();
+            if (row.ReadString() == "data_replicaset")
+            {
+                return row.ReadString();
+            }
+        }
+
+        return null;
     }
 }

@@ -84,5 +84,19 @@ public static class EntryRules
             + " start this copy with --rescue as a cluster of its own. To have one more instance, start it in an empty directory with --peer";
     }
 
+    /// <summary>Whose rows a copy of an instance's directory lacks; null unless tables are spread.</summary>
+    /// <param name="place">The copy.</param>
+    public static string? RowsLacking(string place, ClusterModel model, InstanceRow self)
+    {
+        if (model.DataReplicaset is not { } home || !model.OtherHolders.Any())
+        {
+            return null;
+        }
+
+        IEnumerable<string> others = model.OtherHolders.Prepend(home).Where(name => name != self.ReplicasetName)
+            .Select(name => $"{name} ({string.Join(", ", model.MembersOf(name).Select(member => member.Name))})");
+        return $"tables are spread, and {place} lacks their rows at {string.Join("; ", others)}: to have all rows, start copies of these replicasets too, or restore what BACKUP has made";
+    }
+
     private static EntryDecision Refuse(string reason) => new(EntryWay.Refuse, reason);
 }

@@ -82,6 +82,10 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         if (!isOwn)
         {
             here.Log.LogWarning("{Directory} is not where this instance was last: {Reason}", here.Files.Directory, directory.Reason);
+            if (EntryRules.RowsLacking(here.Files.Directory, model, row) is { } lacking)
+            {
+                here.Log.LogWarning("{Lacking}", lacking);
+            }
         }
 
         model = await beginning.BeginAnewAsync(directory, database, model, row, stop);

@@ -32,12 +32,13 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
     {
         Directory.CreateDirectory(directory);
         string? founder = null;
+        string[] factor = arguments.Contains("--config") ? [] : ["--init-replication-factor", replicationFactor.ToString()];
         foreach (NodePlan plan in plans)
         {
             string[] peer = founder is null ? [] : ["--peer", founder];
             var node = InstanceProcess.Planned(
                 Path.Combine(directory, plan.Name),
-                [.. peer, "--instance-name", plan.Name, "--failure-domain", plan.FailureDomain, "--init-replication-factor", replicationFactor.ToString(), .. arguments, .. plan.Arguments],
+                [.. peer, "--instance-name", plan.Name, "--failure-domain", plan.FailureDomain, .. factor, .. arguments, .. plan.Arguments],
                 plan.Place);
             node.Server = plan.Server ?? InstanceProcess.Program;
             founder ??= node.IprotoAddress;
@@ -56,7 +57,7 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
     public IEnumerable<InstanceProcess> Running => nodes.Values.Where(node => !node.HasExited);
 
     /// <summary>Starts all and waits until the first replicaset is complete and in sync.</summary>
-    /// <param name="arguments">More arguments of <c>picodata run</c>, the same for all.</param>
+    /// <param name="arguments">More arguments of <c>picodata run</c>, the same for all. A <c>--config</c> among them has to say the replication factor.</param>
     public static async Task<ClusterProcesses> StartAsync(string directory, int replicationFactor, IEnumerable<NodePlan> plans, params string[] arguments)
     {
         var cluster = new ClusterProcesses(directory, replicationFactor, plans, arguments);
@@ -107,6 +108,22 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
     {
         await using var explain = new NpgsqlCommand($"EXPLAIN (FORMAT JSON) SELECT * FROM {table}", connection);
         return ((string)(await explain.ExecuteScalarAsync())!).Contains("\"Places\"", StringComparison.Ordinal);
+    }
+
+    /// <summary>True when default_2 has buckets of the table. <see cref="IsSpreadAsync"/> is true earlier: a table's first map names the home only.</summary>
+    public static async Task<bool> HasMovedAsync(NpgsqlConnection connection, string table)
+    {
+        await using var explain = new NpgsqlCommand($"EXPLAIN ANALYZE SELECT count(*) FROM {table}", connection);
+        await using NpgsqlDataReader lines = await explain.ExecuteReaderAsync();
+        while (await lines.ReadAsync())
+        {
+            if (lines.GetString(0).StartsWith("  default_2: ", StringComparison.Ordinal))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Instances i1 .. iN, each in a region of its own.</summary>
