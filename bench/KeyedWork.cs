@@ -3,12 +3,14 @@ using Picodata.EndToEnd;
 
 namespace Picodata.Bench;
 
-/// <summary>100,000 statements by the key, each a transaction, from eight clients that are shared out over some instances.</summary>
-/// <param name="PerSecond">Statements.</param>
+/// <summary>100,000 transactions by the key from eight clients that are shared out over some instances.</summary>
+/// <param name="PerSecond">Transactions.</param>
 /// <param name="Seconds">Processor time of each instance that was watched.</param>
 internal sealed record KeyedWork(double PerSecond, double[] Seconds)
 {
     public const string Read = "SELECT abalance FROM pgbench_accounts WHERE aid = :aid", Write = "UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = :aid";
+
+    public const string Block = $"BEGIN;\n{Write};\n{Read};\nCOMMIT";
 
     private const int Statements = 100_000, Clients = 8;
 

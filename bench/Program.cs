@@ -4,7 +4,7 @@ using Npgsql;
 using Picodata.Bench;
 
 // Benchmarks side by side in one run, printed as ratios: this class of machine is too noisy for absolute figures.
-// usage: dev.cs bench [SECTION...] [--runs N] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N]
+// usage: dev.cs bench [SECTION...] [--runs N] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N] [--part speed|transfers]
 CultureInfo.DefaultThreadCurrentCulture = CultureInfo.InvariantCulture;
 CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 var chosen = args.TakeWhile(argument => !argument.StartsWith("--", StringComparison.Ordinal)).ToHashSet();
@@ -14,6 +14,7 @@ int kills = Number("--kills", 20);
 int scale = Number("--scale", 3);
 int missed = Number("--missed", 2_000_000);
 int runs = Number("--runs", 1);
+string? part = args.SkipWhile(argument => argument != "--part").ElementAtOrDefault(1);
 (string Name, Action<string> Run)[] sections =
 [
     ("pgbench", root => new PgBenchRuns(root, seconds).Run()),
@@ -21,7 +22,7 @@ int runs = Number("--runs", 1);
     ("tpch", root => new TpchRun(root).Run()),
     ("standby", root => new StandbyRun(root, seconds).Run()),
     ("catchup", root => new CatchUpRun(root, missed).Run()),
-    ("shards", root => new ShardsRun(root, seconds, scale).Run()),
+    ("shards", RunShards),
     ("durable", root => new DurableUpdates(root, seconds).Run()),
     ("cost", root => new StatementCosts(root).Run()),
     ("copy", root => new CopyRun(root).Run()),
@@ -39,6 +40,12 @@ int runs = Number("--runs", 1);
 if (chosen.Except(sections.Select(section => section.Name)).FirstOrDefault() is { } unknown)
 {
     Console.Error.WriteLine($"there is no benchmark {unknown}; there are: {string.Join(' ', sections.Select(section => section.Name))}");
+    return 1;
+}
+
+if (part is not (null or "speed" or "transfers"))
+{
+    Console.Error.WriteLine($"shards has no part {part}; it has: speed transfers");
     return 1;
 }
 
@@ -60,6 +67,19 @@ int Number(string name, int otherwise)
 {
     int at = Array.IndexOf(args, name);
     return at < 0 ? otherwise : int.Parse(args[at + 1], CultureInfo.InvariantCulture);
+}
+
+void RunShards(string root)
+{
+    if (part is null or "speed")
+    {
+        new ShardsRun(root, seconds, scale).Run();
+    }
+
+    if (part is null or "transfers")
+    {
+        new TransfersRun(root, seconds, kills).Run();
+    }
 }
 
 // In a directory of its own: a PostgreSQL that another section has left would wait for that section's standby.

@@ -5,7 +5,7 @@ using Picodata.EndToEnd;
 namespace Picodata.Bench;
 
 /// <summary>
-/// The same tables on one, two and four replicasets of one instance each: single reads and writes by key from clients at all instances that have rows, transactions of several statements,
+/// The same tables on one, two and four replicasets of one instance each: single reads, writes and blocks by key from clients at all instances that have rows, transactions of several statements,
 /// a scan and a join that aggregate, and writers while half of the buckets move. At last the home gives all its rows away.
 /// All processes share this machine's cores, so more replicasets cannot be faster here: processor times show how the work is shared.
 /// </summary>
@@ -25,7 +25,7 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
         using var home = new InstancePeer(cluster["i1"]);
         home.PgBench("-i", "-q", "-s", scale.ToString(CultureInfo.InvariantCulture));
         Figures one = await MeasureAsync(cluster, home, 1);
-        Console.WriteLine($"   1 replicaset\n      reads  {one.Reads}\n      writes {one.Writes}\n      {one}");
+        Console.WriteLine($"   1 replicaset\n      reads  {one.Reads}\n      writes {one.Writes}\n      blocks {one.KeyedBlocks}\n      {one}");
         foreach (string replicaset in new[] { "default_3", "default_4" })
         {
             await cluster["i1"].ScalarAsync($"UPDATE _pico_replicaset SET weight = 0 WHERE name = '{replicaset}'");
@@ -57,7 +57,7 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
     private async Task MeasureHomeAsync(ClusterProcesses cluster)
     {
         Console.WriteLine("   no rows at the home, clients at another instance");
-        foreach ((string name, string sql) in new[] { ("reads ", KeyedWork.Read), ("writes", KeyedWork.Write) })
+        foreach ((string name, string sql) in new[] { ("reads ", KeyedWork.Read), ("writes", KeyedWork.Write), ("blocks", KeyedWork.Block) })
         {
             KeyedWork work = Keyed(sql, [cluster["i2"]], [.. cluster.Running]);
             double share = Ratios.Note($"{name} without rows at the home, % of a core there", work.Seconds[0] * work.PerSecond / 1000);
@@ -69,7 +69,7 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
         Console.WriteLine($"      at rest it takes {Ratios.Note("the home at rest, % of a core", 100 * (IdleRun.ProcessorTime(cluster["i1"]) - before).TotalSeconds / seconds):F1} %");
     }
 
-    private static Task UntilSharedAsync(ClusterProcesses cluster, int replicasets) => cluster.UntilAsync(
+    public static Task UntilSharedAsync(ClusterProcesses cluster, int replicasets) => cluster.UntilAsync(
         $"{replicasets} replicasets have buckets",
         async () => await cluster.AskAsync("SELECT count(*) FROM _pico_bucket WHERE state <> 'active' OR target_replicaset_name IS NOT NULL") is 0L
             && await cluster.AskAsync("SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket") is { } there && Convert.ToInt32(there, CultureInfo.InvariantCulture) == replicasets,
@@ -79,7 +79,8 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
     {
         InstanceProcess[] used = [.. cluster.Running.Take(replicasets)];
         return new Figures(
-            Keyed(KeyedWork.Read, used, used), Keyed(KeyedWork.Write, used, used), PgBenchRuns.Tps(home, 8, seconds, "prepared", ["-N"]), await MedianAsync(cluster, Aggregate), await MedianAsync(cluster, Join));
+            Keyed(KeyedWork.Read, used, used), Keyed(KeyedWork.Write, used, used), Keyed(KeyedWork.Block, used, used),
+            PgBenchRuns.Tps(home, 8, seconds, "prepared", ["-N"]), await MedianAsync(cluster, Aggregate), await MedianAsync(cluster, Join));
     }
 
     private KeyedWork Keyed(string sql, InstanceProcess[] entries, InstanceProcess[] watched) => KeyedWork.Measure(Path.Combine(root, "script"), sql, scale * 100_000, entries, watched);
@@ -100,12 +101,13 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
 
     /// <param name="Blocks">Transactions a second of pgbench -N at the home's primary.</param>
     /// <param name="Scan">Milliseconds, as those of the join.</param>
-    private sealed record Figures(KeyedWork Reads, KeyedWork Writes, double Blocks, double Scan, double Join)
+    private sealed record Figures(KeyedWork Reads, KeyedWork Writes, KeyedWork KeyedBlocks, double Blocks, double Scan, double Join)
     {
         public string Against(Figures one, int replicasets)
         {
             string Of(string name, double ratio) => $"{name} {Ratios.Of($"{replicasets} replicasets, {name}", ratio)}";
             return $"\n      reads  {Reads.Against(one.Reads, $"{replicasets} replicasets, reads")}\n      writes {Writes.Against(one.Writes, $"{replicasets} replicasets, writes")}"
+                + $"\n      blocks {KeyedBlocks.Against(one.KeyedBlocks, $"{replicasets} replicasets, blocks")}"
                 + $"\n      {this}; of one: {Of("-N", Blocks / one.Blocks)}, {Of("time of the scan", Scan / one.Scan)}, {Of("time of the join", Join / one.Join)}";
         }
 
