@@ -43,9 +43,7 @@ internal sealed class RawClient : IDisposable
             throw new IOException($"no md5 is asked for, but {type}: {Encoding.UTF8.GetString(asked)}");
         }
 
-        string hash = Convert.ToHexStringLower(MD5.HashData(Encoding.UTF8.GetBytes(password + user)));
-        string answer = "md5" + Convert.ToHexStringLower(MD5.HashData([.. Encoding.UTF8.GetBytes(hash), .. asked.AsSpan(4)]));
-        await SendAsync('p', Encoding.UTF8.GetBytes(answer + "\0"), cancel);
+        await SendAsync(Md5Answer(user, password, asked[4..]), cancel);
         while (await ReadAsync(cancel) is var (next, body) && next != 'Z')
         {
             if (next == 'E')
@@ -53,6 +51,14 @@ internal sealed class RawClient : IDisposable
                 throw new IOException(Encoding.UTF8.GetString(body));
             }
         }
+    }
+
+    /// <summary>The whole message that answers a request for an md5 password.</summary>
+    public static byte[] Md5Answer(string user, string password, byte[] salt)
+    {
+        string hash = Convert.ToHexStringLower(MD5.HashData(Encoding.UTF8.GetBytes(password + user)));
+        byte[] answer = Encoding.UTF8.GetBytes($"md5{Convert.ToHexStringLower(MD5.HashData([.. Encoding.UTF8.GetBytes(hash), .. salt]))}\0");
+        return [(byte)'p', 0, 0, 0, (byte)(answer.Length + 4), .. answer];
     }
 
     public Task QueryAsync(string sql, CancellationToken cancel) => SendAsync('Q', Encoding.UTF8.GetBytes(sql + "\0"), cancel);
@@ -91,7 +97,7 @@ internal sealed class RawClient : IDisposable
         socket.Dispose();
     }
 
-    private async Task SendAsync(char? type, byte[] body, CancellationToken cancel)
+    public async Task SendAsync(char? type, byte[] body, CancellationToken cancel)
     {
         if (type is { } given)
         {

@@ -9,9 +9,10 @@ public sealed class CompareTests
 {
     private static readonly string Folder = Path.Combine(InstanceProcess.Root, "tests", "Compare");
 
+    internal static IEnumerable<string> Corpus => Directory.GetFiles(Path.Combine(Folder, "corpus"), "*.sql").Order(StringComparer.Ordinal);
+
     [Fact]
-    public Task The_corpus_is_answered_as_by_PostgreSQL() =>
-        AssertEqualAsync(6_000, [.. Directory.GetFiles(Path.Combine(Folder, "corpus"), "*.sql").Order(StringComparer.Ordinal)]);
+    public Task The_corpus_is_answered_as_by_PostgreSQL() => AssertEqualAsync(6_000, [.. Corpus]);
 
     [Fact]
     public Task Functions_operators_and_casts_give_what_PostgreSQL_gives() => AssertEqualAsync(10_000, "--calls", "20");
@@ -50,7 +51,7 @@ public sealed class CompareTests
         Assert.InRange(int.Parse(Regex.Match(output, @"^(\d+) statements:", RegexOptions.Multiline).Groups[1].Value), atLeast, int.MaxValue);
     }
 
-    private static async Task<(int ExitCode, string Output)> RunAsync(params string[] arguments)
+    internal static async Task<(int ExitCode, string Output)> RunAsync(params string[] arguments)
     {
         Peer.Require("initdb");
         string built = Path.GetRelativePath(Path.Combine(InstanceProcess.Root, "tests", "EndToEnd"), AppContext.BaseDirectory);

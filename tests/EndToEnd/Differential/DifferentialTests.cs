@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Npgsql;
+using Picodata.EndToEnd.Cluster;
 using Xunit;
 
 namespace Picodata.EndToEnd.Differential;
@@ -26,17 +27,16 @@ public sealed class DifferentialTests
     }
 
     /// <summary>The same while the rows of all tables are on two replicasets: plans are cut into parts, and put together again.</summary>
-    /// <param name="instance">The client's: the home, or the other one.</param>
+    /// <param name="kind">Of the client's instance.</param>
     [Theory]
-    [InlineData("i1")]
-    [InlineData("i2")]
-    public async Task Generated_statements_over_spread_tables_give_what_PostgreSQL_gives(string instance)
+    [MemberData(nameof(MixedCluster.Kinds), MemberType = typeof(MixedCluster))]
+    public async Task Generated_statements_over_spread_tables_give_what_PostgreSQL_gives(InstanceKind kind)
     {
-        using var folder = new TempDirectory();
-        await using ClusterProcesses cluster = await ClusterProcesses.StartTwoReplicasetsAsync(folder.Sub("c"));
+        await using MixedCluster mixed = await MixedCluster.StartAsync(kind);
+        ClusterProcesses cluster = mixed.Processes;
         using var end = new CancellationTokenSource();
         Task moving = Task.CompletedTask;
-        await CompareAsync(cluster[instance], async ours =>
+        await CompareAsync(mixed.Entry, async ours =>
         {
             foreach (string table in StatementGenerator.TableNames)
             {
@@ -59,14 +59,14 @@ public sealed class DifferentialTests
     }
 
     /// <summary>The same while rows are spread over two replicasets by a mover that works at the same time: some changes bring them home, and it takes them away again.</summary>
-    [Fact]
-    public async Task Generated_changes_of_spread_tables_leave_what_PostgreSQL_leaves()
+    [Theory]
+    [MemberData(nameof(MixedCluster.Kinds), MemberType = typeof(MixedCluster))]
+    public async Task Generated_changes_of_spread_tables_leave_what_PostgreSQL_leaves(InstanceKind kind)
     {
-        using var folder = new TempDirectory();
-        await using ClusterProcesses cluster = await ClusterProcesses.StartTwoReplicasetsAsync(folder.Sub("c"));
+        await using MixedCluster mixed = await MixedCluster.StartAsync(kind);
         using var end = new CancellationTokenSource();
-        Task moving = MoveAsync(cluster["i1"], end.Token);
-        await CompareChangesAsync(cluster["i1"], pause: 60);
+        Task moving = MoveAsync(mixed.Processes["i1"], end.Token);
+        await CompareChangesAsync(mixed.Entry, pause: 60);
         await end.CancelAsync();
         await moving;
     }

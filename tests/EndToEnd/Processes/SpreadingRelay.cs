@@ -6,7 +6,7 @@ using Npgsql;
 namespace Picodata.EndToEnd;
 
 /// <summary>
-/// A port that leads to the home of a cluster, and tells a client that its DDL is committed only when the tables of the first database are spread.
+/// A port that leads to an instance of a cluster, and tells a client that its DDL is committed only when the tables of the first database are spread.
 /// A new table is spread within a second or so, and a short program would be over by then.
 /// </summary>
 internal sealed class SpreadingRelay : IAsyncDisposable
@@ -19,22 +19,41 @@ internal sealed class SpreadingRelay : IAsyncDisposable
         WHERE relkind = 'r' AND relpersistence = 'p' AND relnamespace = 'public'::regnamespace AND NOT EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND indisunique AND NOT indisprimary)
         """;
 
-    private readonly TcpListener listener = new(IPAddress.Loopback, 0);
+    private readonly Socket listener;
     private readonly CancellationTokenSource end = new();
     private readonly ClusterProcesses cluster;
+    private readonly InstanceProcess instance;
+    private readonly Func<Task> spread;
     private readonly Task serving;
 
+    /// <summary>Leads to the home.</summary>
     public SpreadingRelay(ClusterProcesses cluster)
+        : this(cluster, "i1", new IPEndPoint(IPAddress.Loopback, 0), null)
+    {
+    }
+
+    /// <param name="door">At a Unix socket the relay gives admin's password itself, which has to be stored with md5.</param>
+    /// <param name="spread">Waits until the tables are spread.</param>
+    public SpreadingRelay(ClusterProcesses cluster, string instance, EndPoint door, Func<Task>? spread)
     {
         this.cluster = cluster;
-        listener.Start();
+        this.instance = cluster[instance];
+        this.spread = spread ?? (() => cluster.UntilAsync("the tables are spread", AreSpreadAsync));
+        listener = new Socket(door.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
+        listener.Bind(door);
+        listener.Listen();
         serving = ServeAsync();
     }
 
-    public int Port => ((IPEndPoint)listener.LocalEndpoint).Port;
+    public int Port => ((IPEndPoint)listener.LocalEndPoint!).Port;
 
     /// <summary>True when a client has gone on with a table that is spread.</summary>
     public bool HasSpread { get; private set; }
+
+    private bool IsLocal => listener.AddressFamily == AddressFamily.Unix;
+
+    /// <summary>True for the command tag of a statement that may leave a table at the home.</summary>
+    public static bool Defines(ReadOnlySpan<byte> tag) => tag.StartsWith("CREATE "u8) || tag.StartsWith("ALTER "u8) || tag.StartsWith("TRUNCATE "u8);
 
     public async ValueTask DisposeAsync()
     {
@@ -51,7 +70,7 @@ internal sealed class SpreadingRelay : IAsyncDisposable
         {
             while (true)
             {
-                connections.Add(RelayAsync(await listener.AcceptTcpClientAsync(end.Token)));
+                connections.Add(RelayAsync(await listener.AcceptAsync(end.Token)));
             }
         }
         catch (OperationCanceledException)
@@ -60,16 +79,20 @@ internal sealed class SpreadingRelay : IAsyncDisposable
         }
     }
 
-    private async Task RelayAsync(TcpClient client)
+    private async Task RelayAsync(Socket client)
     {
         using var server = new TcpClient { NoDelay = true };
-        using (client)
+        await using (var near = new NetworkStream(client, ownsSocket: true))
         {
             try
             {
-                client.NoDelay = true;
-                await server.ConnectAsync(IPAddress.Loopback, cluster["i1"].PgPort, end.Token);
-                NetworkStream near = client.GetStream(), far = server.GetStream();
+                if (!IsLocal)
+                {
+                    client.NoDelay = true;
+                }
+
+                await server.ConnectAsync(IPAddress.Loopback, instance.PgPort, end.Token);
+                NetworkStream far = server.GetStream();
                 byte[] first;
                 while ((first = await ReadAsync(near, sizeof(int))).Length == TlsRequestLength)
                 {
@@ -92,12 +115,18 @@ internal sealed class SpreadingRelay : IAsyncDisposable
         while (true)
         {
             byte[] message = await ReadAsync(server, HeadLength);
-            ReadOnlySpan<byte> body = message.AsSpan(HeadLength);
-            hasDefined |= message[0] == 'C' && (body.StartsWith("CREATE "u8) || body.StartsWith("ALTER "u8) || body.StartsWith("TRUNCATE "u8));
+            byte[] body = message[HeadLength..];
+            if (IsLocal && message[0] == 'R' && body is [0, 0, 0, 5, .. var salt])
+            {
+                await server.WriteAsync(RawClient.Md5Answer("admin", InstanceProcess.AdminPassword, salt), end.Token);
+                continue;
+            }
+
+            hasDefined |= message[0] == 'C' && Defines(body);
             if (hasDefined && message[0] == 'Z' && body[0] == 'I')
             {
                 hasDefined = false;
-                await cluster.UntilAsync("the tables are spread", AreSpreadAsync);
+                await spread();
             }
 
             await client.WriteAsync(message, end.Token);

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.RegularExpressions;
 using Picodata.Core;
 using Picodata.Sql;
@@ -74,7 +73,7 @@ public sealed class SpreadCorpusTests
 
     internal static async Task CompareScriptAsync(SqlBench bench, string file, Func<Task> spread)
     {
-        string expected = (await File.ReadAllTextAsync(Path.Combine(GoldenSqlTests.Folder(), file), TestContext.Current.CancellationToken)).ReplaceLineEndings("\n");
+        string expected = (await File.ReadAllTextAsync(Path.Combine(GoldenScript.Folder, file), TestContext.Current.CancellationToken)).ReplaceLineEndings("\n");
         string given = await GoldenSqlTests.RunAsync(bench, expected, spread);
         Assert.Equal(expected, Regex.Replace(given, "^ *(Places|In Batches): .*\n", "", RegexOptions.Multiline));
     }
@@ -88,25 +87,15 @@ public sealed class SpreadCorpusTests
 
     private static async Task CompareAsync(SqlBench bench, string name, Func<Task> spread)
     {
-        string folder = GoldenQueryTests.Folder();
         await using var client = new SqlClient(bench.Session());
-        foreach (string statement in await File.ReadAllLinesAsync(Path.Combine(folder, "setup.sql"), TestContext.Current.CancellationToken))
+        foreach (string statement in QueryCases.Setup)
         {
             await client.RunAsync(statement);
             await spread();
         }
 
-        var differences = new StringBuilder();
-        foreach ((string sql, List<string> expected) in GoldenQueryTests.Cases(await File.ReadAllLinesAsync(Path.Combine(folder, name + ".txt"), TestContext.Current.CancellationToken)))
-        {
-            List<string> given = GoldenQueryTests.Ordered(sql, (await AnswerAsync(client, sql)).Split('\n'));
-            if (!given.SequenceEqual(expected))
-            {
-                differences.Append($"{sql}\n  expected: {string.Join(" / ", expected)}\n  given:    {string.Join(" / ", given)}\n");
-            }
-        }
-
-        Assert.True(differences.Length == 0, differences.ToString());
+        string differences = await QueryCases.DifferencesAsync(name, sql => AnswerAsync(client, sql));
+        Assert.True(differences.Length == 0, differences);
     }
 
     private static async Task<string> AnswerAsync(SqlClient client, string sql)

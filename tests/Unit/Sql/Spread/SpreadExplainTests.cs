@@ -21,13 +21,13 @@ public sealed class SpreadExplainTests
     [Fact]
     public async Task Movement_is_shown_as_recorded()
     {
-        string path = Path.Combine(GoldenQueryTests.Folder(), "../../Spread/golden/explain.txt");
+        string path = Path.Combine(QueryCases.Folder, "../../Spread/golden/explain.txt");
         await using SpreadPlaces places = await SpreadPlaces.OpenAsync(3);
         await using var client = new SqlClient(places.Bench.Session());
         await client.RunAsync(Setup);
         await places.SpreadAsync();
         var printed = new StringBuilder();
-        foreach ((string sql, _) in GoldenQueryTests.Cases(await File.ReadAllLinesAsync(path, TestContext.Current.CancellationToken)))
+        foreach ((string sql, _) in QueryCases.Read(path))
         {
             printed.Append($"{sql}\n----\n{Regex.Replace(await client.LinesAsync(sql), "actual time=[0-9.]+", "actual")}\n====\n");
         }

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Sql;
 using Picodata.Sql.Parsing;
@@ -10,18 +9,6 @@ namespace Picodata.Unit.Sql.Users;
 /// <summary>The table of rights is complete, and holds: for each command, for each way to a right, beside what PostgreSQL 15 answers (rights.txt).</summary>
 public sealed class AccessRulesTests
 {
-    private const string Objects =
-        "create table t (a int primary key, b int); create index t_b on t (b); insert into t values (1, 1); create view v as select a, b from t; create sequence s; " +
-        "create function noted() returns trigger language plpgsql as $$ begin return null; end $$; create trigger noted after insert on v execute function noted(); " +
-        "create procedure p(int) language sql as $$ delete from t where a = $1 $$; create type e as enum ('a'); create user x; create role r";
-
-    private const string Drops = "drop view v; drop function noted; drop table t; drop sequence s; drop procedure p; drop type e; drop user x; drop role r";
-
-    /// <summary>Ways to a right, and whether who goes it may do what can be granted.</summary>
-    private static readonly (string Name, bool IsGranted)[] Ways = [("own", true), ("granted", true), ("foreign", false), ("by role", true), ("made again", false), ("revoked", false)];
-
-    private sealed record Line(string Rule, string Sql, string Postgres, string Ours, string Reason);
-
     [Fact]
     public void Every_statement_of_the_grammar_is_in_the_table()
     {
@@ -37,42 +24,25 @@ public sealed class AccessRulesTests
         Assert.DoesNotContain(AccessRules.All, rule => !asked.Contains(rule.Command));
         Assert.Equal(
             AccessRules.All.Where(rule => rule.Class != AccessClass.Universe).Select(rule => $"{rule.Command} {rule.Class}").Order(StringComparer.Ordinal),
-            Lines().Select(line => line.Rule).Distinct().Order(StringComparer.Ordinal));
+            RightsTable.Lines.Select(line => line.Rule).Distinct().Order(StringComparer.Ordinal));
     }
 
     [Fact]
     public async Task Answers_differ_from_PostgreSQL_only_for_a_reason()
     {
-        Line[] lines = Lines();
-        var got = new Dictionary<Line, string>();
-        foreach ((string way, _) in Ways)
+        string differences = await RightsTable.DifferencesAsync(async way =>
         {
             await using SqlServer server = await SqlServer.StartAsync();
-            await using SqlClient actor = await PrepareAsync(server, way);
-            foreach (Line line in lines)
+            var clients = new Dictionary<string, SqlClient> { ["admin"] = server.Connect() };
+            string[] answers = await RightsTable.AnswersAsync(way, (user, sql) => StateAsync(clients.TryGetValue(user, out SqlClient? known) ? known : clients[user] = server.LogIn(user), sql));
+            foreach (SqlClient client in clients.Values)
             {
-                got[line] = $"{got.GetValueOrDefault(line)} {await MayAsync(actor, line.Sql)}".TrimStart();
-            }
-        }
-
-        var wrong = new List<string>();
-        foreach (Line line in lines)
-        {
-            string[] answers = got[line].Split(' ');
-            string three = string.Join(' ', answers.Take(3));
-            if (three != (line.Ours.Length > 0 ? line.Ours : line.Postgres) || (line.Ours.Length > 0) != (line.Reason.Length > 0) || line.Ours == line.Postgres)
-            {
-                wrong.Add($"{line.Rule} | {line.Sql} | {line.Postgres} | {three}");
+                await client.DisposeAsync();
             }
 
-            // a right counts by whatever way it comes, and ends with its object or its grant
-            if (answers[3] != answers[1] || answers[4] != answers[2] || answers[5] != answers[2])
-            {
-                wrong.Add($"{line.Rule} | {line.Sql}: by role, made again, revoked: {string.Join(' ', answers.Skip(3))}");
-            }
-        }
-
-        Assert.True(wrong.Count == 0, string.Join("\n", wrong));
+            return answers;
+        });
+        Assert.True(differences.Length == 0, differences);
     }
 
     /// <summary>Each statement on rows by the two ways that lead around a right: a procedure has its caller's, a view its owner's.</summary>
@@ -85,7 +55,7 @@ public sealed class AccessRulesTests
         await owner.RunAsync("create table t (a int primary key, b int); insert into t values (1, 1); grant all on table t to middle");
         await middle.RunAsync("create view v as select * from t; grant all on table v to actor");
         var seen = new List<string>();
-        foreach (Line line in Lines().Where(line => line.Rule is "Select Table" or "SelectForUpdate Table" or "Insert Table" or "Update Table" or "Delete Table"))
+        foreach (RightsTable.Line line in RightsTable.Lines.Where(line => line.Rule is "Select Table" or "SelectForUpdate Table" or "Insert Table" or "Update Table" or "Delete Table"))
         {
             bool reads = line.Rule.StartsWith("Select", StringComparison.Ordinal);
             string call = reads ? line.Sql.Replace(" t", " v") : "call q()";
@@ -179,76 +149,18 @@ public sealed class AccessRulesTests
         Assert.Null(await bob.TryAsync("alter user bob rename to admin2", SqlStates.InsufficientPrivilege));
     }
 
-    private static Line[] Lines() =>
-    [
-        .. File.ReadAllLines(Path.Combine(Here(), "rights.txt")).Where(line => line.Length > 0 && !line.StartsWith('#')).Select(line =>
-        {
-            string[] parts = [.. line.Split(" | "), "", "", ""];
-            return new Line(parts[0], parts[1], parts[2], parts[3], parts[4]);
-        }),
-    ];
+    private static Task<string> MayAsync(SqlClient actor, string sql) => RightsTable.MayAsync(text => StateAsync(actor, text), sql);
 
-    private static string Here([CallerFilePath] string path = "") => Path.GetDirectoryName(path)!;
-
-    /// <summary>Yes, unless it is refused for want of a right. Nothing of it stays.</summary>
-    private static async Task<string> MayAsync(SqlClient actor, string sql)
+    private static async Task<string?> StateAsync(SqlClient client, string sql)
     {
-        await actor.RunAsync("begin");
-        string answer = "yes";
         try
         {
-            await actor.RunAsync(sql);
+            await client.RunAsync(sql);
+            return null;
         }
         catch (DbException error)
         {
-            answer = error.SqlState is SqlStates.InsufficientPrivilege ? "no" : error.SqlState is SqlStates.ObjectNotInPrerequisiteState ? "yes" : error.SqlState;
+            return error.SqlState;
         }
-
-        await actor.RunAsync("rollback");
-        return answer;
     }
-
-    private static async Task<SqlClient> PrepareAsync(SqlServer server, string way)
-    {
-        await server.RunAsync("create user actor; create user owner; create user other; create role holder");
-        string creates = string.Join("; ", new[] { "table", "procedure", "user", "role" }.SelectMany(kind => new[] { "owner", way == "own" ? "actor" : "owner" }.Select(user => $"grant create {kind} to {user}")));
-        await server.RunAsync(creates);
-        await using SqlClient owner = server.LogIn(way == "own" ? "actor" : "owner");
-        await owner.RunAsync(Objects);
-        await server.RunAsync($"create schema sc authorization {(way == "own" ? "actor" : "owner")}");
-        await server.RunAsync($"create database db owner {(way == "own" ? "actor" : "owner")}");
-        string holder = way == "by role" ? "holder" : "actor";
-        SqlClient actor = server.LogIn("actor");
-        if (way is "granted" or "by role" or "made again" or "revoked")
-        {
-            await server.RunAsync(Grants("grant", "to", holder));
-        }
-
-        if (way == "by role")
-        {
-            await server.RunAsync("grant holder to actor");
-        }
-        else if (way == "made again")
-        {
-            await owner.RunAsync($"{Drops}; {Objects}");
-            await server.RunAsync(Creates("revoke", "from", holder));
-        }
-        else if (way == "revoked")
-        {
-            await actor.RunAsync("select * from t");
-            await server.RunAsync(Grants("revoke", "from", holder));
-        }
-
-        return actor;
-    }
-
-    private static string Grants(string verb, string direction, string who) => string.Join(
-        "; ",
-        [
-            $"{verb} all on table t {direction} {who}", $"{verb} all on table v {direction} {who}", $"{verb} all on sequence s {direction} {who}", $"{verb} all on procedure p {direction} {who}",
-            $"{verb} alter on user x {direction} {who}", $"{verb} drop on user x {direction} {who}", $"{verb} alter on role r {direction} {who}", $"{verb} drop on role r {direction} {who}",
-            Creates(verb, direction, who),
-        ]);
-
-    private static string Creates(string verb, string direction, string who) => string.Join("; ", new[] { "table", "procedure", "user", "role" }.Select(kind => $"{verb} create {kind} {direction} {who}"));
 }

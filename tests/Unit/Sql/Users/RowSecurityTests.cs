@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Unit.Sql.Execution;
 using Picodata.Unit.Sql.Spread;
@@ -30,29 +29,13 @@ public sealed class RowSecurityTests
 
     private static async Task CompareAsync(Func<string, SqlClient> connect, Func<Task> beforeEach)
     {
-        string[] script = await File.ReadAllLinesAsync(Path.Combine(Here(), "row-security.txt"), TestContext.Current.CancellationToken);
-        var different = new List<string>();
-        for (int i = 0; i < script.Length; i++)
+        string differences = await RowSecurityScript.DifferencesAsync(async (user, sql) =>
         {
-            if (script[i].StartsWith('#') || script[i].Length == 0)
-            {
-                continue;
-            }
-
-            string wanted = i + 1 < script.Length && script[i + 1].StartsWith("  ", StringComparison.Ordinal) ? script[i + 1].Trim() : "";
-            string[] parts = script[i].Split(": ", 2);
             await beforeEach();
-            await using SqlClient client = connect(parts[0]);
-            string got = await AnswerAsync(client, parts[1]);
-            if (Sorted(got, parts[1]) != Sorted(wanted, parts[1]))
-            {
-                different.Add($"{script[i]}\n    wanted {wanted}\n    got    {got}");
-            }
-
-            i += wanted.Length > 0 ? 1 : 0;
-        }
-
-        Assert.True(different.Count == 0, string.Join("\n", different));
+            await using SqlClient client = connect(user);
+            return await AnswerAsync(client, sql);
+        });
+        Assert.True(differences.Length == 0, differences);
     }
 
     [Fact]
@@ -105,8 +88,6 @@ public sealed class RowSecurityTests
         Assert.DoesNotContain("current_user", await server.RunAsync("explain select * from docs where id = 1"));
     }
 
-    private static string Here([CallerFilePath] string path = "") => Path.GetDirectoryName(path)!;
-
     /// <summary>Rows as <c>(a,b)</c> of all statements together, or <c>! SQLSTATE</c>.</summary>
     private static async Task<string> AnswerAsync(SqlClient client, string sql)
     {
@@ -119,7 +100,4 @@ public sealed class RowSecurityTests
             return "! " + error.SqlState;
         }
     }
-
-    /// <summary>Without ORDER BY any order is right.</summary>
-    private static string Sorted(string rows, string sql) => sql.Contains("order by", StringComparison.Ordinal) ? rows : string.Join(' ', rows.Split(' ').Order(StringComparer.Ordinal));
 }

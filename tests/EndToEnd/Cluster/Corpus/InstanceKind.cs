@@ -1,0 +1,11 @@
+namespace Picodata.EndToEnd.Cluster;
+
+/// <summary>What the instance is that a client connects to.</summary>
+public enum InstanceKind
+{
+    HomePrimary,
+    HomeReplica,
+    OwnerPrimary,
+    OwnerReplica,
+    WithoutRows,
+}

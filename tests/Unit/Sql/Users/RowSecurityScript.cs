@@ -1,0 +1,39 @@
+using System.Runtime.CompilerServices;
+
+namespace Picodata.Unit.Sql.Users;
+
+/// <summary>Runs row-security.txt: statements of several users, and what PostgreSQL 15 has answered.</summary>
+internal static class RowSecurityScript
+{
+    /// <summary>Empty when all answers are PostgreSQL's.</summary>
+    /// <param name="answer">Of a user and a text, in a new session: the rows of all its statements as <c>(a,b)</c>, or <c>! SQLSTATE</c>.</param>
+    public static async Task<string> DifferencesAsync(Func<string, string, Task<string>> answer)
+    {
+        string[] script = await File.ReadAllLinesAsync(Path.Combine(Here(), "row-security.txt"));
+        var different = new List<string>();
+        for (int i = 0; i < script.Length; i++)
+        {
+            if (script[i].StartsWith('#') || script[i].Length == 0)
+            {
+                continue;
+            }
+
+            string wanted = i + 1 < script.Length && script[i + 1].StartsWith("  ", StringComparison.Ordinal) ? script[i + 1].Trim() : "";
+            string[] parts = script[i].Split(": ", 2);
+            string got = await answer(parts[0], parts[1]);
+            if (Sorted(got, parts[1]) != Sorted(wanted, parts[1]))
+            {
+                different.Add($"{script[i]}\n    wanted {wanted}\n    got    {got}");
+            }
+
+            i += wanted.Length > 0 ? 1 : 0;
+        }
+
+        return string.Join("\n", different);
+    }
+
+    private static string Here([CallerFilePath] string path = "") => Path.GetDirectoryName(path)!;
+
+    /// <summary>Without ORDER BY any order is right.</summary>
+    private static string Sorted(string rows, string sql) => sql.Contains("order by", StringComparison.Ordinal) ? rows : string.Join(' ', rows.Split(' ').Order(StringComparer.Ordinal));
+}
