@@ -19,7 +19,7 @@ public sealed class ClusterCorpusTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public Task Scripts_give_their_outputs(InstanceKind kind) => CheckAsync(kind, tables: 1, direct: 1, async (cluster, spreading) =>
+    public Task Scripts_give_their_outputs(InstanceKind kind) => CheckAsync(kind, tables: 45, direct: 2, async (cluster, spreading) =>
     {
         var differences = new List<string>();
         foreach (string file in GoldenScript.Files)
@@ -33,7 +33,7 @@ public sealed class ClusterCorpusTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public Task Queries_give_the_rows_of_PostgreSQL(InstanceKind kind) => CheckAsync(kind, tables: 1, direct: 1, async (cluster, spreading) =>
+    public Task Queries_give_the_rows_of_PostgreSQL(InstanceKind kind) => CheckAsync(kind, tables: 5, direct: 2, async (cluster, spreading) =>
     {
         using var sessions = new ScriptSessions(cluster, spreading);
         foreach (string sql in QueryCases.Setup)
@@ -56,10 +56,10 @@ public sealed class ClusterCorpusTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public Task Policies_show_what_those_of_PostgreSQL_show(InstanceKind kind) => CheckAsync(kind, tables: 1, direct: 1, (cluster, spreading) =>
+    public Task Policies_show_what_those_of_PostgreSQL_show(InstanceKind kind) => CheckAsync(kind, tables: 3, direct: 2, async (cluster, spreading) =>
     {
-        var sessions = new ScriptSessions(cluster, spreading);
-        return RowSecurityScript.DifferencesAsync(async (user, sql) =>
+        using var sessions = new ScriptSessions(cluster, spreading);
+        return await RowSecurityScript.DifferencesAsync(async (user, sql) =>
         {
             WireAnswer answer = await sessions.AskAsync(user, user, sql);
             sessions.Close(user);
@@ -69,14 +69,14 @@ public sealed class ClusterCorpusTests
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public Task Rights_are_those_of_the_table(InstanceKind kind) => CheckAsync(kind, tables: 1, direct: 1, (cluster, spreading) => RightsTable.DifferencesAsync(async way =>
+    public Task Rights_are_those_of_the_table(InstanceKind kind) => CheckAsync(kind, tables: 6, direct: 6, (cluster, spreading) => RightsTable.DifferencesAsync(async way =>
     {
         string[] answers;
         using (var sessions = new ScriptSessions(cluster, spreading))
         {
             answers = await RightsTable.AnswersAsync(way, async (user, sql) => (await sessions.AskAsync(user, user, sql)).SqlState);
 
-            // once more without a block, as direct statements; both rows are the owner's
+            // once more without a block, as direct statements; the key 1 is the owner's
             foreach ((int index, RightsTable.Line line) in RightsTable.Lines.Index().Where(line => Regex.IsMatch(line.Item.Rule, "^(Select|Update|Delete) (Table|View)$|^Insert Table$")))
             {
                 string sql = line.Sql.StartsWith("select", StringComparison.Ordinal) ? $"{line.Sql} where a = 1" : line.Sql;
@@ -92,7 +92,7 @@ public sealed class ClusterCorpusTests
     [Theory]
     [MemberData(nameof(Kinds))]
     [Trait("peer", "postgres")]
-    public Task The_corpus_is_answered_as_by_PostgreSQL(InstanceKind kind) => CheckAsync(kind, tables: 1, direct: 1, async (cluster, spreading) =>
+    public Task The_corpus_is_answered_as_by_PostgreSQL(InstanceKind kind) => CheckAsync(kind, tables: 70, direct: 10, async (cluster, spreading) =>
     {
         string socket = cluster.Sub("relay.sock");
         await using var relay = new SpreadingRelay(cluster.Processes, cluster.EntryName, new UnixDomainSocketEndPoint(socket), spreading.TryWaitAsync);
@@ -105,7 +105,7 @@ public sealed class ClusterCorpusTests
     });
 
     /// <param name="tables">So many at least were spread.</param>
-    /// <param name="direct">So many statements at least were direct.</param>
+    /// <param name="direct">So many statements at least were direct: far fewer than usual, for on a busy machine a permit may come late.</param>
     /// <param name="run">Gives the differences.</param>
     private static async Task CheckAsync(InstanceKind kind, int tables, int direct, Func<MixedCluster, Spreading, Task<string>> run)
     {
@@ -113,7 +113,7 @@ public sealed class ClusterCorpusTests
         var spreading = new Spreading(cluster);
         string differences = await run(cluster, spreading);
         double counted = await cluster.CountDirectAsync();
-        Console.WriteLine($"{TestContext.Current.TestMethod?.MethodName} at {kind}: {spreading.Count} spread tables, {counted} direct statements");
+        TestContext.Current.TestOutputHelper?.WriteLine($"{spreading.Count} spread tables, {counted} direct statements");
         Assert.True(differences.Length == 0, differences);
         await cluster.CheckKindsAsync();
         Assert.InRange(spreading.Count, tables, int.MaxValue);

@@ -50,12 +50,14 @@ internal sealed class Spreading(MixedCluster cluster)
     }
 
     /// <summary>
-    /// A query that is true when all unique keys of a table contain its distribution key (docs/internals/sharding.md, "Limits").
+    /// A query that is true when all unique keys of a table and its partitions contain its distribution key (docs/internals/sharding.md, "Limits").
     /// A table without a primary key has a hidden one. Keys of rare types are not waited for.
     /// </summary>
     private static string MustBeSpread(string oid, string key) => $"""
         WITH a AS MATERIALIZED (SELECT attnum, atttypid FROM pg_attribute WHERE attrelid = {oid} AND $${key}$$::jsonb ? attname::text),
-            i AS MATERIALIZED (SELECT indkey::int2[] AS columns, indimmediate, indisprimary FROM pg_index WHERE indrelid = {oid} AND indisunique)
+            i AS MATERIALIZED (
+                SELECT indkey::int2[] AS columns, indimmediate, indisprimary AND indrelid = {oid} AS indisprimary FROM pg_index
+                WHERE indisunique AND (indrelid = {oid} OR indrelid IN (SELECT relid::oid FROM pg_partition_tree({oid}::oid::regclass))))
         SELECT (EXISTS (SELECT FROM i WHERE indisprimary) OR NOT EXISTS (SELECT FROM a))
             AND NOT EXISTS (SELECT FROM a WHERE atttypid::regtype::text NOT IN ('smallint', 'integer', 'bigint', 'text', 'character varying', 'uuid', 'date', 'boolean'))
             AND NOT EXISTS (SELECT FROM i LEFT JOIN a ON true WHERE NOT indimmediate OR attnum IS NULL OR attnum <> ALL (columns))
