@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Text.RegularExpressions;
+using Npgsql;
 using Picodata.EndToEnd.Differential;
 using Picodata.Unit.Golden;
 using Picodata.Unit.Sql.Queries;
@@ -111,7 +112,16 @@ public sealed class ClusterCorpusTests
     {
         await using MixedCluster cluster = await MixedCluster.StartAsync(kind);
         var spreading = new Spreading(cluster);
-        string differences = await run(cluster, spreading);
+        string differences;
+        try
+        {
+            differences = await run(cluster, spreading);
+        }
+        catch (NpgsqlException failure)
+        {
+            throw new InvalidOperationException($"a statement of the test's own has failed\n{cluster.Processes.Logs()}", failure);
+        }
+
         double counted = await cluster.CountDirectAsync();
         TestContext.Current.TestOutputHelper?.WriteLine($"{spreading.Count} spread tables, {counted} direct statements");
         Assert.True(differences.Length == 0, differences);
