@@ -25,7 +25,8 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.HidesWaiters)] = new DirectBlockTests().A_circle_that_began_at_the_owner_is_found_at_home,
     };
 
-    public static TheoryData<string> Bugs => [.. Chosen.Except(Scenes.Keys)];
+    /// <summary><see cref="KeptLocksTests"/> plants its bug itself.</summary>
+    public static TheoryData<string> Bugs => [.. Chosen.Except([.. Scenes.Keys, nameof(PlantedBugs.FreesLocksEarly)])];
 
     public static TheoryData<string> BugsOfScenes => [.. Chosen.Intersect(Scenes.Keys)];
 

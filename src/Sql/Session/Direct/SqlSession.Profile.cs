@@ -34,9 +34,8 @@ public sealed partial class SqlSession
     /// <inheritdoc/>
     public DirectText? DirectTextOf(string statementName)
     {
-        // an owner reads the text anew: in another time zone its literals would be other values
         if (statements.Find(statementName) is not { Text.Length: <= DirectText.Longest } prepared
-            || (BlockCommand.Of(prepared.Planned.Statement) is null && (prepared.Planned.Plan?.Keyed is null || !ReferenceEquals(prepared.ReadUnder, Plans))))
+            || (BlockCommand.Of(prepared.Planned.Statement) is null && !IsReadAsNow(prepared)))
         {
             return null;
         }
@@ -52,6 +51,10 @@ public sealed partial class SqlSession
 
     /// <inheritdoc/>
     public void WatchStatements(HashSet<string> changed) => statements.Changed = changed;
+
+    /// <summary>True for a statement of one bucket that an owner would read as the session has. In another time zone its literals would be other values.</summary>
+    private bool IsReadAsNow(PreparedStatement prepared) =>
+        prepared.Planned.Plan is { Keyed: not null } plan && ReferenceEquals(prepared.ReadUnder, Plans) && plan.Literals.AreThoseOf(settings.Types);
 
     private byte[]? MakeProfile()
     {
