@@ -66,7 +66,7 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
 
         lock (Turn)
         {
-            if (!ticket.Holds || (permit is null ? owner.IsRecalled || !owner.Prepared.Blocks.TryAdd(this) : !IsAlive))
+            if (!ticket.Holds || (permit is null ? !owner.TakesBlocks || !owner.Prepared.Blocks.TryAdd(this) : !IsAlive))
             {
                 return false;
             }

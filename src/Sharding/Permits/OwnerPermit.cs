@@ -21,8 +21,8 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
     /// <summary>A statement has begun since this was last set to false.</summary>
     public bool IsUsed { get; set; }
 
-    /// <summary>Only open blocks go on.</summary>
-    public bool IsRecalled => isRecalled;
+    /// <summary>False when the permit is recalled, or its renewal is so late that it may run out under a new block.</summary>
+    public bool TakesBlocks => !isRecalled && grant is { } now && time.GetElapsedTime(now.AskedAt) < permitTime / 2;
 
     public PreparedBranches Prepared => prepared;
 

@@ -129,6 +129,30 @@ public sealed class DirectBlockTests
     }
 
     [Fact]
+    public async Task No_block_begins_under_a_permit_that_is_about_to_run_out()
+    {
+        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(6));
+        using TestBlock open = await OpenAsync(bank);
+
+        // a grant with another table needs later definitions, which do not come: nothing is renewed
+        ((SinglePlace)bank.Places["east"]).Owner.Lag = Patience;
+        using (Transaction later = Begin(bank))
+        {
+            TestTables.Put(later, SpreadLists.Whole, 1, 0);
+            await bank.Home.WaitDurableAsync(later.Commit(), CancellationToken.None);
+        }
+
+        Assert.False(await bank.TryDirectlyAsync(SpreadBank.Tables[0], Keys[0], _ => default));
+        await UntilAsync(async () =>
+        {
+            using var late = new TestBlock(bank);
+            return !await late.TryRunAsync(Table, Keys[1], _ => default);
+        });
+
+        Assert.True(await open.TryCommitAsync());
+    }
+
+    [Fact]
     public async Task The_locks_of_a_block_whose_instance_has_gone_are_freed()
     {
         await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(20));

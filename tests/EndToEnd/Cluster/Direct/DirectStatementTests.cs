@@ -129,6 +129,7 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     [InlineData("SAVEPOINT s; SELECT n FROM {t} FOR UPDATE; SAVEPOINT r; ROLLBACK TO r")]
     [InlineData("SELECT n FROM {t} FOR NO KEY UPDATE; INSERT INTO {t} SELECT generate_series(1001, 1020)")]
     [InlineData("SELECT n FROM {t} WHERE id = {key} FOR UPDATE; PREPARE TRANSACTION '{t}'")]
+    [InlineData("SELECT n FROM {t} FOR UPDATE; COMMENT ON TABLE sample IS '{t}'")]
     [InlineData("LOCK TABLE {t} IN SHARE MODE NOWAIT")]
     [InlineData("UPDATE {t} SET n = 1 WHERE id = {key}; PREPARE TRANSACTION '{t}'")]
     public async Task Locks_of_transactions_keep_direct_writers_waiting(string locking)
