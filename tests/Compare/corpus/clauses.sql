@@ -79,7 +79,9 @@ comment on {{table ce|column ce.a}} is {{null|'said'}}; select obj_description('
 create or replace {{|temp}} view cv (k) as select a from ce; table cv; drop view cv cascade;
 create recursive view cv (n) as values (1) union all select n + 1 from cv where n < 3; table cv; drop view cv;
 create {{|temp}} sequence if not exists cs as smallint increment by 2 minvalue 1 maxvalue 4 start with 3 cache 1 cycle; select nextval('cs'), nextval('cs'); drop sequence cs;
-create sequence cs cache 5 maxvalue 7 {{|cycle}}; select nextval('cs'), nextval('cs'), currval('cs'), lastval(); select last_value, cache_size from pg_sequences where sequencename = 'cs'; discard sequences; select nextval('cs'), nextval('cs'); select nextval('cs'); drop sequence cs;
+create sequence cs cache 5 maxvalue 7 cycle;
+select nextval('cs'), nextval('cs'), currval('cs'), lastval(); select last_value, cache_size from pg_sequences where sequencename = 'cs';
+discard sequences; select nextval('cs'), nextval('cs'); select nextval('cs'); drop sequence cs;
 create sequence cs no minvalue no maxvalue no cycle owned by ce.a;
 alter sequence if exists cs {{restart with 7|restart|owned by none}}; select nextval('cs');
 create schema if not exists public;

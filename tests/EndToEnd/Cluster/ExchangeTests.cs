@@ -4,6 +4,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>Rows that real processes send to each other for joins and groups (docs/internals/exchange.md).</summary>
+[Trait("speed", "slow")]
 public sealed class ExchangeTests : IDisposable
 {
     private const string Join = "SELECT count(*) || ' ' || sum(a.id - b.id) FROM {0}a a LEFT JOIN {0}b b ON a.k = b.k";
@@ -12,6 +13,9 @@ public sealed class ExchangeTests : IDisposable
 
     /// <summary>Behind the exchange each place joins for minutes, with pages left to receive.</summary>
     private const string Endless = "SELECT count(*) FROM a JOIN a b ON a.k % 16 = b.k % 16 AND md5((a.id + b.id)::text) > '8'";
+
+    /// <summary>The key 1 is the owner's. The home has nothing to join, so it hears of the owner's end at once.</summary>
+    private const string EndlessAtOwner = "SELECT count(*) FROM a JOIN a b ON sign(a.id)::int = sign(b.id)::int AND md5((a.id + b.id)::text) > '8'";
 
     private readonly TempDirectory directory = new();
 
@@ -39,7 +43,8 @@ public sealed class ExchangeTests : IDisposable
         await TextAsync(client, "RESET statement_timeout");
         await cluster.UntilAsync("the owner computes no more", () => IsIdleAsync(cluster["i2"]));
 
-        Task<string> running = TextAsync(client, Endless);
+        Assert.Contains("Send by hash", await TextAsync(client, "EXPLAIN (COSTS OFF) " + EndlessAtOwner));
+        Task<string> running = TextAsync(client, EndlessAtOwner);
         await cluster.UntilAsync("the owner computes", async () => !await IsIdleAsync(cluster["i2"]));
         cluster.Kill("i2");
         PostgresException lost = await Assert.ThrowsAsync<PostgresException>(() => running.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken));

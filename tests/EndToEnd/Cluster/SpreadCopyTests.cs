@@ -4,6 +4,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>A copy of one directory of a spread cluster never passes for all rows.</summary>
+[Trait("speed", "slow")]
 public sealed class SpreadCopyTests
 {
     [Fact]

@@ -141,7 +141,9 @@ public sealed class LifetimeTests
         await half.Served.WaitAsync(TimeSpan.FromSeconds(10));
         Assert.Equal(0, _engine.Memory.Used);
         Assert.Equal("TDCZ", WireClient.Types(await other.AskAsync(new Frames().Query("rows 1".PadRight(200_000)))));
-        Assert.Equal(0, _engine.Memory.Used);
+
+        // given back behind the answer
+        Assert.True(SpinWait.SpinUntil(() => _engine.Memory.Used == 0, TimeSpan.FromSeconds(20)), $"{_engine.Memory.Used}");
     }
 
     [Fact]

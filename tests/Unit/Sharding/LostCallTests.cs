@@ -126,7 +126,15 @@ public sealed class LostCallTests
         }
         await Task.WhenAll(writers);
         shards.Owners.FateOf = (_, _) => Fate.Arrives;
-        await CheckAsync(shards, told, $"seed {seed}");
+        try
+        {
+            await CheckAsync(shards, told, $"seed {seed}");
+        }
+        catch (DbException away) when (away.SqlState == SqlStates.ConnectionFailure)
+        {
+            // a handshake in the background had drawn its fate before
+            await CheckAsync(shards, told, $"seed {seed}");
+        }
     }
 
     /// <summary>One transaction: money goes from one account to another, and three marks tell that it did.</summary>
