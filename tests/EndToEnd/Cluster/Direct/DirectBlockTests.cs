@@ -185,6 +185,21 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task A_block_whose_owner_dies_fails_as_a_whole_and_its_connection_goes_on()
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await cluster.BeginAsync(t);
+        cluster.Processes.Kill("i2");
+        await cluster.Processes.StartAgainAsync("i2");
+        await ScenarioCluster.PatientlyAsync(cluster.Processes["i1"], $"SELECT sum(n) FROM {t}");
+
+        Assert.Contains(await StateOfAsync(client, $"UPDATE {t} SET n = 1 WHERE id = {Second}"), (string[])["08006", "40001"]);
+        await RunAsync(client, "COMMIT");
+
+        Assert.Equal(0L, await RunAsync(client, $"SELECT sum(n) FROM {t}"));
+    }
+
+    [Fact]
     public async Task No_transfer_is_lost_among_blocks_of_all_kinds_and_changes_of_definitions()
     {
         const int each = 100;
