@@ -12,6 +12,9 @@ internal sealed record KeyedWork(double PerSecond, double[] Seconds)
 
     public const string Block = $"BEGIN;\n{Write};\n{Read};\nCOMMIT";
 
+    /// <summary>Two rows, mostly of two replicasets. There are 100,000 at least.</summary>
+    public const string Transfer = $"\\set other 1 + :aid * 7919 % 100000\nBEGIN;\n{Write};\nUPDATE pgbench_accounts SET abalance = abalance - 1 WHERE aid = :other;\nCOMMIT";
+
     private const int Statements = 100_000, Clients = 8;
 
     /// <summary>They run so long before. On two busy cores the runtime takes ten seconds to translate the code, and until then a statement costs three times as much.</summary>

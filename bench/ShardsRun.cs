@@ -57,7 +57,7 @@ internal sealed class ShardsRun(string root, int seconds, int scale)
     private async Task MeasureHomeAsync(ClusterProcesses cluster)
     {
         Console.WriteLine("   no rows at the home, clients at another instance");
-        foreach ((string name, string sql) in new[] { ("reads ", KeyedWork.Read), ("writes", KeyedWork.Write), ("blocks", KeyedWork.Block) })
+        foreach ((string name, string sql) in new[] { ("reads ", KeyedWork.Read), ("writes", KeyedWork.Write), ("blocks", KeyedWork.Block), ("transfers", KeyedWork.Transfer) })
         {
             KeyedWork work = Keyed(sql, [cluster["i2"]], [.. cluster.Running]);
             double share = Ratios.Note($"{name} without rows at the home, % of a core there", work.Seconds[0] * work.PerSecond / 1000);

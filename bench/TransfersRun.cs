@@ -15,8 +15,8 @@ internal sealed class TransfersRun(string root, int seconds, int kills)
     /// <summary>The load is light, so that a pause is not a wait for a core.</summary>
     private static readonly TimeSpan RestOfVisits = TimeSpan.FromMilliseconds(50), Rest = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Longer than a permit's time: what waits for that is still a pause of the kill.</summary>
-    private static readonly TimeSpan DownTime = TimeSpan.FromSeconds(2);
+    /// <summary>Longer than a permit holds: what waits for that is still a pause of the kill.</summary>
+    private static readonly TimeSpan DownTime = TimeSpan.FromSeconds(3);
 
     private readonly List<SteadyClient> transfers = [], sums = [];
     private readonly List<(string Replicaset, SteadyClient Client)> visitors = [];

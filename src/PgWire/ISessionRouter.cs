@@ -13,6 +13,19 @@ public enum SessionPlace
     HereMaybeOld,
 }
 
+/// <summary>What an instance that passes a connection on wants beside its session.</summary>
+public enum RelayKind
+{
+    /// <summary>Nothing.</summary>
+    Plain,
+
+    /// <summary>The state of the session between its messages. An older instance does not tell it.</summary>
+    WithNotes,
+
+    /// <summary>The same, of a session that takes the place of one that has ended. Its client has logged in before.</summary>
+    Resumed,
+}
+
 /// <summary>
 /// Says where sessions run: in this process, or at another instance that is reached by a stream which speaks the same protocol
 /// (start-up packet first). Thread-safe.
@@ -26,6 +39,6 @@ public interface ISessionRouter
     /// <param name="place">The client's wish.</param>
     /// <param name="trustedUser">The user that the other side is to take for proved (admin socket); null: it asks for a proof.</param>
     /// <param name="remoteAddress">The client's address, for the other side's logs.</param>
-    /// <param name="wantsNotes">The other side is asked to tell the state of the session between its messages; an older one does not.</param>
-    ValueTask<Stream?> OpenAsync(SessionPlace place, string? trustedUser, string? remoteAddress, CancellationToken cancel, bool wantsNotes = false);
+    /// <param name="kind">For a resumed session there is a stream also when it runs here.</param>
+    ValueTask<Stream?> OpenAsync(SessionPlace place, string? trustedUser, string? remoteAddress, CancellationToken cancel, RelayKind kind = RelayKind.Plain);
 }

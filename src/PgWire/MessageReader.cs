@@ -253,9 +253,9 @@ internal sealed class MessageReader(PipeReader pipe, int maxMessageBytes) : IDis
     {
         int limit = type switch
         {
-            (byte)'Q' or (byte)'P' or (byte)'B' or (byte)'d' or (byte)'F' => maxMessageBytes,
+            (byte)'Q' or (byte)'P' or (byte)'B' or (byte)'d' or (byte)'F' or SessionNotes.Type => maxMessageBytes,
             (byte)'E' or (byte)'D' or (byte)'C' or (byte)'H' or (byte)'S' or (byte)'X' or (byte)'c' or (byte)'f' => SmallMessageLimit,
-            (byte)'p' or SessionNotes.Type => 64 * 1024,
+            (byte)'p' => 64 * 1024,
             _ => throw FatalException.Protocol($"invalid frontend message type {type}"),
         };
         if (length < 0 || length > limit)

@@ -21,7 +21,7 @@ using Picodata.Sql.Types;
 namespace Picodata.PgWire;
 
 /// <summary>Serves one connection.</summary>
-internal sealed class PgConnection(PgConnectionService service, ConnectionContext connection)
+internal sealed partial class PgConnection(PgConnectionService service, ConnectionContext connection)
 {
     /// <summary>The certificate may be renewed while the connection begins: it goes by one of them.</summary>
     private readonly TlsAcceptor? _tls = service.Tls;
@@ -189,16 +189,16 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
 
         // a direct statement has no spans
         DirectStatements? direct = opened.Startup.Place == SessionPlace.Anywhere && !Traces.IsOn ? service.Options.Direct : null;
-        bool wantsNotes = direct is { Places.MaySpread: true };
+        RelayKind wanted = direct is { Places.MaySpread: true } ? RelayKind.WithNotes : RelayKind.Plain;
         if (service.Options.Router is { } router
-            && await router.OpenAsync(opened.Startup.Place, service.Options.TrustedUser, connection.RemoteEndPoint?.ToString(), _openingCancel.Token, wantsNotes).ConfigureAwait(false) is { } upstream)
+            && await router.OpenAsync(opened.Startup.Place, service.Options.TrustedUser, connection.RemoteEndPoint?.ToString(), _openingCancel.Token, wanted).ConfigureAwait(false) is { } upstream)
         {
             await deadline.DisposeAsync().ConfigureAwait(false);
-            await RelayAsync(opened, upstream, wantsNotes ? direct : null).ConfigureAwait(false);
+            await RelayAsync(opened, upstream, wanted == RelayKind.Plain ? null : direct).ConfigureAwait(false);
             return;
         }
 
-        await LoginAsync(opened).ConfigureAwait(false);
+        await (Kind == RelayKind.Resumed ? ResumeAsync(opened.Startup) : LoginAsync(opened)).ConfigureAwait(false);
         await deadline.DisposeAsync().ConfigureAwait(false);
         service.LoggedIn(this, _session!.ProcessId);
         using CancellationTokenRegistration closing = connection.ConnectionClosed.UnsafeRegister(static self => ((PgConnection)self!).ClientClosed(), this);
@@ -206,7 +206,7 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
         var loop = new SessionLoop(this, _session, _writer, _reader, service.Logger)
         {
             Direct = direct,
-            Notes = connection.Items.TryGetValue(typeof(SessionNotes), out object? isWanted) && isWanted is true ? new SessionNotes(_session) : null,
+            Notes = _notes,
         };
         await loop.RunAsync().ConfigureAwait(false);
     }
@@ -219,7 +219,9 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
             return;
         }
 
-        if (await router.OpenAsync(SessionPlace.Anywhere, service.Options.TrustedUser, connection.RemoteEndPoint?.ToString(), _openingCancel.Token).ConfigureAwait(false) is { } upstream)
+        // a connection that was made before this instance became the home's primary has its session behind another door
+        RelayKind kind = service.Options.Direct is { Places.MaySpread: true } ? RelayKind.Resumed : RelayKind.Plain;
+        if (await router.OpenAsync(SessionPlace.Anywhere, service.Options.TrustedUser, connection.RemoteEndPoint?.ToString(), _openingCancel.Token, kind).ConfigureAwait(false) is { } upstream)
         {
             await using (upstream)
             {
@@ -239,7 +241,12 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
         }
 
         service.TakeSlot(this);
-        var relay = new SessionRelay(opened.Input, opened.Output, upstream, Traces.IsOn ? new TracedRelay(new TraceChoice(service.Options.TraceRatio)) : null, direct);
+        DirectRelay? sorting = direct is null ? null : new DirectRelay(opened.Input, opened.Output, upstream, direct)
+        {
+            Startup = opened.Packet,
+            Reopen = cancel => service.Options.Router!.OpenAsync(SessionPlace.Anywhere, null, connection.RemoteEndPoint?.ToString(), cancel, RelayKind.Resumed),
+        };
+        var relay = new SessionRelay(opened.Input, opened.Output, upstream, Traces.IsOn ? new TracedRelay(new TraceChoice(service.Options.TraceRatio)) : null, sorting);
         if (!await relay.RunAsync(opened.Packet, _openingCancel.Token).ConfigureAwait(false))
         {
             throw FatalException.Of(SqlStates.AdminShutdown, "terminating connection because the instance that ran the session has gone", hint: "connect again: another instance takes over");
@@ -266,7 +273,8 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
 
         service.TakeSlot(this);
         OpenSession(startup);
-        Greet(startup);
+        Greet();
+        _notes = Kind == RelayKind.Plain ? null : new SessionNotes(_session!, CancelKeyOf(_session!.ProcessId, CancelSecret));
     }
 
     private async Task AuthenticateAsync(OpenedConnection opened)
@@ -299,6 +307,7 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
             _session = session;
         }
 
+        CancelSecret = RandomNumberGenerator.GetBytes(startup.Minor >= 2 ? 32 : 4);
         session.SetTerminator(Terminate);
         _writer!.Types = session.Types;
         foreach ((string name, string value) in startup.Settings)
@@ -309,9 +318,8 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
         ThrowIfEnding();
     }
 
-    private void Greet(StartupPacket startup)
+    private void Greet()
     {
-        CancelSecret = RandomNumberGenerator.GetBytes(startup.Minor >= 2 ? 32 : 4);
         _writer!.Begin((byte)'R');
         _writer.Int32(0);
         _writer.End();
@@ -389,6 +397,11 @@ internal sealed class PgConnection(PgConnectionService service, ConnectionContex
 
     private async Task SayFarewellAsync(ConnectionOpening opening, DbException reason)
     {
+        if (IsLeftToResume(reason))
+        {
+            return;
+        }
+
         try
         {
             _writer ??= new FrameWriter(opening.Output);

@@ -18,6 +18,9 @@ public sealed class PgConnectionService
     private readonly ConcurrentDictionary<PgConnection, Task> _connections = new();
     private readonly ConcurrentDictionary<int, PgConnection> _sessions = new();
     private readonly ConcurrentDictionary<PgConnection, bool> _slots = new();
+
+    /// <summary>Resumed sessions, by the cancel keys that their clients have of earlier ones.</summary>
+    private readonly ConcurrentDictionary<string, PgConnection> _resumed = new(StringComparer.Ordinal);
     private readonly PendingLogins _pending;
     private int _taken;
     private volatile bool _closing;
@@ -118,7 +121,8 @@ public sealed class PgConnectionService
     /// <summary>A cancel request: nothing happens, and false is told, when the key does not fit.</summary>
     internal bool Cancel(int processId, byte[] secret)
     {
-        if (!_sessions.TryGetValue(processId, out PgConnection? connection) || !CryptographicOperations.FixedTimeEquals(connection.CancelSecret, secret))
+        if ((!_sessions.TryGetValue(processId, out PgConnection? connection) || !CryptographicOperations.FixedTimeEquals(connection.CancelSecret, secret))
+            && !_resumed.TryGetValue(Convert.ToHexString(PgConnection.CancelKeyOf(processId, secret)), out connection))
         {
             return false;
         }
@@ -129,7 +133,7 @@ public sealed class PgConnectionService
 
     /// <summary>
     /// Ends every session that runs here with FATAL 57P01 and <paramref name="reason"/>, running statements after they were cancelled; the service goes on with
-    /// new connections. Done when all are gone.
+    /// new connections. Those that their clients' instances can resume end without a word. Done when all are gone.
     /// </summary>
     public async Task EndSessionsAsync(string reason)
     {
@@ -137,15 +141,15 @@ public sealed class PgConnectionService
         Task[] ends = [.. running.Select(connection => _connections.GetValueOrDefault(connection, Task.CompletedTask))];
         foreach (PgConnection connection in running)
         {
-            connection.Terminate(new DbException(SqlStates.AdminShutdown, reason));
+            connection.EndWithEngine(new DbException(SqlStates.AdminShutdown, reason));
         }
 
         await Task.WhenAll(ends).ConfigureAwait(false);
     }
 
     /// <summary>Serves one connection that comes by a stream instead of a socket of the server's own.</summary>
-    /// <param name="wantsNotes">It comes from an instance that has asked for the state of the session (<see cref="ISessionRouter.OpenAsync"/>).</param>
-    public async Task RunAsync(Stream stream, string? remoteAddress, CancellationToken closed, bool wantsNotes = false)
+    /// <param name="kind">What the instance that it comes from has asked for (<see cref="ISessionRouter.OpenAsync"/>).</param>
+    public async Task RunAsync(Stream stream, string? remoteAddress, CancellationToken closed, RelayKind kind = RelayKind.Plain)
     {
         var transport = new StreamTransport(stream);
         await using var connection = new DefaultConnectionContext(Guid.CreateVersion7().ToString("N"), transport, transport)
@@ -153,7 +157,7 @@ public sealed class PgConnectionService
             ConnectionClosed = closed,
             RemoteEndPoint = IPEndPoint.TryParse(remoteAddress ?? "", out IPEndPoint? address) ? address : null,
         };
-        connection.Items[typeof(SessionNotes)] = wantsNotes;
+        connection.Items[typeof(RelayKind)] = kind;
         await RunAsync(connection).ConfigureAwait(false);
     }
 
@@ -170,9 +174,23 @@ public sealed class PgConnectionService
         _slots.TryAdd(connection, true);
     }
 
-    internal void LoggedIn(PgConnection connection, int processId) => _sessions[processId] = connection;
+    internal void LoggedIn(PgConnection connection, int processId)
+    {
+        _sessions[processId] = connection;
+        if (connection.FormerCancelKey is { } key)
+        {
+            _resumed[Convert.ToHexString(key)] = connection;
+        }
+    }
 
-    internal void Forget(PgConnection connection, int processId) => _sessions.TryRemove(new(processId, connection));
+    internal void Forget(PgConnection connection, int processId)
+    {
+        _sessions.TryRemove(new(processId, connection));
+        if (connection.FormerCancelKey is { } key)
+        {
+            _resumed.TryRemove(new(Convert.ToHexString(key), connection));
+        }
+    }
 
     /// <summary>The connection is over, whatever it had become.</summary>
     internal void GiveBackSlot(PgConnection connection)

@@ -236,7 +236,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     private async ValueTask<bool> TryDirectAsync()
     {
         if (session.DirectProfile is not { } profile || DirectRound.Read(reader.Unread, _names) is not { HasEnd: true } round
-            || (round.Text ?? session.DirectTextOf(round.StatementName)) is not { } text
+            || (round.Text ?? session.TextOf(round.StatementName)?.Direct) is not { } text
             || await Direct!.RunAsync(round.RequestOf(profile, text)).ConfigureAwait(false) is not { } answer)
         {
             return false;

@@ -7,7 +7,7 @@
 //    but the last message of invariant 3, what TracedRelay adds where traces are on, and what DirectRelay answers itself.
 // 2. When the client goes, the stream is closed, and the session over there ends as if the client had closed its socket.
 // 3. When the stream goes first, the client gets FATAL 57P01 (behind whole messages only) and the connection is closed: what a
-//    statement in flight did is unknown to it, as with any server that goes away.
+//    statement in flight did is unknown to it, as with any server that goes away. DirectRelay may go on with another stream instead.
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
@@ -16,8 +16,8 @@ namespace Picodata.PgWire;
 
 /// <summary>Passes one connection through.</summary>
 /// <param name="traced">Null where traces are off.</param>
-/// <param name="direct">Not null: the other side was asked for notes, and direct statements do not go there.</param>
-internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, Stream upstream, TracedRelay? traced = null, DirectStatements? direct = null)
+/// <param name="sorting">Not null: the other side was asked for notes, and this passes the bytes.</param>
+internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, Stream upstream, TracedRelay? traced = null, DirectRelay? sorting = null)
 {
     private readonly BackendFrames _frames = new();
 
@@ -26,20 +26,19 @@ internal sealed class SessionRelay(PipeReader fromClient, PipeWriter toClient, S
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         await upstream.WriteAsync(firstPacket, ending.Token).ConfigureAwait(false);
-        DirectRelay? sorting = direct is null ? null : new DirectRelay(fromClient, toClient, upstream, direct, _frames.Pass);
         Task<bool> up = sorting?.ForwardAsync(ending.Token) ?? (traced is null ? ForwardAsync(ending.Token) : ForwardAsync(traced, ending.Token));
         Task down = sorting?.ReturnAsync(ending.Token) ?? ReturnAsync(ending.Token);
         Task first = await Task.WhenAny(up, down).ConfigureAwait(false);
         bool clientEnded = first == up;
         await ending.CancelAsync().ConfigureAwait(false);
         fromClient.CancelPendingRead();
-        await upstream.DisposeAsync().ConfigureAwait(false);
+        await (sorting?.Upstream ?? upstream).DisposeAsync().ConfigureAwait(false);
         bool clientFailed = await QuietlyAsync(up).ConfigureAwait(false);
         await QuietlyAsync(down).ConfigureAwait(false);
         await (sorting?.EndAsync() ?? Task.CompletedTask).ConfigureAwait(false);
         traced?.Close();
         cancel.ThrowIfCancellationRequested();
-        return clientEnded || clientFailed || !_frames.MayEndWithError;
+        return clientEnded || clientFailed || !(sorting?.MayEndWithError ?? _frames.MayEndWithError);
     }
 
     /// <summary>The client's bytes; true when it ended.</summary>

@@ -28,7 +28,6 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     private Transaction transaction = prepared.Database.BeginTransaction(isolation, readOnly: false);
     private Dictionary<int, Scan> scans = [];
     private CancellationToken statement;
-    private DirectCommits.Hold? hold;
     private int lastScan;
     private Guid preparedAs;
     private bool isOver;
@@ -36,31 +35,14 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     /// <summary>The owner's SQL engine; null where there is none.</summary>
     public IFragments? Fragments { get; init; }
 
-    public ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel)
+    public ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel, ReadScope scope = default)
     {
         EndScans();
         lock (prepared.Commits.Turn)
             statement = cancel; // behind a direct commit whose permit has run out while it was being applied
         transaction.BeginStatement();
-        if (opensView)
-            transaction.OpenView();
-        return default;
+        return opensView ? OpenViewAsync(scope) : default;
     }
-
-    public ValueTask HoldAsync(TimeSpan length)
-    {
-        EndHold();
-        hold = prepared.Commits.Begin(length);
-        return default;
-    }
-
-    public ValueTask ReleaseAsync()
-    {
-        EndHold();
-        return default;
-    }
-
-    public ValueTask<bool> ConfirmHoldAsync() => new(EndHold());
 
     public ValueTask EndStatementAsync(bool takesBack)
     {
@@ -91,17 +73,26 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     public async ValueTask<ReadOnlyMemory<byte>> GetAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> key, bool isLatest)
     {
         given.Clear();
+        await (isLatest ? CatchUpAsync(spaceId) : OpenViewAsync(default)).ConfigureAwait(false);
         if (isLatest ? transaction.TryGetLatest(spaceId, indexId, key.Span, out ReadOnlySpan<byte> tuple) : transaction.TryGet(spaceId, indexId, key.Span, out tuple))
             given.WriteRaw(tuple);
         await WaitAcknowledgedAsync().ConfigureAwait(false);
         return given.WrittenMemory;
     }
 
-    public ValueTask<BranchRows> ScanAsync(uint spaceId, uint indexId, KeyRange range, bool descending) =>
-        BeginScanAsync(new Scan(transaction.OpenCursor(spaceId, indexId, in range, descending), null, []));
+    public async ValueTask<BranchRows> ScanAsync(uint spaceId, uint indexId, KeyRange range, bool descending)
+    {
+        await OpenViewAsync(default).ConfigureAwait(false);
+        return await BeginScanAsync(new Scan(transaction.OpenCursor(spaceId, indexId, in range, descending), null, [])).ConfigureAwait(false);
+    }
 
-    public ValueTask<BranchRows> FindAsync(SpreadTable table, IReadOnlyList<int> buckets) =>
-        BeginScanAsync(new Scan(transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, descending: false), table, [.. buckets]));
+    public async ValueTask<BranchRows> FindAsync(SpreadTable table, IReadOnlyList<int> buckets)
+    {
+        // a replicaset without rows may be expelled, and nobody could ask it then
+        await (prepared.Wide?.Decider.WaitToldAsync(statement) ?? Task.CompletedTask).ConfigureAwait(false);
+        await OpenViewAsync(default).ConfigureAwait(false);
+        return await BeginScanAsync(new Scan(transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, descending: false), table, [.. buckets])).ConfigureAwait(false);
+    }
 
     public ValueTask<BranchSample> SampleAsync(uint spaceId, int count)
     {
@@ -114,11 +105,12 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
 
     public ValueTask<BranchRows> WritesAsync() => BeginScanAsync(new Scan(transaction.OpenWrites(), null, []));
 
-    public ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop = default)
+    public async ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop = default)
     {
+        await OpenViewAsync(default).ConfigureAwait(false);
         IFragments engine = Fragments ?? throw new DbException(SqlStates.CannotConnectNow, "the instance that has the rows is starting", hint: "try again");
         var ending = CancellationTokenSource.CreateLinkedTokenSource(statement);
-        return BeginScanAsync(new Scan(engine.Open(transaction, fragment, ending.Token), null, []) { Computing = ending }, stop);
+        return await BeginScanAsync(new Scan(engine.Open(transaction, fragment, ending.Token), null, []) { Computing = ending }, stop).ConfigureAwait(false);
     }
 
     public async ValueTask<BranchRows> ContinueAsync(int scan, CancellationToken stop = default)
@@ -276,13 +268,6 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
         if (preparedAs == default)
             transaction.NoteCommitted(isKnown: false); // a branch that has only read is not needed for the commit of the others
         return LeaveAsync();
-    }
-
-    /// <summary>True when there was a hold, and no direct commit since it began.</summary>
-    private bool EndHold()
-    {
-        (DirectCommits.Hold? over, hold) = (hold, null);
-        return over is not null && prepared.Commits.Release(over);
     }
 
     private ValueTask LeaveAsync()

@@ -14,7 +14,7 @@ namespace Picodata.Sharding;
 /// <param name="waitDefinitions">Completes when the global rows are here as the home had them at an LSN of its log; throws a <see cref="DbException"/> when nobody can tell in time.</param>
 public sealed class BranchService(Database database, Guid cluster, Func<long, CancellationToken, ValueTask> waitDefinitions, TimeProvider time, ILogger log) : IAsyncDisposable
 {
-    public const string Service = BranchWire.Service;
+    public const string Service = BranchWire.Service, PartProcedure = PartWire.Procedure;
 
     private readonly Lock gate = new();
     private readonly PreparedBranches prepared = new(database, time);
@@ -26,7 +26,11 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
     /// <summary>How to get the home's permit for direct statements; without it there are none.</summary>
     public PermitOptions? Permit
     {
-        init => permit = value is null ? null : new PermitClient(prepared, value, cluster, waitDefinitions, time, log);
+        init
+        {
+            permit = value is null ? null : new PermitClient(prepared, value, cluster, waitDefinitions, time, log);
+            prepared.Wide = value is null ? null : new WideBlocks(prepared, value, log);
+        }
     }
 
     /// <summary>The rows here, for direct statements; null without <see cref="Permit"/>.</summary>
@@ -66,6 +70,10 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
         }
     }
 
+    /// <summary>Answers another owner's call of <see cref="PartProcedure"/>. Throws <see cref="PeerException"/> when this reign cannot tell.</summary>
+    public ValueTask<ReadOnlyMemory<byte>> AnswerPartAsync(ReadOnlyMemory<byte> arguments) =>
+        prepared.Wide?.AnswerAsync(arguments) ?? throw new PeerException(PeerFailure.Refused, "no direct statements run here");
+
     public async ValueTask DisposeAsync()
     {
         Visit[] open;
@@ -76,6 +84,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
         }
         await EndAsync(open).ConfigureAwait(false);
         await (permit?.DisposeAsync() ?? default).ConfigureAwait(false);
+        await (prepared.Wide?.DisposeAsync() ?? default).ConfigureAwait(false);
         prepared.Leave();
     }
 
@@ -121,7 +130,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
 
     private async Task ShakeAsync(BranchOpening asked, Visit[] older, BranchFrames frames, BranchStream serving, CancellationToken cancel)
     {
-        permit?.ReturnUnlessOf(asked.Process);
+        await (permit?.ChangeToAsync(asked.Process) ?? Task.CompletedTask).ConfigureAwait(false);
         await EndAsync(older).ConfigureAwait(false);
         IReadOnlyList<Guid> open = prepared.Open;
         MsgPackWriter question = frames.Open(BranchCall.Prepared);

@@ -201,7 +201,7 @@ internal sealed class BranchStream(
                 await Running.BeginStatementAsync(opensView: false, ending.Token).ConfigureAwait(false);
                 await waitDefinitions(new MsgPackReader(body.Span).ReadInt64(), ending.Token).ConfigureAwait(false);
                 if (call == BranchCall.View)
-                    await Running.BeginStatementAsync(opensView: true, ending.Token).ConfigureAwait(false);
+                    await Running.BeginStatementAsync(opensView: true, ending.Token, ScopeOf(new MsgPackReader(body.Span))).ConfigureAwait(false);
                 return default;
             case BranchCall.EndStatement:
                 await Running.EndStatementAsync(new MsgPackReader(body.Span).ReadBoolean()).ConfigureAwait(false);
@@ -292,6 +292,12 @@ internal sealed class BranchStream(
         ReadOnlyMemory<byte> key = body.Slice(reader.Position - keyLength, keyLength);
         int length = reader.ReadBinary().Length;
         return Running.WriteAsync(write, space, key, body.Slice(reader.Position - length, length));
+    }
+
+    private static ReadScope ScopeOf(MsgPackReader view)
+    {
+        view.Skip();
+        return view.AtEnd ? default : new ReadScope(view.ReadUInt32(), (int)view.ReadInt64());
     }
 
     private static int[] Numbers(ref MsgPackReader reader)

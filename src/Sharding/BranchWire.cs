@@ -79,7 +79,7 @@ internal enum BranchCall : byte
     /// <summary>Nothing. Since 0.2.0.</summary>
     KeepLocks = 13,
 
-    /// <summary>As <see cref="Statement"/>, with a view. From here on calls are answered.</summary>
+    /// <summary>As <see cref="Statement"/>, with a view; since 0.2.0 the fields of a <see cref="ReadScope"/> follow. From here on calls are answered.</summary>
     View = 16,
 
     /// <summary>Space, index, true for the latest, key.</summary>

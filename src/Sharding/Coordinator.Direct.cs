@@ -30,7 +30,7 @@ public sealed partial class Coordinator
     /// <summary>Serves an owner's stream of <see cref="PermitService"/> until it ends, or the reign does.</summary>
     public async Task ServePermitsAsync(Guid cluster, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
     {
-        string replicaset = PermitWire.ReadOpening(opening.Span, cluster);
+        PermitHolder owner = PermitWire.ReadOpening(opening.Span, cluster);
         var served = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (permitStreams)
         {
@@ -46,11 +46,11 @@ public sealed partial class Coordinator
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, life.Token);
         try
         {
-            await new PermitStream(this, replicaset, new BranchFrames(stream), environment.AreMembersCurrent).RunAsync(ending.Token).ConfigureAwait(false);
+            await new PermitStream(this, owner, new BranchFrames(stream), environment.AreMembersCurrent).RunAsync(ending.Token).ConfigureAwait(false);
         }
         catch (Exception ended) when (PermitWire.IsLoss(ended))
         {
-            environment.Log.LogDebug("a stream of permits of {Owner} has ended: {Reason}", replicaset, ended.Message);
+            environment.Log.LogDebug("a stream of permits of {Owner} has ended: {Reason}", owner.Replicaset, ended.Message);
         }
         finally
         {

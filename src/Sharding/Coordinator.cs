@@ -24,7 +24,7 @@ public sealed record CoordinatorEnvironment
     /// <summary>False while a member of the cluster runs 0.1.0, which knows neither permits nor samples. It may be the next primary anywhere.</summary>
     public Func<bool> AreMembersCurrent { get; init; } = () => true;
 
-    /// <summary>How long an owner may use a permit for direct statements without renewal, the same in all reigns; zero: none are given.</summary>
+    /// <summary>About a failover. All times of permits for direct statements are multiples of it, the same in all reigns; zero: none are given.</summary>
     public TimeSpan PermitTime { get; init; }
 
     /// <summary>How long owners hold direct commits for views of one moment at most, at the first try. Some round trips.</summary>
@@ -80,7 +80,7 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
         this.environment = environment;
         Maps = new ShardMaps(home);
         samples = new OwnerSamples(this, environment.AreMembersCurrent, life.Token);
-        Decisions = new Decisions(database, environment.Random, environment.Log);
+        Decisions = new Decisions(database, environment.Random.NextInt64(), environment.Log);
         owners.Ask(Decisions);
         using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
         spread = [.. ShardMaps.Tables(transaction)];

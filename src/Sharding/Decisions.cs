@@ -25,7 +25,8 @@ internal sealed class Decision(Guid id, Dictionary<string, long> owners)
 }
 
 /// <summary>
-/// What became of transactions that write in several places: <c>["pico:decided:ID", [replicaset, ...]]</c> in the home's <c>_schema</c> means committed, however far the owners have got. Thread-safe.
+/// What became of transactions that write in several places: <c>["pico:decided:ID", [replicaset, ...]]</c> in <c>_schema</c> means committed, however far the owners have got.
+/// The home has them for the transactions that it coordinates, an owner for the wide blocks that it decides. Thread-safe.
 ///
 /// D1 An answer is given once and for ever: a transaction of which an owner was told "no" is not decided any more, and "yes" is said behind the acknowledgement of the row only.
 /// D2 A row goes when every owner has its part in its acknowledged log: then nobody can ask.
@@ -38,6 +39,7 @@ internal sealed class Decisions : IDecisions
     private readonly Database home;
     private readonly ILogger log;
     private readonly Dictionary<Guid, Decision> known = [];
+    private readonly CancellationTokenSource stopped = new();
     private readonly long reign;
     private List<Guid> done = [];
     private Task sweeping = Task.CompletedTask;
@@ -45,11 +47,12 @@ internal sealed class Decisions : IDecisions
     private bool isStopped;
 
     /// <summary>Takes up the decisions of earlier reigns from their rows.</summary>
-    public Decisions(Database home, Random random, ILogger log)
+    /// <param name="reign">The first half of the names that it gives to transactions.</param>
+    public Decisions(Database home, long reign, ILogger log)
     {
         this.home = home;
         this.log = log;
-        reign = random.NextInt64();
+        this.reign = reign;
         using Transaction transaction = home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
         using (IndexCursor rows = transaction.OpenCursor(SystemSpaces.Schema, 0, new KeyRange(SystemSpaces.SchemaKey(Prefix), true, SystemSpaces.SchemaKey("pico:decided;"), false), descending: false))
         {
@@ -68,6 +71,23 @@ internal sealed class Decisions : IDecisions
             lock (gate)
                 return [.. known.Values.SelectMany(decision => decision.Owners.Keys).Distinct()];
         }
+    }
+
+    /// <summary>Those that somebody may still ask for.</summary>
+    public IReadOnlyList<Decision> All
+    {
+        get
+        {
+            lock (gate)
+                return [.. known.Values];
+        }
+    }
+
+    /// <summary>As the other, for a transaction that has a name.</summary>
+    public Decision Begin(Guid id, IEnumerable<string> owners)
+    {
+        lock (gate)
+            return Add(new Decision(id, owners.ToDictionary(owner => owner, _ => 0L)));
     }
 
     /// <summary>Begins a transaction's decision, before anything is prepared.</summary>
@@ -89,8 +109,8 @@ internal sealed class Decisions : IDecisions
             return decision.IsDeciding = !decision.IsRefused && !isStopped;
     }
 
-    /// <summary>The row that makes a transaction committed, to be written with the home's part.</summary>
-    public static byte[] RowOf(Decision decision)
+    /// <summary>In a statement of the transaction's own part: adds the row that makes it committed.</summary>
+    public static void Write(Decision decision, Transaction part)
     {
         var row = new MsgPackWriter(128);
         row.WriteArrayHead(2);
@@ -98,7 +118,8 @@ internal sealed class Decisions : IDecisions
         row.WriteArrayHead(decision.Owners.Count);
         foreach (string owner in decision.Owners.Keys)
             row.WriteString(owner);
-        return row.ToArray();
+        if (part.Insert(SystemSpaces.Schema, row.WrittenSpan) is { Outcome: not WriteOutcome.Done } refused)
+            throw new DbException(SqlStates.InternalError, $"the decision of a transaction could not be written: {refused.Outcome}");
     }
 
     /// <summary>The row is acknowledged.</summary>
@@ -120,7 +141,7 @@ internal sealed class Decisions : IDecisions
     /// <summary>Nobody here knows whether the row survives: the next reign will.</summary>
     public static void Lost(Decision decision)
     {
-        decision.Outcome.TrySetException(new DbException(SqlStates.StatementCompletionUnknown, $"whether transaction {decision.Id} was committed is known to the home's next primary"));
+        decision.Outcome.TrySetException(new DbException(SqlStates.StatementCompletionUnknown, $"whether transaction {decision.Id} was committed is known to the next primary of the replicaset that decides it"));
         _ = decision.Outcome.Task.Exception; // nobody may ever ask
     }
 
@@ -147,30 +168,29 @@ internal sealed class Decisions : IDecisions
         }
     }
 
-    public async ValueTask<bool> WasDecidedAsync(Guid transaction, CancellationToken cancel)
+    public async ValueTask<bool> WasDecidedAsync(Guid transaction, CancellationToken cancel) => await OutcomeOf(transaction, refuses: true)!.WaitAsync(cancel).ConfigureAwait(false);
+
+    /// <summary>Tells whether a transaction was committed; null while it can still go either way.</summary>
+    /// <param name="refuses">One that can is not decided any more.</param>
+    public Task<bool>? OutcomeOf(Guid transaction, bool refuses)
     {
-        Decision? decision;
         lock (gate)
         {
-            if (!known.TryGetValue(transaction, out decision))
-                return false;
-            if (!decision.IsDeciding)
-            {
-                decision.IsRefused = true;
-                return false;
-            }
+            if (!known.TryGetValue(transaction, out Decision? decision))
+                return Task.FromResult(false);
+            if (decision.IsDeciding)
+                return decision.Outcome.Task;
+            return (decision.IsRefused |= refuses) ? Task.FromResult(false) : null;
         }
-        return await decision.Outcome.Task.WaitAsync(cancel).ConfigureAwait(false);
     }
 
     /// <summary>From here on nothing is decided. Completes when no row is being deleted any more, and none will be: the next reign finds those that are left.</summary>
     public Task StopAsync()
     {
+        Task sweep;
         lock (gate)
-        {
-            isStopped = true;
-            return sweeping;
-        }
+            (isStopped, sweep) = (true, sweeping);
+        return Task.WhenAll(stopped.CancelAsync(), sweep);
     }
 
     private static Decision Read(ReadOnlySpan<byte> row)
@@ -233,9 +253,9 @@ internal sealed class Decisions : IDecisions
             }
             try
             {
-                await home.WaitDurableAsync(await DeleteAsync(rows).ConfigureAwait(false), CancellationToken.None).ConfigureAwait(false);
+                await home.WaitDurableAsync(await DeleteAsync(rows).ConfigureAwait(false), stopped.Token).ConfigureAwait(false);
             }
-            catch (DbException failure)
+            catch (Exception failure) when (failure is DbException or OperationCanceledException)
             {
                 // they go with later ones, or the next reign finds them, and that nobody has such a transaction any more
                 log.LogDebug("rows of {Count} decisions stay for now: {Reason}", rows.Count, failure.Message);

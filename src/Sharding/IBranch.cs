@@ -23,6 +23,11 @@ public readonly record struct BranchAnswer(WriteOutcome Outcome, uint IndexId = 
 /// <param name="Locks">As <see cref="Transaction.WriteLocks"/> gives them.</param>
 public readonly record struct AdoptedBlock(int Writes, ReadOnlyMemory<byte> Locks);
 
+/// <summary>The rows that a view is opened for. The default is all.</summary>
+/// <param name="SpaceId">0 for all tables.</param>
+/// <param name="Bucket">0 for all buckets.</param>
+public readonly record struct ReadScope(uint SpaceId, int Bucket = 0);
+
 /// <summary>Part of a scan at an owner.</summary>
 /// <param name="Rows">Tuples one after the other, in the order of the scan.</param>
 /// <param name="Scan">Number to go on with; 0 when these were the last rows.</param>
@@ -47,7 +52,8 @@ public interface IBranch : IAsyncDisposable
     /// <summary>Begins a statement, behind the end of the one before.</summary>
     /// <param name="opensView">A view is opened before the call ends, for this statement (READ COMMITTED) or for all (REPEATABLE READ).</param>
     /// <param name="cancel">Ends the waits of this call and of the statement's others.</param>
-    ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel);
+    /// <param name="scope">Nothing else is read in the view. 08006 when a wide block writes there, and its decider is away.</param>
+    ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel, ReadScope scope = default);
 
     /// <summary>The owner applies no direct commit until the hold is released, for this time at most. Only where the home has given permits.</summary>
     ValueTask HoldAsync(TimeSpan length);
@@ -55,7 +61,7 @@ public interface IBranch : IAsyncDisposable
     /// <summary>Ends the hold.</summary>
     ValueTask ReleaseAsync();
 
-    /// <summary>Ends the hold. True when no direct commit was applied since it began, whether or not its time has run out.</summary>
+    /// <summary>Ends the hold. True when no direct commit was applied or decided for this owner since it began, whether or not its time has run out.</summary>
     ValueTask<bool> ConfirmHoldAsync();
 
     /// <summary>As the first call: the branch goes on with the transaction of a direct block. 40001 when that is lost, or has run another number of statements.</summary>

@@ -62,12 +62,12 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     });
 
     /// <summary>Begins a statement, with a view of this moment.</summary>
-    public Task OpenViewAsync(int statement, CancellationToken cancel)
+    public Task OpenViewAsync(int statement, CancellationToken cancel, ReadScope scope = default)
     {
         Begin(statement, hasView: true);
         return AskAsync(async branch =>
         {
-            await branch.BeginStatementAsync(opensView: true, cancel).ConfigureAwait(false);
+            await branch.BeginStatementAsync(opensView: true, cancel, scope).ConfigureAwait(false);
             return true;
         });
     }

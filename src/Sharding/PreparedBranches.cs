@@ -17,7 +17,7 @@ public sealed class PreparedBranches
     {
         Time = time ?? TimeProvider.System;
         (Database, Buckets, Commits) = (database, new PreparedBuckets(database), new DirectCommits(Time));
-        foreach (Guid id in database.PreparedTransactions())
+        foreach (Guid id in OfTheHome())
         {
             holders.Add(id, database.LockPrepared(id));
             Buckets.Add(id, null);
@@ -37,13 +37,16 @@ public sealed class PreparedBranches
     /// <summary>What branches adopt.</summary>
     internal OpenBlocks Blocks { get; } = new();
 
+    /// <summary>Blocks that write at several owners; null where there are no permits.</summary>
+    internal WideBlocks? Wide { get; set; }
+
     /// <summary>All that wait for the coordinator's word.</summary>
     public IReadOnlyList<Guid> Open
     {
         get
         {
             lock (gate)
-                return [.. Database.PreparedTransactions().Union(holders.Keys)];
+                return [.. OfTheHome().Union(holders.Keys)];
         }
     }
 
@@ -51,7 +54,7 @@ public sealed class PreparedBranches
     public Task Prepare(Guid id, Transaction transaction)
     {
         long number;
-        Buckets.Add(id, transaction);
+        Buckets.Add(id, Buckets.Of(transaction));
         try
         {
             number = transaction.Prepare(id);
@@ -99,6 +102,9 @@ public sealed class PreparedBranches
             holders.Clear();
         }
     }
+
+    /// <summary>A record with a note is the part of a wide block, and waits for another owner.</summary>
+    private IEnumerable<Guid> OfTheHome() => Database.PreparedTransactions().Where(id => Database.NoteOfPrepared(id) is null);
 
     private async Task EndAsync(Guid id, long number)
     {

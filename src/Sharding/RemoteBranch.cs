@@ -26,10 +26,13 @@ internal sealed class RemoteBranch : IBranch
         call.WriteInt64(options.Term());
     }
 
-    public async ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel)
+    public async ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel, ReadScope scope = default)
     {
         (statement, before, hasView) = (cancel, savepoint, opensView);
-        link.Open(opensView ? BranchCall.View : BranchCall.Statement).WriteInt64(options.Definitions());
+        MsgPackWriter call = link.Open(opensView ? BranchCall.View : BranchCall.Statement);
+        call.WriteInt64(options.Definitions());
+        call.WriteUInt64(scope.SpaceId);
+        call.WriteInt64(scope.Bucket);
         if (opensView)
             await CallAsync().ConfigureAwait(false);
     }

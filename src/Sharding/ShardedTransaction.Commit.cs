@@ -164,8 +164,7 @@ internal sealed partial class ShardedTransaction
     private async Task DecideAsync(Decision decision)
     {
         home.BeginStatement();
-        if (home.Insert(SystemSpaces.Schema, Decisions.RowOf(decision)) is { Outcome: not WriteOutcome.Done } refused)
-            throw new DbException(SqlStates.InternalError, $"the decision of a transaction could not be written: {refused.Outcome}");
+        Decisions.Write(decision, home);
         home.EndStatement();
 #if PLANTED_BUGS
         long number = PlantedBugs.FreesLocksEarly ? home.Commit() : home.CommitKeepingLocks();

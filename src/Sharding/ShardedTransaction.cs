@@ -140,7 +140,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
             await place.Owner.AppliedAsync().WaitAsync(cancel).ConfigureAwait(false);
             try
             {
-                await Entered(place).OpenViewAsync(statement, cancel).ConfigureAwait(false);
+                await Entered(place).OpenViewAsync(statement, cancel, new ReadScope(access.Table.SpaceId, ShardMap.BucketOf(access))).ConfigureAwait(false);
             }
             catch (DbException) when (attempt < Attempts && place.IsLost)
             {
@@ -223,7 +223,9 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         var hold = new CommitHold(coordinator, all, failures);
         Task[] views = Array.ConvertAll(all, place => Entered(place).OpenViewAsync(statement, cancel));
         Task together = Task.WhenAll(views);
-        if (await coordinator.EndsSoonAsync(together).ConfigureAwait(false))
+        // an owner that is there and waits for a decider is asked again outside of the gate, as a silent one is
+        bool IsStuck(int i) => !views[i].IsCompleted || (views[i].Exception?.InnerException is DbException { SqlState: SqlStates.ConnectionFailure } && !all[i].IsLost);
+        if (await coordinator.EndsSoonAsync(together).ConfigureAwait(false) && !(together.IsFaulted && Enumerable.Range(0, all.Length).Any(IsStuck)))
         {
 #if PLANTED_BUGS
             if (!PlantedBugs.OpensHomeFirst && !PlantedBugs.ReadsMapEarly)
@@ -238,7 +240,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         hold.Release();
         for (int i = 0; i < all.Length; i++)
         {
-            if (!views[i].IsCompleted)
+            if (IsStuck(i))
                 all[i].Owner.FallSilent();
         }
         if (IsForLife)

@@ -13,6 +13,13 @@ public sealed partial class Database
         return PreparedRecord.FindAll(view);
     }
 
+    /// <summary>What <see cref="Transaction.Promise"/> has kept with a record; null when there is no such record, or it has no note.</summary>
+    public byte[]? NoteOfPrepared(Guid transaction)
+    {
+        using ReadView view = Engine.OpenReadView();
+        return PreparedRecord.ReadNote(view, transaction);
+    }
+
     /// <summary>Locks again what a prepared transaction has written, after a restart or on a new primary, before anybody else can write there. Disposing of the result frees it.</summary>
     public Transaction LockPrepared(Guid transaction)
     {

@@ -14,10 +14,10 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
     /// <param name="block">Null when the statement is a transaction by itself.</param>
     public async ValueTask<byte[]?> RunAsync(Bound bound, IDirectRows rows, IDirectTicket ticket, IDirectBlock? block)
     {
-        if (!Has(ticket, bound.Statement))
+        if ((Has(ticket, bound.Statement) ? ticket.WaitForPrepared(bound.Statement.Tables, bound.Bucket) : Task.WhenAll(bound.Statement.Spaces.Select(rows.AskAsync))) is { } obstacle)
         {
-            // newer definitions may come with the permit
-            await Task.WhenAll(bound.Statement.Spaces.Select(rows.AskAsync)).ConfigureAwait(false);
+            // newer definitions may come meanwhile
+            await obstacle.ConfigureAwait(false);
             ticket = block?.Begin() ?? rows.Begin();
             if (await BindAsync().ConfigureAwait(false) is not { } anew || !Has(ticket, anew.Statement))
             {
@@ -27,7 +27,7 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
             bound = anew;
         }
 
-        if (!ticket.Admits(bound.Statement.Table, bound.Bucket) || (bound.Statement.Drawn is not null && request.Ranges!.Lsn < ticket.Lsn))
+        if (!Admits(ticket, bound) || (bound.Statement.Drawn is not null && request.Ranges!.Lsn < ticket.Lsn))
         {
             return null;
         }
@@ -45,6 +45,19 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
         for (int i = 0; i < statement.Spaces.Count; i++)
         {
             if (!ticket.Has(statement.Spaces[i]))
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private static bool Admits(IDirectTicket ticket, Bound bound)
+    {
+        foreach (SpreadTable table in bound.Statement.Tables)
+        {
+            if (!ticket.Admits(table, bound.Bucket))
             {
                 return false;
             }

@@ -12,10 +12,9 @@ namespace Picodata.PgWire;
 /// 1. A statement is tried only while the session is at rest: its last note says that it has read all that was passed on.
 /// 2. The client is written to in turns, and a turn ends between two messages.
 /// 3. The home does not hear of a direct round. What that did to the unnamed statement is done there by a round of its own, in front of the next bytes.
-/// 4. A block is handed over before any byte is passed on, and when it is old. Only who has <see cref="stepping"/> uses or ends it.
+/// 4. A block is handed over before any byte is passed on, and when it is old. Only who has <see cref="stepping"/> uses or ends it, or sends anything.
 /// </summary>
-/// <param name="passing">Is shown all bytes of the home that go to the client.</param>
-internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, Stream upstream, DirectStatements direct, Action<ReadOnlySpan<byte>> passing)
+internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toClient, Stream upstream, DirectStatements direct)
 {
     /// <summary>A block that is handed over costs more than one that begins at the home. So the next ones do, up to so many.</summary>
     private const int MostSkipped = 63;
@@ -28,10 +27,9 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
 
     private readonly SemaphoreSlim turn = new(1), stepping = new(1);
     private readonly NameCache names = new(TypeContext.Default);
-    private readonly HomeMessages home = new(toClient, passing);
+    private volatile HomeLine home = new(upstream, toClient);
     private ClientBlock? block;
     private ITimer? blockLimit;
-    private long passedOn;
 
     /// <summary>Blocks that are still to begin at the home, and how many will behind the next one that is handed over.</summary>
     private (int Left, int Next) skipped;
@@ -39,8 +37,11 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
     /// <summary>The round that the home is owed, or null.</summary>
     private byte[]? owed;
 
-    /// <summary>Null unless the session is at rest.</summary>
-    private SessionRest? Rest => home.LastRest is { } last && last.Read == passedOn ? last : null;
+    /// <inheritdoc cref="HomeMessages.MayEndWithError"/>
+    public bool MayEndWithError => home.Messages.MayEndWithError;
+
+    /// <summary>To the present session.</summary>
+    public Stream Upstream => home.Stream;
 
     /// <summary>The client's bytes; true when it ended.</summary>
     public async Task<bool> ForwardAsync(CancellationToken cancel)
@@ -77,25 +78,25 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
         }
     }
 
-    /// <summary>The home's bytes, until it or the client ends.</summary>
+    /// <summary>The home's bytes, until the client ends, or a session that no other can go on for.</summary>
     public async Task ReturnAsync(CancellationToken cancel)
     {
         byte[] buffer = new byte[16 * 1024];
         bool hasTurn = false;
-        while (await upstream.ReadAsync(buffer, cancel).ConfigureAwait(false) is > 0 and var count)
+        while (await home.ReadAsync(buffer, cancel).ConfigureAwait(false) is var count && (count > 0 || (!hasTurn && await TryResumeAsync(cancel).ConfigureAwait(false))))
         {
             if (!hasTurn)
             {
                 await turn.WaitAsync(cancel).ConfigureAwait(false);
             }
 
-            home.Sort(buffer.AsSpan(0, count));
+            home.Messages.Sort(buffer.AsSpan(0, count));
             if ((await toClient.FlushAsync(cancel).ConfigureAwait(false)).IsCompleted)
             {
                 return;
             }
 
-            hasTurn = home.IsInMessage;
+            hasTurn = home.Messages.IsInMessage;
             if (!hasTurn)
             {
                 turn.Release();
@@ -106,11 +107,12 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
     /// <summary>Behind both directions: a block that is open is rolled back.</summary>
     public async Task EndAsync()
     {
-        blockLimit?.Dispose();
         await stepping.WaitAsync().ConfigureAwait(false);
+        blockLimit?.Dispose();
         block?.Leave(commits: false);
         block = null;
         stepping.Release();
+        await Upstream.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>Gives the bytes of the round that it has answered; 0 when they are for the home.</summary>
@@ -121,8 +123,8 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
         await stepping.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            if (Rest is { Profile: not null } rest && direct.Places.IsSpread && DirectRound.Read(buffer, names) is { } read
-                && (read.Text ?? home.Statements.GetValueOrDefault(read.StatementName)) is { } text)
+            if (home.Rest is { Profile: not null } rest && direct.Places.IsSpread && DirectRound.Read(buffer, names) is { } read
+                && (read.Text ?? home.Messages.Statements.GetValueOrDefault(read.StatementName)?.Direct) is { } text)
             {
                 (round, answer) = (read, await (block is null ? RunAtRestAsync(read, rest, text) : RunInBlockAsync(read, rest, text)).ConfigureAwait(false));
                 rest.Ranges?.Settle(hasRun: answer is not null);
@@ -130,13 +132,12 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
 
             if (answer is null)
             {
-                await HandOverAsync(cancel).ConfigureAwait(false);
                 return 0;
             }
 
             if (round.Text is not null)
             {
-                home.Statements.Remove("");
+                home.Messages.Statements.Remove("");
                 owed = [.. CloseUnnamed, .. round.Parse.Span, .. Sync];
             }
 
@@ -204,7 +205,8 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
         await stepping.WaitAsync().ConfigureAwait(false);
         try
         {
-            await HandOverAsync(CancellationToken.None).ConfigureAwait(false);
+            // while there is no session the block stays where it is
+            await (resuming is null ? HandOverAsync(CancellationToken.None) : default).ConfigureAwait(false);
         }
         catch (Exception ended) when (PgConnection.IsLoss(ended))
         {
@@ -225,7 +227,7 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
         }
 
         blockLimit!.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        skipped = state.Statements == 0 ? skipped : (skipped.Next, Math.Min((skipped.Next * 2) + 1, MostSkipped));
+        skipped = state.Parts.Count == 0 ? skipped : (skipped.Next, Math.Min((skipped.Next * 2) + 1, MostSkipped));
 
         // in front of the block: an error that nobody is told of must not fail it
         await SendAsync(default, paysOwed: true, cancel).ConfigureAwait(false);
@@ -234,24 +236,40 @@ internal sealed class DirectRelay(PipeReader fromClient, PipeWriter toClient, St
 
     private async ValueTask PassOnAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
     {
-        foreach (ReadOnlyMemory<byte> piece in buffer)
+        await stepping.WaitAsync(cancel).ConfigureAwait(false);
+        while (resuming is { } session)
         {
-            await SendAsync(piece, paysOwed: !EndsUnnamed(piece.Span), cancel).ConfigureAwait(false);
+            stepping.Release();
+            await session.WaitAsync(cancel).ConfigureAwait(false);
+            await stepping.WaitAsync(cancel).ConfigureAwait(false);
+        }
+
+        try
+        {
+            await HandOverAsync(cancel).ConfigureAwait(false);
+            foreach (ReadOnlyMemory<byte> piece in buffer)
+            {
+                await SendAsync(piece, paysOwed: !EndsUnnamed(piece.Span), cancel).ConfigureAwait(false);
+            }
+        }
+        finally
+        {
+            stepping.Release();
         }
     }
 
     /// <summary>The first bytes that end a rest tell the session what it has missed.</summary>
     private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, bool paysOwed, CancellationToken cancel)
     {
-        byte[] round = paysOwed ? owed ?? [] : [], note = Rest is { } rest ? RelayNotes.Write(rest, block?.State) : [];
+        byte[] round = paysOwed ? owed ?? [] : [], note = home.Rest is { } rest ? RelayNotes.Write(rest, block?.State) : [];
         if (round.Length > 0)
         {
-            home.DropAnswer();
+            home.Messages.DropAnswer();
         }
 
         bytes = round.Length + note.Length == 0 ? bytes : (byte[])[.. round, .. note, .. bytes.Span];
-        (owed, passedOn) = (null, passedOn + bytes.Length);
-        await upstream.WriteAsync(bytes, cancel).ConfigureAwait(false);
+        owed = null;
+        await home.SendAsync(bytes, cancel).ConfigureAwait(false);
     }
 
     /// <summary>True for messages that put an end to the unnamed statement themselves.</summary>

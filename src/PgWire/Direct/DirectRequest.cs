@@ -16,6 +16,12 @@ public sealed record DirectRequest(byte[] Profile, DirectText Text, ReadOnlyMemo
     /// <summary>Null when the statement is a transaction by itself.</summary>
     public BlockState? Block { get; init; }
 
+    /// <summary>Those of the block that this owner has answered.</summary>
+    public int Statements { get; init; }
+
+    /// <summary>With a commit: the block's parts that have written at other replicasets.</summary>
+    public IReadOnlyList<BlockPart> Others { get; init; } = [];
+
     /// <summary>Not null: the block is to be committed (true) or rolled back, and there is no statement. A success has an empty answer.</summary>
     public bool? Commits { get; init; }
 }

@@ -24,12 +24,12 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
     internal ValueTask<byte[]?> RunAsync(DirectRequest request) => AnswerAsync(request, RunAloneAsync(request, mayPassOn: true));
 
     /// <summary>For a client of this instance: a statement of a block, or its end.</summary>
-    internal ValueTask<byte[]?> StepAsync(DirectOwner owner, DirectRequest request) => AnswerAsync(request, owner.Address.Length == 0
-        ? StepHereAsync(request, CancellationToken.None)
-        : places.SendAsync(owner.Address, request, writes: request.Commits == true && request.Block!.HasWritten));
+    /// <param name="writes">The step commits writes.</param>
+    internal ValueTask<byte[]?> StepAsync(DirectOwner owner, DirectRequest request, bool writes) =>
+        AnswerAsync(request, owner.Address.Length == 0 ? StepHereAsync(request, CancellationToken.None) : places.SendAsync(owner.Address, request, writes));
 
-    /// <summary>Who has the rows of a statement, and whether it writes them; null when it is no direct one.</summary>
-    internal async ValueTask<(DirectOwner Owner, bool Writes)?> RouteAsync(DirectRequest request)
+    /// <summary>Who has the rows of a statement, and its plan; null when it is no direct one.</summary>
+    internal async ValueTask<(DirectOwner Owner, DirectStatement Statement)?> RouteAsync(DirectRequest request)
     {
         if (places.Sessions?.Rent(request.Profile) is not { } session)
         {
@@ -38,7 +38,7 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
 
         try
         {
-            return await new DirectCall(session, request).BindAsync().ConfigureAwait(false) is { } bound && OwnerOf(bound) is { } owner ? (owner, bound.Statement.Writes) : null;
+            return await new DirectCall(session, request).BindAsync().ConfigureAwait(false) is { } bound && OwnerOf(bound) is { } owner ? (owner, bound.Statement) : null;
         }
         catch (Exception failure)
         {
@@ -51,7 +51,7 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
         }
     }
 
-    private DirectOwner? OwnerOf(DirectCall.Bound bound) => places.OwnerOf(bound.Statement.Table.Tier, bound.Bucket);
+    private DirectOwner? OwnerOf(DirectCall.Bound bound) => places.OwnerOf(bound.Statement.Tables[0].Tier, bound.Bucket) is { } owner && bound.Statement.TakeTurn() ? owner : null;
 
     /// <summary>Only what may have committed gives an error. A statement of a block is left to the home.</summary>
     private async ValueTask<byte[]?> AnswerAsync(DirectRequest request, ValueTask<byte[]?> running)
@@ -89,7 +89,7 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
         }
 
         DirectOwner? owner;
-        bool writes;
+        DirectStatement statement;
         try
         {
             var call = new DirectCall(session, request);
@@ -100,7 +100,7 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
                 return null;
             }
 
-            (owner, writes) = (OwnerOf(bound), bound.Statement.Writes);
+            (owner, statement) = (mayPassOn ? OwnerOf(bound) : null, bound.Statement);
             if (!mayPassOn || owner is { Address: "" })
             {
                 return rows is null ? null : await call.RunAsync(bound, rows, ticket!, null).ConfigureAwait(false);
@@ -111,7 +111,13 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
             session.GiveBack();
         }
 
-        return owner is null ? null : await places.SendAsync(owner.Address, request, writes).ConfigureAwait(false);
+        byte[]? answer = owner is null ? null : await places.SendAsync(owner.Address, request, statement.Writes).ConfigureAwait(false);
+        if (owner is not null && answer is null)
+        {
+            statement.NoteLeft();
+        }
+
+        return answer;
     }
 
     private async ValueTask<byte[]?> StepHereAsync(DirectRequest request, CancellationToken lost)
@@ -125,7 +131,7 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
         IDirectBlock? block = null;
         try
         {
-            block = rows.Enter(request.Block!.Id, request.Block.Statements, lost);
+            block = rows.Enter(request.Block!.Id, request.Statements, lost);
             if (block is null || request.Commits == false)
             {
                 block?.GiveUp();
@@ -134,7 +140,7 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
 
             if (request.Commits == true)
             {
-                return await session.CommitAsync(block).ConfigureAwait(false) ? [] : null;
+                return await session.CommitAsync(block, request.Others).ConfigureAwait(false) ? [] : null;
             }
 
             var call = new DirectCall(session, request);

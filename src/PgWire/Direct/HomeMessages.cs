@@ -9,10 +9,9 @@ namespace Picodata.PgWire;
 /// Takes the notes out of the bytes of a session at the home, and gives the client the others. One thread sorts.
 /// What the notes have told may be read by another while the session is at rest: notes come only for what was passed on.
 /// </summary>
-/// <param name="passing">Is shown all bytes that go to the client.</param>
-internal sealed class HomeMessages(PipeWriter toClient, Action<ReadOnlySpan<byte>> passing)
+internal sealed class HomeMessages(PipeWriter toClient)
 {
-    private const int HeadBytes = 5;
+    public const int HeadBytes = 5;
 
     private readonly ArrayBufferWriter<byte> note = new();
     private readonly byte[] head = new byte[HeadBytes];
@@ -24,6 +23,9 @@ internal sealed class HomeMessages(PipeWriter toClient, Action<ReadOnlySpan<byte
     /// <summary>The present message is for the client.</summary>
     private bool isForClient;
 
+    /// <summary>The present or last message is an ErrorResponse.</summary>
+    private bool isError;
+
     private int headBytes;
 
     /// <summary>Bytes of the body of the present message that are still to come.</summary>
@@ -32,10 +34,16 @@ internal sealed class HomeMessages(PipeWriter toClient, Action<ReadOnlySpan<byte
     /// <summary>Null before the first note.</summary>
     public SessionRest? LastRest => lastRest;
 
-    /// <summary>The prepared statements that may be direct, by their names.</summary>
-    public Dictionary<string, DirectText> Statements { get; } = new(StringComparer.Ordinal);
+    /// <summary>Prepared statements by their names.</summary>
+    public Dictionary<string, StatementText> Statements { get; } = new(StringComparer.Ordinal);
 
     public bool IsInMessage => rest > 0;
+
+    /// <summary>The bytes end between two messages, and not behind an error: that may be the session's last word.</summary>
+    public bool MayEndWithError => !(isForClient && rest > 0) && !isError;
+
+    /// <summary>The session gives out no more values of its sequences' ranges.</summary>
+    public void ForgetRanges() => lastRest = lastRest! with { Ranges = null };
 
     /// <summary>The client does not get the answer to the next round.</summary>
     public void DropAnswer() => dropsAnswer = true;
@@ -69,9 +77,10 @@ internal sealed class HomeMessages(PipeWriter toClient, Action<ReadOnlySpan<byte
 
         rest = BinaryPrimitives.ReadUInt32BigEndian(head.AsSpan(1)) - 4;
         isForClient = head[0] != SessionNotes.Type && (!dropsAnswer || head[0] is (byte)'A' or (byte)'S');
+        isError = head[0] == (byte)'E';
         if (isForClient)
         {
-            Give(head);
+            toClient.Write(head);
         }
         else if (head[0] == (byte)'Z')
         {
@@ -84,22 +93,16 @@ internal sealed class HomeMessages(PipeWriter toClient, Action<ReadOnlySpan<byte
         rest -= piece.Length;
         if (isForClient)
         {
-            Give(piece);
+            toClient.Write(piece);
         }
         else if (head[0] == SessionNotes.Type)
         {
             note.Write(piece);
             if (rest == 0)
             {
-                lastRest = SessionNotes.Read(note.WrittenSpan, lastRest?.Profile, Statements);
+                lastRest = SessionNotes.Read(note.WrittenSpan, lastRest, Statements);
                 note.ResetWrittenCount();
             }
         }
-    }
-
-    private void Give(ReadOnlySpan<byte> bytes)
-    {
-        passing(bytes);
-        toClient.Write(bytes);
     }
 }

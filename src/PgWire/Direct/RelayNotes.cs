@@ -60,18 +60,28 @@ internal static class RelayNotes
         writer.Bytes(block.Id.ToByteArray());
         writer.Int64(block.StartedAt.UtcTicks);
         writer.Byte(block.IsReadOnly switch { null => 0, false => 1, true => 2 });
-        writer.Int32(block.Statements);
-        writer.CString(block.Owner);
-        writer.Byte((byte)(block.HasWritten ? 1 : 0));
         writer.CString(block.LastText);
+        foreach (BlockPart part in block.Parts)
+        {
+            writer.CString(part.Owner);
+            writer.Int32(part.Statements);
+            writer.Byte((byte)(part.HasWritten ? 1 : 0));
+        }
     }
 
-    private static BlockState ReadBlock(ref MessageParser message) =>
-        new(new Guid(message.Take(16)), new DateTimeOffset(message.Int64(), TimeSpan.Zero), message.Byte() switch { 0 => null, var mode => mode == 2 })
+    private static BlockState ReadBlock(ref MessageParser message)
+    {
+        var parts = new List<BlockPart>();
+        var block = new BlockState(new Guid(message.Take(16)), new DateTimeOffset(message.Int64(), TimeSpan.Zero), message.Byte() switch { 0 => null, var mode => mode == 2 })
         {
-            Statements = message.Int32(),
-            Owner = message.CString(),
-            HasWritten = message.Byte() != 0,
             LastText = message.CString(),
+            Parts = parts,
         };
+        while (!message.IsAtEnd)
+        {
+            parts.Add(new BlockPart(message.CString(), message.Int32(), message.Byte() != 0));
+        }
+
+        return block;
+    }
 }

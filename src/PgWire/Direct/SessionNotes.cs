@@ -7,36 +7,46 @@ namespace Picodata.PgWire;
 /// What a session at the home tells the instance that passes its bytes on, behind each ReadyForQuery outside of a transaction. No client ever gets it.
 ///
 /// The message has type <see cref="Type"/>. Its body: the bytes of the client that the session has read (int64); its key (int64); 1 when it has direct blocks;
-/// the length of the profile (int32; 0: none; -1: as before) and the profile; the number of lent ranges (int16), and unless that is 0 their LSN and fields;
-/// then prepared statements that have come or gone. Each is its name and its text (empty: gone), and behind a text the oids of its parameters as in Parse,
-/// and its shape (int64).
+/// the profile; the number of lent ranges (int16), and unless that is 0 their LSN and fields; prepared statements that have come or gone;
+/// 1 when it can be resumed; the cancel key, and the two fields of <see cref="SessionState"/>.
+///
+/// Bytes have their length in front (int32; -1: as before). A statement is 1 (gone), 2 or 3 (direct), and its name; unless it is gone its text,
+/// the oids of its parameters as in Parse, and its shape (int64). A 0 ends them.
 /// </summary>
 internal sealed class SessionNotes
 {
     public const byte Type = (byte)'y';
 
     /// <summary>Further prepared statements run at the home: the other instance keeps the texts, and counts them in nobody's memory.</summary>
-    private const int MostStatements = 256;
+    private const int MostStatements = 512;
+
+    private const byte NoMore = 0, Gone = 1, AtHome = 2, Direct = 3;
 
     private readonly ISqlSession session;
+    private readonly byte[] cancelKey;
     private readonly HashSet<string> changed = new(StringComparer.Ordinal);
     private readonly HashSet<string> told = new(StringComparer.Ordinal);
     private readonly long key = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(8));
-    private byte[]? toldProfile;
+    private byte[]? toldProfile, toldCancelKey;
+    private SessionState toldState;
 
-    public SessionNotes(ISqlSession session)
+    /// <summary>Made before the session has prepared anything.</summary>
+    public SessionNotes(ISqlSession session, byte[] cancelKey)
     {
-        this.session = session;
+        (this.session, this.cancelKey) = (session, cancelKey);
         session.WatchStatements(changed);
     }
 
+    /// <summary>The bytes that the session had read at its last note, when that has said that it can be resumed; else null.</summary>
+    public long? ResumableAt { get; private set; }
+
     /// <summary>Takes a note's body into what the other instance knows.</summary>
-    /// <param name="profile">Of the note before.</param>
-    public static SessionRest Read(ReadOnlySpan<byte> body, byte[]? profile, Dictionary<string, DirectText> statements)
+    /// <param name="before">Null for the first note.</param>
+    public static SessionRest Read(ReadOnlySpan<byte> body, SessionRest? before, Dictionary<string, StatementText> statements)
     {
         var message = new MessageParser(body);
-        (long read, long key, bool hasBlocks, int length) = (message.Int64(), message.Int64(), message.Byte() != 0, message.Int32());
-        profile = length < 0 ? profile : length == 0 ? null : message.Take(length).ToArray();
+        (long read, long key, bool hasBlocks) = (message.Int64(), message.Int64(), message.Byte() != 0);
+        byte[]? profile = ReadBytes(ref message, before?.Profile) is { Length: > 0 } bytes ? bytes : null;
         int count = message.UInt16();
         LentRanges? ranges = count == 0 ? null : new LentRanges(message.Int64());
         for (int i = 0; i < count; i++)
@@ -44,21 +54,56 @@ internal sealed class SessionNotes
             ranges!.Add(new LentRange((uint)message.Int32(), message.Int64(), message.Int64(), message.Int32()));
         }
 
-        while (!message.IsAtEnd)
+        ReadStatements(ref message, statements);
+        (bool mayResume, byte[] cancelKey) = (message.Byte() != 0, ReadBytes(ref message, before?.CancelKey));
+        var state = new SessionState(ReadBytes(ref message, before?.State.Settings), ReadBytes(ref message, before?.State.Drawn));
+        return new SessionRest(read, key, hasBlocks, mayResume, profile, cancelKey, state, ranges);
+    }
+
+    public static byte[] ReadBytes(ref MessageParser message, byte[]? before = null) => message.Int32() is >= 0 and var length ? message.Take(length).ToArray() : before ?? [];
+
+    public static void WriteBytes(FrameWriter writer, byte[]? bytes, byte[]? before = null)
+    {
+        bool isSame = ReferenceEquals(bytes, before);
+        writer.Int32(isSame ? -1 : bytes?.Length ?? 0);
+        writer.Bytes(isSame ? default : bytes);
+    }
+
+    /// <summary>Reads to the 0 that ends them.</summary>
+    public static void ReadStatements(ref MessageParser message, Dictionary<string, StatementText> statements)
+    {
+        for (byte kind; (kind = message.Byte()) != NoMore;)
         {
-            (string name, string sql) = (message.CString(), message.CString());
-            if (sql.Length == 0)
+            if (kind == Gone)
             {
-                statements.Remove(name);
+                statements.Remove(message.CString());
             }
             else
             {
-                statements[name] = new DirectText(sql, message.ParameterOids(), (ulong)message.Int64());
+                statements[message.CString()] = new StatementText(new DirectText(message.CString(), message.ParameterOids(), (ulong)message.Int64()), kind == Direct);
             }
         }
-
-        return new SessionRest(read, key, hasBlocks, profile, ranges);
     }
+
+    /// <param name="statement">Null when it is gone.</param>
+    public static void WriteStatement(FrameWriter writer, string name, StatementText? statement)
+    {
+        writer.Byte(statement is null ? Gone : statement.IsDirect ? Direct : AtHome);
+        writer.CString(name);
+        if (statement is { Text: var text })
+        {
+            writer.CString(text.Sql);
+            writer.Int16((short)text.ParameterOids!.Length);
+            foreach (uint oid in text.ParameterOids)
+            {
+                writer.Int32((int)oid);
+            }
+
+            writer.Int64((long)text.Shape);
+        }
+    }
+
+    public static void EndStatements(FrameWriter writer) => writer.Byte(NoMore);
 
     /// <inheritdoc cref="RelayNotes.Tell"/>
     public ValueTask? Hear(ReadOnlySpan<byte> body) => RelayNotes.Tell(session, key, body);
@@ -73,32 +118,18 @@ internal sealed class SessionNotes
 
         // a notification would reach the client in the middle of a block
         writer.Byte((byte)(session.NotificationsArrive is null ? 1 : 0));
-        writer.Int32(ReferenceEquals(profile, toldProfile) ? -1 : profile?.Length ?? 0);
-        writer.Bytes(ReferenceEquals(profile, toldProfile) ? default : profile);
+        WriteBytes(writer, profile, toldProfile);
         Write(writer, profile is null ? null : session.LendRanges());
-        if (!ReferenceEquals(profile, toldProfile))
-        {
-            // their literals may mean something else now
-            changed.UnionWith(told);
-        }
+        WriteStatements(writer, profile);
 
-        toldProfile = profile;
-        if (profile is null)
-        {
-            // the encoding may not be UTF-8 now: what has to be taken back waits for a profile
-            changed.IntersectWith(told);
-        }
-        else
-        {
-            foreach (string name in changed)
-            {
-                Write(writer, name);
-            }
-
-            changed.Clear();
-        }
-
+        SessionState? state = session.StateWith(told.Count);
+        SessionState now = state ?? toldState;
+        writer.Byte((byte)(state is null ? 0 : 1));
+        WriteBytes(writer, cancelKey, toldCancelKey);
+        WriteBytes(writer, now.Settings, toldState.Settings);
+        WriteBytes(writer, now.Drawn, toldState.Drawn);
         writer.End();
+        (toldProfile, toldCancelKey, toldState, ResumableAt) = (profile, cancelKey, now, state is null ? null : read);
     }
 
     private static void Write(FrameWriter writer, LentRanges? lent)
@@ -119,27 +150,34 @@ internal sealed class SessionNotes
         }
     }
 
-    private void Write(FrameWriter writer, string name)
+    private void WriteStatements(FrameWriter writer, byte[]? profile)
     {
-        bool wasTold = told.Remove(name);
-        DirectText? text = told.Count < MostStatements ? session.DirectTextOf(name) : null;
-        if (text is null && !wasTold)
+        if (!ReferenceEquals(profile, toldProfile))
         {
-            return;
+            // their literals may mean something else now
+            changed.UnionWith(told);
         }
 
-        writer.CString(name);
-        writer.CString(text?.Sql ?? "");
-        if (text is not null)
+        if (profile is null)
         {
-            told.Add(name);
-            writer.Int16((short)text.ParameterOids!.Length);
-            foreach (uint oid in text.ParameterOids)
+            // the encoding may not be UTF-8 now: what has to be taken back waits for a profile
+            changed.IntersectWith(told);
+        }
+        else
+        {
+            foreach (string name in changed)
             {
-                writer.Int32((int)oid);
+                bool wasTold = told.Remove(name);
+                StatementText? text = told.Count < MostStatements ? session.TextOf(name) : null;
+                if (text is null ? wasTold : told.Add(name))
+                {
+                    WriteStatement(writer, name, text);
+                }
             }
 
-            writer.Int64((long)text.Shape);
+            changed.Clear();
         }
+
+        EndStatements(writer);
     }
 }

@@ -6,6 +6,8 @@ namespace Picodata.PgWire;
 /// <param name="Read">Bytes that the session had read when it came to rest.</param>
 /// <param name="Key">For what is told to the session.</param>
 /// <param name="HasBlocks">Its blocks may be direct ones.</param>
+/// <param name="MayResume">Another session could take its place with <paramref name="State"/>.</param>
 /// <param name="Profile">Null when it has no direct statements.</param>
+/// <param name="CancelKey">The body of the BackendKeyData that its client has got.</param>
 /// <param name="Ranges">Null for none.</param>
-internal sealed record SessionRest(long Read, long Key, bool HasBlocks, byte[]? Profile, LentRanges? Ranges);
+internal sealed record SessionRest(long Read, long Key, bool HasBlocks, bool MayResume, byte[]? Profile, byte[] CancelKey, SessionState State, LentRanges? Ranges);

@@ -9,11 +9,11 @@ internal sealed class LocalStream : SocketLikeStream
     private readonly Stream incoming, outgoing;
 
     /// <param name="remoteAddress">Of the client on whose behalf the session runs; null for the instance's own.</param>
-    public LocalStream(PgConnectionService service, string? remoteAddress = null)
+    public LocalStream(PgConnectionService service, string? remoteAddress = null, RelayKind kind = RelayKind.Plain)
     {
         Pipe there = new(), back = new();
         (incoming, outgoing) = (back.Reader.AsStream(), there.Writer.AsStream());
-        Served = service.RunAsync(new PipeStream(new Ends(there.Reader, back.Writer)), remoteAddress, CancellationToken.None);
+        Served = ServeAsync(service, new Ends(there.Reader, back.Writer), remoteAddress, kind);
     }
 
     /// <summary>Completes when the service is done with the connection.</summary>
@@ -32,6 +32,14 @@ internal sealed class LocalStream : SocketLikeStream
         }
 
         base.Dispose(disposing);
+    }
+
+    /// <summary>The reader hears of the end also when nothing was said.</summary>
+    private static async Task ServeAsync(PgConnectionService service, Ends ends, string? remoteAddress, RelayKind kind)
+    {
+        await service.RunAsync(new PipeStream(ends), remoteAddress, CancellationToken.None, kind).ConfigureAwait(false);
+        await ends.Output.CompleteAsync().ConfigureAwait(false);
+        await ends.Input.CompleteAsync().ConfigureAwait(false);
     }
 
     private sealed record Ends(PipeReader Input, PipeWriter Output) : IDuplexPipe;

@@ -120,7 +120,11 @@ internal sealed class ClusterInstance : IAsyncDisposable
         entry = new InstanceEntry(here, member, rows, discovery, beginning, peers);
         moved = new MovedStart(here, member, peers, beginning, recovery);
         Direct = new DirectStatements(new DirectPlaces(here, member, sql), here.Loggers.CreateLogger("Sharding"));
-        Router = new SessionRouter(here.Network, member.HomePrimaryAddress, () => sql.IsOpen && member.IsHome, sessions.StayAsync, () => here.Changes.Next, here.Time) { WhyNobody = sessions.WhyNobody };
+        Router = new SessionRouter(here.Network, member.HomePrimaryAddress, () => sql.IsOpen && member.IsHome, sessions.StayAsync, () => here.Changes.Next, here.Time)
+        {
+            WhyNobody = sessions.WhyNobody,
+            ResumeHere = sessions.Resume,
+        };
     }
 
     /// <inheritdoc cref="InstanceContext.ClientMemory"/>
@@ -340,6 +344,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.AddService(DataPath.Service, rows.ServeAsync);
         services.AddService(GlobalFollower.Service, global.ServeAsync);
         services.AddService(BranchService.Service, spread.ServeAsync);
+        services.Add(BranchService.PartProcedure, spread.AnswerPartAsync);
         services.AddService(Coordinator.PermitService, spread.ServePermitsAsync);
         services.AddService(ExchangeService.Service, spread.ExchangeService().ServeAsync);
         services.AddService(DirectFrames.Service, new DirectService(Direct).ServeAsync);

@@ -56,6 +56,7 @@ internal static class MetricTable
             Count("pico_sql_global_dml_query_total", Instance, "Statements that wrote a global table"),
             Count("pico_sql_direct_statements_total", Replicaset, "Statements that this replicaset has run on its rows without the home"),
             Count("pico_sql_direct_blocks_total", Replicaset, "Transaction blocks that this replicaset has committed without the home"),
+            Count("pico_sql_wide_blocks_total", Replicaset, "Those of them that have written at other replicasets too"),
             Count("pico_sql_blocks_taken_over_total", Replicaset, "Transaction blocks that began at another replicaset and went on at the home"),
             Count("pico_sql_replicas_read_total", Replicaset, "Queries of sessions that only read here (forward = off)"),
             Count("pico_router_cache_hits_total", Replicaset, "Statements whose plan was found in the cache"),

@@ -25,6 +25,7 @@ internal static class SqlGauges
         ("pico_sql_global_dml_query_total", SqlEvent.GlobalWrite, []),
         ("pico_sql_direct_statements_total", SqlEvent.DirectRun, []),
         ("pico_sql_direct_blocks_total", SqlEvent.DirectBlock, []),
+        ("pico_sql_wide_blocks_total", SqlEvent.WideBlock, []),
         ("pico_sql_blocks_taken_over_total", SqlEvent.BlockTakenOver, []),
         ("pico_sql_replicas_read_total", SqlEvent.ReplicaRead, []),
     ];

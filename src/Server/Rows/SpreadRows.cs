@@ -17,9 +17,12 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
 
     private volatile BranchService? branches;
 
+    private BranchService Branches => branches
+        ?? throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} does not serve the rows of {member.Self.ReplicasetName} yet; `picodata status` tells what it waits for");
+
     private TimeSpan PermitTime => PermitTimeOf(member);
 
-    /// <summary>About a failover: changes of definitions wait so long for an owner that has died.</summary>
+    /// <summary>About a failover.</summary>
     public static TimeSpan PermitTimeOf(Membership member) => TimeSpan.FromSeconds(1) + (member.Timings.RoundTrip * 40);
 
     /// <summary>As the home's primary: the way to the rows of others. <see cref="Coordination.Begin"/> starts what needs the engine.</summary>
@@ -56,11 +59,15 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     }
 
     /// <summary>As the primary of another replicaset: its rows of spread tables, for the home's primary.</summary>
-    public BranchService ServeBranches(Database database) => branches = new BranchService(database, member.Identity.ClusterUuid, WaitDefinitionsAsync, here.Time, here.Loggers.CreateLogger("Sharding"))
+    public BranchService ServeBranches(DataPath path) => branches = new BranchService(path.Database, member.Identity.ClusterUuid, WaitDefinitionsAsync, here.Time, here.Loggers.CreateLogger("Sharding"))
     {
         Fragments = () => sql.Fragments,
         Counters = here.Files.Metrics.Branches,
-        Permit = new PermitOptions(member.Self.ReplicasetName, here.Network, member.HomePrimaryAddress, PermitTime),
+        Permit = new PermitOptions(member.Self.ReplicasetName, here.Network, member.HomePrimaryAddress, PermitTime)
+        {
+            AddressOf = replicaset => member.PrimaryAddress(_ => replicaset),
+            Term = path.Node.PrimaryTerm,
+        },
     };
 
     /// <summary>As any primary: the way to rows that others send to this replicaset.</summary>
@@ -76,9 +83,10 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
             : throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} is not the home's primary");
 
     public Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
-        branches is { } serving
-            ? serving.ServeAsync(opening, stream, cancel)
-            : throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} does not serve the rows of {member.Self.ReplicasetName} yet; `picodata status` tells what it waits for");
+        Branches.ServeAsync(opening, stream, cancel);
+
+    /// <summary>As the primary of another replicaset than the home: a call of another such primary about a block that writes at both.</summary>
+    public ValueTask<ReadOnlyMemory<byte>> AnswerPartAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel) => Branches.AnswerPartAsync(arguments);
 
     /// <summary>Completes when the global rows are here as the home had them at an LSN: a definition that a session there goes by already may still be on its way into the home's in-sync set.</summary>
     private async ValueTask WaitDefinitionsAsync(long lsn, CancellationToken cancel)

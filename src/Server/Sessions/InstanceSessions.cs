@@ -86,6 +86,9 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
         }
     }
 
+    /// <summary>For a client that was connected here before this instance ran sessions.</summary>
+    public Stream Resume(string? remoteAddress) => new LocalStream(passedOn, remoteAddress, RelayKind.Resumed);
+
     /// <summary>Who comes to a new primary before it runs sessions waits here for the moment that is missing, not at its own door for the next try.</summary>
     public async Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
     {
@@ -99,10 +102,10 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
             await here.UntilAsync(next, InstanceRows.RoleInterval, cancel);
         }
 
-        (string? trusted, string? address, bool wantsNotes) = SessionRouter.Read(opening);
+        (string? trusted, string? address, RelayKind kind) = SessionRouter.Read(opening);
         await (trusted switch
         {
-            null => passedOn.RunAsync(stream, address, cancel, wantsNotes),
+            null => passedOn.RunAsync(stream, address, cancel, kind),
             "admin" => Trusted.RunAsync(stream, address, cancel),
             _ => throw new PeerException(PeerFailure.Refused, $"user \"{trusted}\" cannot be taken for proved"),
         });

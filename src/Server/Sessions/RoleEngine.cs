@@ -15,7 +15,7 @@ internal sealed class RoleEngine(
     {
         bool isHome = member.IsHome;
         DataPath path = rows.Data!;
-        IAsyncDisposable? beside = onlyReads ? null : isHome ? spread.Coordinate(path) : spread.ServeBranches(path.Database);
+        IAsyncDisposable? beside = onlyReads ? null : isHome ? spread.Coordinate(path) : spread.ServeBranches(path);
         try
         {
             SqlEngine engine = await OpenAsync(path, isHome, onlyReads, (beside as Coordination)?.Coordinator, cancel);

@@ -7,7 +7,7 @@ namespace Picodata.Server;
 /// <summary>
 /// Sends sessions to the primary of the replicaset that holds the rows. Thread-safe.
 ///
-/// The opening of a <c>session</c> stream is a MessagePack array [trusted user or nil, client's address or nil, whether notes are wanted (may be missing)]; behind it PostgreSQL's protocol begins with a
+/// The opening of a <c>session</c> stream is a MessagePack array [trusted user or nil, client's address or nil, the <see cref="RelayKind"/> (may be missing)]; behind it PostgreSQL's protocol begins with a
 /// start-up packet. A stream is served only by an instance that runs sessions itself: it is never passed on twice.
 /// </summary>
 /// <param name="primary">The place where sessions run now, by the newest catalog: null when none is known.</param>
@@ -35,7 +35,10 @@ internal sealed class SessionRouter(
     /// <summary>Why nobody runs sessions, when there is no use in waiting for it; else null.</summary>
     public Func<string?> WhyNobody { get; init; } = static () => null;
 
-    public async ValueTask<Stream?> OpenAsync(SessionPlace place, string? trustedUser, string? remoteAddress, CancellationToken cancel, bool wantsNotes = false)
+    /// <summary>Gives a stream to this instance's own door for sessions that are passed on; it takes the client's address.</summary>
+    public required Func<string?, Stream> ResumeHere { get; init; }
+
+    public async ValueTask<Stream?> OpenAsync(SessionPlace place, string? trustedUser, string? remoteAddress, CancellationToken cancel, RelayKind kind = RelayKind.Plain)
     {
         if (place != SessionPlace.Anywhere && !runsHere())
         {
@@ -51,7 +54,7 @@ internal sealed class SessionRouter(
             Task next = changed(), other = Volatile.Read(ref opened).Task;
             if (runsHere())
             {
-                return null;
+                return kind == RelayKind.Resumed ? ResumeHere(remoteAddress) : null;
             }
 
             if (WhyNobody() is { } certain)
@@ -63,7 +66,7 @@ internal sealed class SessionRouter(
             {
                 try
                 {
-                    Stream stream = await network.OpenAsync(address, Service, Opening(trustedUser, remoteAddress, wantsNotes), either.Token).ConfigureAwait(false);
+                    Stream stream = await network.OpenAsync(address, Service, Opening(trustedUser, remoteAddress, kind), either.Token).ConfigureAwait(false);
                     Interlocked.Exchange(ref opened, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
                     return new RoutedStream(stream, () => runsHere() || (primary() is { } now && now != address), time);
                 }
@@ -82,13 +85,13 @@ internal sealed class SessionRouter(
     }
 
     /// <summary>Reads the opening of a stream that another instance passed on.</summary>
-    public static (string? TrustedUser, string? RemoteAddress, bool WantsNotes) Read(ReadOnlyMemory<byte> opening)
+    public static (string? TrustedUser, string? RemoteAddress, RelayKind Kind) Read(ReadOnlyMemory<byte> opening)
     {
         var reader = new MsgPackReader(opening.Span);
         int fields = reader.ReadArrayHead();
         string? user = reader.TryReadNil() ? null : reader.ReadString();
         string? address = reader.TryReadNil() ? null : reader.ReadString();
-        return (user, address, fields > 2 && reader.ReadBoolean());
+        return (user, address, fields > 2 ? (RelayKind)reader.ReadInt64() : RelayKind.Plain);
     }
 
     /// <summary>Until something changed, or it is this connection's turn to try: the address may be right and only its instance not ready yet.</summary>
@@ -171,13 +174,13 @@ internal sealed class SessionRouter(
         new(SqlStates.CannotConnectNow, $"no instance runs sessions at this moment: {reason}", hint: "`picodata status` tells which replicasets have no primary and why");
 
     /// <summary>What a <c>session</c> stream begins with.</summary>
-    public static byte[] Opening(string? trustedUser, string? remoteAddress, bool wantsNotes = false)
+    public static byte[] Opening(string? trustedUser, string? remoteAddress, RelayKind kind = RelayKind.Plain)
     {
         var writer = new MsgPackWriter();
         writer.WriteArrayHead(3);
         Write(writer, trustedUser);
         Write(writer, remoteAddress);
-        writer.WriteBoolean(wantsNotes);
+        writer.WriteInt64((long)kind);
         return writer.ToArray();
     }
 

@@ -24,6 +24,8 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
 
     public Transaction Transaction => transaction;
 
+    public IDirectTicket Ticket => ticket!;
+
     /// <summary>A timestamp.</summary>
     public required long BegunAt { get; init; }
 
@@ -76,12 +78,14 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
         }
     }
 
-    public async ValueTask<long?> CommitAsync()
+    public async ValueTask<long?> CommitAsync(IReadOnlyList<BlockPart> others)
     {
         bool ends = true;
         try
         {
-            long? number = transaction.HasWrites ? await owner.CommitAsync(transaction, () => IsAlive).ConfigureAwait(false) : 0;
+            long? number = others.Count > 0 ? await owner.Prepared.Wide!.Decider.CommitAsync(this, others).ConfigureAwait(false)
+                : transaction.HasWrites ? await owner.Prepared.Commits.ApplyAsync(this, static block => block.IsAlive, static block => block.Transaction.Commit()).ConfigureAwait(false)
+                : 0;
             ends = number is not null;
             return number;
         }

@@ -12,12 +12,29 @@ internal sealed class DirectCommits(TimeProvider time)
     public Lock Turn { get; } = new();
 
     /// <summary>No direct commit is applied until the hold is released, or its time has run out.</summary>
-    public Hold Begin(TimeSpan length)
+    /// <param name="name">For a hold of another owner's.</param>
+    public Hold Begin(TimeSpan length, string? name = null)
     {
         lock (Turn)
         {
-            holds.Add(new Hold(time.GetTimestamp(), length, applied));
+            holds.RemoveAll(hold => !Stands(hold));
+            holds.Add(new Hold(time.GetTimestamp(), length, applied, name));
             return holds[^1];
+        }
+    }
+
+    /// <summary>False when its time has run out.</summary>
+    public bool Stands(Hold hold) => time.GetElapsedTime(hold.Began) < hold.Length;
+
+    /// <summary>Nothing when there is no such hold.</summary>
+    public void Release(string name)
+    {
+        lock (Turn)
+        {
+            if (holds.Find(hold => hold.Name == name) is { } named)
+            {
+                Release(named);
+            }
         }
     }
 
@@ -32,27 +49,51 @@ internal sealed class DirectCommits(TimeProvider time)
         }
     }
 
-    /// <summary>In the turn. Null: the caller applies its commit now. Else completes when the holds that stand have ended.</summary>
-    public Task? TryEnter()
+    /// <summary>Applies a commit in the turn, behind the holds that stand. Null when that is not allowed any more, or when new holds stand by then.</summary>
+    /// <param name="isAllowed">Asked in the turn.</param>
+    /// <param name="apply">Gives the number of its commit, or null.</param>
+    public async ValueTask<long?> ApplyAsync<T>(T state, Func<T, bool> isAllowed, Func<T, long?> apply)
     {
-#if PLANTED_BUGS
-        if (PlantedBugs.CommitsWhileHeld)
+        if (TryApply(state, isAllowed, apply, out long? number) is { } end)
         {
-            return null;
-        }
-#endif
-        if (holds.Count > 0 && EndOfHolds() is { } end)
-        {
-            return end;
+            // holds may follow each other without a gap; then the home commits, whose gate takes turns
+            await end.ConfigureAwait(false);
+            _ = TryApply(state, isAllowed, apply, out number);
         }
 
-        applied++;
-        return null;
+        return number;
+    }
+
+    /// <summary>Gives the end of the holds that are in the way, or null.</summary>
+    private Task? TryApply<T>(T state, Func<T, bool> isAllowed, Func<T, long?> apply, out long? number)
+    {
+        number = null;
+        lock (Turn)
+        {
+            if (!isAllowed(state))
+            {
+                return null;
+            }
+
+#if PLANTED_BUGS
+            if (!PlantedBugs.CommitsWhileHeld)
+#endif
+            {
+                if (holds.Count > 0 && EndOfHolds() is { } end)
+                {
+                    return end;
+                }
+            }
+
+            applied++;
+            number = apply(state);
+            return null;
+        }
     }
 
     private Task? EndOfHolds()
     {
-        holds.RemoveAll(hold => time.GetElapsedTime(hold.Began) >= hold.Length);
+        holds.RemoveAll(hold => !Stands(hold));
         return holds.Count == 0 ? null : Task.WhenAll(holds.ConvertAll(EndOfAsync));
     }
 
@@ -65,7 +106,7 @@ internal sealed class DirectCommits(TimeProvider time)
 
     /// <param name="Began">A timestamp.</param>
     /// <param name="Applied">Direct commits until then.</param>
-    public sealed record Hold(long Began, TimeSpan Length, long Applied)
+    public sealed record Hold(long Began, TimeSpan Length, long Applied, string? Name)
     {
         public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

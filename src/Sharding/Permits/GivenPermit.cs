@@ -27,6 +27,9 @@ internal sealed class GivenPermit
         timer.Change(life, Timeout.InfiniteTimeSpan);
     }
 
+    /// <summary>The default for one of an earlier reign.</summary>
+    public PermitHolder Owner { get; init; }
+
     /// <summary>Completes when its locks are free.</summary>
     public Task Ended => ended.Task;
 

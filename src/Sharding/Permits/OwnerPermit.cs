@@ -9,11 +9,14 @@ namespace Picodata.Sharding;
 /// each looks at its end whether the permit of its beginning still holds. Thread-safe.
 /// </summary>
 /// <param name="replicaset">This one, as maps name it.</param>
-/// <param name="permitTime">How long a grant holds, from before it was asked for.</param>
+/// <param name="permitTime">About a failover; a grant holds longer (<see cref="PermitWire.LifeOf"/>).</param>
 internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, TimeProvider time, TimeSpan permitTime)
 {
-    /// <summary>A block that is older than so many permits has lost its client's instance: that would have handed it over.</summary>
-    private const int BlockLife = 2;
+    /// <summary>A block that is older than so many permit times has lost its client's instance: that would have handed it over.</summary>
+    private const int BlockLife = 3;
+
+    /// <summary>As long as a direct statement waits for a lock.</summary>
+    private static readonly TimeSpan PreparedPatience = TimeSpan.FromMilliseconds(10);
 
     private volatile Grant? grant;
     private volatile bool isRecalled;
@@ -22,7 +25,10 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
     public bool IsUsed { get; set; }
 
     /// <summary>False when the permit is recalled, or its renewal is so late that it may run out under a new block.</summary>
-    public bool TakesBlocks => !isRecalled && grant is { } now && time.GetElapsedTime(now.AskedAt) < permitTime / 2;
+    public bool TakesBlocks => !isRecalled && grant is { } now && time.GetElapsedTime(now.AskedAt) < PermitWire.LifeOf(permitTime) - (permitTime / 2);
+
+    /// <summary>There is a permit whose time has not run out.</summary>
+    public bool IsHeld => grant is { } now && Holds(now);
 
     public PreparedBranches Prepared => prepared;
 
@@ -54,8 +60,9 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
         FrozenDictionary<uint, ShardMap> tables = maps.ToFrozenDictionary(row => ShardMap.SpaceOf(row), row => ShardMap.Read(row, home: ""));
         lock (prepared.Commits.Turn)
         {
-            // in a gap the home may have changed anything
-            grant = new Grant(grant is { } before && Holds(before) ? before.Permit : new object(), askedAt, lsn, tables);
+            // in a gap the home may have changed anything, and so it may a table that is missing now
+            bool renews = grant is { } before && Holds(before) && before.Tables.Keys.All(tables.ContainsKey);
+            grant = new Grant(renews ? grant!.Permit : new object(), askedAt, lsn, tables);
         }
     }
 
@@ -91,78 +98,76 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
     /// <summary>True when a <see cref="Ticket.Permit"/> has held without a gap until now.</summary>
     public bool Holds(object? permit) => grant is { } now && ReferenceEquals(now.Permit, permit) && Holds(now);
 
-    /// <summary>Commits writes behind the holds that stand. Null when that is not allowed any more.</summary>
-    /// <param name="isAllowed">Asked in the turn.</param>
-    public async ValueTask<long?> CommitAsync(Transaction transaction, Func<bool> isAllowed)
-    {
-        if (TryCommit(transaction, isAllowed, out long? number) is { } holds)
-        {
-            // holds may follow each other without a gap; then the home commits, whose gate takes turns
-            await holds.ConfigureAwait(false);
-            _ = TryCommit(transaction, isAllowed, out number);
-        }
-
-        return number;
-    }
-
-    private bool Holds(Grant given) => time.GetElapsedTime(given.AskedAt) < permitTime;
+    private bool Holds(Grant given) => time.GetElapsedTime(given.AskedAt) < PermitWire.LifeOf(permitTime);
 
     private bool IsOwn(ShardMap map, SpreadTable table, int bucket) => map.BucketCount == table.BucketCount && map.OwnerOf(bucket) == replicaset;
 
-    /// <summary>Gives the holds that are in the way, or null.</summary>
-    private Task? TryCommit(Transaction transaction, Func<bool> isAllowed, out long? number)
-    {
-        number = null;
-        lock (prepared.Commits.Turn)
-        {
-            if (!isAllowed())
-            {
-                return null;
-            }
-
-            Task? holds = prepared.Commits.TryEnter();
-            number = holds is null ? transaction.Commit() : null;
-            return holds;
-        }
-    }
+    private async Task WaitBrieflyAsync(Task end) => await end.WaitAsync(PreparedPatience, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
     /// <param name="Permit">The same object in all grants that renew one permit.</param>
     public sealed record Grant(object Permit, long AskedAt, long Lsn, FrozenDictionary<uint, ShardMap> Tables);
 
     public sealed class Ticket(OwnerPermit owner, Grant? given, PreparedBuckets.Look atStart) : IDirectTicket
     {
-        private (uint SpaceId, int Bucket)? admitted;
+        /// <summary>Most statements have one bucket of one table.</summary>
+        private ReadScope? admitted;
+        private HashSet<ReadScope>? further;
 
         public object? Permit => given?.Permit;
 
         public long Lsn => given?.Lsn ?? long.MaxValue;
 
         /// <summary>What was prepared meanwhile may be applied elsewhere, and missing in the statement's view.</summary>
-        public bool Holds => admitted is not null && owner.Holds(Permit) && owner.Prepared.Buckets.Now.Added == atStart.Added;
+        public bool Holds => admitted is { } first && owner.Holds(Permit) && !atStart.IsOutdatedIn(first) && further?.Any(atStart.IsOutdatedIn) != true;
 
         public bool Has(uint spaceId) => given?.Tables.ContainsKey(spaceId) == true;
 
         public bool Admits(SpreadTable table, int bucket)
         {
             owner.Prepared.Buckets.Learn(table);
-            bool isPrepared = atStart.Touch(table.SpaceId, bucket);
+            var scope = new ReadScope(table.SpaceId, bucket);
+            bool isPrepared = atStart.EndOfThoseIn(scope) is not null;
 #if PLANTED_BUGS
             isPrepared &= !PlantedBugs.ReadsPastPrepared;
 #endif
-            admitted = Has(table.SpaceId) && owner.IsOwn(given!.Tables[table.SpaceId], table, bucket) && !isPrepared ? (table.SpaceId, bucket) : null;
-            return admitted is not null;
+            if (!Has(table.SpaceId) || !owner.IsOwn(given!.Tables[table.SpaceId], table, bucket) || isPrepared)
+            {
+                return false;
+            }
+
+            if ((admitted ??= scope) != scope)
+            {
+                (further ??= []).Add(scope);
+            }
+
+            return true;
         }
 
-        /// <summary>True when the writes from a savepoint on are in its bucket. The plan has promised that; a row in the wrong place would be lost.</summary>
+        public Task? WaitForPrepared(SpreadTable[] tables, int bucket)
+        {
+            foreach (SpreadTable table in tables)
+            {
+                if (atStart.EndOfThoseIn(new ReadScope(table.SpaceId, bucket)) is { } end)
+                {
+                    return owner.WaitBrieflyAsync(end);
+                }
+            }
+
+            return null;
+        }
+
+        /// <summary>True when the writes from a savepoint on are in its buckets. A trigger may have changed a key, and a row in the wrong place would be lost.</summary>
         public bool HasAdmitted(Transaction transaction, int first) =>
 #if PLANTED_BUGS
             PlantedBugs.WritesOtherBucket ||
 #endif
-            transaction.WriteCount == first || owner.Prepared.Buckets.BucketsOf(transaction, first).All(written => written == admitted);
+            transaction.WriteCount == first || owner.Prepared.Buckets.BucketsOf(transaction, first).All(IsAdmitted);
 
         public ValueTask<long?> CommitAsync(Transaction transaction) =>
             !transaction.HasWrites ? new ValueTask<long?>(Holds ? transaction.Commit() : null)
-            : HasAdmitted(transaction, 0) ? owner.CommitAsync(transaction, () => Holds)
+            : HasAdmitted(transaction, 0) ? owner.Prepared.Commits.ApplyAsync((Ticket: this, Transaction: transaction), static own => own.Ticket.Holds, static own => own.Transaction.Commit())
             : default;
+
+        private bool IsAdmitted((uint SpaceId, int Bucket) written) => new ReadScope(written.SpaceId, written.Bucket) is var scope && (scope == admitted || further?.Contains(scope) == true);
     }
 }

@@ -6,13 +6,6 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Sharding;
 
-/// <summary>How an owner's primary reaches the home for its permit.</summary>
-/// <param name="Replicaset">The owner.</param>
-/// <param name="Network">The way to other instances.</param>
-/// <param name="HomeAddress">iproto address of the home's primary; null when it has none.</param>
-/// <param name="PermitTime">As <see cref="CoordinatorEnvironment.PermitTime"/> of the home.</param>
-public sealed record PermitOptions(string Replicaset, IPeerNetwork Network, Func<string?> HomeAddress, TimeSpan PermitTime);
-
 /// <summary>The owner's end of <see cref="PermitWire"/>. It has a stream only while statements come. Thread-safe.</summary>
 /// <param name="waitDefinitions">Completes when the global rows are here as the home had them at an LSN of its log.</param>
 internal sealed class PermitClient(
@@ -36,8 +29,17 @@ internal sealed class PermitClient(
     /// <summary>Completes when a recalled permit can be returned; null without a recall.</summary>
     private Task? recall;
 
-    /// <summary>The coordinator at the other end of the stream, from its first grant on.</summary>
+    /// <summary>The coordinator of the last grant.</summary>
     private Guid? giver;
+
+    /// <summary>Completes behind the next grant.</summary>
+    private TaskCompletionSource granted = NewSignal();
+
+    /// <summary>Ends the present stream, or the pause before the next one.</summary>
+    private CancellationTokenSource line = new();
+
+    /// <summary>No grant has come by the present stream.</summary>
+    private bool isNewStream;
 
     private Task running = Task.CompletedTask;
     private bool isRunning;
@@ -62,14 +64,25 @@ internal sealed class PermitClient(
         }
     }
 
-    /// <summary>At a handshake: a new coordinator counts the permits of those before it as ended.</summary>
-    public void ReturnUnlessOf(Guid coordinator)
+    /// <summary>At a handshake. A new coordinator counts the permits of those before it as ended behind it, so it renews this one now, or that is given up.</summary>
+    public async Task ChangeToAsync(Guid coordinator)
     {
+#if PLANTED_BUGS
+        giver = PlantedBugs.KeepsPermitOfOldReign ? coordinator : giver;
+#endif
+        Task renewal = Task.CompletedTask;
         lock (gate)
         {
-#if PLANTED_BUGS
-            giver = PlantedBugs.KeepsPermitOfOldReign ? coordinator : giver;
-#endif
+            if (giver != coordinator && permit.IsHeld && recall is null)
+            {
+                renewal = granted.Task;
+                _ = line.CancelAsync();
+            }
+        }
+
+        await renewal.WaitAsync(RenewalPause, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (gate)
+        {
             if (giver != coordinator)
             {
                 Return();
@@ -141,9 +154,7 @@ internal sealed class PermitClient(
 
             if (!isRunning)
             {
-                (isRunning, mustReturn) = (true, false);
-                open = new Question(NewSignal()); // opening the stream counts as one
-                askedAt = time.GetTimestamp();
+                (isRunning, open, askedAt) = (true, new Question(NewSignal()), time.GetTimestamp());
                 running = RunAsync();
             }
 
@@ -155,32 +166,64 @@ internal sealed class PermitClient(
     private async Task RunAsync()
     {
         await PoolThread.Anew;
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(life.Token);
         try
         {
-            string address = options.HomeAddress() ?? throw new PeerException(PeerFailure.Unreachable, "the home has no primary");
-            Stream stream = await options.Network.OpenAsync(address, PermitWire.Service, PermitWire.Opening(cluster, options.Replicaset), ending.Token).ConfigureAwait(false);
-            await using (stream.ConfigureAwait(false))
+            // statements go on while the home is looked for
+            while (!await TryTalkAsync().ConfigureAwait(false) && permit.IsHeld && recall is null && !life.IsCancellationRequested)
             {
-                EndQuestion();
-                await TalkAsync(new BranchFrames(stream), ending.Token).ConfigureAwait(false);
+                permit.EndLostBlocks();
+                await Task.Delay(Patience / 2, time, line.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-        }
-        catch (Exception ended) when (PermitWire.IsLoss(ended))
-        {
-            log.LogDebug("no permit for direct statements comes from the home at the moment: {Reason}", ended.Message);
         }
         finally
         {
-            await ending.CancelAsync().ConfigureAwait(false);
             lock (gate)
             {
-                // the next stream's grant does not renew this one's
                 permit.Drop();
                 EndQuestion();
                 nextAnswer?.TrySetResult();
                 (nextAnswer, recall, giver, isRunning, askedAt) = (null, null, null, false, time.GetTimestamp());
             }
+        }
+    }
+
+    /// <summary>One stream. True when it has ended because no statements come.</summary>
+    private async Task<bool> TryTalkAsync()
+    {
+        lock (gate)
+        {
+            // opening the stream counts as a question
+            (line, isNewStream, mustReturn) = (new CancellationTokenSource(), true, false);
+            open ??= new Question(NewSignal());
+        }
+
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(life.Token, line.Token);
+        try
+        {
+            string address = options.HomeAddress() ?? throw new PeerException(PeerFailure.Unreachable, "the home has no primary");
+            await prepared.Database.WaitDurableAsync(prepared.Database.AppliedLsn, ending.Token).ConfigureAwait(false);
+            byte[] opening = PermitWire.Opening(cluster, options.Replicaset, options.Term);
+            Stream stream = await options.Network.OpenAsync(address, PermitWire.Service, opening, ending.Token).ConfigureAwait(false);
+            await using (stream.ConfigureAwait(false))
+            {
+                lock (gate)
+                {
+                    EndQuestion();
+                    nextAnswer ??= NewSignal();
+                }
+
+                await TalkAsync(new BranchFrames(stream), ending.Token).ConfigureAwait(false);
+                return true;
+            }
+        }
+        catch (Exception ended) when (PermitWire.IsLoss(ended))
+        {
+            log.LogDebug("no permit for direct statements comes from the home at the moment: {Reason}", ended.Message);
+            return false;
+        }
+        finally
+        {
+            await ending.CancelAsync().ConfigureAwait(false);
         }
     }
 
@@ -291,12 +334,18 @@ internal sealed class PermitClient(
 
         lock (gate)
         {
-            giver = from;
             if (maps.Count > 0 && !open.IsVoid)
             {
                 permit.Take(maps, askedAt, lsn);
             }
+            else if (isNewStream)
+            {
+                // no recall of it can come any more
+                permit.Drop();
+            }
 
+            granted.SetResult();
+            (giver, isNewStream, granted) = (from, false, NewSignal());
             EndQuestion();
         }
     }

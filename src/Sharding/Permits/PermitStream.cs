@@ -4,9 +4,8 @@ using Picodata.Storage.Files;
 namespace Picodata.Sharding;
 
 /// <summary>The home's end of one stream of <see cref="PermitWire"/>. When the stream ends, its permit stays until its time has run out.</summary>
-/// <param name="replicaset">The owner.</param>
 /// <param name="mayGive">False while a member of the cluster does not know permits.</param>
-internal sealed class PermitStream(Coordinator coordinator, string replicaset, BranchFrames frames, Func<bool> mayGive)
+internal sealed class PermitStream(Coordinator coordinator, PermitHolder owner, BranchFrames frames, Func<bool> mayGive)
 {
     /// <summary>Rows of the maps of the permitted tables, by the ids of their spaces.</summary>
     private readonly Dictionary<uint, byte[]> maps = [];
@@ -21,6 +20,7 @@ internal sealed class PermitStream(Coordinator coordinator, string replicaset, B
 
     public async Task RunAsync(CancellationToken cancel)
     {
+        coordinator.Permits.EndThoseBefore(owner);
         while (true)
         {
             Task<bool> next = frames.ReadAhead(keepsBody: false, cancel);
@@ -71,7 +71,7 @@ internal sealed class PermitStream(Coordinator coordinator, string replicaset, B
         if (permit is null || permit.Ended.IsCompleted)
         {
             await TakeBack().ConfigureAwait(false);
-            permit = mayGive() ? coordinator.Permits.TryGive() : null;
+            permit = mayGive() ? coordinator.Permits.TryGive(owner) : null;
         }
 
         bool isGiven = permit?.TryRenew() == true;
@@ -108,7 +108,7 @@ internal sealed class PermitStream(Coordinator coordinator, string replicaset, B
         }
 
         using Transaction look = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        if (coordinator.Maps.OwnersOf(look, space).Contains(replicaset) && look.TryGet(SystemSpaces.Schema, 0, ShardMap.KeyOf(space), out ReadOnlySpan<byte> map))
+        if (coordinator.Maps.OwnersOf(look, space).Contains(owner.Replicaset) && look.TryGet(SystemSpaces.Schema, 0, ShardMap.KeyOf(space), out ReadOnlySpan<byte> map))
         {
             maps.Add(space, map.ToArray());
             definitions = (Database.LogLsn, Database.AppliedLsn);

@@ -3,7 +3,7 @@ using Picodata.Storage;
 namespace Picodata.Sharding;
 
 /// <summary>The permits for direct statements that the home has given in one reign (docs/internals/direct.md). Thread-safe.</summary>
-/// <param name="permitTime">How long an owner may use one without renewal; zero: none are given.</param>
+/// <param name="permitTime">As <see cref="CoordinatorEnvironment.PermitTime"/>.</param>
 internal sealed class Permits(Database database, TimeProvider time, TimeSpan permitTime)
 {
     private readonly Lock gate = new();
@@ -50,7 +50,7 @@ internal sealed class Permits(Database database, TimeProvider time, TimeSpan per
     }
 
     /// <summary>A new permit without tables; null while none may be given.</summary>
-    public GivenPermit? TryGive()
+    public GivenPermit? TryGive(PermitHolder owner)
     {
         lock (gate)
         {
@@ -60,13 +60,22 @@ internal sealed class Permits(Database database, TimeProvider time, TimeSpan per
             }
 
             given.RemoveAll(permit => permit.Ended.IsCompleted);
-            given.Add(new GivenPermit(database, time, PermitWire.AtHome(permitTime)));
+            given.Add(new GivenPermit(database, time, PermitWire.AtHome(permitTime)) { Owner = owner });
             count++;
             return given[^1];
         }
     }
 
-    /// <summary>Somebody has waited for a permit of this table. It gets none for the time of one: the next would wait too.</summary>
+    /// <summary>An owner has a new primary, with a lease. Those before it can neither commit nor answer any more.</summary>
+    public void EndThoseBefore(PermitHolder owner)
+    {
+        lock (gate)
+        {
+            given.FindAll(permit => permit.Owner.Replicaset == owner.Replicaset && permit.Owner.Term < owner.Term).ForEach(permit => permit.End());
+        }
+    }
+
+    /// <summary>Somebody has waited for a permit of this table. It gets none for a while: the next would wait too.</summary>
     public void LetRest(uint spaceId)
     {
         lock (gate)

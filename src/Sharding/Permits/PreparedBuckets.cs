@@ -22,7 +22,7 @@ internal sealed class PreparedBuckets(Database database)
     /// <summary>The tables that direct statements have used.</summary>
     private readonly ConcurrentDictionary<uint, SpreadTable> tables = new();
 
-    private volatile Look now = new(0, ImmutableDictionary<Guid, HashSet<(uint, int)>?>.Empty);
+    private volatile Look now = new(new Entry([]), ImmutableDictionary<Guid, Entry>.Empty);
 
     public Look Now => now;
 
@@ -35,14 +35,18 @@ internal sealed class PreparedBuckets(Database database)
         }
     }
 
-    /// <summary>Before the transaction is prepared.</summary>
-    /// <param name="transaction">Null when its writes are not at hand.</param>
-    public void Add(Guid id, Transaction? transaction)
+    /// <summary>What <see cref="Add"/> needs of a transaction.</summary>
+    public HashSet<(uint SpaceId, int Bucket)>? Of(Transaction transaction) => tables.IsEmpty || transaction.WriteCount > MostWrites ? null : [.. BucketsOf(transaction)];
+
+    /// <summary>Before a transaction is prepared.</summary>
+    /// <param name="buckets">Null for all.</param>
+    public Entry Add(Guid id, HashSet<(uint SpaceId, int Bucket)>? buckets)
     {
-        HashSet<(uint, int)>? buckets = transaction is null || tables.IsEmpty || transaction.WriteCount > MostWrites ? null : [.. BucketsOf(transaction)];
         lock (gate)
         {
-            now = new Look(now.Added + 1, now.Open.SetItem(id, buckets));
+            Entry added = now.Last.Next = new Entry(buckets);
+            now = new Look(added, now.Open.SetItem(id, added));
+            return added;
         }
     }
 
@@ -50,7 +54,9 @@ internal sealed class PreparedBuckets(Database database)
     {
         lock (gate)
         {
+            Entry? ended = now.Open.GetValueOrDefault(id);
             now = now with { Open = now.Open.Remove(id) };
+            ended?.Ended.SetResult();
         }
     }
 
@@ -79,22 +85,53 @@ internal sealed class PreparedBuckets(Database database)
         }
     }
 
-    /// <summary>The prepared transactions of one moment.</summary>
-    /// <param name="Added">How many have been prepared until then.</param>
-    /// <param name="Open">For each one its spaces and buckets; null for all.</param>
-    public sealed record Look(long Added, ImmutableDictionary<Guid, HashSet<(uint, int)>?> Open)
+    /// <summary>One prepared transaction.</summary>
+    /// <param name="buckets">Null for all.</param>
+    public sealed class Entry(HashSet<(uint SpaceId, int Bucket)>? buckets)
     {
-        public bool Touch(uint spaceId, int bucket)
+        private volatile Entry? next;
+
+        public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>The one that was prepared behind it.</summary>
+        public Entry? Next { get => next; set => next = value; }
+
+        public bool Touches(ReadScope scope) =>
+            scope.SpaceId == 0 || buckets is null || buckets.Contains((scope.SpaceId, scope.Bucket)) || buckets.Contains((scope.SpaceId, AnyBucket))
+            || (scope.Bucket == AnyBucket && HasSpace(scope.SpaceId));
+
+        private bool HasSpace(uint spaceId) => buckets!.Any(written => written.SpaceId == spaceId);
+    }
+
+    /// <summary>The prepared transactions of one moment.</summary>
+    /// <param name="Last">The last one that was prepared until then, ended or not.</param>
+    public sealed record Look(Entry Last, ImmutableDictionary<Guid, Entry> Open)
+    {
+        /// <summary>Completes when those that write there have ended; null when there is none.</summary>
+        public Task? EndOfThoseIn(ReadScope scope)
         {
-            foreach ((_, HashSet<(uint, int)>? buckets) in Open)
+            Task? all = null;
+            foreach ((_, Entry entry) in Open)
             {
-                if (buckets is null || buckets.Contains((spaceId, bucket)) || buckets.Contains((spaceId, AnyBucket)))
+                if (entry.Touches(scope))
                 {
-                    return true;
+                    all = all is null ? entry.Ended.Task : Task.WhenAll(all, entry.Ended.Task);
                 }
             }
 
-            return false;
+            return all;
+        }
+
+        /// <summary>True when one that writes there has been prepared since.</summary>
+        public bool IsOutdatedIn(ReadScope scope)
+        {
+            Entry? later = Last.Next;
+            while (later is not null && !later.Touches(scope))
+            {
+                later = later.Next;
+            }
+
+            return later is not null;
         }
     }
 }

@@ -3,9 +3,12 @@ namespace Picodata.Sql;
 // What a condition says of one column holds for those that are joined to it: a.k = 7 AND a.k = b.k says b.k = 7. With spread tables that tells the one place where the rows of both are.
 public sealed partial class Planner
 {
-    private bool IsSpread(BoundSource? source) => isSpread is not null && source switch
+    /// <summary>The plan may run as a direct statement, which has to name the distribution key of each table.</summary>
+    public bool IsForOwner { get; init; }
+
+    private bool IsSpread(BoundSource? source) => source switch
     {
-        BoundTableSource table => isSpread(table.Table.SpaceId),
+        BoundTableSource table => isSpread?.Invoke(table.Table.SpaceId) ?? (IsForOwner && table.Table.Spread is not null),
         BoundJoin join => IsSpread(join.Left) || IsSpread(join.Right),
         _ => false,
     };

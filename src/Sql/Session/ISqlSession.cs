@@ -193,8 +193,17 @@ public interface ISqlSession : IAsyncDisposable
     /// </summary>
     byte[]? DirectProfile => null;
 
-    /// <summary>Null when there is no such prepared statement, or it cannot be a direct one.</summary>
-    DirectText? DirectTextOf(string statementName) => null;
+    /// <summary>Null when there is no such prepared statement, or another session could not make the same of its text.</summary>
+    StatementText? TextOf(string statementName) => null;
+
+    /// <summary>Null when no other session could take its place: in a transaction, and with anything that only this one can hold.</summary>
+    /// <param name="knownStatements">The caller has the texts of so many of its prepared statements.</param>
+    SessionState? StateWith(int knownStatements) => null;
+
+    /// <summary>As its first call: takes the place of a session that has ended. Throws <see cref="DbException"/> when it cannot be the same.</summary>
+    /// <param name="taken">The last value that direct statements have taken of each sequence since, in the order of their use.</param>
+    void Resume(SessionState state, IEnumerable<(uint SequenceOid, long Value)> taken, IEnumerable<(string Name, DirectText Text)> prepared) =>
+        throw new DbException(SqlStates.FeatureNotSupported, "this session cannot take the place of another");
 
     /// <summary>
     /// Opens the block that another instance has begun for the session. When what it has written is lost, the block is a failed one, and its next statement says why.

@@ -8,6 +8,8 @@ namespace Picodata.Sql;
 /// <summary>A statement that was bound, planned and compiled against one catalog. Immutable but for its counters; shared by sessions.</summary>
 internal sealed class CachedPlan
 {
+    private bool? isPortable;
+
     private int uses;
 
     public required BoundStatement Bound { get; init; }
@@ -43,6 +45,15 @@ internal sealed class CachedPlan
 
     /// <summary>Null unless it can run wherever one bucket is.</summary>
     public KeyedPlan? Keyed { get; init; }
+
+    /// <summary>It reads no table, and any instance can compute it.</summary>
+    public bool IsPortable => isPortable ??= Bound.Accesses.Count == 0 && KeyedUses.Of(Plan.Root) is [];
+
+    /// <summary>Null until one of its functions has needed a table that the permit lacked.</summary>
+    public uint[]? SpacesWithCalls { get; set; }
+
+    /// <summary>So many of its next runs are not sent to their owners.</summary>
+    public int RoutesToSkip { get; set; }
 
     /// <summary>So many direct runs are left to the home at once: the last one was too long or too large. Races cost a run.</summary>
     public int DirectRunsToSkip { get; set; }

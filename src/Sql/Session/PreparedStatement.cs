@@ -51,7 +51,7 @@ internal sealed class PreparedStatement(string name, string text, PlannedStateme
     public PlanCache? ReadUnder { get; init; }
 
     /// <summary>What another instance needs to run it; null until that is asked for.</summary>
-    public DirectText? Direct { get; set; }
+    public StatementText? Told { get; set; }
 
     public long PreparedAt { get; init; }
 

@@ -1,6 +1,7 @@
 using Picodata.Core;
 using Picodata.Sql.Functions;
 using Picodata.Storage;
+using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
@@ -15,12 +16,34 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
 
     private readonly Dictionary<uint, long> values = [];
     private uint? last;
+    private byte[]? drawn;
 
     /// <summary>What CACHE has left, with the commit that the session rested on when it drew.</summary>
     private readonly Dictionary<uint, (SequenceRange Range, long Lsn)> cached = [];
 
     /// <summary>In a direct statement: the one value that its client's session has for it.</summary>
     public long? Given { get; set; }
+
+    /// <summary>MessagePack values: the sequence of <c>lastval</c> or 0, then each sequence and its <c>currval</c>. The same array as long as nothing changes.</summary>
+    public byte[] Drawn => drawn ??= WriteDrawn();
+
+    /// <summary>Takes over what another session has drawn.</summary>
+    /// <param name="before">Its <see cref="Drawn"/>.</param>
+    /// <param name="taken">Later values, in their order.</param>
+    public void Resume(byte[] before, IEnumerable<(uint SequenceOid, long Value)> taken)
+    {
+        var reader = new MsgPackReader(before);
+        last = reader.ReadUInt32();
+        while (!reader.AtEnd)
+        {
+            values.Add(reader.ReadUInt32(), reader.ReadInt64());
+        }
+
+        foreach ((uint oid, long value) in taken)
+        {
+            (last, values[oid]) = (oid, value);
+        }
+    }
 
     public long NextValue(uint sequenceOid)
     {
@@ -87,7 +110,7 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
         transaction.Storage!.SetSequenceValue(sequence.SequenceId, value, isCalled);
         if (isCalled)
         {
-            values[sequenceOid] = value;
+            (values[sequenceOid], drawn) = (value, null);
         }
     }
 
@@ -96,7 +119,20 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
     {
         values.Clear();
         cached.Clear();
-        last = null;
+        (last, drawn) = (null, null);
+    }
+
+    private byte[] WriteDrawn()
+    {
+        var writer = new MsgPackWriter(32);
+        writer.WriteUInt64(last ?? 0);
+        foreach ((uint oid, long value) in values)
+        {
+            writer.WriteUInt64(oid);
+            writer.WriteInt64(value);
+        }
+
+        return writer.ToArray();
     }
 
     /// <summary>Gives the last of the values that are taken.</summary>
@@ -107,7 +143,7 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
             cached.Add(sequenceOid, (range.Skip(count), lsn));
         }
 
-        last = sequenceOid;
+        (last, drawn) = (sequenceOid, null);
         return values[sequenceOid] = range.Skip(count - 1).Next;
     }
 

@@ -134,7 +134,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         modes = Modes with { IsReadOnly = block.IsReadOnly ?? IsReadOnly };
         OpenBlock();
         Storage = storage;
-        if (storage is not null || block.Statements > 0)
+        if (storage is not null || block.Parts.Count > 0)
         {
             evaluation.TransactionTimestamp = (block.StartedAt.UtcTicks - EvaluationContext.Epoch.Ticks) / TimeSpan.TicksPerMicrosecond;
         }

@@ -86,7 +86,7 @@ public sealed partial class SqlSession
             MayInline = function => IsPublic(function, catalog.Users),
         };
         BoundStatement bound = binder.Bind(statement);
-        var planner = new Planner(RowsOf, engine.Options.Shards is null ? null : IsSpread) { Statistics = engine.StatisticsOf };
+        var planner = new Planner(RowsOf, engine.Options.Shards is null ? null : IsSpread) { Statistics = engine.StatisticsOf, IsForOwner = transaction.IsDirect };
         PlanNode whole = planner.Plan(bound);
         PlanNode root = engine.Options.Shards is null
             ? whole
@@ -109,7 +109,7 @@ public sealed partial class SqlSession
             CallsRoutines = callsRoutines,
             WritesGlobalTable = bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { IsSystem: false, Distribution.Kind: DistributionKind.Global } }),
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
-            Keyed = callsRoutines || variables is not null ? null : KeyedPlan.Of(bound, whole, catalog.Catalog),
+            Keyed = isOfKey || (variables is not null && !transaction.IsDirect) ? null : KeyedPlan.Of(bound, whole, catalog.Catalog),
             LocksAtOwners = !callsRoutines && KeyedPlan.LocksAtOwners(bound, whole),
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
@@ -133,7 +133,6 @@ public sealed partial class SqlSession
     /// </summary>
     private async ValueTask<(CachedPlan Plan, StatementOutcome Outcome)> StartAsync(PlannedStatement planned, Datum[] parameters, ExecutionContext context)
     {
-        RequireNotInsideDirect(planned);
         while (true)
         {
             Transaction current = BeginStatement();
@@ -143,6 +142,7 @@ public sealed partial class SqlSession
             }
 
             CachedPlan plan = PlanOf(planned);
+            AdmitInsideDirect(planned, plan, parameters);
             if (!plan.IsBrief)
             {
                 await Reach;

@@ -36,9 +36,18 @@ public sealed partial class SqlSession : IRoutineSession
     /// <summary>Goes on where a call may block.</summary>
     private StatementThread ReachCalls => new(call?.Thread ?? engine.WaitingThreads, mayStay: true);
 
-    CachedPlan IRoutineSession.PlanOf(PlannedStatement statement) => PlanOf(statement);
+    CachedPlan IRoutineSession.PlanOf(PlannedStatement statement)
+    {
+        CachedPlan plan = PlanOf(statement);
+        RefuseInsideDirect(when: transaction.IsDirect && plan is { Keyed: null, IsPortable: false });
+        return plan;
+    }
 
-    bool IRoutineSession.HasCursor(string name) => portals.ContainsKey(name);
+    bool IRoutineSession.HasCursor(string name)
+    {
+        RefuseInsideDirect();
+        return portals.ContainsKey(name);
+    }
 
     IDisposable IRoutineSession.Enter(StoredFunction function, bool asksRight)
     {
@@ -73,8 +82,11 @@ public sealed partial class SqlSession : IRoutineSession
 
     UtilityResult IRoutineSession.Run(PlannedStatement statement, Datum[] parameters, long mostRows) => Wait(RunInsideAsync(statement, parameters, mostRows));
 
-    void IRoutineSession.OpenCursor(string name, PlannedStatement declare, Datum[] parameters) =>
+    void IRoutineSession.OpenCursor(string name, PlannedStatement declare, Datum[] parameters)
+    {
+        RefuseInsideDirect();
         Wait(DeclareAsync((DeclareCursorStatement)declare.Statement with { Name = name }, declare.Variables!.Source, [], parameters, declare));
+    }
 
     void IRoutineSession.Notify(Notice notice)
     {
@@ -98,6 +110,13 @@ public sealed partial class SqlSession : IRoutineSession
 
     string IRoutineSession.BeginSubtransaction()
     {
+        // a handler would catch what is meant to send the statement to the home
+        RefuseInsideDirect();
+        if (engine.Options.Shards is { HasSpread: true })
+        {
+            call!.Thread.Wait(KeepWritersLocksHereAsync());
+        }
+
         string name = $"\0{++subtransactions}";
         transaction.SetSavepoint(name);
         return name;
@@ -166,6 +185,7 @@ public sealed partial class SqlSession : IRoutineSession
 
     private async ValueTask<UtilityResult> RunInsideAsync(PlannedStatement planned, Datum[] parameters, long mostRows)
     {
+        RefuseInsideDirect(when: !IsData(planned.Statement));
         switch (planned.Statement)
         {
             case var data when IsData(data):

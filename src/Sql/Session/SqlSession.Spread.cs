@@ -64,8 +64,8 @@ public sealed partial class SqlSession
 
     /// <summary>True when the statement concerns one bucket, and the home has that: it needs neither the coordinator nor a thread that may wait.</summary>
     private bool IsAtHome(CachedPlan plan, Datum[] parameters) =>
-        plan.Keyed is { } keyed && transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false } && keyed.BucketOf(parameters, evaluation) is { } bucket
-        && engine.Options.Shards!.IsAtHome(transaction.Storage!, keyed.Table, bucket, keyed.Writes);
+        plan is { Keyed: { Tables: [var table] } keyed, CallsRoutines: false } && transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false } && keyed.BucketOf(parameters, evaluation) is { } bucket
+        && engine.Options.Shards!.IsAtHome(transaction.Storage!, table, bucket, keyed.Writes);
 
     /// <summary>
     /// Keeps direct statements away from a spread table until the transaction ends: they would not see row locks that only the home has.
@@ -74,16 +74,13 @@ public sealed partial class SqlSession
     private Task? KeepRowLocksHere(Transaction current, uint spaceId) =>
         engine.Options.Shards?.IsSpread(spaceId) == true ? current.LockTable(spaceId, TableLockMode.RowLocks).Wait : null;
 
-    /// <summary>
-    /// The same for the tables of locks that owners do not keep, and for those that are written around calls of functions: a function's savepoint frees the owners' locks.
-    /// No direct statement writes a table with triggers.
-    /// </summary>
+    /// <summary>The same for the tables of locks that owners do not keep.</summary>
     private Task? KeepRowLocksHere(Transaction current, CachedPlan plan)
     {
         IReadOnlyList<RelationAccess> accesses = plan.Bound.Accesses;
         for (int i = 0; i < accesses.Count; i++)
         {
-            if (accesses[i] is { Relation: TableDef table } access && (access.Locks || (access.Writes && plan.CallsRoutines && table.Triggers.Count == 0))
+            if (accesses[i] is { Relation: TableDef table, Locks: true }
                 && engine.Options.Shards?.IsSpread(table.SpaceId) == true && !DoOwnersKeepLocks(plan) && KeepRowLocksHere(current, table.SpaceId) is { } wait)
             {
                 return wait;
@@ -91,6 +88,20 @@ public sealed partial class SqlSession
         }
 
         return null;
+    }
+
+    /// <summary>The same for the tables that suspended statements write. Before a function sets a savepoint: a rollback to it frees their locks at the owners.</summary>
+    private async ValueTask<bool> KeepWritersLocksHereAsync()
+    {
+        foreach (RelationAccess access in call!.Suspended.SelectMany(plan => plan.Bound.Accesses))
+        {
+            while (access is { Writes: true, Relation: TableDef table } && KeepRowLocksHere(transaction.Storage!, table.SpaceId) is { } wait)
+            {
+                await work.WaitLockAsync(wait).ConfigureAwait(false);
+            }
+        }
+
+        return true;
     }
 
     /// <summary>True for FOR UPDATE whose locks last to the transaction's end: an owner could not tell which of them a savepoint frees.</summary>

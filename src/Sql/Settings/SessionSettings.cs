@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Types;
+using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
@@ -67,6 +68,43 @@ internal sealed class SessionSettings
     {
         sessionDefaults[name] = value;
         Apply(name, value);
+    }
+
+    /// <summary>Outside of a transaction: appends two MessagePack maps, what RESET goes back to and what was set. Read-only settings describe the instance, and are left out.</summary>
+    public void Write(MsgPackWriter writer)
+    {
+        foreach (Dictionary<string, string> stored in (ReadOnlySpan<Dictionary<string, string>>)[sessionDefaults, values])
+        {
+            string[] names = OwnNamesIn(stored);
+            writer.WriteMapHead(names.Length);
+            foreach (string name in names)
+            {
+                writer.WriteString(name);
+                writer.WriteString(stored[name]);
+            }
+        }
+    }
+
+    /// <summary>Takes what <see cref="Write"/> has written of another session in place of its own, unchecked.</summary>
+    public void Read(ref MsgPackReader reader)
+    {
+        var touched = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
+        foreach (Dictionary<string, string> stored in (ReadOnlySpan<Dictionary<string, string>>)[sessionDefaults, values])
+        {
+            touched.UnionWith(OwnNamesIn(stored));
+            Array.ForEach(OwnNamesIn(stored), name => stored.Remove(name));
+            for (int left = reader.ReadMapHead(); left > 0; left--)
+            {
+                stored[reader.ReadString()] = reader.ReadString();
+            }
+
+            touched.UnionWith(OwnNamesIn(stored));
+        }
+
+        foreach (string name in touched)
+        {
+            Apply(name, TryGet(name) ?? "");
+        }
     }
 
     /// <summary>Gives a read-only setting its value.</summary>
@@ -185,6 +223,8 @@ internal sealed class SessionSettings
 
         return false;
     }
+
+    private static string[] OwnNamesIn(Dictionary<string, string> stored) => [.. stored.Keys.Where(name => SettingDef.TryFind(name)?.IsReadOnly != true)];
 
     private static string Known(string name) => name.Contains('.') ? name : SettingDef.Find(name).Name;
 

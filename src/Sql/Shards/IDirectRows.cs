@@ -22,6 +22,9 @@ public interface IDirectBlock : IDisposable
 {
     Transaction Transaction { get; }
 
+    /// <summary>What <see cref="Begin"/> has given last.</summary>
+    IDirectTicket Ticket { get; }
+
     /// <summary>As <see cref="IDirectRows.Begin"/>, for its next statement.</summary>
     IDirectTicket Begin();
 
@@ -29,7 +32,8 @@ public interface IDirectBlock : IDisposable
     bool TryKeep();
 
     /// <summary>As <see cref="IDirectTicket.CommitAsync"/>, but behind null the block is as it was.</summary>
-    ValueTask<long?> CommitAsync();
+    /// <param name="others">Its parts that have written at other replicasets. They are committed with this one, or stay as they were.</param>
+    ValueTask<long?> CommitAsync(IReadOnlyList<BlockPart> others);
 
     /// <summary>It is rolled back at the end of the step.</summary>
     void GiveUp();
@@ -44,8 +48,11 @@ public interface IDirectTicket
     /// <summary>False when the home has not permitted the table.</summary>
     bool Has(uint spaceId);
 
-    /// <summary>True when the statement may read and write the rows of this bucket, and no others.</summary>
+    /// <summary>True when the statement may read and write the rows of this bucket, beside those that were admitted before. It touches no others.</summary>
     bool Admits(SpreadTable table, int bucket);
+
+    /// <summary>Null unless prepared transactions keep the statement from this bucket. Else completes when they have ended, or soon; a new ticket may admit it then.</summary>
+    Task? WaitForPrepared(SpreadTable[] tables, int bucket);
 
     /// <summary>
     /// Commits the statement's transaction, also one that has only read, and gives the number to wait for (<see cref="Database.WaitDurableAsync"/>).

@@ -14,20 +14,20 @@ internal static class PortableExpressions
         "age", "date_part", "date_trunc", "extract", "timezone", "to_char", "to_date", "to_timestamp",
         "concat", "concat_ws", "format", "array_to_string",
         "to_json", "to_jsonb", "row_to_json", "json_build_object", "jsonb_build_object", "json_build_array", "jsonb_build_array", "json_agg", "jsonb_agg",
-        "current_user", "current_role", "session_user", "gen_random_uuid");
+        "current_user", "current_role", "session_user", "gen_random_uuid", "pg_trigger_depth");
 
-    public static bool IsPortable(BoundExpression? expression) => expression is null || !ExpressionRewriter.Any(expression, part => !IsPortableStep(part));
-
-    public static bool IsPortable(ResolvedFunction function) => function.Definition.Stored is null && function.Volatility switch
+    /// <summary>A stored function is judged while it runs, by each of its expressions and statements.</summary>
+    public static bool IsPortable(ResolvedFunction function) => function.Definition.Stored is not null || function.Volatility switch
     {
         Volatility.Immutable => true,
         Volatility.Stable when function.Definition.IsOperator => true,
         _ => Names.Contains(function.Name),
     };
 
-    private static bool IsPortableStep(BoundExpression step) => !step.Type.IsObjectReference && step switch
+    /// <summary>Of one node of an expression, without its operands.</summary>
+    public static bool IsPortableStep(BoundExpression step) => !step.Type.IsObjectReference && step switch
     {
-        BoundConstant or BoundParameter or BoundSlot or BoundLocal or BoundRelabel or BoundCast => true,
+        BoundConstant or BoundParameter or BoundSlot or BoundExecParameter or BoundLocal or BoundRelabel or BoundCast => true,
         BoundComparison or BoundDistinctFrom or BoundAnd or BoundOr or BoundNot or BoundIsNull or BoundIsBool or BoundInList or BoundQuantified => true,
         BoundCase or BoundCoalesce or BoundGreatest or BoundNullIf or BoundArray or BoundSubscript or BoundRow or BoundField => true,
 

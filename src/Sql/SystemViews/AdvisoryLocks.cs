@@ -18,6 +18,9 @@ public sealed class AdvisoryLocks
     private readonly object gate = new();
     private readonly Dictionary<AdvisoryKey, Dictionary<Hold, int>> held = [];
     private readonly Dictionary<int, (AdvisoryKey Key, bool Shared)> waiting = [];
+
+    /// <summary>Sessions that have got a lock which outlasts their transactions.</summary>
+    private readonly HashSet<int> mayHold = [];
     private int transactionHolds;
 
     /// <summary>Waits until the lock is granted; 57014 when the statement is cancelled, 40P01 when those who hold it wait for this session.</summary>
@@ -90,6 +93,15 @@ public sealed class AdvisoryLocks
     /// <summary>Gives back all locks of the session; those of its transaction stay.</summary>
     internal void ReleaseSession(int processId) => Release(processId, ofTransaction: false, since: 0);
 
+    /// <summary>Outside of the session's transactions. Cheap for one that has none.</summary>
+    internal bool AreHeldBy(int processId)
+    {
+        lock (gate)
+        {
+            return mayHold.Contains(processId) && (Holds(processId) || !mayHold.Remove(processId));
+        }
+    }
+
     /// <summary>Locks that are held or waited for, once for each session and mode.</summary>
     internal List<(AdvisoryKey Key, int ProcessId, bool IsShared, bool IsGranted)> Describe()
     {
@@ -150,6 +162,11 @@ public sealed class AdvisoryLocks
                 }
             }
 
+            if (!ofTransaction)
+            {
+                mayHold.Remove(processId);
+            }
+
             Monitor.PulseAll(gate);
         }
     }
@@ -176,7 +193,13 @@ public sealed class AdvisoryLocks
         int count = holders.GetValueOrDefault(hold);
         holders[hold] = count + 1;
         transactionHolds += scope.OfTransaction && count == 0 ? 1 : 0;
+        if (!scope.OfTransaction)
+        {
+            mayHold.Add(processId);
+        }
     }
+
+    private bool Holds(int processId) => held.Values.Any(holders => holders.Keys.Any(hold => hold.ProcessId == processId));
 
     private IEnumerable<int> Blockers(AdvisoryKey key, int processId, bool shared) => held.TryGetValue(key, out Dictionary<Hold, int>? holders)
         ? holders.Keys.Where(hold => hold.ProcessId != processId && !(shared && hold.Scope.Shared)).Select(hold => hold.ProcessId)

@@ -11,10 +11,11 @@ namespace Picodata.Storage;
 /// X2 The rows and unique keys that are written stay locked by a <see cref="Transaction"/> that has nothing left but its locks, until the end is acknowledged. It is made anew from the record when it is gone.
 /// X3 The writes are applied and the record is deleted by one commit. So it can be taken back, and be done again.
 /// X4 When the home's log drops or empties a table, writes to it go from all records in the same commit: they are older.
+/// X5 A record may have a note, the row <c>["pico:prepared:TRANSACTION:note", bytes]</c>. It comes and goes with the others, and its bytes are the caller's.
 /// </summary>
 internal static class PreparedRecord
 {
-    private const string Prefix = "pico:prepared:";
+    private const string Prefix = "pico:prepared:", NotePart = "note";
 
     /// <summary>A part is never longer, and never more than half of the largest tuple.</summary>
     private const int MostBytes = 256 << 10;
@@ -33,14 +34,25 @@ internal static class PreparedRecord
         int length = Math.Min(MostBytes, maxTupleSize / 2);
         var rows = new List<RecoveredRow>();
         for (; !writes.IsEmpty; writes = writes[Math.Min(length, writes.Length)..])
-        {
-            var row = new MsgPackWriter(Math.Min(length, writes.Length) + 80);
-            row.WriteArrayHead(2);
-            row.WriteString($"{Prefix}{transaction:N}:{rows.Count:D8}");
-            row.WriteBinary(writes[..Math.Min(length, writes.Length)]);
-            rows.Add(new RecoveredRow(RecoveredOperation.Insert, SystemSpaces.Schema, row.ToArray()));
-        }
+            rows.Add(Row(transaction, $"{rows.Count:D8}", writes[..Math.Min(length, writes.Length)]));
         return rows;
+    }
+
+    /// <summary>The row of a note.</summary>
+    public static RecoveredRow Note(Guid transaction, ReadOnlySpan<byte> note) => Row(transaction, NotePart, note);
+
+    /// <summary>Null when there is no record, or it has no note.</summary>
+    public static byte[]? ReadNote(ReadView view, Guid transaction)
+    {
+        using IndexCursor cursor = Open(view, transaction.ToString("N") + ":");
+        while (cursor.MoveNext())
+        {
+            var row = new MsgPackReader(cursor.Current);
+            row.ReadArrayHead();
+            if (IsNote(row.ReadString()))
+                return row.ReadBinary().ToArray();
+        }
+        return null;
     }
 
     /// <summary>All transactions that have a record.</summary>
@@ -69,8 +81,10 @@ internal static class PreparedRecord
         {
             var row = new MsgPackReader(cursor.Current);
             row.ReadArrayHead();
-            end.Add(new RecoveredRow(RecoveredOperation.Delete, SystemSpaces.Schema, Key: SystemSpaces.SchemaKey(row.ReadString())));
-            bytes.WriteRaw(row.ReadBinary());
+            string key = row.ReadString();
+            end.Add(new RecoveredRow(RecoveredOperation.Delete, SystemSpaces.Schema, Key: SystemSpaces.SchemaKey(key)));
+            if (!IsNote(key))
+                bytes.WriteRaw(row.ReadBinary());
         }
         return (Decode(bytes.ToArray()), end);
     }
@@ -89,8 +103,21 @@ internal static class PreparedRecord
                 Add(left, row.SpaceId, row.Operation == RecoveredOperation.Delete, row.Operation == RecoveredOperation.Delete ? row.Key.Span : row.Tuple.Span);
             changes.AddRange(end);
             changes.AddRange(Rows(transaction, left.WrittenSpan, maxTupleSize));
+            if (left.Length > 0 && ReadNote(view, transaction) is { } note)
+                changes.Add(Note(transaction, note));
         }
         return changes;
+    }
+
+    private static bool IsNote(string key) => key.EndsWith(NotePart, StringComparison.Ordinal);
+
+    private static RecoveredRow Row(Guid transaction, string part, ReadOnlySpan<byte> bytes)
+    {
+        var row = new MsgPackWriter(bytes.Length + 80);
+        row.WriteArrayHead(2);
+        row.WriteString($"{Prefix}{transaction:N}:{part}");
+        row.WriteBinary(bytes);
+        return new RecoveredRow(RecoveredOperation.Insert, SystemSpaces.Schema, row.ToArray());
     }
 
     private static List<RecoveredRow> Decode(byte[] bytes)

@@ -12,6 +12,23 @@ public sealed unsafe partial class Transaction
     /// </summary>
     public long Prepare(Guid id)
     {
+        long number = Promise(id, note: default);
+        if (number != 0)
+        {
+            FreeWrites(rowsWereApplied: false);
+            overlays = null;
+            versions?.FreeRetired();
+            CloseView();
+            engine.FreeGarbage(null);
+        }
+
+        return number;
+    }
+
+    /// <summary>As <see cref="Prepare"/>, but the transaction stays as it is, also when this throws. It can go on when its record was ended without a commit.</summary>
+    /// <param name="note">Kept with the record (<see cref="Database.NoteOfPrepared"/>); empty for none.</param>
+    public long Promise(Guid id, ReadOnlySpan<byte> note)
+    {
         CheckNotOver();
         FinishStatement();
         if (journal.Count == 0)
@@ -20,20 +37,17 @@ public sealed unsafe partial class Transaction
         }
 
         List<RecoveredRow> record = PreparedRecord.Rows(id, WritesToKeep(), engine.MaxTupleSize);
-        long number;
+        if (!note.IsEmpty)
+        {
+            record.Add(PreparedRecord.Note(id, note));
+        }
+
         lock (engine.Gate)
         {
             CheckStillValid();
             record.ForEach(row => engine.CheckRoom(SystemSpaces.FirstUserSpace, row.Tuple.Length)); // it stands for users' rows
-            number = engine.CommitForeign(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(record));
+            return engine.CommitForeign(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(record));
         }
-
-        FreeWrites(rowsWereApplied: false);
-        overlays = null;
-        versions?.FreeRetired();
-        CloseView();
-        engine.FreeGarbage(null);
-        return number;
     }
 
     /// <summary>Under the gate: takes the locks of a record's writes (X2). Who holds one of them has it by a hash that two keys share.</summary>

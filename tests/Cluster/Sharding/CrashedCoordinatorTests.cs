@@ -185,9 +185,9 @@ public sealed class CrashedCoordinatorTests
         public async Task UntilSettledAsync()
         {
             long limit = Environment.TickCount64 + 20_000;
-            while (Owners.Values.Any(owner => owner.Database.PreparedTransactions().Count > 0) || HasDecisions())
+            while (Owners.Values.Any(owner => owner.Database.PreparedTransactions().Count > 0) || DecisionRows.AreIn(Database))
             {
-                Assert.True(Environment.TickCount64 < limit, $"not settled within 20 s: {string.Join(", ", Owners.Select(owner => $"{owner.Key} has {owner.Value.Database.PreparedTransactions().Count} prepared"))}, decisions: {HasDecisions()}");
+                Assert.True(Environment.TickCount64 < limit, $"not settled within 20 s: {string.Join(", ", Owners.Select(owner => $"{owner.Key} has {owner.Value.Database.PreparedTransactions().Count} prepared"))}, decisions: {DecisionRows.AreIn(Database)}");
                 await Task.Delay(2);
             }
         }
@@ -219,18 +219,6 @@ public sealed class CrashedCoordinatorTests
             await CloseAsync();
             foreach (TestOwner owner in Owners.Values)
                 await owner.DisposeAsync();
-        }
-
-        private bool HasDecisions()
-        {
-            using Transaction transaction = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-            using IndexCursor rows = transaction.OpenCursor(SystemSpaces.Schema, 0, KeyRange.All, descending: false);
-            while (rows.MoveNext())
-            {
-                if (rows.Current.IndexOf("pico:decided:"u8) >= 0)
-                    return true;
-            }
-            return false;
         }
 
         private async Task OpenAsync()

@@ -114,7 +114,7 @@ public sealed class DirectBlockTests
     [Fact]
     public async Task A_block_whose_permit_has_run_out_is_neither_committed_nor_adopted()
     {
-        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(1));
+        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(0.5));
         using TestBlock block = await OpenAsync(bank);
         IBankPlace east = bank.Places["east"];
         east.Network.Cut("home1:1", east.Address);
@@ -131,7 +131,7 @@ public sealed class DirectBlockTests
     [Fact]
     public async Task No_block_begins_under_a_permit_that_is_about_to_run_out()
     {
-        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(6));
+        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(2));
         using TestBlock open = await OpenAsync(bank);
 
         // a grant with another table needs later definitions, which do not come: nothing is renewed

@@ -49,12 +49,12 @@ public sealed class KeptLocksTests
         await coordinator.MoveAsync(Parents, [.. Enumerable.Range(16, 15)], "r3", CancellationToken.None);
         long[] keys = [KeyIn(bucket: 1), KeyIn(bucket: 16)];
         await WriteAsync(coordinator, keys, (rows, key) => rows.Insert(Parents, TestTables.Tuple(key, 0)));
-        await UntilAsync(() => !HasDecision(home));
+        await UntilAsync(() => !DecisionRows.AreIn(home));
 
         // somebody opens views: the deletion is decided, and waits to be applied
         await coordinator.Gate.EnterAsync(GateSide.Views, CancellationToken.None);
         Task deleting = Task.Run(() => WriteAsync(coordinator, keys, (rows, key) => rows.Delete(Parents, TestTables.Tuple(key))));
-        await UntilAsync(() => HasDecision(home));
+        await UntilAsync(() => DecisionRows.AreIn(home));
 
         bool isFound = await CheckKeyAsync(coordinator, TestTables.Tuple(keys[0]));
         await deleting.WaitAsync(Patience);
@@ -117,21 +117,6 @@ public sealed class KeptLocksTests
         rows.EndStatement();
         transaction.EndStatement();
         await rows.CommitAsync();
-    }
-
-    private static bool HasDecision(Database home)
-    {
-        using Transaction transaction = home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        using IndexCursor rows = transaction.OpenCursor(SystemSpaces.Schema, 0, KeyRange.All, descending: false);
-        while (rows.MoveNext())
-        {
-            if (rows.Current.IndexOf("pico:decided:"u8) >= 0)
-            {
-                return true;
-            }
-        }
-
-        return false;
     }
 
     private static Task UntilAsync(Func<bool> isDone) => Replication.TestReplicaset.Until(isDone, "a decision comes or goes");

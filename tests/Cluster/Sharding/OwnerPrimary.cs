@@ -32,7 +32,8 @@ internal sealed class OwnerPrimary : IPeerService, IAsyncDisposable
         await Member.CrashAsync(survival, seed);
     }
 
-    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => Member.CallAsync(procedure, arguments, cancel);
+    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
+        procedure == BranchService.PartProcedure ? service.AnswerPartAsync(arguments) : Member.CallAsync(procedure, arguments, cancel);
 
     public Task ServeAsync(string asked, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         asked == BranchService.Service ? service.ServeAsync(opening, stream, cancel) : Member.ServeAsync(asked, opening, stream, cancel);

@@ -1,16 +1,9 @@
 using Picodata.Core;
-using Picodata.Harness.Cluster;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
 
 namespace Picodata.ClusterUnit.Sharding;
-
-/// <summary>How an owner of a test finds the home.</summary>
-internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpan PermitTime)
-{
-    public PermitOptions From(MemoryNetwork network, string owner) => new(Replicaset, network.From(owner), Address, PermitTime);
-}
 
 /// <summary>Runs direct statements and blocks on one reign of an owner, in the steps of a session. Closed before the database is.</summary>
 internal sealed class OwnerSessions(Database database, BranchService service)
@@ -35,10 +28,18 @@ internal sealed class OwnerSessions(Database database, BranchService service)
         });
 
     /// <summary>False: the block is as it was, or lost. 40003 when the end of the commit is not known.</summary>
-    public Task<bool> TryCommitAsync(Guid id, int statements) => InSessionAsync(async rows =>
+    public Task<bool> TryCommitAsync(Guid id, int statements, IReadOnlyList<BlockPart> others) => InSessionAsync(async rows =>
     {
         using IDirectBlock? block = rows.Enter(id, statements, default);
-        return block is not null && await block.CommitAsync() is { } number && await WaitDurableAsync(number);
+        return block is not null && await block.CommitAsync(others) is { } number && await WaitDurableAsync(number);
+    });
+
+    /// <summary>Nothing when the block is lost, or prepared.</summary>
+    public Task RollbackAsync(Guid id, int statements) => InSessionAsync(rows =>
+    {
+        using IDirectBlock? block = rows.Enter(id, statements, default);
+        block?.GiveUp();
+        return Task.FromResult(true);
     });
 
     public async Task CloseAsync()

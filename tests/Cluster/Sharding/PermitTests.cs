@@ -162,7 +162,7 @@ public sealed class PermitTests
     /// <summary>For the time of several permits.</summary>
     private static async Task NeverDirectAsync(SpreadBank bank, Func<Transaction, WriteResult>? body = null)
     {
-        for (var watch = Stopwatch.StartNew(); watch.Elapsed < bank.PermitTime * 5; await Task.Delay(1))
+        for (var watch = Stopwatch.StartNew(); watch.Elapsed < bank.PermitTime * 10; await Task.Delay(1))
         {
             Assert.False(await bank.TryDirectlyAsync(Table, Key, body ?? (_ => default)));
         }

@@ -13,7 +13,7 @@ using Xunit;
 namespace Picodata.ClusterUnit.Sharding;
 
 /// <summary>
-/// Accounts on three replicasets, with the real coordinator, the real wire and modelled disks. Each transfer changes two accounts and writes a row about itself, so the accounts can be computed from those rows: a transfer that
+/// Accounts on three or four replicasets, with the real coordinator, the real wire and modelled disks. Each transfer changes two accounts and writes a row about itself, so the accounts can be computed from those rows: a transfer that
 /// is lost, half or done twice shows.
 /// </summary>
 internal sealed class SpreadBank : IAsyncDisposable
@@ -25,7 +25,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     public static readonly SpreadTable[] Tables = [Spread, SpreadLists.Spread];
 
     /// <summary>Short, so that permits run out.</summary>
-    public static readonly TimeSpan ShortPermit = TimeSpan.FromMilliseconds(60);
+    public static readonly TimeSpan ShortPermit = TimeSpan.FromMilliseconds(32);
 
     private readonly Lock gate = new();
     private readonly Random random;
@@ -36,9 +36,14 @@ internal sealed class SpreadBank : IAsyncDisposable
     private Coordinator coordinator = null!;
     private Owners owners = null!;
     private int term;
-    private int directStatements;
+    private int directStatements, wideBlocks;
 
-    private SpreadBank(int seed, TimeSpan permitTime) => (random, PermitTime) = (new Random(seed), permitTime);
+    private SpreadBank(int seed, TimeSpan permitTime) => (random, PermitTime, Calls) = (new Random(seed), permitTime, new OwnerCalls(Places));
+
+    public OwnerCalls Calls { get; }
+
+    /// <summary>Direct blocks that were committed at several owners.</summary>
+    public int WideBlocks => wideBlocks;
 
     public TimeSpan PermitTime { get; }
 
@@ -58,12 +63,13 @@ internal sealed class SpreadBank : IAsyncDisposable
     /// <summary>Of the present reign.</summary>
     public Owners Owners => owners;
 
-    public static async Task<SpreadBank> StartAsync(int seed, bool isReplicated, TimeSpan? permitTime = null)
+    /// <param name="hasNorth">A third owner has half of the buckets that the home would have.</param>
+    public static async Task<SpreadBank> StartAsync(int seed, bool isReplicated, TimeSpan? permitTime = null, bool hasNorth = false)
     {
         var bank = new SpreadBank(seed, permitTime ?? ShortPermit);
-        foreach (string name in (string[])["east", "west"])
+        foreach (string name in ((string[])["east", "west", "north"])[..(hasNorth ? 3 : 2)])
         {
-            var way = new HomeWay(name, () => $"home{bank.term}:1", bank.PermitTime);
+            var way = new HomeWay(name, () => $"home{bank.term}:1", bank.PermitTime, bank.Calls);
             bank.Places.Add(name, isReplicated ? await ReplicatedPlace.StartAsync(way) : new SinglePlace(await TestOwner.StartAsync(TestOwner.Name, new MemoryNetwork(), way)));
         }
         await bank.OpenHomeAsync();
@@ -80,6 +86,7 @@ internal sealed class SpreadBank : IAsyncDisposable
         {
             await bank.MoveAsync(table, "east", bucket => bucket % 3 == 0);
             await bank.MoveAsync(table, "west", bucket => bucket % 3 == 1);
+            await (hasNorth ? bank.MoveAsync(table, "north", bucket => bucket % 6 == 2) : Task.CompletedTask);
         }
         return bank;
     }
@@ -137,6 +144,40 @@ internal sealed class SpreadBank : IAsyncDisposable
         }
     }
 
+    /// <summary>Moves money by direct blocks until the end. What the owners do not commit is rolled back.</summary>
+    public async Task TransferDirectlyAsync(int seed, CancellationToken end)
+    {
+        var chance = new Random(seed);
+        while (!end.IsCancellationRequested)
+        {
+            long id, from = chance.Next(Accounts), to = chance.Next(Accounts), amount = chance.Next(1, 100);
+            lock (gate)
+                transfers.Add(id = 1000 + transfers.Count, (from, to, amount));
+            using var block = new TestBlock(this);
+            try
+            {
+                bool isDone = await block.TryRunAsync(Spread, from, transaction => Add(transaction, from, -amount)) && await block.TryRunAsync(Spread, to, transaction => Add(transaction, to, amount))
+                    && await block.TryRunAsync(Spread, id, transaction => transaction.Insert(Table, TestTables.Tuple(id, amount))) && await TryCommitAsync(block);
+                await (isDone ? Task.CompletedTask : block.RollbackAsync());
+                Note(isDone ? acknowledged : refused, id);
+            }
+            catch (DbException failure)
+            {
+                if (failure.SqlState != SqlStates.StatementCompletionUnknown)
+                    Note(refused, id);
+            }
+            await Task.Delay(chance.Next(3) == 0 ? 1 : 0, CancellationToken.None);
+        }
+    }
+
+    /// <inheritdoc cref="TestBlock.TryCommitAsync"/>
+    public async Task<bool> TryCommitAsync(TestBlock block)
+    {
+        bool isCommitted = await block.TryCommitAsync();
+        Interlocked.Add(ref wideBlocks, isCommitted && block.Owners > 1 ? 1 : 0);
+        return isCommitted;
+    }
+
     /// <summary>Offers a statement to each owner: whose permit admits it runs it. False when nobody has.</summary>
     public async Task<bool> TryDirectlyAsync(SpreadTable table, long key, Func<Transaction, WriteResult> body)
     {
@@ -169,22 +210,25 @@ internal sealed class SpreadBank : IAsyncDisposable
     }
 
     /// <param name="keepsKeys">As the mover does between two moves.</param>
-    public async Task MoveAsync(SpreadTable table, string place, Func<int, bool> which, bool keepsKeys = false)
+    /// <returns>False when it has not come to its turn in so many tries.</returns>
+    public async Task<bool> MoveAsync(SpreadTable table, string place, Func<int, bool> which, bool keepsKeys = false, int tries = int.MaxValue)
     {
-        while (true)
+        for (; tries > 0; tries--)
         {
             try
             {
                 await coordinator.MoveAsync(table, [.. Enumerable.Range(1, table.BucketCount).Where(which)], place, CancellationToken.None);
                 if (!keepsKeys)
                     coordinator.EndMoves();
-                return;
+                return true;
             }
             catch (DbException busy) when (busy.SqlState is SqlStates.LockNotAvailable or SqlStates.DeadlockDetected or SqlStates.ConnectionFailure)
             {
                 await Task.Delay(1); // writers are long, or an owner is away, if only because this machine has more to do than it can: another time, as the mover does
             }
         }
+        coordinator.EndMoves();
+        return false;
     }
 
     /// <summary>Everybody has stopped and all places are there.</summary>
@@ -351,14 +395,18 @@ internal sealed class SpreadBank : IAsyncDisposable
         }
     }
 
-    private static WriteResult Add(IShardedTransaction sharded, long account, long amount)
+    private static WriteResult Add(IShardedTransaction sharded, long account, long amount) =>
+        sharded.LockRow(Spread, TestTables.Tuple(account), out ReadOnlySpan<byte> row) is { Outcome: not WriteOutcome.Done } obstacle
+            ? obstacle : sharded.Update(Spread, TestTables.Tuple(account), With(row, amount));
+
+    private static WriteResult Add(Transaction direct, long account, long amount) =>
+        direct.LockRow(Table, TestTables.Tuple(account), isShown: true, out ReadOnlySpan<byte> row) is { Outcome: not WriteOutcome.Done } obstacle
+            ? obstacle : direct.Update(Table, TestTables.Tuple(account), With(row, amount));
+
+    private static byte[] With(ReadOnlySpan<byte> account, long amount)
     {
-        WriteResult locked = sharded.LockRow(Spread, TestTables.Tuple(account), out ReadOnlySpan<byte> tuple);
-        if (locked.Outcome != WriteOutcome.Done)
-            return locked;
-        var row = new MsgPackReader(tuple);
+        var row = new MsgPackReader(account);
         row.ReadArrayHead();
-        row.Skip();
-        return sharded.Update(Spread, TestTables.Tuple(account), TestTables.Tuple(account, row.ReadInt64() + amount));
+        return TestTables.Tuple(row.ReadInt64(), row.ReadInt64() + amount);
     }
 }

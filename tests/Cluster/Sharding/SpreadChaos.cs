@@ -4,19 +4,23 @@ using Picodata.Sql;
 
 namespace Picodata.ClusterUnit.Sharding;
 
-/// <summary>Clients of a <see cref="SpreadBank"/> at work while lines break, owners and the coordinator lose their power, and buckets move. What is drawn from a seed is the same each time; threads come as they come.</summary>
+/// <summary>Clients of a <see cref="SpreadBank"/> at work while lines break, calls are lost, owners and the coordinator lose their power, and buckets move. What is drawn from a seed is the same each time; threads come as they come.</summary>
 internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts cuts, int seed)
 {
-    private const int Payers = 3, ListClients = 4, DirectClients = 2, BlockClients = 3;
+    private const int Payers = 2, ListClients = 4, DirectClients = 2, BlockClients = 3, DirectPayers = 2;
 
     /// <summary>Between troubles, at most.</summary>
     private const int MostPause = 8;
 
+    private const int CallsForOneLost = 40, MoveTries = 3;
+
     private readonly Random random = new(seed);
+    private int moves;
 
     public static async Task<ChaosCounts> RunAsync(int seed, int rounds, bool isReplicated)
     {
-        SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated);
+        SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated, hasNorth: true);
+        bank.Calls.Passes = _ => Task.FromResult(Random.Shared.Next(CallsForOneLost) != 0);
         var lists = new SpreadLists(bank);
         var cuts = new SpreadCuts(bank, lists);
         var chaos = new SpreadChaos(bank, lists, cuts, seed);
@@ -24,7 +28,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             await chaos.RunAsync(round);
         await bank.DisposeAsync(); // not behind a failure: somebody may be at work there still, and would read memory that is freed
         int acknowledged = bank.Acknowledged + lists.History.Transactions.Count(transaction => transaction.End == TransactionEnd.Committed);
-        return new ChaosCounts(acknowledged, bank.DirectStatements, lists.Blocks.Direct, lists.Blocks.Adopted, cuts.Restored);
+        return new ChaosCounts(acknowledged, bank.DirectStatements, lists.Blocks.Direct, bank.WideBlocks, lists.Blocks.Adopted, chaos.moves, cuts.Restored);
     }
 
     private async Task RunAsync(int round)
@@ -38,6 +42,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             Task.Run(() => cuts.WorkAsync(own + Payers + ListClients, end.Token)),
             .. Enumerable.Range(Payers + ListClients + 1, DirectClients).Select(i => Task.Run(() => lists.WorkDirectlyAsync(own + i, end.Token, kill.Token))),
             .. Enumerable.Range(1, BlockClients).Select(i => Task.Run(() => lists.WorkInBlocksAsync(~(own + i) & int.MaxValue, end.Token, kill.Token))),
+            .. Enumerable.Range(BlockClients + 1, DirectPayers).Select(i => Task.Run(() => bank.TransferDirectlyAsync(~(own + i) & int.MaxValue, end.Token))),
             Task.Run(() => bank.NoteDirectlyAsync(end.Token)),
         ];
         string when = $"seed {seed}, round {round}, ";
@@ -81,20 +86,21 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
     {
         if (random.Next(3) != 0)
         {
-            await bank.Places[random.Next(2) == 0 ? "east" : "west"].SufferAsync(random);
+            await random.GetItems([.. bank.Places.Values], 1)[0].SufferAsync(random);
             return;
         }
         int first = random.Next(1, 20);
         SpreadTable table = random.GetItems(SpreadBank.Tables, 1)[0];
-        await bank.MoveAsync(table, random.GetItems(["home", "east", "west"], 1)[0], bucket => bucket >= first && bucket < first + 4);
+        moves += await bank.MoveAsync(table, random.GetItems(["home", .. bank.Places.Keys], 1)[0], bucket => bucket >= first && bucket < first + 4, tries: MoveTries) ? 1 : 0;
     }
 }
 
 /// <summary>What runs of <see cref="SpreadChaos"/> have done.</summary>
 /// <param name="Transactions">Acknowledged ones; the direct statements and blocks are among them.</param>
 /// <param name="Backups">Restored ones.</param>
-internal readonly record struct ChaosCounts(int Transactions, int DirectStatements, int DirectBlocks, int AdoptedBlocks, int Backups)
+internal readonly record struct ChaosCounts(int Transactions, int DirectStatements, int DirectBlocks, int WideBlocks, int AdoptedBlocks, int Moves, int Backups)
 {
     public static ChaosCounts operator +(ChaosCounts a, ChaosCounts b) => new(
-        a.Transactions + b.Transactions, a.DirectStatements + b.DirectStatements, a.DirectBlocks + b.DirectBlocks, a.AdoptedBlocks + b.AdoptedBlocks, a.Backups + b.Backups);
+        a.Transactions + b.Transactions, a.DirectStatements + b.DirectStatements, a.DirectBlocks + b.DirectBlocks, a.WideBlocks + b.WideBlocks,
+        a.AdoptedBlocks + b.AdoptedBlocks, a.Moves + b.Moves, a.Backups + b.Backups);
 }

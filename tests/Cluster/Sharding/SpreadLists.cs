@@ -179,28 +179,28 @@ internal sealed class SpreadLists(SpreadBank bank)
         return true;
     }
 
-    /// <summary>Mostly of one list. What its owner does not run or commit goes on at home.</summary>
+    /// <summary>What its owners do not run or commit goes on at home.</summary>
     private async Task RunBlockAsync(HistoryTransaction noted, Random chance, CancellationToken kill)
     {
         using var block = new TestBlock(bank);
         int left = chance.Next(1, MostStatements + 1);
-        for (long key = chance.Next(1, FirstWhole); left > 0; left--, key = chance.Next(4) == 0 ? chance.Next(1, FirstWhole) : key)
+        for (long key = chance.Next(1, FirstWhole); left > 0; left--, key = chance.Next(4) != 0 ? chance.Next(1, FirstWhole) : key)
         {
             (long began, var statement) = (History.Now(), new ListStatement(key, chance.Next(3) == 0 ? null : noted.NextElement()));
             if (!await block.TryRunAsync(Spread, key, statement.Run, losesAnswer: chance.Next(40) == 0))
                 break;
             noted.Note(began, statement.Reads, statement.Appends);
-            await Task.Delay(chance.Next(100) == 0 ? SpreadBank.ShortPermit * chance.NextDouble() * 2 : TimeSpan.Zero, kill);
+            await Task.Delay(chance.Next(300) == 0 ? SpreadBank.ShortPermit * chance.NextDouble() * 4 : TimeSpan.Zero, kill);
         }
         noted.Commits();
-        if (left == 0 && chance.Next(4) != 0 && await block.TryCommitAsync())
+        if (left == 0 && chance.Next(4) != 0 && await bank.TryCommitAsync(block))
         {
             Interlocked.Increment(ref directBlocks);
             return;
         }
         using var client = new ListClient(bank, History, noted, IsolationLevel.ReadCommitted, kill);
         await client.TakeOverAsync(block);
-        Interlocked.Add(ref adoptedBlocks, Math.Min(block.Statements, 1));
+        Interlocked.Add(ref adoptedBlocks, Math.Min(block.Owners, 1));
         for (; left > 0; left--)
             await RunAsync(client, chance);
         await client.CommitAsync();

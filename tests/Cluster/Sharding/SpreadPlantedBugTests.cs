@@ -22,6 +22,12 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.FreesKeptLocks)] = new PermitTests().Not_on_a_row_whose_lock_is_kept_behind_a_rollback_to_a_savepoint,
         [nameof(PlantedBugs.CommitsWithLostLocks)] = new PermitTests().A_transaction_whose_kept_lock_is_lost_does_not_commit,
         [nameof(PlantedBugs.AdoptsWithoutLocks)] = new DirectBlockTests().The_home_has_the_locks_of_a_block_that_it_has_adopted,
+        [nameof(PlantedBugs.KeepsDecisionInMemory)] = () => new WideBlockTests().A_decided_block_is_whole_whoever_loses_its_power_before_the_part_has_heard_of_it("east"),
+        [nameof(PlantedBugs.PromisesUnsynced)] = new WideBlockTests().A_part_that_has_promised_keeps_that_when_its_power_goes,
+        [nameof(PlantedBugs.DecidesRefused)] = new WideBlockTests().A_block_is_not_decided_behind_a_view_that_its_permit_has_not_kept_away,
+        [nameof(PlantedBugs.LeavesLapsedPartOpen)] = new WideBlockTests().A_block_is_not_decided_behind_a_view_that_its_permit_has_not_kept_away,
+        [nameof(PlantedBugs.DecidesWhileHeld)] = new WideBlockTests().A_view_that_lacks_a_block_keeps_it_open_or_knows_that_it_has_not,
+        [nameof(PlantedBugs.TrustsOldDeciderHold)] = new WideBlockTests().A_view_that_lacks_a_block_keeps_it_open_or_knows_that_it_has_not,
         [nameof(PlantedBugs.HidesWaiters)] = new DirectBlockTests().A_circle_that_began_at_the_owner_is_found_at_home,
     };
 

@@ -1,29 +1,37 @@
+using Picodata.Core;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
 
 namespace Picodata.ClusterUnit.Sharding;
 
-/// <summary>A direct block as its client's instance drives it. Disposing is the end of that instance: the owner has to roll back what is open.</summary>
+/// <summary>A direct block as its client's instance drives it. Disposing is the end of that instance: the owners have to roll back what is open.</summary>
 internal sealed class TestBlock(SpreadBank bank) : IDisposable
 {
     private readonly Guid id = Guid.NewGuid();
     private readonly CancellationTokenSource lost = new();
-    private string? owner;
 
-    /// <summary>Those that were answered.</summary>
-    public int Statements { get; private set; }
+    /// <summary>The statements that were answered, by their owners. The first one decides.</summary>
+    private readonly OrderedDictionary<string, int> parts = [];
+
+    /// <summary>Owners that have answered a statement.</summary>
+    public int Owners => parts.Count;
 
     /// <summary>False: the home has to take the block over.</summary>
     /// <param name="losesAnswer">The owner may run it, but the client does not hear of that.</param>
     public async Task<bool> TryRunAsync(SpreadTable table, long key, Func<Transaction, WriteResult> body, bool losesAnswer = false)
     {
         await Task.Yield();
-        foreach (string name in owner is null ? [.. bank.Places.Keys] : (string[])[owner])
+        foreach ((string name, IBankPlace place) in bank.Places)
         {
-            if (await bank.Places[name].Direct.TryStepAsync(id, Statements, table, TestTables.Tuple(key), body, lost.Token))
+            int statements = parts.GetValueOrDefault(name);
+            if (await place.Direct.TryStepAsync(id, statements, table, TestTables.Tuple(key), body, lost.Token))
             {
-                (owner, Statements) = losesAnswer ? (owner, Statements) : (name, Statements + 1);
+                if (!losesAnswer)
+                {
+                    parts[name] = statements + 1;
+                }
+
                 return !losesAnswer;
             }
         }
@@ -31,9 +39,30 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
         return false;
     }
 
-    public Task<bool> TryCommitAsync() => bank.Places[owner!].Direct.TryCommitAsync(id, Statements);
+    /// <summary>False: the home has to take the block over.</summary>
+    public async Task<bool> TryCommitAsync()
+    {
+        (string decider, int statements) = parts.GetAt(0);
+        try
+        {
+            return await bank.Places[decider].Direct.TryCommitAsync(id, statements, [.. parts.Skip(1).Select(part => new BlockPart(part.Key, part.Value, HasWritten: true))]);
+        }
+        catch (DbException)
+        {
+            await RollbackAsync();
+            throw;
+        }
+    }
 
-    public Task HandOverAsync(IShardedTransaction home) => owner is null ? Task.CompletedTask : home.AdoptAsync(owner, id, Statements, CancellationToken.None);
+    public Task RollbackAsync() => Task.WhenAll(parts.Select(part => bank.Places[part.Key].Direct.RollbackAsync(id, part.Value)));
+
+    public async Task HandOverAsync(IShardedTransaction home)
+    {
+        foreach ((string owner, int statements) in parts)
+        {
+            await home.AdoptAsync(owner, id, statements, CancellationToken.None);
+        }
+    }
 
     public void Dispose() => lost.Cancel();
 }

@@ -74,7 +74,7 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
         await OpenAsync();
     }
 
-    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => throw new PeerException(PeerFailure.Refused, "no procedures here");
+    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => service!.AnswerPartAsync(arguments);
 
     public Task ServeAsync(string asked, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
     {

@@ -5,7 +5,7 @@ using Xunit;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>
-/// Tables on two replicasets of two instances each, in networks of their own: instances are killed, paused and cut off, and buckets move, while clients transfer money and count it, and one makes backups. Sums never change, nothing
+/// Tables on three replicasets of two instances each, in networks of their own: instances are killed, paused and cut off, and buckets move, while clients transfer money and count it, and one makes backups. Sums never change, nothing
 /// acknowledged is lost, and each backup restores to a state that there was, with everything that was acknowledged before it began.
 /// <c>PICODATA_SECONDS</c> says for how long, <c>PICODATA_SEED</c> which troubles.
 /// </summary>
@@ -29,20 +29,23 @@ public sealed class TroubledBankTests : IDisposable
     {
         int seed = Number("PICODATA_SEED", 1), seconds = Number("PICODATA_SECONDS", 600);
         var chance = new Random(seed);
-        NodePlan[] plans = [.. ClusterProcesses.Apart(4)];
+        NodePlan[] plans = [.. ClusterProcesses.Apart(6)];
         await using NamespaceNetwork network = await NamespaceNetwork.CreateAsync(plans.Select(plan => plan.Name));
         var troubles = new SortedDictionary<string, int>(StringComparer.Ordinal);
         await using (ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), replicationFactor: 2, plans.Select(plan => plan with { Place = network.Places[plan.Name] })))
         {
             await using BankClients bank = await BankClients.StartAsync(() => [.. cluster.Running], writers: 6, accounts: 500);
             await using ChainClients chain = await ChainClients.StartAsync(() => [.. cluster.Running]);
+            await cluster["i1"].ScalarAsync("UPDATE _pico_replicaset SET weight = 0.25 WHERE name = 'default_1'");
             await cluster["i1"].ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
             using var over = new CancellationTokenSource();
             Task archivist = Task.Run(() => BackUpAsync(cluster, bank, chain, over.Token));
             for (var watch = Stopwatch.StartNew(); watch.Elapsed.TotalSeconds < seconds;)
             {
-                await ScenarioCluster.PatientlyAsync(cluster.Running.First(), $"UPDATE _pico_replicaset SET weight = {chance.Next(3)} WHERE name = 'default_2'");
-                await Task.Delay(chance.Next(500));
+                // while buckets move no statement is direct; the home mostly has few, so that owners decide
+                string weight = chance.Next(4) == 0 ? $"{chance.Next(3)} * 0.25" : "weight";
+                await ScenarioCluster.PatientlyAsync(cluster.Running.First(), $"UPDATE _pico_replicaset SET weight = {weight} WHERE name = 'default_1'");
+                await Task.Delay(chance.Next(2000));
                 string trouble = await TroubleAsync(cluster, network, chance);
                 troubles[trouble] = troubles.GetValueOrDefault(trouble) + 1;
                 await bank.GoOnAsync(20);
@@ -71,12 +74,7 @@ public sealed class TroubledBankTests : IDisposable
     /// <summary>One trouble and its end.</summary>
     private static async Task<string> TroubleAsync(ClusterProcesses cluster, NamespaceNetwork network, Random chance)
     {
-        string victim = chance.Next(3) switch
-        {
-            0 => await MasterAsync(cluster, "default_1"),
-            1 => await MasterAsync(cluster, "default_2"),
-            _ => cluster.Names.ElementAt(chance.Next(cluster.Names.Count)),
-        };
+        string victim = chance.Next(4) is > 0 and var replicaset ? await MasterAsync(cluster, $"default_{replicaset}") : cluster.Names.ElementAt(chance.Next(cluster.Names.Count));
         TimeSpan length = TimeSpan.FromMilliseconds(chance.Next(200, 4000));
         switch (chance.Next(4))
         {
@@ -100,8 +98,7 @@ public sealed class TroubledBankTests : IDisposable
                 await Task.Delay(length / 2);
                 await cluster.StartAgainAsync(victim);
                 await cluster.UntilWholeAsync(2); // who has lost the one member of a replicaset must not lose the other
-                await cluster.UntilAsync("the owner has both members in sync", async () =>
-                    await cluster.AskAsync("SELECT in_sync::TEXT FROM _pico_reign WHERE replicaset_name = 'default_2'") is string names && names.Contains("i3", StringComparison.Ordinal) && names.Contains("i4", StringComparison.Ordinal));
+                await cluster.UntilAsync("all have both members in sync", async () => await cluster.AskAsync("SELECT count(*) FROM _pico_reign WHERE in_sync::text LIKE '%,%'") is 3L);
                 return "killed";
         }
     }

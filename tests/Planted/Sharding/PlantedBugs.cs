@@ -76,4 +76,34 @@ internal static class PlantedBugs
 
     /// <summary>The home adopts a block and takes none of its locks.</summary>
     public static bool AdoptsWithoutLocks { get; set; }
+
+    /// <summary>A decider commits although a part is not prepared.</summary>
+    public static bool DecidesUnprepared { get; set; }
+
+    /// <summary>A part says that it is prepared before its record is acknowledged.</summary>
+    public static bool PromisesUnsynced { get; set; }
+
+    /// <summary>A decider writes no decision.</summary>
+    public static bool KeepsDecisionInMemory { get; set; }
+
+    /// <summary>Parts of a wide block are applied before the decision is acknowledged.</summary>
+    public static bool TellsUnsyncedDecision { get; set; }
+
+    /// <summary>A decider forgets a decision that a part has not heard.</summary>
+    public static bool ForgetsUntoldDecision { get; set; }
+
+    /// <summary>A decider commits a block of which it has said that it will not.</summary>
+    public static bool DecidesRefused { get; set; }
+
+    /// <summary>A view is opened without a look at the parts that are prepared.</summary>
+    public static bool OpensViewPastParts { get; set; }
+
+    /// <summary>A decider does not keep a block open for a view that lacks it.</summary>
+    public static bool DecidesWhileHeld { get; set; }
+
+    /// <summary>A hold at a decider whose time has run out is taken for kept.</summary>
+    public static bool TrustsOldDeciderHold { get; set; }
+
+    /// <summary>A part whose permit has ended can still be decided behind a view.</summary>
+    public static bool LeavesLapsedPartOpen { get; set; }
 }

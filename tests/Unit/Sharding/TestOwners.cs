@@ -147,10 +147,10 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
     private bool isBroken;
     private bool isEnded;
 
-    public ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel)
+    public ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel, ReadScope scope = default)
     {
         statement = CancellationTokenSource.CreateLinkedTokenSource(cancel, ending.Token);
-        return CallAsync("statement", () => branch.BeginStatementAsync(opensView, statement.Token));
+        return CallAsync("statement", () => branch.BeginStatementAsync(opensView, statement.Token, scope));
     }
 
     public ValueTask EndStatementAsync(bool takesBack) => CallAsync("end", () => branch.EndStatementAsync(takesBack));

@@ -29,7 +29,7 @@ internal sealed class DirectFrames(Stream stream)
     public const string Service = "direct";
 
     /// <summary>A MessagePack array with the version.</summary>
-    public static readonly byte[] Opening = [0x91, 2];
+    public static readonly byte[] Opening = [0x91, 3];
 
     /// <summary>Far more than a request or an answer may have.</summary>
     private const int MostBytes = 1 << 20;

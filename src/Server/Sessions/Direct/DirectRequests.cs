@@ -22,14 +22,17 @@ internal static class DirectRequests
         {
             Ranges = reader.TryReadNil() ? null : ReadDrawn(ref reader),
             Block = reader.AtEnd ? null : ReadBlock(ref reader),
+            Statements = reader.AtEnd ? 0 : (int)reader.ReadInt64(),
             Commits = reader.AtEnd ? null : reader.ReadBoolean(),
+            Others = reader.AtEnd ? [] : ReadOthers(ref reader),
         };
     }
 
     /// <summary>
     /// Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the two flags;
     /// nil, or the LSN, the oid and the value of the sequence that it draws from.
-    /// In a block also its UUID, its start in ticks, whether it is read-only or nil, and its statements; at its end whether it commits.
+    /// In a block also its UUID, its start in ticks, whether it is read-only or nil, and its statements; at its end whether it commits,
+    /// and the replicaset and the statements of each other part.
     /// </summary>
     public static void Write(DirectRequest request, MsgPackWriter writer)
     {
@@ -66,11 +69,17 @@ internal static class DirectRequests
         if (request.Block is { } block)
         {
             WriteBlock(block, writer);
+            writer.WriteInt64(request.Statements);
         }
 
         if (request.Commits is { } commits)
         {
             writer.WriteBoolean(commits);
+            foreach (BlockPart part in request.Others)
+            {
+                writer.WriteString(part.Owner);
+                writer.WriteInt64(part.Statements);
+            }
         }
     }
 
@@ -82,10 +91,18 @@ internal static class DirectRequests
     }
 
     private static BlockState ReadBlock(ref MsgPackReader reader) =>
-        new(new Guid(reader.ReadBinary()), new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero), reader.TryReadNil() ? null : reader.ReadBoolean())
+        new(new Guid(reader.ReadBinary()), new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero), reader.TryReadNil() ? null : reader.ReadBoolean());
+
+    private static List<BlockPart> ReadOthers(ref MsgPackReader reader)
+    {
+        var others = new List<BlockPart>();
+        while (!reader.AtEnd)
         {
-            Statements = (int)reader.ReadInt64(),
-        };
+            others.Add(new BlockPart(reader.ReadString(), (int)reader.ReadInt64(), HasWritten: true));
+        }
+
+        return others;
+    }
 
     private static void WriteBlock(BlockState block, MsgPackWriter writer)
     {
@@ -99,7 +116,5 @@ internal static class DirectRequests
         {
             writer.WriteNil();
         }
-
-        writer.WriteInt64(block.Statements);
     }
 }

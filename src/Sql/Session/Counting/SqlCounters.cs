@@ -21,6 +21,7 @@ public enum SqlEvent
     GlobalWrite,
     DirectRun,
     DirectBlock,
+    WideBlock,
     BlockTakenOver,
     ReplicaRead,
 }

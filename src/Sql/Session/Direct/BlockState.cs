@@ -1,20 +1,19 @@
 namespace Picodata.Sql;
 
 /// <summary>A direct block as the client's instance knows it (docs/internals/direct.md).</summary>
-/// <param name="Id">Its name at the owner.</param>
+/// <param name="Id">Its name at the owners.</param>
 /// <param name="StartedAt">What <c>now()</c> gives in it.</param>
 /// <param name="IsReadOnly">What BEGIN has said; null for the session's default.</param>
 public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadOnly)
 {
-    /// <summary>Those that were answered.</summary>
-    public int Statements { get; init; }
+    /// <summary>One for each replicaset that has answered a statement. For the hand-over only, as is <see cref="LastText"/>.</summary>
+    public IReadOnlyList<BlockPart> Parts { get; init; } = [];
 
-    /// <summary>The replicaset that has run them; empty before the first one.</summary>
-    public string Owner { get; init; } = "";
-
-    /// <summary>One of them may have written or locked a row.</summary>
-    public bool HasWritten { get; init; }
-
-    /// <summary>The last text, for pg_stat_activity.</summary>
+    /// <summary>For pg_stat_activity.</summary>
     public string LastText { get; init; } = "";
 }
+
+/// <summary>What a direct block has done at one replicaset.</summary>
+/// <param name="Statements">Those that were answered.</param>
+/// <param name="HasWritten">One of them may have written or locked a row.</param>
+public readonly record struct BlockPart(string Owner, int Statements, bool HasWritten);

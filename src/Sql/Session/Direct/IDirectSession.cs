@@ -15,6 +15,8 @@ public sealed record DirectText(string Sql, uint[]? ParameterOids, ulong Shape =
 /// <summary>A statement that concerns one bucket, planned by one <see cref="IDirectSession"/>.</summary>
 public sealed class DirectStatement : IPreparedStatement
 {
+    private const int RoutesSkipped = 16;
+
     internal DirectStatement(PlannedStatement planned, Datum[]? literals) => (Planned, Plan, Literals) = (planned, planned.Plan!, literals);
 
     /// <inheritdoc/>
@@ -29,10 +31,11 @@ public sealed class DirectStatement : IPreparedStatement
     /// <summary>The parameters of a statement of the simple protocol; null for others.</summary>
     public Datum[]? Literals { get; }
 
-    public SpreadTable Table => Plan.Keyed!.Table;
+    /// <summary>All are in one tier.</summary>
+    public SpreadTable[] Tables => Plan.Keyed!.Tables;
 
-    /// <summary>The tables that the permit has to name.</summary>
-    public IReadOnlyList<uint> Spaces => Plan.Keyed!.Spaces;
+    /// <summary>The tables that the permit has to name: its own, and those that its functions were seen to use.</summary>
+    public IReadOnlyList<uint> Spaces => Plan.SpacesWithCalls ?? Plan.Keyed!.Spaces;
 
     /// <summary>It writes or locks rows.</summary>
     public bool Writes => Plan.Keyed!.Writes;
@@ -49,6 +52,33 @@ public sealed class DirectStatement : IPreparedStatement
     internal PlannedStatement Planned { get; }
 
     internal CachedPlan Plan { get; }
+
+    /// <summary>False when it is not worth sending to its owner this time.</summary>
+    public bool TakeTurn()
+    {
+        int left = Plan.RoutesToSkip;
+        if (left > 0)
+        {
+            Plan.RoutesToSkip = left - 1;
+        }
+
+        return left == 0;
+    }
+
+    /// <summary>Its owner has left it to the home. When it calls functions it is likely to do so again.</summary>
+    public void NoteLeft() => Plan.RoutesToSkip = Plan.CallsRoutines ? RoutesSkipped : 0;
+
+    /// <summary>One of its functions uses these tables. True when the ticket has them; else its next runs ask for them.</summary>
+    internal bool Needs(uint[] spaces, IDirectTicket ticket)
+    {
+        if (Array.TrueForAll(spaces, ticket.Has))
+        {
+            return true;
+        }
+
+        Plan.SpacesWithCalls = [.. Spaces.Union(spaces)];
+        return false;
+    }
 
     /// <summary>FNV-1a.</summary>
     internal static ulong ShapeOf(IPreparedStatement statement)
@@ -103,7 +133,8 @@ public interface IDirectSession
     ValueTask<bool> RunAsync(DirectStatement statement, Datum[] parameters, IDirectBlock block, BlockState state, ISessionOutput output);
 
     /// <summary>Commits a block. False: it is as it was, and the home has to take it over. A <see cref="DbException"/> is its end, which the client has to be told.</summary>
-    ValueTask<bool> CommitAsync(IDirectBlock block);
+    /// <param name="others">Its parts that have written at other replicasets.</param>
+    ValueTask<bool> CommitAsync(IDirectBlock block, IReadOnlyList<BlockPart> others);
 
     /// <summary>The statement is over, however: the session serves others from here on.</summary>
     void GiveBack();

@@ -28,6 +28,10 @@ public sealed class LentRanges(long lsn)
     /// <summary>How many values were taken of each sequence, in the order of their last use.</summary>
     public IEnumerable<(uint SequenceOid, int Count)> Taken => ranges.Where(entry => entry.Taken > 0).Select(entry => (entry.Range.SequenceOid, entry.Taken));
 
+    /// <summary>The last value that was taken of each, in the same order.</summary>
+    public IEnumerable<(uint SequenceOid, long Value)> LastTaken =>
+        ranges.Where(entry => entry.Taken > 0).Select(entry => (entry.Range.SequenceOid, entry.Range.Next + (entry.Range.Step * (entry.Taken - 1))));
+
     /// <summary>What <see cref="Offer"/> has given last, as a range of one value.</summary>
     public LentRange? Offered => offered >= 0 && ranges[offered] is var (range, taken) ? range with { Next = range.Next + (range.Step * taken), Count = 1 } : null;
 

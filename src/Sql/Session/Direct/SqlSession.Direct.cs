@@ -9,7 +9,7 @@ public sealed partial class SqlSession : IDirectSession
     /// <summary>Milliseconds. Another direct statement lets go of a row in far less.</summary>
     private const string DirectLockPatience = "10";
 
-    private static readonly string[] DirectBeginnings = ["select", "insert", "update", "delete", "/*", "--"];
+    private static readonly string[] DirectBeginnings = ["select", "insert", "update", "delete", "with", "/*", "--"];
 
     /// <summary>Null in a client's own session.</summary>
     private byte[]? adoptedProfile;

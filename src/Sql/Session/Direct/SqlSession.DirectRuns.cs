@@ -15,7 +15,7 @@ public sealed partial class SqlSession
     private static readonly TimeSpan LongestDirectRun = TimeSpan.FromMilliseconds(500), LongestRunInBlock = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The direct statement that runs.</summary>
-    private PlannedStatement? direct;
+    private (DirectStatement Statement, IDirectTicket Ticket)? direct;
 
     async ValueTask<bool> IDirectSession.RunAsync(DirectStatement statement, Datum[] parameters, IDirectTicket ticket, ISessionOutput output)
     {
@@ -23,7 +23,7 @@ public sealed partial class SqlSession
         bool isDone = false;
         try
         {
-            isDone = await TryRunDirectAsync(statement, parameters, output, LongestDirectRun).ConfigureAwait(false)
+            isDone = await TryRunDirectAsync(statement, parameters, ticket, output, LongestDirectRun).ConfigureAwait(false)
                 && await transaction.TryCommitAsync(ticket).ConfigureAwait(false);
         }
         catch (DbException)
@@ -71,9 +71,9 @@ public sealed partial class SqlSession
         }
     }
 
-    async ValueTask<bool> IDirectSession.CommitAsync(IDirectBlock block)
+    async ValueTask<bool> IDirectSession.CommitAsync(IDirectBlock block, IReadOnlyList<BlockPart> others)
     {
-        if (await block.CommitAsync().ConfigureAwait(false) is not { } lsn)
+        if (await block.CommitAsync(others).ConfigureAwait(false) is not { } lsn)
         {
             return false;
         }
@@ -81,6 +81,7 @@ public sealed partial class SqlSession
         // all that it has read was durable before it was shown
         await (lsn == 0 ? default : engine.Database.WaitDurableBrieflyAsync(lsn)).ConfigureAwait(false);
         counts.Count(SqlEvent.DirectBlock);
+        counts.Count(SqlEvent.WideBlock, Math.Min(others.Count, 1));
         return true;
     }
 
@@ -90,7 +91,7 @@ public sealed partial class SqlSession
         transaction.OpenBlock(state, block.Transaction);
         try
         {
-            if (await TryRunDirectAsync(statement, parameters, output, LongestRunInBlock).ConfigureAwait(false) && block.TryKeep())
+            if (await TryRunDirectAsync(statement, parameters, block.Ticket, output, LongestRunInBlock).ConfigureAwait(false) && block.TryKeep())
             {
                 return true;
             }
@@ -106,7 +107,7 @@ public sealed partial class SqlSession
     }
 
     /// <summary>False when the statement is to be taken back.</summary>
-    private async ValueTask<bool> TryRunDirectAsync(DirectStatement statement, Datum[] parameters, ISessionOutput output, TimeSpan longest)
+    private async ValueTask<bool> TryRunDirectAsync(DirectStatement statement, Datum[] parameters, IDirectTicket ticket, ISessionOutput output, TimeSpan longest)
     {
         CachedPlan plan = statement.Plan;
         if (plan.DirectRunsToSkip > 0)
@@ -115,7 +116,7 @@ public sealed partial class SqlSession
             return false;
         }
 
-        (direct, sequences.Given) = (statement.Planned, statement.Drawn);
+        (direct, sequences.Given) = ((statement, ticket), statement.Drawn);
         work.Begin(null);
         using ITimer? limit = plan.IsBrief ? null : engine.Time.CreateTimer(_ => work.Cancel(CancelReason.StatementTimeout), null, longest, Timeout.InfiniteTimeSpan);
         try
@@ -126,7 +127,7 @@ public sealed partial class SqlSession
                 return false;
             }
 
-            string tag = await RunPlannedAsync(direct, parameters, output).ConfigureAwait(false);
+            string tag = await RunPlannedAsync(statement.Planned, parameters, output).ConfigureAwait(false);
             TellClientNotices(output);
             output.CommandComplete(tag);
 
@@ -165,12 +166,24 @@ public sealed partial class SqlSession
         return isDone;
     }
 
-    /// <summary>A function of a domain or an index may have statements of its own. The ticket admits none of them.</summary>
-    private void RequireNotInsideDirect(PlannedStatement planned)
+    /// <summary>A statement of a trigger or a function runs here when the ticket admits its bucket too. It writes only inside of one that does.</summary>
+    private void AdmitInsideDirect(PlannedStatement planned, CachedPlan plan, Datum[] parameters)
     {
-        if (adoptedProfile is not null && !ReferenceEquals(planned, direct))
+        if (!transaction.IsDirect || ReferenceEquals(planned, direct?.Statement.Planned) || plan.IsPortable)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, "a direct statement cannot run others");
+            return;
+        }
+
+        RefuseInsideDirect(when: direct is not var (outer, ticket) || plan.Keyed is not { SequenceOid: 0 } keyed || (keyed.Writes && !outer.Writes)
+            || !outer.Needs(keyed.Spaces, ticket) || keyed.BucketOf(parameters, evaluation) is not { } bucket || !Array.TrueForAll(keyed.Tables, table => ticket.Admits(table, bucket)));
+    }
+
+    /// <summary>Leaves the running direct statement to the home. Nothing in a client's own session.</summary>
+    private void RefuseInsideDirect(bool when = true)
+    {
+        if (when && transaction.IsDirect)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "a function of a direct statement needs the home");
         }
     }
 }

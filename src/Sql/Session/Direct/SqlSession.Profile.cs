@@ -32,15 +32,17 @@ public sealed partial class SqlSession
     }
 
     /// <inheritdoc/>
-    public DirectText? DirectTextOf(string statementName)
+    public StatementText? TextOf(string statementName)
     {
-        if (statements.Find(statementName) is not { Text.Length: <= DirectText.Longest } prepared
-            || (BlockCommand.Of(prepared.Planned.Statement) is null && !IsReadAsNow(prepared)))
+        // in another time zone its literals would be other values
+        if (statements.Find(statementName) is not { Text.Length: <= DirectText.Longest, IsFromSql: false } prepared || prepared.Planned.Plan?.Literals.AreThoseOf(settings.Types) == false)
         {
             return null;
         }
 
-        return prepared.Direct ??= new DirectText(prepared.Text, [.. prepared.Planned.Declared.Select(type => type?.Oid ?? 0)], DirectStatement.ShapeOf(prepared));
+        bool isDirect = BlockCommand.Of(prepared.Planned.Statement) is not null || (prepared.Planned.Plan is { Keyed: not null } && ReferenceEquals(prepared.ReadUnder, Plans));
+        return prepared.Told is { } told && told.IsDirect == isDirect ? told
+            : prepared.Told = new StatementText(new DirectText(prepared.Text, [.. prepared.Planned.Declared.Select(type => type?.Oid ?? 0)], DirectStatement.ShapeOf(prepared)), isDirect);
     }
 
     /// <inheritdoc/>
@@ -51,10 +53,6 @@ public sealed partial class SqlSession
 
     /// <inheritdoc/>
     public void WatchStatements(HashSet<string> changed) => statements.Changed = changed;
-
-    /// <summary>True for a statement of one bucket that an owner would read as the session has. In another time zone its literals would be other values.</summary>
-    private bool IsReadAsNow(PreparedStatement prepared) =>
-        prepared.Planned.Plan is { Keyed: not null } plan && ReferenceEquals(prepared.ReadUnder, Plans) && plan.Literals.AreThoseOf(settings.Types);
 
     private byte[]? MakeProfile()
     {

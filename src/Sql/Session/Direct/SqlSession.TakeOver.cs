@@ -12,24 +12,39 @@ public sealed partial class SqlSession
         try
         {
             transaction.OpenBlock(block);
-            if (block.Statements > 0)
+            counts.Count(SqlEvent.BlockTakenOver, Math.Min(block.Parts.Count, 1));
+
+            // all are asked for, also behind a failure: a part that is left would keep its locks for seconds
+            DbException? loss = null;
+            foreach (BlockPart part in block.Parts)
             {
-                counts.Count(SqlEvent.BlockTakenOver);
-                await transaction.EnsureElsewhere(engine.Options.Shards!).AdoptAsync(block.Owner, block.Id, block.Statements, work.Token).ConfigureAwait(false);
+                DbException? failure = await AdoptAsync(block.Id, part).ConfigureAwait(false);
+                loss ??= part.HasWritten ? failure : null;
             }
-        }
-        catch (Exception failure) when (failure is DbException or OperationCanceledException)
-        {
-            // what has only read can go on without its past
-            GiveUpTransaction();
-            if (block.HasWritten)
+
+            if (loss is not null)
             {
-                transaction.Lose(work.Told(failure, null) as DbException ?? new DbException(SqlStates.ConnectionFailure, $"replicaset {block.Owner} cannot be reached"));
+                GiveUpTransaction();
+                transaction.Lose(loss);
             }
         }
         finally
         {
             work.End();
+        }
+    }
+
+    /// <summary>Gives the reason when the part is lost. A block can go on without one that has only read.</summary>
+    private async ValueTask<DbException?> AdoptAsync(Guid block, BlockPart part)
+    {
+        try
+        {
+            await transaction.EnsureElsewhere(engine.Options.Shards!).AdoptAsync(part.Owner, block, part.Statements, work.Token).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception failure) when (failure is DbException or OperationCanceledException)
+        {
+            return work.Told(failure, null) as DbException ?? new DbException(SqlStates.ConnectionFailure, $"replicaset {part.Owner} cannot be reached");
         }
     }
 

@@ -190,6 +190,8 @@ public sealed partial class SqlSession
     /// <summary>The newest version of a row is asked for where the newest map has it. Buckets do not move under the lock of a writer.</summary>
     private async ValueTask KeepPlacesAsync(TableDef table)
     {
+        // a trigger may have changed a foreign key
+        RefuseInsideDirect(when: direct?.Ticket.Has(table.SpaceId) != true);
         while ((IsSpread(table) || transaction.IsDirect) && transaction.Storage!.LockTable(table.SpaceId, TableLockMode.Write).Wait is { } wait)
         {
             await work.WaitLockAsync(wait).ConfigureAwait(false);

@@ -14,6 +14,9 @@ public sealed class DirectCluster : IAsyncLifetime
     /// <summary>Values of an integer distribution key.</summary>
     public long[] Keys { get; private set; } = [];
 
+    /// <summary>Those whose rows i3 has.</summary>
+    public long[] OtherKeys { get; private set; } = [];
+
     internal ClusterProcesses Processes { get; private set; } = null!;
 
     public static async Task<object?> RunAsync(NpgsqlConnection connection, string sql)
@@ -34,12 +37,15 @@ public sealed class DirectCluster : IAsyncLifetime
         await Processes.UntilAsync("each replicaset has buckets", async () =>
             await Processes.AskAsync("SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket WHERE state = 'active' AND target_replicaset_name IS NULL") is 3L);
         await AtHomeAsync("CREATE TABLE sample (id bigint PRIMARY KEY); INSERT INTO sample SELECT generate_series(1, 300)");
-        Keys = (long[])(await AtHomeAsync(
-            """
-            SELECT array_agg(s.id ORDER BY s.id) FROM sample s JOIN _pico_bucket b ON s.bucket_id BETWEEN b.bucket_id_start AND b.bucket_id_end
-            WHERE b.current_replicaset_name = (SELECT replicaset_name FROM _pico_instance WHERE name = 'i2')
-            """))!;
+        (Keys, OtherKeys) = (await KeysAtAsync(Processes, "i2"), await KeysAtAsync(Processes, "i3"));
     }
+
+    /// <summary>The ids of the table <c>sample</c> whose buckets the replicaset of an instance has.</summary>
+    internal static async Task<long[]> KeysAtAsync(ClusterProcesses processes, string instance) => (long[])(await processes[instance].ScalarAsync(
+        $"""
+        SELECT array_agg(s.id ORDER BY s.id) FROM sample s JOIN _pico_bucket b ON s.bucket_id BETWEEN b.bucket_id_start AND b.bucket_id_end
+        WHERE b.current_replicaset_name = (SELECT replicaset_name FROM _pico_instance WHERE name = '{instance}')
+        """))!;
 
     public async ValueTask DisposeAsync()
     {
@@ -50,7 +56,7 @@ public sealed class DirectCluster : IAsyncLifetime
     public Task<object?> AtHomeAsync(string sql) => Processes["i1"].ScalarAsync(sql);
 
     /// <summary>Direct statements that i2 has run, or direct blocks that it has committed.</summary>
-    public async Task<double> CountAsync(string what = "statements") => (await Scraped.FromAsync(door)).Sum($"pico_sql_direct_{what}_total");
+    public async Task<double> CountAsync(string what = "direct_statements") => (await Scraped.FromAsync(door)).Sum($"pico_sql_{what}_total");
 
     /// <summary>A new table whose distribution key is its column id, with a row for each of the first ten <see cref="Keys"/>: n is 0.</summary>
     public async Task<string> TableAsync(string more = "")

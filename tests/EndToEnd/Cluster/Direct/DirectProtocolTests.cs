@@ -84,9 +84,9 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
 
         await cluster.Processes.UntilAsync("all that can be direct was", async () =>
         {
-            double before = await cluster.CountAsync("blocks");
+            double before = await cluster.CountAsync("direct_blocks");
             Assert.Equal(expected, await TalkAsync(instance, t, "on", rounds));
-            return await cluster.CountAsync("blocks") - before == rounds.Count(round => round.IsDirect);
+            return await cluster.CountAsync("direct_blocks") - before == rounds.Count(round => round.IsDirect);
         });
     }
 

@@ -1,0 +1,64 @@
+namespace Picodata.PgWire;
+
+/// <summary>A connection outlives a session that was at rest. Its direct statements and blocks go on meanwhile, and all other bytes wait.</summary>
+internal sealed partial class DirectRelay
+{
+    /// <summary>Not null while there is no session; completes when there is one again.</summary>
+    private Task? resuming;
+
+    /// <summary>The client's start-up packet.</summary>
+    public required ReadOnlyMemory<byte> Startup { get; init; }
+
+    /// <summary>Opens a stream for a <see cref="Resumption"/>.</summary>
+    public required Func<CancellationToken, ValueTask<Stream?>> Reopen { get; init; }
+
+    /// <summary>Behind the end of the stream. False when the connection has to end.</summary>
+    private async Task<bool> TryResumeAsync(CancellationToken cancel)
+    {
+        // this ends a send that waits
+        await Upstream.DisposeAsync().ConfigureAwait(false);
+        var resumed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (await LeaveSessionAsync(resumed.Task, cancel).ConfigureAwait(false) is not { } resumption
+            || await HomeLine.ResumeAsync(Reopen, Startup, resumption, toClient, cancel).ConfigureAwait(false) is not { } next)
+        {
+            return false;
+        }
+
+        await stepping.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        if (owed is not null)
+        {
+            next.Messages.Statements.Remove("");
+        }
+
+        (home, resuming) = (next, null);
+        if (block is not null)
+        {
+            blockLimit!.Change(direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
+        }
+
+        stepping.Release();
+        resumed.SetResult();
+        return true;
+    }
+
+    /// <summary>Gives the message for the next session; null when this one was not at rest, or has said why it ends.</summary>
+    private async Task<byte[]?> LeaveSessionAsync(Task resumed, CancellationToken cancel)
+    {
+        await stepping.WaitAsync(cancel).ConfigureAwait(false);
+        try
+        {
+            if (home.Rest is not { MayResume: true } rest || !MayEndWithError)
+            {
+                return null;
+            }
+
+            resuming = resumed;
+            home.Messages.ForgetRanges();
+            return new Resumption(rest.CancelKey, rest.State, home.Messages.Statements, [.. rest.Ranges?.LastTaken ?? []]).Write();
+        }
+        finally
+        {
+            stepping.Release();
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using System.Buffers.Binary;
+using System.IO.Pipelines;
+using System.Runtime.CompilerServices;
+using Picodata.Core;
+
+namespace Picodata.PgWire;
+
+/// <summary>The stream to one session at the home, and what has come by it. A connection has one after the other.</summary>
+internal sealed class HomeLine(Stream stream, PipeWriter toClient)
+{
+    /// <summary>A primary that has taken the stream may be deposed the next moment.</summary>
+    private const int Tries = 3;
+
+    public Stream Stream => stream;
+
+    public HomeMessages Messages { get; } = new(toClient);
+
+    /// <summary>Null unless the session is at rest.</summary>
+    public SessionRest? Rest => Messages.LastRest is { } last && last.Read == PassedOn ? last : null;
+
+    private long PassedOn { get; set; }
+
+    /// <summary>Has a session take the place of one that has ended. Null when nobody can.</summary>
+    /// <param name="open">Gives a stream for it; waits for a primary, and throws <see cref="DbException"/> when none comes.</param>
+    /// <param name="startup">The client's start-up packet.</param>
+    public static async Task<HomeLine?> ResumeAsync(
+        Func<CancellationToken, ValueTask<Stream?>> open, ReadOnlyMemory<byte> startup, byte[] resumption, PipeWriter toClient, CancellationToken cancel)
+    {
+        for (int tries = 0; tries < Tries; tries++)
+        {
+            Stream? stream = null;
+            try
+            {
+                var line = new HomeLine(stream = (await open(cancel).ConfigureAwait(false))!, toClient);
+                await stream.WriteAsync(startup, cancel).ConfigureAwait(false);
+                await line.SendAsync(resumption, cancel).ConfigureAwait(false);
+                if (await line.ReadFirstNoteAsync(cancel).ConfigureAwait(false))
+                {
+                    stream = null;
+                    return line;
+                }
+            }
+            catch (DbException)
+            {
+                return null;
+            }
+            catch (Exception lost) when (PgConnection.IsLoss(lost) && !cancel.IsCancellationRequested)
+            {
+                // the next one may do
+            }
+            finally
+            {
+                await (stream?.DisposeAsync() ?? default).ConfigureAwait(false);
+            }
+        }
+
+        return null;
+    }
+
+    public ValueTask SendAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancel)
+    {
+        PassedOn += bytes.Length;
+        return stream.WriteAsync(bytes, cancel);
+    }
+
+    /// <summary>0 when the stream has ended, however.</summary>
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancel)
+    {
+        try
+        {
+            return await stream.ReadAsync(buffer, cancel).ConfigureAwait(false);
+        }
+        catch (Exception lost) when (PgConnection.IsLoss(lost) && !cancel.IsCancellationRequested)
+        {
+            return 0;
+        }
+    }
+
+    /// <summary>False when something else has come. The client gets nothing of it.</summary>
+    private async Task<bool> ReadFirstNoteAsync(CancellationToken cancel)
+    {
+        byte[] head = new byte[HomeMessages.HeadBytes];
+        await stream.ReadExactlyAsync(head, cancel).ConfigureAwait(false);
+        if (head[0] != SessionNotes.Type)
+        {
+            return false;
+        }
+
+        byte[] body = new byte[BinaryPrimitives.ReadInt32BigEndian(head.AsSpan(1)) - sizeof(int)];
+        await stream.ReadExactlyAsync(body, cancel).ConfigureAwait(false);
+        Messages.Sort(head);
+        Messages.Sort(body);
+        return true;
+    }
+}

@@ -1,0 +1,58 @@
+using System.Buffers.Binary;
+using Microsoft.Extensions.Logging;
+using Picodata.Core;
+
+namespace Picodata.PgWire;
+
+/// <summary>At the home: a session that ends with its primary, and the one that takes its place (docs/internals/direct.md).</summary>
+internal sealed partial class PgConnection
+{
+    private SessionNotes? _notes;
+
+    /// <summary>The reason that <see cref="EndWithEngine"/> has given.</summary>
+    private volatile DbException? _engineEnd;
+
+    /// <summary>The one that the client has; null unless the session is a resumed one.</summary>
+    public byte[]? FormerCancelKey { get; private set; }
+
+    private RelayKind Kind => connection.Items.TryGetValue(typeof(RelayKind), out object? kind) ? (RelayKind)kind! : RelayKind.Plain;
+
+    /// <summary>As in BackendKeyData.</summary>
+    public static byte[] CancelKeyOf(int processId, byte[] secret)
+    {
+        byte[] key = [0, 0, 0, 0, .. secret];
+        BinaryPrimitives.WriteInt32BigEndian(key, processId);
+        return key;
+    }
+
+    /// <summary>As <see cref="Terminate"/>, for a reason that is not the session's own: it may go on elsewhere.</summary>
+    public void EndWithEngine(DbException reason) => Terminate(_engineEnd = reason);
+
+    /// <summary>True when the client is not to hear of this end.</summary>
+    private bool IsLeftToResume(DbException reason) => ReferenceEquals(reason, _engineEnd) && _notes?.ResumableAt == _reader!.Consumed;
+
+    /// <summary>In place of the log-in. The client gets no greeting.</summary>
+    private async Task ResumeAsync(StartupPacket startup)
+    {
+        ReadOnlyMemory<byte> body;
+        while (!_reader!.TryRead(out _, out body))
+        {
+            await FillAsync().ConfigureAwait(false);
+        }
+
+        await PoolThread.Reach;
+        try
+        {
+            Resumption resumption = Resumption.Read(body.Span);
+            service.TakeSlot(this);
+            OpenSession(startup);
+            _notes = new SessionNotes(_session!, FormerCancelKey = resumption.CancelKey);
+            resumption.ApplyTo(_session!);
+        }
+        catch (DbException refused)
+        {
+            service.Logger.LogInformation("the session of {User} from {Address} cannot go on here: {Reason}", startup.User, connection.RemoteEndPoint, refused.Message);
+            throw;
+        }
+    }
+}

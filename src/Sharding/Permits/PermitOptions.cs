@@ -1,0 +1,17 @@
+using Picodata.Core;
+
+namespace Picodata.Sharding;
+
+/// <summary>How an owner's primary reaches the home for its permit, and other owners for wide blocks.</summary>
+/// <param name="Replicaset">The owner.</param>
+/// <param name="Network">The way to other instances.</param>
+/// <param name="HomeAddress">iproto address of the home's primary; null when it has none.</param>
+/// <param name="PermitTime">As <see cref="CoordinatorEnvironment.PermitTime"/> of the home.</param>
+public sealed record PermitOptions(string Replicaset, IPeerNetwork Network, Func<string?> HomeAddress, TimeSpan PermitTime)
+{
+    /// <summary>Gives the iproto address of a replicaset's primary; null when it has none.</summary>
+    public required Func<string, string?> AddressOf { get; init; }
+
+    /// <summary>Of the owner, when this primary began.</summary>
+    public required long Term { get; init; }
+}

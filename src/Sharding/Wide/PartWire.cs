@@ -1,0 +1,143 @@
+using Picodata.Core;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sharding;
+
+/// <summary>Kinds of calls of <see cref="PartWire"/>, with their further arguments. The first three go from the decider to a part, and are answered with true or false.</summary>
+internal enum PartCall
+{
+    /// <summary>The block's UUID, the part's statements, the decider. True when the part is prepared and acknowledged.</summary>
+    Prepare = 1,
+
+    /// <summary>The block's UUID. Answered when the part is applied and acknowledged, also for a second time.</summary>
+    Commit = 2,
+
+    /// <summary>The block's UUID. The part is an open block again.</summary>
+    BackOut = 3,
+
+    /// <summary>
+    /// To the decider: the name of a hold, and its length in microseconds; 0 releases it. Then the UUID of each block, and true when it is not to be decided any more.
+    /// The answer has for each block true when it is committed, false when it never will be, and nil while it is open.
+    /// </summary>
+    Ask = 4,
+}
+
+/// <summary>
+/// How the primaries of owners call each other about wide blocks (docs/internals/direct.md). The arguments begin with a <see cref="PartCall"/>.
+/// Any call may be lost, and any but PREPARE may come twice. Thread-safe.
+/// </summary>
+/// <param name="life">Cancelled when this reign is over.</param>
+internal sealed class PartWire(PermitOptions options, TimeProvider time, CancellationToken life)
+{
+    public const string Procedure = ".proc_block_part";
+
+    private long lastHold;
+
+    /// <summary>This one.</summary>
+    public string Replicaset => options.Replicaset;
+
+    /// <summary>Between two tries of a call.</summary>
+    public TimeSpan Pause => options.PermitTime / 40;
+
+    /// <summary>An owner that is away for longer is not waited for: a failover takes less.</summary>
+    public TimeSpan Patience => options.PermitTime * 3;
+
+    /// <summary>A name that no other hold has.</summary>
+    public string NameHold() => $"{options.Replicaset} {options.Term} {Interlocked.Increment(ref lastHold)}";
+
+    /// <summary>False also when there is no answer.</summary>
+    public async Task<bool> TellAsync(string owner, PartCall call, Guid block, int statements = 0)
+    {
+        MsgPackWriter arguments = Begin(call, call == PartCall.Prepare ? 3 : 1);
+        arguments.WriteBinary(block.ToByteArray());
+        if (call == PartCall.Prepare)
+        {
+            arguments.WriteInt64(statements);
+            arguments.WriteString(options.Replicaset);
+        }
+
+        return await CallAsync(owner, arguments).ConfigureAwait(false) is { } answer && new MsgPackReader(answer.Span).ReadBoolean();
+    }
+
+    /// <summary>The outcomes, in the order of the blocks; null when there is no answer.</summary>
+    public async Task<bool?[]?> AskAsync(string decider, string hold, TimeSpan length, IReadOnlyList<(Guid Block, bool Refuses)> blocks)
+    {
+        MsgPackWriter arguments = Begin(PartCall.Ask, 2 + (2 * blocks.Count));
+        arguments.WriteString(hold);
+        arguments.WriteInt64((long)length.TotalMicroseconds);
+        foreach ((Guid block, bool refuses) in blocks)
+        {
+            arguments.WriteBinary(block.ToByteArray());
+            arguments.WriteBoolean(refuses);
+        }
+
+        return await CallAsync(decider, arguments).ConfigureAwait(false) is { } answer ? Outcomes(new MsgPackReader(answer.Span)) : null;
+    }
+
+    /// <summary>The answer to ASK.</summary>
+    public static ReadOnlyMemory<byte> Answer(IReadOnlyList<bool?> outcomes)
+    {
+        var answer = new MsgPackWriter(16);
+        answer.WriteArrayHead(outcomes.Count);
+        foreach (bool? outcome in outcomes)
+        {
+            if (outcome is { } isCommitted)
+            {
+                answer.WriteBoolean(isCommitted);
+            }
+            else
+            {
+                answer.WriteNil();
+            }
+        }
+
+        return answer.WrittenMemory;
+    }
+
+    /// <summary>The answer to the other calls.</summary>
+    public static ReadOnlyMemory<byte> Answer(bool isDone)
+    {
+        var answer = new MsgPackWriter(16);
+        answer.WriteBoolean(isDone);
+        return answer.WrittenMemory;
+    }
+
+    private static bool?[] Outcomes(MsgPackReader answer)
+    {
+        bool?[] outcomes = new bool?[answer.ReadArrayHead()];
+        for (int i = 0; i < outcomes.Length; i++)
+        {
+            outcomes[i] = answer.TryReadNil() ? null : answer.ReadBoolean();
+        }
+
+        return outcomes;
+    }
+
+    private static MsgPackWriter Begin(PartCall call, int further)
+    {
+        var arguments = new MsgPackWriter(64);
+        arguments.WriteArrayHead(1 + further);
+        arguments.WriteInt64((long)call);
+        return arguments;
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>?> CallAsync(string owner, MsgPackWriter arguments)
+    {
+        if (options.AddressOf(owner) is not { } address)
+        {
+            return null;
+        }
+
+        // a silent primary may have a successor by then
+        using var limit = new CancellationTokenSource(options.PermitTime / 2, time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(life, limit.Token);
+        try
+        {
+            return await options.Network.CallAsync(address, Procedure, arguments.WrittenMemory, either.Token).AsTask().WaitAsync(either.Token).ConfigureAwait(false);
+        }
+        catch (Exception lost) when (lost is PeerException or OperationCanceledException)
+        {
+            return null;
+        }
+    }
+}

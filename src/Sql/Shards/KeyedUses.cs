@@ -1,0 +1,129 @@
+using Picodata.Core;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Plans;
+
+namespace Picodata.Sql;
+
+/// <summary>One place where a plan reads or writes a table.</summary>
+/// <param name="Key">One value for each column of the distribution key.</param>
+internal sealed record KeyedUse(TableDef Table, BoundExpression[] Key);
+
+/// <summary>Finds the distribution keys by which a plan uses its tables, through joins and subqueries.</summary>
+/// <param name="drawn">The call of nextval whose value is known before the run; null for none.</param>
+internal sealed class KeyedUses(BoundExpression? drawn)
+{
+    private readonly List<KeyedUse> uses = [];
+
+    /// <summary>What is known of the values that outer rows give to inner plans.</summary>
+    private readonly Dictionary<int, BoundExpression?> cells = [];
+
+    /// <summary>Null when a table is used without its key, or the plan computes something that is not portable.</summary>
+    public static List<KeyedUse>? Of(PlanNode root, BoundExpression? drawn = null) => new KeyedUses(drawn) is var found && found.Add(root) ? found.uses : null;
+
+    /// <summary>Of a value of a key.</summary>
+    public static Datum ValueOf(BoundExpression value, Datum[] parameters, EvaluationContext evaluation) => value switch
+    {
+        BoundParameter parameter => parameters[parameter.Index],
+        BoundField field => ValueOf(field.Record, parameters, evaluation) is { IsNull: false } row ? row.AsRecord[field.Field] : Datum.Null,
+        BoundRelabel relabel => ValueOf(relabel.Operand, parameters, evaluation),
+        BoundCast cast => ValueOf(cast.Operand, parameters, evaluation) is { IsNull: false } operand ? cast.Cast.Convert(operand, evaluation) : Datum.Null,
+        _ => ((BoundConstant)value).Value,
+    };
+
+    private static bool IsKnownBeforeRun(BoundExpression value) => value switch
+    {
+        BoundConstant or BoundParameter or BoundField { Record: BoundParameter } => true,
+        BoundRelabel relabel => IsKnownBeforeRun(relabel.Operand),
+        BoundCast { Cast.Volatility: Volatility.Immutable } cast =>
+            (cast.TypeModifier < 0 || (cast.Type == SqlType.Varchar && !cast.IsExplicit)) && IsKnownBeforeRun(cast.Operand),
+        _ => false,
+    };
+
+    private bool Add(PlanNode node)
+    {
+        (node as NestedLoopJoinNode)?.Bindings.ToList().ForEach(binding => cells[binding.Cell] = Known(binding.Value, node.Children[0]));
+        PlanNode? row = node is ProjectNode or FilterNode ? node.Children[0] : node as TableScanNode;
+        return DirectNodes.ExpressionsOf(node)?.All(expression => Add(expression, row)) == true && AddTable(node) && node.Children.All(child => child is not WriteNode && Add(child));
+    }
+
+    /// <param name="row">Gives the row that the expression is computed over; null when that is not known.</param>
+    private bool Add(BoundExpression? expression, PlanNode? row) =>
+        expression is null || ReferenceEquals(expression, drawn)
+        || !ExpressionRewriter.Any(expression, step => !(step is SubPlanExpression inner ? Add(inner, row) : PortableExpressions.IsPortableStep(step)));
+
+    private bool Add(SubPlanExpression inner, PlanNode? row)
+    {
+        inner.Bindings.ToList().ForEach(binding => cells[binding.Cell] = Known(binding.Value, row));
+        return inner.Bindings.Select(binding => binding.Value).Concat(inner.Left).Append(inner.Condition).All(part => Add(part, row)) && inner.Plan is not WriteNode && Add(inner.Plan);
+    }
+
+    private bool AddTable(PlanNode node)
+    {
+        TableDef? table = node switch
+        {
+            TableScanNode scan => scan.Table,
+            IndexLookupJoinNode join => join.Table,
+            InsertNode or PointUpdateNode or PointDeleteNode => ((WriteNode)node).Table,
+            _ => null,
+        };
+        if (table is null)
+        {
+            return true;
+        }
+
+        BoundExpression[] key = [.. table.Distribution.Columns.Select(ordinal => ColumnOf(node, ordinal)).OfType<BoundExpression>()];
+        uses.Add(new KeyedUse(table, key));
+        return table.Spread is not null && key.Length == table.Distribution.Columns.Count;
+    }
+
+    /// <summary>The one value that a node allows for a column of its table; null when there is none that is known before the run.</summary>
+    private BoundExpression? ColumnOf(PlanNode node, int ordinal) => node switch
+    {
+        InsertNode insert => ReferenceEquals(insert.Values[ordinal], drawn) ? drawn : Known(insert.Values[ordinal], null),
+        PointUpdateNode update => Known(OfPrimaryKey(update.Table, update.Key, ordinal), null),
+        PointDeleteNode delete => Known(OfPrimaryKey(delete.Table, delete.Key, ordinal), null),
+        PointGetNode get => Known(OfIndex(get.Index, get.Key, ordinal), null) ?? OfTerms(get.Filter, get.Ordinals, ordinal),
+        IndexScanNode scan => Known(OfIndex(scan.Index, scan.Range.In is [var only] ? [.. scan.Range.Equal, only] : scan.Range.Equal, ordinal), null) ?? OfTerms(scan.Filter, scan.Ordinals, ordinal),
+        TableScanNode scan => OfTerms(scan.Filter, scan.Ordinals, ordinal),
+        IndexLookupJoinNode join => Known(OfIndex(join.Index, join.Key, ordinal), join.Left) ?? OfTerms(join.Condition, join.Ordinals, ordinal, join.Left.Columns.Count),
+        _ => null,
+    };
+
+    private static BoundExpression OfPrimaryKey(TableDef table, IReadOnlyList<BoundExpression> primaryKey, int ordinal) =>
+        primaryKey[table.Spread!.KeyInPrimary[table.Distribution.Columns.ToList().IndexOf(ordinal)]];
+
+    private static BoundExpression? OfIndex(TableIndex index, IReadOnlyList<BoundExpression> equal, int ordinal) => equal.Where((_, part) => index.Parts[part].Ordinal == ordinal).FirstOrDefault();
+
+    /// <param name="first">The slot of the table's first column.</param>
+    private BoundExpression? OfTerms(BoundExpression? condition, IReadOnlyList<int> ordinals, int ordinal, int first = 0)
+    {
+        bool IsColumn(BoundExpression side) => Conditions.Bare(side) is BoundSlot { Slot: var slot } && slot >= first && ordinals[slot - first] == ordinal;
+
+        var terms = new List<BoundExpression>();
+        Conditions.Split(condition, terms);
+        return terms.OfType<BoundComparison>().Where(term => term.Operator == ComparisonOperator.Equal)
+            .Select(term => Known(IsColumn(term.Left) ? term.Right : IsColumn(term.Right) ? term.Left : null, null)).FirstOrDefault(value => value is not null);
+    }
+
+    /// <summary>The value that an expression has wherever it is not NULL; null when that is not known before the run.</summary>
+    private BoundExpression? Known(BoundExpression? value, PlanNode? row) => value is null || IsKnownBeforeRun(value) ? value : Conditions.Bare(value) switch
+    {
+        BoundExecParameter cell => cells.GetValueOrDefault(cell.Index),
+        BoundSlot slot when row is not null => SlotOf(row, slot.Slot),
+        _ => null,
+    };
+
+    private BoundExpression? SlotOf(PlanNode node, int slot) => node switch
+    {
+        TableScanNode scan => KeyColumnOf(scan, scan.Table, scan.Ordinals[slot]),
+        ProjectNode project => Known(project.Outputs[slot].Expression, project.Input),
+        FilterNode or SortNode or TopNNode or LimitNode or MaterialiseNode => SlotOf(node.Children[0], slot),
+        JoinNode or IndexLookupJoinNode when slot < node.Children[0].Columns.Count => SlotOf(node.Children[0], slot),
+        JoinNode join => SlotOf(join.Right, slot - join.Left.Columns.Count),
+        IndexLookupJoinNode join => KeyColumnOf(join, join.Table, join.Ordinals[slot - join.Left.Columns.Count]),
+        _ => null,
+    };
+
+    /// <summary>Other columns may be equal to a value without being the same.</summary>
+    private BoundExpression? KeyColumnOf(PlanNode node, TableDef table, int ordinal) => table.Distribution.Columns.Contains(ordinal) ? ColumnOf(node, ordinal) : null;
+}

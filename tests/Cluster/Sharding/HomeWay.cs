@@ -1,0 +1,59 @@
+using Picodata.Core;
+using Picodata.Harness.Cluster;
+using Picodata.Sharding;
+using Picodata.Storage.Files;
+
+namespace Picodata.ClusterUnit.Sharding;
+
+/// <summary>How an owner of a test finds the home, and the other owners.</summary>
+internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpan PermitTime, OwnerCalls Calls)
+{
+    private int term;
+
+    /// <summary>For its next reign.</summary>
+    public PermitOptions From(MemoryNetwork network, string owner) =>
+        new(Replicaset, new Ways(network.From(owner), Calls, Replicaset), Address, PermitTime) { AddressOf = name => name, Term = ++term };
+
+    /// <summary>Streams lead to the home, calls to other owners by their names.</summary>
+    private sealed class Ways(IPeerNetwork toHome, OwnerCalls calls, string from) : IPeerNetwork
+    {
+        public ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
+            calls.CallAsync(from, address, arguments.ToArray(), cancel);
+
+        public ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel) => toHome.OpenAsync(address, service, opening, cancel);
+    }
+}
+
+/// <summary>The calls between the owners of a <see cref="SpreadBank"/>. They overtake each other, and a test can hold them up or lose them.</summary>
+internal sealed class OwnerCalls(IReadOnlyDictionary<string, IBankPlace> places)
+{
+    /// <summary>Awaited before a call arrives, and again before its answer does. False loses it.</summary>
+    public Func<OwnerCall, Task<bool>> Passes { get; set; } = _ => Task.FromResult(true);
+
+    public async ValueTask<ReadOnlyMemory<byte>> CallAsync(string from, string to, byte[] arguments, CancellationToken cancel)
+    {
+        var call = new OwnerCall(from, to, KindOf(arguments), IsAnswer: false);
+        await PassAsync(call);
+        ReadOnlyMemory<byte> answer = await places[to].Network.From(from).CallAsync(places[to].Address, BranchService.PartProcedure, arguments, cancel);
+        await PassAsync(call with { IsAnswer = true });
+        return answer;
+    }
+
+    private static PartCall KindOf(byte[] arguments)
+    {
+        var reader = new MsgPackReader(arguments);
+        reader.ReadArrayHead();
+        return (PartCall)reader.ReadInt64();
+    }
+
+    private async Task PassAsync(OwnerCall call)
+    {
+        await SpreadBank.PauseAsync();
+        if (!await Passes(call))
+        {
+            throw new PeerException(PeerFailure.Unknown, $"{call} is lost");
+        }
+    }
+}
+
+internal sealed record OwnerCall(string From, string To, PartCall Kind, bool IsAnswer);

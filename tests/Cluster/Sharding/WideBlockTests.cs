@@ -1,0 +1,224 @@
+using System.Diagnostics;
+using Picodata.ClusterUnit.Replication;
+using Picodata.Core;
+using Picodata.Sharding;
+using Picodata.Sql;
+using Picodata.Storage;
+using Picodata.Unit.Durability;
+using Xunit;
+
+namespace Picodata.ClusterUnit.Sharding;
+
+/// <summary>A block with a row at "east", which decides it, and one at "west", while each step of its commit goes wrong (docs/internals/direct.md).</summary>
+[Collection(nameof(Picodata.ClusterUnit.Replication))]
+public sealed class WideBlockTests
+{
+    private static readonly SpreadTable Table = SpreadLists.Spread;
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30), PermitTime = TimeSpan.FromSeconds(4);
+    private static readonly long East = KeysAt(0).First(), West = KeysAt(1).First();
+    private static readonly long[] Both = [.. new[] { East, West }.Order()];
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("east")]
+    [InlineData("west")]
+    [InlineData("east west")]
+    public async Task A_decided_block_is_whole_whoever_loses_its_power_before_the_part_has_heard_of_it(string lost)
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        bank.Calls.Passes = call => Task.FromResult(call.Kind == PartCall.Prepare);
+        Assert.True(await block.TryCommitAsync());
+        Assert.False(await bank.TryDirectlyAsync(Table, West, _ => default));
+
+        foreach (string name in lost.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        {
+            await OwnerOf(bank, name).LosePowerAsync();
+        }
+
+        bank.Calls.Passes = call => Task.FromResult(call.Kind == PartCall.Ask);
+        Assert.Equal(Both, await RowsAsync(bank));
+
+        bank.Calls.Passes = _ => Task.FromResult(true);
+        await TestReplicaset.Until(() => !DecisionRows.AreIn(bank.Places["east"].Database), "the decision is forgotten");
+    }
+
+    [Fact]
+    public async Task A_part_that_has_promised_keeps_that_when_its_power_goes()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        TestOwner west = OwnerOf(bank, "west");
+        west.Disk.PowerLossAt = west.Disk.Operations + 1;
+        bank.Calls.Passes = call => Task.FromResult(call.Kind == PartCall.Prepare);
+
+        bool isCommitted = await block.TryCommitAsync();
+
+        await west.LosePowerAsync();
+        await block.RollbackAsync();
+        bank.Calls.Passes = _ => Task.FromResult(true);
+        Assert.False(isCommitted);
+        Assert.Empty(await RowsAsync(bank));
+    }
+
+    [Fact]
+    public async Task A_block_whose_decider_is_lost_before_it_has_decided_is_rolled_back_and_frees_its_row()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        TestOwner east = OwnerOf(bank, "east");
+        east.Disk.PowerLossAt = east.Disk.Operations + 1;
+
+        await Assert.ThrowsAsync<DbException>(block.TryCommitAsync);
+        await east.LosePowerAsync();
+
+        await UntilAsync(() => bank.TryDirectlyAsync(Table, West, transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(West, 0))));
+        Assert.Equal([West], await RowsAsync(bank));
+    }
+
+    [Fact]
+    public async Task The_home_commits_a_block_whose_promise_was_not_heard()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        bank.Calls.Passes = call => Task.FromResult(call is not { Kind: PartCall.Prepare, IsAnswer: true });
+
+        Assert.False(await block.TryCommitAsync());
+
+        using Transaction home = Begin(bank);
+        using IShardedTransaction adopted = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
+        await block.HandOverAsync(adopted);
+        await adopted.CommitAsync();
+        Assert.Equal(Both, await RowsAsync(bank));
+    }
+
+    [Fact]
+    public async Task A_block_is_not_decided_behind_a_view_that_its_permit_has_not_kept_away()
+    {
+        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(20));
+        using TestBlock block = await OpenAsync(bank);
+        (Task<bool> commit, TaskCompletionSource goOn) = await CommitUntilPreparedAsync(bank, block);
+
+        // another coordinator's handshake ends the permit of "west" alone
+        await using Owners next = bank.OwnersOf(term: 2);
+        next.Ask(new TestDecisions());
+        await next.SettleAsync("west", CancellationToken.None);
+        await using IBranch branch = await next.BeginAsync("west", IsolationLevel.ReadCommitted, CancellationToken.None);
+        await branch.BeginStatementAsync(opensView: true, CancellationToken.None);
+        goOn.SetResult();
+
+        Assert.False(await commit);
+    }
+
+    [Fact]
+    public async Task A_view_that_lacks_a_block_keeps_it_open_or_knows_that_it_has_not()
+    {
+        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(20));
+        using TestBlock block = await OpenAsync(bank);
+        (Task<bool> commit, TaskCompletionSource goOn) = await CommitUntilPreparedAsync(bank, block);
+        await using IBranch held = await HoldAsync(bank, Patience), lapsed = await HoldAsync(bank, TimeSpan.FromMilliseconds(1));
+
+        goOn.SetResult();
+        Assert.NotSame(commit, await Task.WhenAny(commit, Task.Delay(TimeSpan.FromSeconds(1))));
+        Assert.True(await held.ConfirmHoldAsync());
+
+        Assert.True(await commit);
+        Assert.False(await lapsed.ConfirmHoldAsync());
+    }
+
+    [Fact]
+    public async Task While_the_decider_is_away_its_block_is_not_guessed_at_and_other_rows_are_served()
+    {
+        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(0.4));
+        using TestBlock block = await OpenAsync(bank);
+        bank.Calls.Passes = call => Task.FromResult(call.Kind == PartCall.Prepare);
+        Assert.True(await block.TryCommitAsync());
+        long other = KeysAt(1).First(key => BucketOf(key) != BucketOf(West));
+
+        Assert.False(await ReadKeyAsync(bank, other));
+        await UntilAsync(() => bank.TryDirectlyAsync(Table, other, _ => default));
+        DbException closed = await Assert.ThrowsAsync<DbException>(() => ReadKeyAsync(bank, West));
+        Assert.Equal((SqlStates.ConnectionFailure, "replicaset east cannot be reached"), (closed.SqlState, closed.Message));
+
+        // it would be expelled without its rows
+        Assert.False(await bank.MoveAsync(SpreadBank.Tables[0], "home", bucket => bucket % 3 == 0, tries: 1));
+
+        bank.Calls.Passes = _ => Task.FromResult(true);
+        Assert.True(await ReadKeyAsync(bank, West));
+    }
+
+    [Fact]
+    public async Task A_block_goes_on_through_a_change_of_the_home()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+
+        await bank.BeginReignAsync(Picodata.Harness.Disk.Survival.Everything);
+        Assert.Empty(await RowsAsync(bank));
+
+        Assert.True(await block.TryCommitAsync());
+        Assert.Equal(Both, await RowsAsync(bank));
+    }
+
+    private static int BucketOf(long key) => BucketHash.Of(TestTables.Tuple(key), [0], Table.BucketCount);
+
+    private static IEnumerable<long> KeysAt(int place) => Enumerable.Range(1, 100).Select(key => (long)key).Where(key => BucketOf(key) % 3 == place);
+
+    private static Task<SpreadBank> StartAsync(TimeSpan? permitTime = null) => SpreadBank.StartAsync(seed: 1, isReplicated: false, permitTime ?? PermitTime);
+
+    private static TestOwner OwnerOf(SpreadBank bank, string name) => ((SinglePlace)bank.Places[name]).Owner;
+
+    private static Transaction Begin(SpreadBank bank) => bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+
+    private static Task<long[]> RowsAsync(SpreadBank bank) => bank.ReadAsync("at the end", Table, (home, all) => SpreadLists.ReadAll(home, all).Select(list => list.Key).ToArray());
+
+    private static async Task<bool> ReadKeyAsync(SpreadBank bank, long key)
+    {
+        using Transaction home = Begin(bank);
+        using IShardedTransaction sharded = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
+        await sharded.BeginStatementAsync([new ShardAccess(Table, TestTables.Tuple(key), NeedsView: true)], readsHome: false, CancellationToken.None);
+        return sharded.TryGet(Table, 0, TestTables.Tuple(key), out _);
+    }
+
+    /// <summary>A branch at "west" with a view under a hold.</summary>
+    private static async Task<IBranch> HoldAsync(SpreadBank bank, TimeSpan length)
+    {
+        IBranch branch = await bank.Owners.BeginAsync("west", IsolationLevel.ReadCommitted, CancellationToken.None);
+        await branch.HoldAsync(length);
+        await branch.BeginStatementAsync(opensView: true, CancellationToken.None);
+        return branch;
+    }
+
+    /// <summary>The decider hears of the promise when the test says so.</summary>
+    private static async Task<(Task<bool> Commit, TaskCompletionSource GoOn)> CommitUntilPreparedAsync(SpreadBank bank, TestBlock block)
+    {
+        TaskCompletionSource prepared = new(TaskCreationOptions.RunContinuationsAsynchronously), goOn = new();
+        bank.Calls.Passes = async call =>
+        {
+            await (call is { Kind: PartCall.Prepare, IsAnswer: true } && prepared.TrySetResult() ? goOn.Task : Task.CompletedTask);
+            return true;
+        };
+        Task<bool> commit = block.TryCommitAsync();
+        await prepared.Task.WaitAsync(Patience);
+        return (commit, goOn);
+    }
+
+    private static async Task<TestBlock> OpenAsync(SpreadBank bank)
+    {
+        var block = new TestBlock(bank);
+        foreach (long key in (long[])[East, West])
+        {
+            await UntilAsync(() => block.TryRunAsync(Table, key, transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(key, 0))));
+        }
+
+        return block;
+    }
+
+    private static async Task UntilAsync(Func<Task<bool>> isSo)
+    {
+        for (var watch = Stopwatch.StartNew(); !await isSo(); await Task.Delay(1))
+        {
+            Assert.True(watch.Elapsed < Patience, "it has not come");
+        }
+    }
+}

@@ -1,0 +1,69 @@
+using Npgsql;
+using Xunit;
+using static Picodata.EndToEnd.Cluster.DirectCluster;
+
+namespace Picodata.EndToEnd.Cluster;
+
+/// <summary>Joins and subqueries whose tables are all read by keys of one bucket are direct, and give what the home gives.</summary>
+[Collection(nameof(DirectCluster))]
+[Trait("speed", "slow")]
+public sealed class DirectJoinTests(DirectCluster cluster)
+{
+    private static readonly string[] OfOneBucket =
+    [
+        "SELECT string_agg(c.n || ':' || o.line, ',' ORDER BY line) FROM {c} c JOIN {o} o ON o.customer = c.id WHERE c.id = {key}",
+        "SELECT count(*) || ':' || count(o.line) FROM {c} c LEFT JOIN {o} o ON o.customer = c.id AND o.line > 2 WHERE c.id = {key}",
+        "SELECT sum(o.total + c.n) FROM {o} o JOIN {c} c ON c.id = o.customer WHERE o.customer = {key}",
+        "SELECT (SELECT json_agg(total ORDER BY line)::text FROM {o} o WHERE o.customer = c.id) FROM {c} c WHERE id = {key}",
+        "SELECT n FROM {c} c WHERE id = {key} AND EXISTS (SELECT FROM {o} o WHERE o.customer = c.id AND total > 20)",
+        "SELECT last.line FROM {c} c, LATERAL (SELECT line FROM {o} WHERE customer = c.id ORDER BY line DESC LIMIT 1) last WHERE c.id = {key}",
+        "SELECT max(running) FROM (SELECT sum(total) OVER (ORDER BY line) AS running FROM {o} WHERE customer = {key}) s",
+        "SELECT count(*) FROM (SELECT n FROM {c} WHERE id = {key} UNION ALL SELECT line FROM {o} WHERE customer = {key}) s",
+        "WITH own AS MATERIALIZED (SELECT total FROM {o} WHERE customer = {key}) SELECT max(total) - (SELECT min(total) FROM own) FROM own",
+        "UPDATE {c} SET n = (SELECT count(*) FROM {o} WHERE customer = {key}) WHERE id = {key} RETURNING n",
+        "UPDATE {o} o SET total = line * 10 FROM {c} c WHERE c.id = o.customer AND c.id = {key} AND line = 2 RETURNING total",
+    ];
+
+    private static readonly string[] OfSeveral =
+    [
+        "SELECT count(*) FROM {c} c JOIN {o} o ON o.line = c.n + 1 WHERE c.id = {key}",
+        "SELECT count(*) FROM {c} c, {o} o WHERE c.id = {key} AND o.customer = {other}",
+        "SELECT count(*) FROM {c} c RIGHT JOIN {o} o ON o.customer = c.id AND c.id = {key}",
+        "SELECT count(*) FROM {o} o LEFT JOIN {c} c ON c.id = o.customer AND o.customer = {key}",
+        "SELECT count(*) FROM {o} o JOIN {c} c ON c.id = o.line + {other} - 1 WHERE o.customer = {key}",
+        "SELECT (SELECT count(*) FROM {o} o WHERE o.customer >= c.id) FROM {c} c WHERE id = {key}",
+        "SELECT (SELECT count(*) FROM {o} o WHERE o.customer = c.id OR line = 1) FROM {c} c WHERE id = {key}",
+        "SELECT count(*) FROM {c} c JOIN _pico_tier t ON true WHERE c.id = {key}",
+        "WITH own AS (UPDATE {o} SET total = total WHERE customer = {key} RETURNING 1) SELECT count(*) FROM own",
+    ];
+
+    [Theory]
+    [InlineData("i2")]
+    [InlineData("i3")]
+    public async Task Those_of_one_bucket_run_at_the_owner_and_others_at_the_home(string instance)
+    {
+        (string c, long key, long other) = (await cluster.TableAsync(), cluster.Keys[0], cluster.OtherKeys[0]);
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE TABLE {c}_orders (customer bigint, line int, total int, PRIMARY KEY (customer, line)) DISTRIBUTED BY (customer);
+            INSERT INTO {c} VALUES ({other});
+            INSERT INTO {c}_orders SELECT id, line, line * 10 FROM sample, generate_series(1, 3) line
+            """);
+        string Text(string sql) => sql.Replace("{c}", c).Replace("{o}", $"{c}_orders").Replace("{key}", $"{key}").Replace("{other}", $"{other}");
+        await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync(), atHome = await cluster.Processes[instance].OpenAsync();
+        await RunAsync(atHome, "SET direct_statements = off");
+
+        foreach (string sql in OfOneBucket.Select(Text))
+        {
+            object? expected = await RunAsync(atHome, sql);
+            Assert.NotNull(expected);
+            await cluster.UntilDirectAsync(client, sql);
+            Assert.Equal((sql, expected), (sql, await RunAsync(client, sql)));
+        }
+
+        foreach (string sql in OfSeveral.Select(Text))
+        {
+            Assert.Equal((sql, (await RunAsync(atHome, sql), false)), (sql, await cluster.TellAsync(client, sql)));
+        }
+    }
+}

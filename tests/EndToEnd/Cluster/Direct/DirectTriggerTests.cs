@@ -1,0 +1,146 @@
+using Npgsql;
+using Xunit;
+using static Picodata.EndToEnd.Cluster.DirectCluster;
+
+namespace Picodata.EndToEnd.Cluster;
+
+/// <summary>Triggers and stored functions run at the owner as long as they need nothing else, and have each effect once.</summary>
+[Collection(nameof(DirectCluster))]
+[Trait("speed", "slow")]
+public sealed class DirectTriggerTests(DirectCluster cluster)
+{
+    /// <summary>More than an instance leaves out behind a statement that its owner has given back.</summary>
+    private const int Runs = 40;
+
+    private long Key => cluster.Keys[0];
+
+    [Fact]
+    public async Task A_trigger_changes_its_row_and_writes_others_of_its_key()
+    {
+        string t = await cluster.TableAsync(", at timestamptz, who text");
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE TABLE {t}_log (id bigint, n int, PRIMARY KEY (id, n)) DISTRIBUTED BY (id);
+            CREATE FUNCTION next_{t}(n int) RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN n + 1; END';
+            CREATE FUNCTION f_{t}() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = public AS $$
+            BEGIN
+                IF NEW.n < 0 THEN RAISE 'not below nothing' USING ERRCODE = '22003'; END IF;
+                NEW.at := now(); NEW.who := session_user;
+                INSERT INTO {t}_log VALUES (NEW.id, NEW.n);
+                RAISE NOTICE '% of %', NEW.n, (SELECT count(*) FROM {t}_log WHERE id = NEW.id);
+                RETURN NEW;
+            END $$;
+            CREATE TRIGGER stamp BEFORE UPDATE ON {t} FOR EACH ROW WHEN (OLD.n <> NEW.n) EXECUTE FUNCTION f_{t}()
+            """);
+        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
+        List<string> notices = [];
+        client.Notice += (_, told) => notices.Add(told.Notice.MessageText);
+
+        await cluster.UntilDirectAsync(client, $"UPDATE {t} SET n = next_{t}(n) WHERE id = {Key}");
+
+        Assert.Equal("22003", await StateOfAsync(client, $"UPDATE {t} SET n = -1 WHERE id = {Key}"));
+        Assert.Equal(Enumerable.Range(1, notices.Count).Select(n => $"{n} of {n}"), notices);
+        Assert.Equal(
+            $"{notices.Count} admin true {notices.Count}",
+            await cluster.AtHomeAsync($"SELECT concat_ws(' ', n, who, (at IS NOT NULL)::text, (SELECT count(*) FROM {t}_log)) FROM {t} WHERE id + 0 = {Key}"));
+    }
+
+    [Theory]
+    [InlineData("UPDATE {t} SET seen = seen + 1 WHERE id = {other};")]
+    [InlineData("UPDATE {t} SET seen = seen + 1 WHERE id + 0 = {other};")]
+    [InlineData("BEGIN UPDATE {t} SET seen = seen + 1 WHERE id = {other}; EXCEPTION WHEN OTHERS THEN NULL; END;")]
+    [InlineData("EXECUTE 'UPDATE {t} SET seen = seen + 1 WHERE id = {other}';")]
+    [InlineData("NEW.seen := NEW.seen + (SELECT count(*) FROM {t} WHERE id > 0) - 10;")]
+    [InlineData("NEW.seen := nextval('s_{t}');")]
+    [InlineData("NEW.seen := NEW.seen + (current_setting('lock_timeout') = '0')::int;")]
+    [InlineData("FOR NEW.seen IN SELECT sum(n) + 1 FROM {t} LOOP END LOOP;")]
+    public async Task One_that_needs_more_runs_at_the_home(string body)
+    {
+        string t = await cluster.TableAsync(", seen int DEFAULT 0");
+        await cluster.AtHomeAsync(
+            $"""
+            INSERT INTO {t} VALUES ({cluster.OtherKeys[0]});
+            CREATE SEQUENCE s_{t};
+            CREATE FUNCTION f_{t}() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN {body.Replace("{t}", t).Replace("{other}", $"{cluster.OtherKeys[0]}")} RETURN NEW; END $$;
+            CREATE TRIGGER more BEFORE UPDATE OF n ON {t} FOR EACH ROW EXECUTE FUNCTION f_{t}()
+            """);
+        await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+        await cluster.UntilDirectAsync(client, $"SELECT n FROM {t} WHERE id = {Key}");
+
+        for (int i = 0; i < Runs; i++)
+        {
+            await RunAsync(client, $"UPDATE {t} SET n = n + 1 WHERE id = {Key}");
+        }
+
+        Assert.Equal($"{Runs} {Runs}", await cluster.AtHomeAsync($"SELECT sum(n) || ' ' || sum(seen) FROM {t}"));
+    }
+
+    [Fact]
+    public async Task A_row_whose_key_a_trigger_changes_comes_to_its_place_and_needs_its_parent()
+    {
+        string parents = await cluster.TableAsync(), t = await cluster.TableAsync($", parent bigint REFERENCES {parents}");
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE FUNCTION f_{t}() RETURNS trigger LANGUAGE plpgsql AS $$
+            BEGIN
+                IF NEW.n = 1 THEN NEW.id := {cluster.OtherKeys[0]}; ELSIF NEW.n = 2 THEN NEW.parent := -1; END IF;
+                RETURN NEW;
+            END $$;
+            CREATE TRIGGER move BEFORE UPDATE ON {t} FOR EACH ROW EXECUTE FUNCTION f_{t}()
+            """);
+        await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+        await cluster.UntilDirectAsync(client, $"UPDATE {t} SET n = 0 WHERE id = {Key}");
+
+        Assert.Equal("23503", await StateOfAsync(client, $"UPDATE {t} SET n = 2 WHERE id = {Key}"));
+        await RunAsync(client, $"UPDATE {t} SET n = 1 WHERE id = {Key}");
+
+        Assert.Equal(1, await RunAsync(client, $"SELECT n FROM {t} WHERE id = {cluster.OtherKeys[0]}"));
+        Assert.Equal(10L, await RunAsync(client, $"SELECT count(*) FROM {t}"));
+    }
+
+    [Fact]
+    public async Task A_deferred_trigger_waits_for_the_commit()
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE FUNCTION f_{t}() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''no''; END';
+            CREATE CONSTRAINT TRIGGER late AFTER UPDATE ON {t} INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION f_{t}()
+            """);
+        await using NpgsqlConnection client = await cluster.BeginAsync(t, statement: $"SELECT n FROM {t} WHERE id = {Key}");
+
+        await RunAsync(client, $"UPDATE {t} SET n = 1 WHERE id = {Key}");
+
+        Assert.Equal("P0001", await StateOfAsync(client, "COMMIT"));
+        Assert.Equal("P0001", await StateOfAsync(client, $"UPDATE {t} SET n = 1 WHERE id = {Key}"));
+    }
+
+    [Fact]
+    public async Task No_update_is_lost_behind_a_handler_that_has_taken_back_a_write_at_the_home()
+    {
+        const int each = 100;
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE FUNCTION f_{t}(before int) RETURNS int LANGUAGE plpgsql AS $$
+            BEGIN
+                BEGIN UPDATE {t} SET n = 1 WHERE id = {cluster.Keys[1]}; RAISE 'back'; EXCEPTION WHEN OTHERS THEN PERFORM pg_sleep(0.002); END;
+                RETURN before + 1;
+            END $$
+            """);
+        await using NpgsqlConnection direct = await cluster.Processes["i2"].OpenAsync(), atHome = await cluster.Processes["i1"].OpenAsync();
+        await cluster.UntilDirectAsync(direct, $"UPDATE {t} SET n = 0 WHERE id = {Key}");
+
+        await Task.WhenAll(RepeatAsync(direct, "n + 1"), RepeatAsync(atHome, $"f_{t}(n)"));
+
+        Assert.Equal(2L * each, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
+
+        async Task RepeatAsync(NpgsqlConnection client, string value)
+        {
+            for (int i = 0; i < each; i++)
+            {
+                await RunAsync(client, $"UPDATE {t} SET n = {value} WHERE id = {Key}");
+            }
+        }
+    }
+}
