@@ -78,14 +78,14 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Ti
     }
 
     /// <summary>Waits for what nobody shall wait for in the gate: that the owner answers, and has the home's definitions up to an LSN (S6).</summary>
-    public async ValueTask CatchUpAsync(long lsn, CancellationToken cancel)
+    public async ValueTask CatchUpAsync(long lsn, ReadScope scope, CancellationToken cancel)
     {
         if (Volatile.Read(ref definitions) >= lsn && !Volatile.Read(ref isSilent))
             return;
         Place look = await BeginAsync(IsolationLevel.ReadCommitted, cancel).ConfigureAwait(false);
         try
         {
-            await look.OpenViewAsync(statement: 1, cancel).ConfigureAwait(false);
+            await look.OpenViewAsync(statement: 1, cancel, scope).ConfigureAwait(false);
         }
         finally
         {

@@ -55,7 +55,8 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         ShardAccess[] reads = [.. accesses.Where(access => access.NeedsView)];
         if (reads.Length == 0 || (reads.Length == 1 && !readsHome && !reads[0].Key.IsEmpty && await TryOpenOneAsync(reads[0]).ConfigureAwait(false)))
             return;
-        await OpenTogetherAsync(() => Reaches(reads)).ConfigureAwait(false);
+        uint space = reads[0].Table.SpaceId;
+        await OpenTogetherAsync(() => Reaches(reads), Array.TrueForAll(reads, read => read.Table.SpaceId == space) ? new ReadScope(space) : default).ConfigureAwait(false);
     }
 
     public void EndStatement() => EndStatement(takesBack: false);
@@ -173,7 +174,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
     /// Opens views of one moment, at home and at the owners that the maps of that very moment name. In REPEATABLE READ an owner that is away fails only statements that concern it.
     /// </summary>
     /// <param name="wanted">Tells the owners, from the home's view.</param>
-    private async ValueTask OpenTogetherAsync(Func<IEnumerable<string>> wanted)
+    private async ValueTask OpenTogetherAsync(Func<IEnumerable<string>> wanted, ReadScope scope = default)
     {
         var away = new HashSet<string>();
         int failures = 0;
@@ -182,7 +183,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         {
             // outside of the gate: a handshake may take long, and so may definitions
             foreach (string owner in wanted().Except(away).ToList())
-                await ReachAsync(owner, away).ConfigureAwait(false);
+                await ReachAsync(owner, away, scope).ConfigureAwait(false);
             Task late = Task.CompletedTask;
             await coordinator.Gate.EnterAsync(GateSide.Views, cancel).ConfigureAwait(false);
             try
@@ -198,7 +199,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
                     Place[] all = [.. owners.Select(owner => places[owner])];
                     if (Array.Find(all, place => place.Owner.IsApplying) is { } waiting)
                         late = waiting.Owner.AppliedAsync();
-                    else if (await OpenViewsAsync(all, failures++).ConfigureAwait(false))
+                    else if (await OpenViewsAsync(all, scope, failures++).ConfigureAwait(false))
                         return;
                 }
             }
@@ -218,10 +219,10 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
 
     /// <summary>In the gate. False when an owner takes long to answer, or has applied a direct commit meanwhile: then everything begins anew.</summary>
     /// <param name="failures">Tries before this one.</param>
-    private async ValueTask<bool> OpenViewsAsync(Place[] all, int failures)
+    private async ValueTask<bool> OpenViewsAsync(Place[] all, ReadScope scope, int failures)
     {
         var hold = new CommitHold(coordinator, all, failures);
-        Task[] views = Array.ConvertAll(all, place => Entered(place).OpenViewAsync(statement, cancel));
+        Task[] views = Array.ConvertAll(all, place => Entered(place).OpenViewAsync(statement, cancel, scope));
         Task together = Task.WhenAll(views);
         // an owner that is there and waits for a decider is asked again outside of the gate, as a silent one is
         bool IsStuck(int i) => !views[i].IsCompleted || (views[i].Exception?.InnerException is DbException { SqlState: SqlStates.ConnectionFailure } && !all[i].IsLost);
@@ -256,12 +257,12 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         places.Clear();
     }
 
-    private async ValueTask ReachAsync(string owner, HashSet<string> away)
+    private async ValueTask ReachAsync(string owner, HashSet<string> away, ReadScope scope)
     {
         try
         {
             Place place = await PlaceAsync(owner).ConfigureAwait(false);
-            await place.Owner.CatchUpAsync(coordinator.Database.DefinitionsLsn, cancel).ConfigureAwait(false);
+            await place.Owner.CatchUpAsync(coordinator.Database.DefinitionsLsn, scope, cancel).ConfigureAwait(false);
         }
         catch (DbException) when (IsForLife)
         {

@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Cluster;
 
 /// <summary>

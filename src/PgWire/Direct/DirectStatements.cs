@@ -51,7 +51,7 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
         }
     }
 
-    private DirectOwner? OwnerOf(DirectCall.Bound bound) => places.OwnerOf(bound.Statement.Tables[0].Tier, bound.Bucket) is { } owner && bound.Statement.TakeTurn() ? owner : null;
+    private DirectOwner? OwnerOf(DirectCall.Bound bound) => places.OwnerOf(bound.Statement.Tables[0].Tier, bound.Bucket) is { } owner && bound.Statement.TryRoute() ? owner : null;
 
     /// <summary>Only what may have committed gives an error. A statement of a block is left to the home.</summary>
     private async ValueTask<byte[]?> AnswerAsync(DirectRequest request, ValueTask<byte[]?> running)

@@ -172,7 +172,7 @@ internal sealed class PermitClient(
             while (!await TryTalkAsync().ConfigureAwait(false) && permit.IsHeld && recall is null && !life.IsCancellationRequested)
             {
                 permit.EndLostBlocks();
-                await Task.Delay(Patience / 2, time, line.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await time.WaitAsync(Patience / 2, line.Token).AsTask().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
         finally

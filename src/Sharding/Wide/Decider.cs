@@ -12,6 +12,9 @@ namespace Picodata.Sharding;
 /// </summary>
 internal sealed class Decider
 {
+    /// <summary>An owner that stays away is told ever more rarely, down to once in so many pauses.</summary>
+    private const int MostPauses = 40;
+
     private readonly PreparedBranches prepared;
     private readonly PartWire wire;
     private readonly ReignWork work;
@@ -180,7 +183,7 @@ internal sealed class Decider
 #endif
 
             // an owner that comes back asks by itself
-            await Task.Delay(wire.Pause * Math.Min(tries, 40), prepared.Time, work.Life).ConfigureAwait(false);
+            await prepared.Time.WaitAsync(wire.Pause * Math.Min(tries, MostPauses), work.Life).ConfigureAwait(false);
         }
 
         decisions.Applied(decision, owner);

@@ -129,11 +129,10 @@ internal sealed class PartWire(PermitOptions options, TimeProvider time, Cancell
         }
 
         // a silent primary may have a successor by then
-        using var limit = new CancellationTokenSource(options.PermitTime / 2, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(life, limit.Token);
+        using TimeLimit limit = time.Limit(options.PermitTime / 2, life);
         try
         {
-            return await options.Network.CallAsync(address, Procedure, arguments.WrittenMemory, either.Token).AsTask().WaitAsync(either.Token).ConfigureAwait(false);
+            return await options.Network.CallAsync(address, Procedure, arguments.WrittenMemory, limit.Token).AsTask().WaitAsync(limit.Token).ConfigureAwait(false);
         }
         catch (Exception lost) when (lost is PeerException or OperationCanceledException)
         {

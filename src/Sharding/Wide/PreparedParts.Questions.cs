@@ -144,7 +144,7 @@ internal sealed partial class PreparedParts
     {
         while (true)
         {
-            await Task.Delay(wire.Pause, prepared.Time, work.Life).ConfigureAwait(false);
+            await prepared.Time.WaitAsync(wire.Pause, work.Life).ConfigureAwait(false);
             List<PreparedPart> late;
             lock (Turn)
             {
@@ -177,7 +177,7 @@ internal sealed partial class PreparedParts
 
         if (Database.NoteOfPrepared(part.Id) is null)
         {
-            // it has only locked rows, or its tables were dropped or emptied
+            // it has nothing to commit, only locks
             Undo(part.Id, keepsBlock: false);
         }
         else if (!part.IsReported)

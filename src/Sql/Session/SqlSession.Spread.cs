@@ -64,8 +64,8 @@ public sealed partial class SqlSession
 
     /// <summary>True when the statement concerns one bucket, and the home has that: it needs neither the coordinator nor a thread that may wait.</summary>
     private bool IsAtHome(CachedPlan plan, Datum[] parameters) =>
-        plan is { Keyed: { Tables: [var table] } keyed, CallsRoutines: false } && transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false } && keyed.BucketOf(parameters, evaluation) is { } bucket
-        && engine.Options.Shards!.IsAtHome(transaction.Storage!, table, bucket, keyed.Writes);
+        plan is { Keyed: { Tables: [var table] } keyed, CallsRoutines: false } && transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false }
+        && keyed.BucketOf(parameters, evaluation) is { } bucket && engine.Options.Shards!.IsAtHome(transaction.Storage!, table, bucket, keyed.Writes);
 
     /// <summary>
     /// Keeps direct statements away from a spread table until the transaction ends: they would not see row locks that only the home has.

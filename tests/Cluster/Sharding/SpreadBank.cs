@@ -25,7 +25,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     public static readonly SpreadTable[] Tables = [Spread, SpreadLists.Spread];
 
     /// <summary>Short, so that permits run out.</summary>
-    public static readonly TimeSpan ShortPermit = TimeSpan.FromMilliseconds(32);
+    public static readonly TimeSpan ShortPermit = TimeSpan.FromMilliseconds(40);
 
     private readonly Lock gate = new();
     private readonly Random random;

@@ -140,6 +140,8 @@ public sealed class WideBlockTests
         DbException closed = await Assert.ThrowsAsync<DbException>(() => ReadKeyAsync(bank, West));
         Assert.Equal((SqlStates.ConnectionFailure, "replicaset east cannot be reached"), (closed.SqlState, closed.Message));
 
+        Assert.True(await bank.MoveAsync(SpreadBank.Tables[0], "home", bucket => bucket == 1, tries: 1));
+
         // it would be expelled without its rows
         Assert.False(await bank.MoveAsync(SpreadBank.Tables[0], "home", bucket => bucket % 3 == 0, tries: 1));
 

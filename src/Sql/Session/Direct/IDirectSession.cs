@@ -54,7 +54,7 @@ public sealed class DirectStatement : IPreparedStatement
     internal CachedPlan Plan { get; }
 
     /// <summary>False when it is not worth sending to its owner this time.</summary>
-    public bool TakeTurn()
+    public bool TryRoute()
     {
         int left = Plan.RoutesToSkip;
         if (left > 0)
@@ -68,8 +68,8 @@ public sealed class DirectStatement : IPreparedStatement
     /// <summary>Its owner has left it to the home. When it calls functions it is likely to do so again.</summary>
     public void NoteLeft() => Plan.RoutesToSkip = Plan.CallsRoutines ? RoutesSkipped : 0;
 
-    /// <summary>One of its functions uses these tables. True when the ticket has them; else its next runs ask for them.</summary>
-    internal bool Needs(uint[] spaces, IDirectTicket ticket)
+    /// <summary>One of its functions needs these tables. True when the ticket has them; else its next runs ask for them.</summary>
+    internal bool TryUse(uint[] spaces, IDirectTicket ticket)
     {
         if (Array.TrueForAll(spaces, ticket.Has))
         {

@@ -175,7 +175,7 @@ public sealed partial class SqlSession
         }
 
         RefuseInsideDirect(when: direct is not var (outer, ticket) || plan.Keyed is not { SequenceOid: 0 } keyed || (keyed.Writes && !outer.Writes)
-            || !outer.Needs(keyed.Spaces, ticket) || keyed.BucketOf(parameters, evaluation) is not { } bucket || !Array.TrueForAll(keyed.Tables, table => ticket.Admits(table, bucket)));
+            || !outer.TryUse(keyed.Spaces, ticket) || keyed.BucketOf(parameters, evaluation) is not { } bucket || !Array.TrueForAll(keyed.Tables, table => ticket.Admits(table, bucket)));
     }
 
     /// <summary>Leaves the running direct statement to the home. Nothing in a client's own session.</summary>

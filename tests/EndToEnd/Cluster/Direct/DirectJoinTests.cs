@@ -66,4 +66,52 @@ public sealed class DirectJoinTests(DirectCluster cluster)
             Assert.Equal((sql, (await RunAsync(atHome, sql), false)), (sql, await cluster.TellAsync(client, sql)));
         }
     }
+
+    [Fact]
+    public async Task Generated_joins_give_what_the_home_gives_wherever_they_run()
+    {
+        const int statements = 600;
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE TABLE {t}_a (k bigint PRIMARY KEY, v bigint);
+            CREATE TABLE {t}_b (k int, v bigint, PRIMARY KEY (k, v)) DISTRIBUTED BY (k);
+            CREATE TABLE {t}_c (k bigint, v bigint, PRIMARY KEY (v, k)) DISTRIBUTED BY (k);
+            INSERT INTO {t}_a SELECT k, nullif(k * 7 % 13, 0) FROM generate_series(1, 24) k WHERE k % 7 <> 0;
+            INSERT INTO {t}_b SELECT k, v FROM generate_series(1, 24) k, generate_series(1, 12) v WHERE (k + v) % 5 = 0;
+            INSERT INTO {t}_c SELECT k, v FROM generate_series(1, 24) k, generate_series(1, 12) v WHERE k * v % 11 < 2
+            """);
+        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync(), atHome = await cluster.Processes["i1"].OpenAsync();
+        await RunAsync(atHome, "SET direct_statements = off");
+        await cluster.UntilDirectAsync(client, $"SELECT count(*) FROM {t}_a JOIN {t}_b USING (k) JOIN {t}_c USING (k) WHERE k = {cluster.Keys[0]}");
+        (var chance, double before) = (new Random(1), await cluster.CountAsync());
+
+        for (int i = 0; i < statements; i++)
+        {
+            string sql = $"SELECT string_agg(r::text, ' ' ORDER BY r::text) FROM ({Generate(chance, t, chance.GetItems(cluster.Keys[..5], 1)[0])}) r";
+            Assert.Equal((sql, await RunAsync(atHome, sql)), (sql, await RunAsync(client, sql)));
+        }
+
+        Assert.InRange(await cluster.CountAsync() - before, statements / 20, statements - (statements / 4));
+    }
+
+    /// <summary>Many name the key of each table, and many nearly do.</summary>
+    private static string Generate(Random chance, string t, long key)
+    {
+        string One(params string[] choices) => chance.GetItems(choices, 1)[0];
+        string Table() => $"{t}_{One("a", "b", "c")}";
+        string Source() => chance.Next(5) > 0 ? Table() : One(
+            $"(SELECT k, max(v) AS v FROM {Table()} GROUP BY k)", $"(SELECT v AS k, k AS v FROM {Table()} WHERE k = {key})", $"(SELECT * FROM {Table()} ORDER BY k, v LIMIT 9)",
+            $"(SELECT k + 1 AS k, v FROM {Table()} WHERE k = {key})", $"(SELECT * FROM {Table()} WHERE k = {key} OFFSET 0)");
+        string Link(string own, string other) => chance.Next(3) > 0 ? $"{own}.k = {other}.k" : One(
+            $"{own}.k = {other}.v", $"{own}.v = {other}.k", $"{own}.k = {key}", $"{own}.k = {other}.k AND {own}.v > 4", $"({own}.k = {other}.k OR {own}.v = 3)", $"{own}.k = coalesce({other}.k, 3)");
+        string Join(string own, string other) => $"{One("", "", "LEFT", "LEFT", "RIGHT")} JOIN {Source()} {own} ON {Link(own, other)}";
+        string Inner() => $"FROM {Source()} s WHERE {Link("s", One("x", "y"))}";
+
+        return $"""
+            SELECT x.k AS xk, x.v AS xv, y.k AS yk, y.v AS yv, {One("0", "0", $"(SELECT sum(v) {Inner()})")} AS sub
+            FROM {Source()} x {Join("y", "x")} {One("", "", Join("z", One("x", "y")))}
+            WHERE {One("x", "x", "x", "y")}.k = {key} {One("", "", "", $"AND EXISTS (SELECT {Inner()})", $"AND NOT EXISTS (SELECT {Inner()})", $"AND x.v NOT IN (SELECT v {Inner()})")}
+            """;
+    }
 }

@@ -1,7 +1,7 @@
-namespace Picodata.Cluster;
+namespace Picodata.Core;
 
 /// <summary>Waiting through the clock that was given.</summary>
-internal static class Timing
+public static class Timing
 {
     /// <summary>Completes after a span of the clock's time; a cancelled token ends it with <see cref="OperationCanceledException"/>.</summary>
     public static async ValueTask WaitAsync(this TimeProvider time, TimeSpan span, CancellationToken cancel)
@@ -30,7 +30,7 @@ internal static class Timing
 }
 
 /// <summary>A token with a time limit by a given clock.</summary>
-internal readonly struct TimeLimit : IDisposable
+public readonly struct TimeLimit : IDisposable
 {
     private readonly CancellationTokenSource alarm;
     private readonly CancellationTokenSource both;
