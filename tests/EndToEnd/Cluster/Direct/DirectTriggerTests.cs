@@ -115,31 +115,39 @@ public sealed class DirectTriggerTests(DirectCluster cluster)
         Assert.Equal("P0001", await StateOfAsync(client, $"UPDATE {t} SET n = 1 WHERE id = {Key}"));
     }
 
-    [Fact]
-    public async Task No_update_is_lost_behind_a_handler_that_has_taken_back_a_write_at_the_home()
+    [Theory]
+    [InlineData("BEGIN UPDATE {t} SET n = 1 WHERE id = {second}; RAISE 'back'; EXCEPTION WHEN OTHERS THEN NULL; END;", false)]
+    [InlineData("BEGIN UPDATE {t} SET n = 1 WHERE id = {second}; RAISE 'back'; EXCEPTION WHEN OTHERS THEN NULL; END;", true)]
+    [InlineData("UPDATE {t} SET n = 0 WHERE id = {second}; PERFORM count(*) FROM {t};", false)]
+    [InlineData("UPDATE {t} SET n = 0 WHERE id = {second}; PERFORM count(*) FROM {t};", true)]
+    public async Task No_direct_update_is_lost_while_a_function_at_the_home_has_the_row(string body, bool isTrigger)
     {
-        const int each = 100;
-        string t = await cluster.TableAsync();
+        const int each = 60;
+        string t = await cluster.TableAsync(", slow int");
         await cluster.AtHomeAsync(
             $"""
             CREATE FUNCTION f_{t}(before int) RETURNS int LANGUAGE plpgsql AS $$
             BEGIN
-                BEGIN UPDATE {t} SET n = 1 WHERE id = {cluster.Keys[1]}; RAISE 'back'; EXCEPTION WHEN OTHERS THEN PERFORM pg_sleep(0.002); END;
+                {body.Replace("{t}", t).Replace("{second}", $"{cluster.Keys[1]}")}
+                PERFORM pg_sleep(0.002);
                 RETURN before + 1;
-            END $$
+            END $$;
+            CREATE FUNCTION g_{t}() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.n := f_{t}(OLD.n); RETURN NEW; END';
+            CREATE TRIGGER slow BEFORE UPDATE OF slow ON {t} FOR EACH ROW EXECUTE FUNCTION g_{t}()
             """);
         await using NpgsqlConnection direct = await cluster.Processes["i2"].OpenAsync(), atHome = await cluster.Processes["i1"].OpenAsync();
+        await RunAsync(atHome, "SET direct_statements = off");
         await cluster.UntilDirectAsync(direct, $"UPDATE {t} SET n = 0 WHERE id = {Key}");
 
-        await Task.WhenAll(RepeatAsync(direct, "n + 1"), RepeatAsync(atHome, $"f_{t}(n)"));
+        await Task.WhenAll(RepeatAsync(direct, "n = n + 1"), RepeatAsync(atHome, isTrigger ? "slow = 1" : $"n = f_{t}(n)"));
 
         Assert.Equal(2L * each, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
 
-        async Task RepeatAsync(NpgsqlConnection client, string value)
+        async Task RepeatAsync(NpgsqlConnection client, string assignment)
         {
             for (int i = 0; i < each; i++)
             {
-                await RunAsync(client, $"UPDATE {t} SET n = {value} WHERE id = {Key}");
+                await RunAsync(client, $"UPDATE {t} SET {assignment} WHERE id = {Key}");
             }
         }
     }
