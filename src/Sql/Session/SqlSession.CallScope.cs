@@ -59,9 +59,6 @@ public sealed partial class SqlSession
         /// <summary>The execution of the nearest suspended plan; null when there is none.</summary>
         public ExecutionContext? Writer { get; }
 
-        /// <summary>The plans that wait for this call, and for those around it.</summary>
-        public IEnumerable<CachedPlan> Suspended => (outer?.Suspended ?? []).Concat(hasSuspended && !hasBegun && aside.Calling is var (plan, _) ? [plan] : []);
-
         /// <summary>It is a procedure or a DO block that the client has sent by itself, or one that such a one calls.</summary>
         public bool MayEndTransaction { get; }
 

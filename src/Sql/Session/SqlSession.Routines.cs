@@ -112,11 +112,6 @@ public sealed partial class SqlSession : IRoutineSession
     {
         // a handler would catch what is meant to send the statement to the home
         RefuseInsideDirect();
-        if (engine.Options.Shards is { HasSpread: true })
-        {
-            call!.Thread.Wait(KeepWritersLocksHereAsync());
-        }
-
         string name = $"\0{++subtransactions}";
         transaction.SetSavepoint(name);
         return name;

@@ -74,7 +74,7 @@ public sealed partial class SqlSession
     private Task? KeepRowLocksHere(Transaction current, uint spaceId) =>
         engine.Options.Shards?.IsSpread(spaceId) == true ? current.LockTable(spaceId, TableLockMode.RowLocks).Wait : null;
 
-    /// <summary>The same for the tables of locks that owners do not keep.</summary>
+    /// <summary>The same for the tables of locks that owners do not keep. They keep those of a write that is suspended for a function, whatever that takes back.</summary>
     private Task? KeepRowLocksHere(Transaction current, CachedPlan plan)
     {
         IReadOnlyList<RelationAccess> accesses = plan.Bound.Accesses;
@@ -88,20 +88,6 @@ public sealed partial class SqlSession
         }
 
         return null;
-    }
-
-    /// <summary>The same for the tables that suspended statements write. Before a function sets a savepoint: a rollback to it frees their locks at the owners.</summary>
-    private async ValueTask<bool> KeepWritersLocksHereAsync()
-    {
-        foreach (RelationAccess access in call!.Suspended.SelectMany(plan => plan.Bound.Accesses))
-        {
-            while (access is { Writes: true, Relation: TableDef table } && KeepRowLocksHere(transaction.Storage!, table.SpaceId) is { } wait)
-            {
-                await work.WaitLockAsync(wait).ConfigureAwait(false);
-            }
-        }
-
-        return true;
     }
 
     /// <summary>True for FOR UPDATE whose locks last to the transaction's end: an owner could not tell which of them a savepoint frees.</summary>

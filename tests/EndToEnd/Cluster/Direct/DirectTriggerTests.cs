@@ -120,35 +120,32 @@ public sealed class DirectTriggerTests(DirectCluster cluster)
     [InlineData("BEGIN UPDATE {t} SET n = 1 WHERE id = {second}; RAISE 'back'; EXCEPTION WHEN OTHERS THEN NULL; END;", true)]
     [InlineData("UPDATE {t} SET n = 0 WHERE id = {second}; PERFORM count(*) FROM {t};", false)]
     [InlineData("UPDATE {t} SET n = 0 WHERE id = {second}; PERFORM count(*) FROM {t};", true)]
-    public async Task No_direct_update_is_lost_while_a_function_at_the_home_has_the_row(string body, bool isTrigger)
+    public async Task No_direct_update_passes_a_function_at_the_home_that_has_the_row(string body, bool isTrigger)
     {
-        const int each = 60;
         string t = await cluster.TableAsync(", slow int");
         await cluster.AtHomeAsync(
             $"""
             CREATE FUNCTION f_{t}(before int) RETURNS int LANGUAGE plpgsql AS $$
             BEGIN
                 {body.Replace("{t}", t).Replace("{second}", $"{cluster.Keys[1]}")}
-                PERFORM pg_sleep(0.002);
+                PERFORM pg_advisory_xact_lock({Key});
                 RETURN before + 1;
             END $$;
             CREATE FUNCTION g_{t}() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.n := f_{t}(OLD.n); RETURN NEW; END';
             CREATE TRIGGER slow BEFORE UPDATE OF slow ON {t} FOR EACH ROW EXECUTE FUNCTION g_{t}()
             """);
-        await using NpgsqlConnection direct = await cluster.Processes["i2"].OpenAsync(), atHome = await cluster.Processes["i1"].OpenAsync();
+        await using NpgsqlConnection direct = await cluster.Processes["i2"].OpenAsync(), atHome = await cluster.Processes["i1"].OpenAsync(), stopper = await cluster.Processes["i1"].OpenAsync();
         await RunAsync(atHome, "SET direct_statements = off");
+        await RunAsync(stopper, $"SELECT pg_advisory_lock({Key})");
+        await RunAsync(direct, "SET lock_timeout = 100");
         await cluster.UntilDirectAsync(direct, $"UPDATE {t} SET n = 0 WHERE id = {Key}");
 
-        await Task.WhenAll(RepeatAsync(direct, "n = n + 1"), RepeatAsync(atHome, isTrigger ? "slow = 1" : $"n = f_{t}(n)"));
+        Task calling = RunAsync(atHome, $"UPDATE {t} SET {(isTrigger ? "slow = 1" : $"n = f_{t}(n)")} WHERE id = {Key}");
+        await cluster.Processes.UntilAsync("the function waits", async () => await cluster.AtHomeAsync("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND NOT granted") is 1L);
+        Assert.Equal("55P03", await StateOfAsync(direct, $"UPDATE {t} SET n = n + 1 WHERE id = {Key}"));
 
-        Assert.Equal(2L * each, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
-
-        async Task RepeatAsync(NpgsqlConnection client, string assignment)
-        {
-            for (int i = 0; i < each; i++)
-            {
-                await RunAsync(client, $"UPDATE {t} SET {assignment} WHERE id = {Key}");
-            }
-        }
+        await RunAsync(stopper, "SELECT pg_advisory_unlock_all()");
+        await calling;
+        Assert.Equal(1L, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
     }
 }
