@@ -2,7 +2,7 @@
 name: picodata
 
 x-instance: &instance
-  image: picodata:0.2.0
+  image: picodata:0.3.0
   # The image is built here; a registry may have a stranger's under that name.
   pull_policy: never
   restart: unless-stopped

@@ -55,7 +55,7 @@ public sealed record SqlEngineOptions
     public string? HttpAddress { get; init; }
 
     /// <summary>Version of the program.</summary>
-    public string Version { get; init; } = "0.2.0";
+    public string Version { get; init; } = "0.3.0";
 
     /// <summary>For Picodata's system functions; null for an engine on its own.</summary>
     public SystemViews.IClusterFacts? ClusterFacts { get; init; }

@@ -13,6 +13,9 @@ public static class MemberVersions
     /// <summary>The first version that keeps attributes of users, and policies of tables.</summary>
     private static readonly Version Needed = new(0, 2, 0);
 
+    /// <summary>The first version that archives every replicaset, loads stored rows and settles a lost replicaset.</summary>
+    public static Version WithClusterRestores { get; } = new(0, 3, 0);
+
     /// <summary>0A000 while a member does not know the type of one of the columns.</summary>
     internal static void RequireTypes(Transaction transaction, IEnumerable<ColumnDef> columns)
     {
@@ -41,25 +44,30 @@ public static class MemberVersions
 
     /// <summary>0A000 while a member runs an older version.</summary>
     /// <param name="what">As the statement calls it: <c>VALID UNTIL</c>.</param>
-    internal static void Require(Transaction transaction, string what)
+    /// <param name="needed">Null for 0.2.0.</param>
+    public static void Require(Transaction transaction, string what, Version? needed = null)
     {
-        if (FindOlder(transaction) is var (name, version))
+        needed ??= Needed;
+        if (FindOlder(transaction, needed) is var (name, version))
         {
             throw new DbException(
-                SqlStates.FeatureNotSupported, $"{what} needs all instances to run version {Needed} or later: \"{name}\" runs {version}",
+                SqlStates.FeatureNotSupported, $"{what} needs all instances to run version {needed} or later: \"{name}\" runs {version}",
                 hint: "exchange the program of the others first");
         }
     }
 
     /// <summary>False while a member runs an older version.</summary>
-    internal static bool AreCurrent(Transaction transaction) => FindOlder(transaction) is null;
+    internal static bool AreCurrent(Transaction transaction) => FindOlder(transaction, Needed) is null;
 
     /// <summary>The same, by the versions that the members have said.</summary>
-    public static bool AreCurrent(IEnumerable<string> versions) => !versions.Any(IsOlder);
+    public static bool AreCurrent(IEnumerable<string> versions) => AreAtLeast(Needed, versions);
 
-    private static bool IsOlder(string version) => Version.TryParse(version.Split('-')[0], out Version? runs) && runs < Needed;
+    /// <summary>False while a member runs a version before <paramref name="needed"/>.</summary>
+    public static bool AreAtLeast(Version needed, IEnumerable<string> versions) => !versions.Any(version => IsOlder(version, needed));
 
-    private static (string Name, string Version)? FindOlder(Transaction transaction)
+    private static bool IsOlder(string version, Version needed) => Version.TryParse(version.Split('-')[0], out Version? runs) && runs < needed;
+
+    private static (string Name, string Version)? FindOlder(Transaction transaction, Version needed)
     {
         (string, string)? older = null;
         int nameAt = PicoSystemTables.Instance.Ordinal("name"), versionAt = PicoSystemTables.Instance.Ordinal("picodata_version"), stateAt = PicoSystemTables.Instance.Ordinal("target_state");
@@ -93,7 +101,7 @@ public static class MemberVersions
                 }
             }
 
-            if (!isExpelled && IsOlder(version))
+            if (!isExpelled && IsOlder(version, needed))
             {
                 older ??= (name, version);
             }
