@@ -37,6 +37,9 @@ public sealed class BackupCheck
     /// <summary>What is wrong, one finding a line; nothing when the backup is as it was written.</summary>
     public IReadOnlyList<string> Damage => damage;
 
+    /// <summary>Names of the backups in the chain whose own files are damaged. A missing key or signature damages none.</summary>
+    public IReadOnlyCollection<string> DamagedLinks => damagedLinks;
+
     /// <summary>What stands in the backup's directory, does not belong there, and does no harm, one finding a line.</summary>
     public IReadOnlyList<string> Strangers => strangers;
 
@@ -104,10 +107,13 @@ public sealed class BackupCheck
         Unread = chain.Links.Select(link => keys.Refusal(link.Manifest)).FirstOrDefault(refusal => refusal is not null);
         if (Unread is not null && keys.Readers.Count > 0)
             damage.Add(Unread);
-        else if (Unread is null && Manifest.Parent is null && Manifest.Files.Count(BackupLink.IsSnapshot) == 1)
+        int findings = damage.Count;
+        if (Unread is null && Manifest.Parent is null && Manifest.Files.Count(BackupLink.IsSnapshot) == 1)
             CheckRows(chain.Links[0], done, total);
         else if (Unread is null && damage.Count == 0 && replays)
             CheckReplayedRows(chain, done, total);
+        if (damage.Count > findings)
+            damagedLinks.Add(Path.GetFileName(directory));
         if (damage.Count > 0)
             FindAffected();
     }

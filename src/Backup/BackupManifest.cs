@@ -84,6 +84,9 @@ public sealed record BackupManifest
     /// <summary>Null: nothing is encrypted.</summary>
     public BackupEncryption? Encryption { get; init; }
 
+    /// <summary>Null in backups of versions before 0.3.0.</summary>
+    public BackupOmissions? Omitted { get; init; }
+
     public IReadOnlyList<BackedFile> Files { get; init; } = [];
 
     public IReadOnlyList<BackedTable> Tables { get; init; } = [];

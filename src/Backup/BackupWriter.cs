@@ -90,7 +90,9 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
                 written.Add(WriteNew(Path.Combine(directory, BackupManifest.TablesName), manifest.EncodeTables(), seal));
             cancel.ThrowIfCancellationRequested();
             RequireOwn(order, directory);
-            return Complete(directory, seal is null ? manifest : manifest with { Tables = [], Encryption = seal.For(Recipients) }) with { Tables = manifest.Tables };
+            BackupManifest stored = seal is null ? manifest
+                : manifest with { Tables = [], Omitted = manifest.Omitted?.WithoutNames(), Encryption = seal.For(Recipients) };
+            return Complete(directory, stored) with { Tables = manifest.Tables };
         }
         catch (Exception failed) when (failed is not BackupNameTakenException)
         {

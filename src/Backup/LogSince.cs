@@ -36,7 +36,8 @@ public sealed record LogSince(BackupLink Parent, ArchiveOrigin Origin, Func<long
             reason = $"the newest one before it, {newest.Name}, cannot be continued: {refused.Message}";
             return null;
         }
-        string? problem = chain.Problem ?? chain.Links.Select(link => Lacks(files, link)).FirstOrDefault(lack => lack is not null);
+        string? problem = chain.Problem ?? chain.Links.Select(link => Lacks(files, link)).FirstOrDefault(lack => lack is not null)
+            ?? KnownDamage.In(files, chain);
         reason = problem is not null ? $"the newest one before it, {newest.Name}, is not whole: {problem}"
             : newest.OtherReplicasets.Count > 0 ? $"backup {newest.Name} has rows of spread tables, whose later changes are not in the home's log alone"
             : !IsPartOf(reigns, newest.Place) ? $"the log has another history than backup {newest.Name}, which ends at LSN {newest.Lsn} of term {newest.Term}"

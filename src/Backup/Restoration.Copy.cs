@@ -47,7 +47,7 @@ public sealed partial class Restoration
             tables = LayDown(order, image, database.LogLsn, cancel);
         }
         FileTree.Remove(Files, opened);
-        await CompareAsync(order.Directory, tables, cancel).ConfigureAwait(false);
+        await CompareAsync(order.Directory, tables, hadCookie: false, cancel).ConfigureAwait(false);
         return found with { Rows = tables.Sum(table => table.Rows) };
     }
 

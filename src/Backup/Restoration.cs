@@ -35,6 +35,9 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
     /// <summary>What is asked of the backup, and opens it.</summary>
     public BackupKeys Keys { get; init; } = BackupKeys.None;
 
+    /// <summary>What the restored directory lacks. Null until its rows were compared.</summary>
+    public BackupOmissions? Omitted { get; private set; }
+
     private IFileSystem Files => environment.Files;
 
     /// <summary>Where backups are read from.</summary>
@@ -57,7 +60,8 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
             else
                 LayDown(order, rows, manifest.Lsn, cancel);
         }
-        await CompareAsync(order.Directory, [.. manifest.Tables.Except(order.Later?.Of(manifest) ?? [])], cancel).ConfigureAwait(false);
+        BackedTable[] wanted = [.. manifest.Tables.Except(order.Later?.Of(manifest) ?? [])];
+        await CompareAsync(order.Directory, wanted, manifest.Omitted?.Cookie == true, cancel).ConfigureAwait(false);
         return manifest;
     }
 
@@ -81,7 +85,7 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
             RequireRoom(order.Directory, chain.Bytes);
             tables = LayDown(order with { Cluster = point.Cluster }, rows, point.Place.Lsn, cancel);
         }
-        await CompareAsync(order.Directory, tables, cancel).ConfigureAwait(false);
+        await CompareAsync(order.Directory, tables, point.Manifest.Omitted?.Cookie == true, cancel).ConfigureAwait(false);
         return tables.Sum(table => table.Rows);
     }
 
@@ -193,13 +197,14 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
         new() { Directory = directory, WalMode = mode, MemtxMemory = long.MaxValue / 4, MaxTupleSize = int.MaxValue / 4, CheckpointInterval = TimeSpan.Zero };
 
     /// <summary>Opens the directory as a start does, and counts what came into memory (N3).</summary>
-    private async Task CompareAsync(string directory, IReadOnlyList<BackedTable> wanted, CancellationToken cancel)
+    private async Task CompareAsync(string directory, IReadOnlyList<BackedTable> wanted, bool hadCookie, CancellationToken cancel)
     {
         Database database = await Database.OpenAsync(OptionsOf(directory, WalMode.Fsync), environment with { OnRecoveryProgress = (done, total) => progress("loading", done, total) }, cancel).ConfigureAwait(false);
         await using (database.ConfigureAwait(false))
         {
             using DatabaseImage image = database.OpenImage();
             Compare(directory, wanted, TableCensus.OfShared(image, cancel));
+            Omitted = BackupOmissions.Of(database.Schema, hadCookie);
         }
     }
 }

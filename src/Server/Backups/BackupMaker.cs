@@ -156,6 +156,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
             OtherReplicasets = [.. cut.Owners.Order(StringComparer.Ordinal)],
             Term = reign.Term,
             TermStart = reign.StartLsn,
+            Omitted = BackupOmissions.Of(database.Schema, ServiceCookie.IsIn(here.Files.Disk, here.Files.Directory)),
         };
         backupWork = new BackupWork(about.Name, root, about.Moment, here.Time.GetTimestamp(), image, BytesOfRows(database));
         await database.WaitDurableAsync(image.Number, cancel);
@@ -165,6 +166,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         here.Log.LogInformation(
             "backup {Name} is complete in {Root}: {Rows} rows up to LSN {Lsn}, {Bytes} bytes{Parent}",
             made.Name, root, made.Rows, made.Lsn, made.Bytes, made.Parent is { } parent ? $", and continues {parent.Name}" : "");
+        remarks.AddRange(about.Omitted.Describe().Select(omitted => $"the backup does not hold {omitted}"));
         KeepLogForNext(database, made.Lsn, wish.IsIncremental);
         await Task.Run(() => LookAtRetention(root, remarks), cancel);
         return made.Name;

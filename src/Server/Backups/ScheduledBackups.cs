@@ -64,11 +64,12 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
     {
         long every = sql.Parameter("backup_full_every")?.AsInt ?? 1;
         string kind = every > 1 && await Task.Run(LengthOfChain, cancel) < every ? " INCREMENTAL" : "";
+        string option = sql.Parameter("backup_include_program")?.AsBool == true ? " OPTION (INCLUDE_PROGRAM = true)" : "";
         using PgClient session = await PgClient.BeginAsync(new LocalStream(sessions.Trusted), cancel);
         try
         {
             Maker.IsUnasked = true;
-            return Path.Combine(here.Config.BackupDir, (await session.ScalarAsync("BACKUP" + kind, cancel))!);
+            return Path.Combine(here.Config.BackupDir, (await session.ScalarAsync("BACKUP" + kind + option, cancel))!);
         }
         catch (PgServerException busy) when (busy.SqlState == SqlStates.ObjectInUse)
         {

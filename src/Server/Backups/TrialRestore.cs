@@ -66,6 +66,12 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
             proof.Write(here.Reachable, directory);
             here.Log.LogInformation("backup {Backup} was restored on trial in {Seconds} s, and all rows were compared", directory, proof.Seconds);
         }
+        catch (IOException)
+        {
+            // A trial can also fail for lack of room or memory. The verification decides whether the backup is damaged, and records it.
+            await VerifyAsync(directory, null, cancel);
+            throw;
+        }
         finally
         {
             RemoveTrial(trial);

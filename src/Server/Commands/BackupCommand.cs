@@ -274,6 +274,11 @@ internal static class BackupCommand
             instances   {string.Join(", ", manifest.Instances.Select(instance => instance.Configuration is null ? $"{instance.Name} (without configuration)" : instance.Name))}
 
             """);
+        foreach (string omitted in manifest.Omitted?.Describe() ?? [])
+        {
+            Console.Out.WriteLine($"it does not hold {omitted}");
+        }
+
         if (manifest.Encryption is not null && manifest.Tables.Count == 0)
         {
             Console.Out.WriteLine("its tables are encrypted: --key shows them");
@@ -303,8 +308,10 @@ internal static class BackupCommand
     private static int Verify(IFileSystem files, string directory, BackupKeys keys, bool showsProgress, CancellationToken cancel)
     {
         using var progress = new RecoveryProgress(Console.Error, showsProgress);
+        DateTimeOffset begun = DateTimeOffset.UtcNow;
         BackupCheck check = BackupCheck.Run(files, directory, (done, total) => progress.Report("verifying", done, total), cancel, keys: keys);
         progress.Dispose();
+        RecordDamage(files, directory, check, begun);
         foreach (string finding in check.Damage)
         {
             Console.Out.WriteLine($"DAMAGED {finding}");
@@ -326,6 +333,20 @@ internal static class BackupCommand
         }
 
         return check.Damage.Count == 0 ? 0 : 1;
+    }
+
+    private static void RecordDamage(IFileSystem files, string directory, BackupCheck check, DateTimeOffset begun)
+    {
+        DateTimeOffset now = DateTimeOffset.UtcNow;
+        try
+        {
+            var proof = new BackupProof(now, Math.Round((now - begun).TotalSeconds, 1), Environment.MachineName);
+            KnownDamage.Record(files, directory, check, proof);
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            Console.Error.WriteLine($"picodata: the result was not recorded beside the backup; make a full backup next: {refused.Message}");
+        }
     }
 
     private static string Rows(BackupCheck check) =>

@@ -1,5 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Logging;
+using Picodata.Core;
 
 namespace Picodata.Server;
 
@@ -10,6 +11,8 @@ namespace Picodata.Server;
 internal static class ServiceCookie
 {
     public const string FileName = ".picodata-cookie";
+
+    public static bool IsIn(IFileSystem files, string instanceDirectory) => files.FileExists(Path.Combine(instanceDirectory, FileName));
 
     /// <summary>Reads and checks the file; throws <see cref="ConfigException"/> that names it.</summary>
     public static string Read(string instanceDirectory, ILogger log)

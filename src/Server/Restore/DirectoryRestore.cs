@@ -53,6 +53,8 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
 {
     private readonly InstanceIdentity former = InstanceIdentity.Load(files, directory);
 
+    private Restoration? restoration;
+
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     public Func<Guid> NewUuid { get; init; } = Guid.NewGuid;
@@ -87,10 +89,16 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
             : kind == BackupSourceKind.Shelf || wish.Moment is not null ? await RestoreMomentAsync(place)
             : await RestoreBackupAsync(place);
         place.Complete();
-        return GiveUp(done, formerLsn) with { IsKept = isKept };
+        return GiveUp(done, formerLsn) with { IsKept = isKept, Remarks = [.. done.Remarks, .. Omissions()] };
     }
 
-    private Restoration Restoration() => new(Environment, NewUuid, progress) { Keys = wish.Keys };
+    private Restoration Restoration() => restoration ??= new(Environment, NewUuid, progress) { Keys = wish.Keys };
+
+    /// <summary>The cookie is missing only if the source had one and the directory has none.</summary>
+    private IEnumerable<string> Omissions() => restoration?.Omitted is not { } omitted ? [] : (omitted with
+    {
+        Cookie = (omitted.Cookie || ServiceCookie.IsIn(files, wish.Source)) && !ServiceCookie.IsIn(files, directory),
+    }).Describe();
 
     private async Task<DirectoryOutcome> RestoreCopyAsync(RestorePlace place)
     {

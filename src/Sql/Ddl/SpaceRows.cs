@@ -43,10 +43,12 @@ internal static class SpaceRows
             row.Text("dimension").Number(isPartial ? IndexDef.EqualNullsInPartial : IndexDef.EqualNulls);
         }
 
+        // Tarantool reads all parts in the form of the first one
+        bool asMaps = parts.Any(part => part.Descending || columns[part.Ordinal].IsNullable);
         row.Array(parts.Count);
         foreach (IndexPart part in parts)
         {
-            Part(row, part, columns[part.Ordinal]);
+            Part(row, part, columns[part.Ordinal], asMaps);
         }
 
         return row.Row();
@@ -59,10 +61,10 @@ internal static class SpaceRows
             ? column.FieldType == FieldType.Unsigned ? FieldType.Unsigned : type
             : throw new DbException(SqlStates.FeatureNotSupported, $"column \"{column.Name}\" of type {Sql.TypeNames.Display(column.Type)} cannot be part of an index");
 
-    private static void Part(RowBuilder row, IndexPart part, ColumnDef column)
+    private static void Part(RowBuilder row, IndexPart part, ColumnDef column, bool asMap)
     {
         string type = ColumnFormat.Name(PartType(column));
-        if (!column.IsNullable && !part.Descending)
+        if (!asMap)
         {
             row.Array(2).Number(part.Ordinal).Text(type);
             return;

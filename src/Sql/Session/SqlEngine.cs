@@ -90,6 +90,7 @@ public sealed partial class SqlEngine : ISqlEngine
         if (!engine.IsStandby && !options.IsOffline)
         {
             engine.Named.TakeUp(engine.State);
+            IndexRowUpgrade.Run(database, log);
         }
 
         engine.DropLeftSchemas();

@@ -95,6 +95,7 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("backup_schedule", SystemParameterType.Text, "") { Help = "When backups are made, as in cron, in UTC; empty: never" },
         new("backup_full_every", SystemParameterType.Unsigned, "1") { Min = 1, Help = "Every n-th scheduled backup is full, the others are incremental" },
         new("backup_keep", SystemParameterType.Unsigned, "0") { Help = "Backups that the schedule keeps; 0: all" },
+        new("backup_include_program", SystemParameterType.Bool, "false") { Help = "Scheduled backups and instance directories hold the program" },
         new("backup_test_restore", SystemParameterType.Bool, "true") { Help = "Restore each scheduled backup on trial" },
         new("shredding", SystemParameterType.Bool, "false") { IsReadOnly = true, Help = "Removed files are not overwritten" },
         new("replication_mode", SystemParameterType.Text, "sync") { IsReadOnly = true, IsOfTier = true, Help = "The tier's, as the configuration has said" },

@@ -1,0 +1,57 @@
+using Picodata.Core;
+
+namespace Picodata.Backup;
+
+/// <summary>
+/// Damage that a verification has found, recorded in the file <c>NAME.verified</c> beside the backup (<see cref="BackupProof"/>).
+///
+/// G3 No incremental backup continues a chain in which a link has such a record, until a later check finds that link intact.
+/// </summary>
+public static class KnownDamage
+{
+    private const int MaxLength = 2000;
+
+    /// <summary>
+    /// Records a check's result beside each link that it found damaged. The links themselves carry the record, so it survives when the
+    /// backup that was checked is deleted. A complete check without findings withdraws the records of its whole chain.
+    /// </summary>
+    public static void Record(IFileSystem files, string backup, BackupCheck check, BackupProof proof)
+    {
+        string shelf = BackupPath.Parent(Path.TrimEndingDirectorySeparator(backup));
+        string findings = string.Join('\n', check.Damage);
+        foreach (string link in check.DamagedLinks.Select(name => Path.Combine(shelf, name)).Where(files.DirectoryExists))
+        {
+            (proof with { Damage = findings[..Math.Min(findings.Length, MaxLength)] }).Write(files, link, BackupProof.Verified);
+        }
+
+        if (check.Damage.Count > 0 || check.Unread is not null)
+        {
+            return;
+        }
+
+        foreach (BackupLink link in BackupChain.Read(files, backup).Links.Where(link => Of(files, link.Directory) is not null))
+        {
+            proof.Write(files, link.Directory, BackupProof.Verified);
+        }
+    }
+
+    /// <summary>Describes the recorded damage of the first link that has any; null if none has.</summary>
+    public static string? In(IFileSystem files, BackupChain chain) =>
+        chain.Links.Select(link => Of(files, link.Directory)).FirstOrDefault(damage => damage is not null);
+
+    private static string? Of(IFileSystem files, string backup)
+    {
+        string name = Path.GetFileName(backup);
+        try
+        {
+            return BackupProof.Read(files, backup, BackupProof.Verified) is { Damage: { } damage } check
+                && !(BackupProof.Read(files, backup)?.At > check.At)
+                ? $"the verification of {name} at {RecoveryTarget.Format(check.At)} found damage: {damage.Split('\n')[0]}"
+                : null;
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return $"{name}{BackupProof.Verified} may record damage, and this user cannot read it";
+        }
+    }
+}
