@@ -30,6 +30,9 @@ public sealed record CoordinatorEnvironment
     /// <summary>How long owners hold direct commits for views of one moment at most, at the first try. Some round trips.</summary>
     public TimeSpan HoldTime { get; init; } = TimeSpan.FromMilliseconds(20);
 
+    /// <summary>A statement waits for the owners' answers when it has sent so many writes.</summary>
+    public int MostUnheardWrites { get; init; } = 1024;
+
     /// <summary>Where rows of new tables of another tier than the home's go.</summary>
     public ITierPlaces Tiers { get; init; } = new NoTiers();
 
@@ -107,6 +110,8 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     internal bool AreMembersCurrent => environment.AreMembersCurrent();
 
     internal TimeSpan HoldTime => environment.HoldTime;
+
+    internal int MostUnheardWrites => environment.MostUnheardWrites;
 
     internal Decisions Decisions { get; }
 

@@ -16,6 +16,7 @@ internal sealed partial class ShardedTransaction
 
         // the permit has kept away all who could be in the way, but for those that are going to meet the block at its owner
 #if PLANTED_BUGS
+        PlantedLocks.BeforeAdoption(home, adopted.Locks.Span);
         if (!PlantedBugs.AdoptsWithoutLocks)
 #endif
         {

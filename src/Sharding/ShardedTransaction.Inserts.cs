@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -10,7 +11,31 @@ internal sealed partial class ShardedTransaction
     /// <summary>Rows that are in, although one before them has to wait for an owner's lock. COPY gives the very same ones again.</summary>
     private readonly HashSet<ReadOnlyMemory<byte>> insertedEarly = [];
 
+    /// <summary>The error of a batch, with its statement. Nobody knows which of its rows are in, so no later batch can be judged.</summary>
+    private (int Statement, DbException Error)? failedBatch;
+
     public WriteResult InsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done)
+    {
+#if PLANTED_BUGS
+        failedBatch = PlantedBugs.RepeatsFailedBatch ? null : failedBatch;
+#endif
+        if (failedBatch is { } failed && failed.Statement == statement)
+        {
+            throw failed.Error;
+        }
+
+        try
+        {
+            return InsertBatch(table, tuples, out done);
+        }
+        catch (DbException error)
+        {
+            failedBatch = (statement, error);
+            throw;
+        }
+    }
+
+    private WriteResult InsertBatch(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done)
     {
         var elsewhere = new Dictionary<string, List<int>>();
         WriteResult result = default;

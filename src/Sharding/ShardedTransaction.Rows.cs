@@ -14,8 +14,6 @@ internal sealed partial class ShardedTransaction
     /// <summary>Where keys of indexes have the distribution key, of the running statement.</summary>
     private readonly Dictionary<(uint SpaceId, uint IndexId), int[]?> keyPlaces = [];
 
-    private const int MostUnheard = 1024;
-
     /// <summary>What owners compute for the running statement; they stop when it ends, however it does.</summary>
     private readonly List<PlaceCursor> fragments = [];
 
@@ -288,7 +286,7 @@ internal sealed partial class ShardedTransaction
         {
             place.CountWrites(1);
             unheard.Add((table, asked));
-            return unheard.Count >= MostUnheard && Settle() is { } wait ? new WriteResult(WriteOutcome.MustWait, Wait: wait) : default;
+            return unheard.Count >= coordinator.MostUnheardWrites && Settle() is { } wait ? new WriteResult(WriteOutcome.MustWait, Wait: wait) : default;
         }
         BranchAnswer answer = Wait(asked);
         if (answer.Outcome == WriteOutcome.Done)

@@ -159,6 +159,7 @@ public interface IShardedTransaction : IDisposable
     /// <summary>
     /// Inserts rows in their order, with one question to each place for all of them. Gives what came of the first that was not inserted, and its place in the list in <paramref name="done"/>; the rows before it are in. When it
     /// has to wait, the statement is taken back, or the very same rows are given again from that one on.
+    /// After it has thrown, any of the rows may be in. Every further call in that statement throws the same error.
     /// </summary>
     WriteResult InsertAll(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> tuples, out int done);
 

@@ -9,6 +9,7 @@ namespace Picodata.Storage;
 /// L1 The modes in which a row lock is held go together; who waits is served in order of arrival as soon as its mode does, and gets the lock handed over: when its task completes it
 ///    holds it. L2 A transaction waits for at most one lock at a time. L3 The waiter whose request would close a circle gets 40P01
 ///    at once and does not wait; so there is never a circle among waiters.
+/// L4 A transaction holds each mode of a lock once, however often it is granted or given. Its end takes that one off.
 /// </summary>
 internal sealed class LockTable
 {
@@ -20,6 +21,9 @@ internal sealed class LockTable
 
     /// <summary>Transactions that hold or wait for locks.</summary>
     public IReadOnlyList<Transaction> Holders => holders;
+
+    /// <summary>Row locks that are held or waited for.</summary>
+    public int RowCount => rows.Sum(table => table?.Count ?? 0);
 
     public void Register(Transaction transaction)
     {
@@ -52,8 +56,7 @@ internal sealed class LockTable
         TableLock table = space.Lock;
         if (table.CanGrant(mode, own) && (own != 0 || !IsBehindWaiters(table, mode)))
         {
-            table.Add(mode);
-            transaction.AddTableMode(space, mode);
+            Grant(transaction, space, mode);
             return true;
         }
 
@@ -65,8 +68,12 @@ internal sealed class LockTable
     /// <summary>Gives a row lock back to who had it in another process, whoever else holds it.</summary>
     public void Give(Transaction transaction, in LockKey key, RowLockMode mode)
     {
-        transaction.HeldRows.Add(new HeldRow(key, RowLockMode.None, 0));
-        CollectionsMarshal.GetValueRefOrAddDefault(RowsAround(key), key, out _).Set(transaction, mode);
+        RowLockMode before = ModeOf(transaction, key);
+        if (mode > before)
+        {
+            transaction.HeldRows.Add(new HeldRow(key, before, 0));
+            CollectionsMarshal.GetValueRefOrAddDefault(RowsAround(key), key, out _).Set(transaction, mode);
+        }
     }
 
     /// <summary>The same for a table.</summary>
@@ -75,8 +82,7 @@ internal sealed class LockTable
     {
         foreach (TableLockMode mode in Enum.GetValues<TableLockMode>().Where(mode => (modes & TableLock.Bit(mode)) != 0))
         {
-            space.Lock.Add(mode);
-            transaction.AddTableMode(space, mode);
+            Grant(transaction, space, mode);
         }
     }
 
@@ -210,8 +216,7 @@ internal sealed class LockTable
             transaction.HeldTables[i] = (space, modes & staying);
             if (staying == 0 && keepsShared)
             {
-                space.Lock.Add(TableLockMode.Shared);
-                transaction.AddTableMode(space, TableLockMode.Shared);
+                Grant(transaction, space, TableLockMode.Shared);
             }
 
             GrantTable(space.Lock);
@@ -230,6 +235,16 @@ internal sealed class LockTable
         }
 
         return mode;
+    }
+
+    /// <summary>The only place where a table gets a holder (L4).</summary>
+    private static void Grant(Transaction transaction, SpaceState space, TableLockMode mode)
+    {
+        if ((transaction.TableModes(space) & TableLock.Bit(mode)) == 0)
+        {
+            space.Lock.Add(mode);
+            transaction.AddTableMode(space, mode);
+        }
     }
 
     private static bool IsBehindWaiters(TableLock table, TableLockMode mode)
@@ -288,8 +303,7 @@ internal sealed class LockTable
             }
 
             table.Waiters.RemoveAt(0);
-            table.Add(next.Mode);
-            next.Transaction.AddTableMode(next.Space!, next.Mode);
+            Grant(next.Transaction, next.Space!, next.Mode);
             next.Transaction.Waiting = null;
             next.Source.TrySetResult();
         }

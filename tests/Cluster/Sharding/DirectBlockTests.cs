@@ -55,6 +55,24 @@ public sealed class DirectBlockTests
     }
 
     [Fact]
+    public async Task A_table_is_free_after_a_block_that_was_adopted_from_two_owners()
+    {
+        await using SpreadBank bank = await StartAsync();
+        long west = Enumerable.Range(1, 100).First(key => BucketHash.Of(TestTables.Tuple(key), [0], Table.BucketCount) % 3 == 1);
+        using TestBlock block = await OpenAsync(bank);
+        await UntilAsync(() => InsertAsync(block, west));
+        using Transaction home = Begin(bank), other = Begin(bank);
+        using IShardedTransaction adopted = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
+
+        await block.HandOverAsync(adopted);
+        await adopted.CommitAsync();
+
+        Assert.Equal(2, block.Owners);
+        using IDisposable recalled = await bank.Coordinator.RecallPermitsAsync().AsTask().WaitAsync(Patience);
+        Assert.True(other.TryLockTable(Table.SpaceId, TableLockMode.Exclusive));
+    }
+
+    [Fact]
     public async Task A_circle_that_began_at_the_owner_is_found_at_home()
     {
         await using SpreadBank bank = await StartAsync();

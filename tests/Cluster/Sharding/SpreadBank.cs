@@ -31,6 +31,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     private readonly Random random;
     private readonly Dictionary<long, (long From, long To, long Amount)> transfers = [];
     private readonly HashSet<long> acknowledged = [], refused = [];
+    private readonly List<long[]> bulks = [];
     private ModelledDisk disk = new();
     private Database home = null!;
     private Coordinator coordinator = null!;
@@ -170,6 +171,21 @@ internal sealed class SpreadBank : IAsyncDisposable
         }
     }
 
+    /// <summary>Gives the keys for transfers of nothing that one transaction writes: all of them are there in the end, or none.</summary>
+    public long[] BeginBulk(int count)
+    {
+        lock (gate)
+        {
+            long[] ids = [.. Enumerable.Range(1000 + transfers.Count, count).Select(id => (long)id)];
+            Array.ForEach(ids, id => transfers.Add(id, (0, 0, 0)));
+            bulks.Add(ids);
+            return ids;
+        }
+    }
+
+    /// <summary>Notes what the client of <see cref="BeginBulk"/> was told.</summary>
+    public void EndBulk(long[] ids, bool isCommitted) => Array.ForEach(ids, id => Note(isCommitted ? acknowledged : refused, id));
+
     /// <inheritdoc cref="TestBlock.TryCommitAsync"/>
     public async Task<bool> TryCommitAsync(TestBlock block)
     {
@@ -260,6 +276,7 @@ internal sealed class SpreadBank : IAsyncDisposable
         }
         Assert.True(expected.SequenceEqual(rows.Values.Take(Accounts)), $"{when}: balances {string.Join(' ', rows.Values.Take(Accounts))}, by the transfers {string.Join(' ', expected)}");
         Assert.True(some.All(rows.ContainsKey), $"{when}: acknowledged and lost: {string.Join(' ', some.Except(rows.Keys))}");
+        Assert.False(bulks.Exists(ids => ids.Any(rows.ContainsKey) && !ids.All(rows.ContainsKey)), $"{when}: a part of a bulk insert is there");
         Assert.False(refused.Overlaps(rows.Keys), $"{when}: told as failed, and there: {string.Join(' ', refused.Intersect(rows.Keys))}");
     }
 
@@ -285,6 +302,7 @@ internal sealed class SpreadBank : IAsyncDisposable
         {
             Random = new Random(random.Next()),
             PermitTime = PermitTime,
+            MostUnheardWrites = 3,
             HoldTime = TimeSpan.FromMilliseconds(random.Next(2) == 0 ? 0.1 : 20), // the first runs out in most cases
         });
         foreach (IBankPlace place in Places.Values)
@@ -361,7 +379,8 @@ internal sealed class SpreadBank : IAsyncDisposable
     }
 
     /// <summary>A statement of a session, run again when it had to wait.</summary>
-    private static async Task RunAsync(Transaction transaction, IShardedTransaction sharded, CancellationToken kill, Func<WriteResult> write)
+    public static async Task RunAsync(
+        Transaction transaction, IShardedTransaction sharded, CancellationToken kill, Func<WriteResult> write, bool needsView = false)
     {
         while (true)
         {
@@ -371,7 +390,7 @@ internal sealed class SpreadBank : IAsyncDisposable
             {
                 if (result.Outcome == WriteOutcome.Done)
                 {
-                    await sharded.BeginStatementAsync([new ShardAccess(Spread, default, NeedsView: false)], readsHome: false, kill);
+                    await sharded.BeginStatementAsync([new ShardAccess(Spread, default, needsView)], readsHome: false, kill);
                     result = write();
                 }
                 if (result.Outcome == WriteOutcome.Done)

@@ -15,6 +15,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
     private const int CallsForOneLost = 40, MoveTries = 3;
 
     private readonly Random random = new(seed);
+    private readonly SpreadBulk bulk = new(bank);
     private int moves;
 
     public static async Task<ChaosCounts> RunAsync(int seed, int rounds, bool isReplicated)
@@ -26,9 +27,11 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         var chaos = new SpreadChaos(bank, lists, cuts, seed);
         for (int round = 0; round < rounds; round++)
             await chaos.RunAsync(round);
+        await Leftovers.CheckAsync(bank, $"seed {seed}");
         await bank.DisposeAsync(); // not behind a failure: somebody may be at work there still, and would read memory that is freed
         int acknowledged = bank.Acknowledged + lists.History.Transactions.Count(transaction => transaction.End == TransactionEnd.Committed);
-        return new ChaosCounts(acknowledged, bank.DirectStatements, lists.Blocks.Direct, bank.WideBlocks, lists.Blocks.Adopted, chaos.moves, cuts.Restored);
+        return new ChaosCounts(acknowledged, bank.DirectStatements, lists.Blocks.Direct, bank.WideBlocks, lists.Blocks.Adopted, chaos.moves, cuts.Restored,
+            chaos.bulk.Committed);
     }
 
     private async Task RunAsync(int round)
@@ -44,6 +47,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             .. Enumerable.Range(1, BlockClients).Select(i => Task.Run(() => lists.WorkInBlocksAsync(~(own + i) & int.MaxValue, end.Token, kill.Token))),
             .. Enumerable.Range(BlockClients + 1, DirectPayers).Select(i => Task.Run(() => bank.TransferDirectlyAsync(~(own + i) & int.MaxValue, end.Token))),
             Task.Run(() => bank.NoteDirectlyAsync(end.Token)),
+            Task.Run(() => bulk.WorkAsync(own, end.Token, kill.Token)),
         ];
         string when = $"seed {seed}, round {round}, ";
         try
@@ -98,9 +102,10 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
 /// <summary>What runs of <see cref="SpreadChaos"/> have done.</summary>
 /// <param name="Transactions">Acknowledged ones; the direct statements and blocks are among them.</param>
 /// <param name="Backups">Restored ones.</param>
-internal readonly record struct ChaosCounts(int Transactions, int DirectStatements, int DirectBlocks, int WideBlocks, int AdoptedBlocks, int Moves, int Backups)
+internal readonly record struct ChaosCounts(int Transactions, int DirectStatements, int DirectBlocks, int WideBlocks, int AdoptedBlocks, int Moves, int Backups,
+    int BulkTransactions)
 {
     public static ChaosCounts operator +(ChaosCounts a, ChaosCounts b) => new(
         a.Transactions + b.Transactions, a.DirectStatements + b.DirectStatements, a.DirectBlocks + b.DirectBlocks, a.WideBlocks + b.WideBlocks,
-        a.AdoptedBlocks + b.AdoptedBlocks, a.Moves + b.Moves, a.Backups + b.Backups);
+        a.AdoptedBlocks + b.AdoptedBlocks, a.Moves + b.Moves, a.Backups + b.Backups, a.BulkTransactions + b.BulkTransactions);
 }

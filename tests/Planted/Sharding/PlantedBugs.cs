@@ -77,6 +77,12 @@ internal static class PlantedBugs
     /// <summary>The home adopts a block and takes none of its locks.</summary>
     public static bool AdoptsWithoutLocks { get; set; }
 
+    /// <summary>The home counts a table lock once for each adopted part, and takes it off once.</summary>
+    public static bool CountsAdoptedTablesTwice { get; set; }
+
+    /// <summary>A batch of new rows that has failed is written again, and meets its own rows.</summary>
+    public static bool RepeatsFailedBatch { get; set; }
+
     /// <summary>A decider commits although a part is not prepared.</summary>
     public static bool DecidesUnprepared { get; set; }
 

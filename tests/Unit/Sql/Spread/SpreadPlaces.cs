@@ -36,6 +36,12 @@ internal sealed class SpreadPlaces : IAsyncDisposable
     /// <summary>Awaited before each call to an owner, by its name.</summary>
     public Func<string, Task> Silence { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>What happens to a call, by the names of the owner and the call.</summary>
+    public Func<string, string, Fate> FateOf { get; set; } = (_, _) => Fate.Arrives;
+
+    /// <summary>The databases of the other replicasets, by their names.</summary>
+    public IReadOnlyDictionary<string, Database> Owners => owners;
+
     /// <summary>For exchanges; a place's address is its name.</summary>
     public MemoryNetwork Network { get; } = new();
 
@@ -170,6 +176,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable
                     Calls[call] = Calls.GetValueOrDefault(call) + 1;
                 }
             },
+            FateOf = (owner, call) => FateOf(owner, call),
             Fragments = owner => new WatchedFragments(engines[owner], CountComputing),
         };
         return Coordinator = new Coordinator(database, Home, way, new CoordinatorEnvironment { Random = new Random(1), AreMembersCurrent = () => AreMembersCurrent });

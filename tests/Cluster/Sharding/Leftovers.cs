@@ -1,0 +1,48 @@
+using System.Diagnostics;
+using Picodata.Storage;
+using Xunit;
+
+namespace Picodata.ClusterUnit.Sharding;
+
+/// <summary>When all clients of a <see cref="SpreadBank"/> have ended, no lock, permit, prepared part or decision may stay.</summary>
+internal static class Leftovers
+{
+    /// <summary>Permits and blocks end by themselves, in a tenth of a second on an idle machine.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+
+    public static async Task CheckAsync(SpreadBank bank, string when)
+    {
+        var clock = Stopwatch.StartNew();
+        while (In(bank).ToList() is { Count: > 0 } left)
+        {
+            Assert.True(clock.Elapsed < Patience, $"{when}: left over: {string.Join("; ", left)}");
+            await Task.Delay(5);
+        }
+    }
+
+    private static IEnumerable<string> In(SpreadBank bank) =>
+        bank.Places.SelectMany(place => In(place.Value.Database).Select(what => $"{what} at {place.Key}"))
+            .Concat(In(bank.Home).Select(what => $"{what} at the home"))
+            .Concat(bank.Coordinator.Permits.State.AreOut ? ["a permit"] : []);
+
+    private static IEnumerable<string> In(Database database)
+    {
+        (int Count, string What)[] counts;
+        lock (database.Engine.Gate)
+        {
+            counts = [(database.Engine.Locks.Holders.Count, "transactions with locks"), (database.Engine.Locks.RowCount, "row locks")];
+        }
+
+        // a table lock that nobody holds shows only to a transaction that wants the table
+        using Transaction probe = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        uint[] tables = [.. SpreadBank.Tables.Select(table => table.SpaceId), SpreadLists.Whole];
+        counts =
+        [
+            .. counts,
+            (tables.Count(id => database.Schema.Space(id) is not null && !probe.TryLockTable(id, TableLockMode.Exclusive)), "locked tables"),
+            (database.PreparedTransactions().Count, "prepared parts"),
+            (DecisionRows.AreIn(database) ? 1 : 0, "or more decisions"),
+        ];
+        return counts.Where(left => left.Count > 0).Select(left => $"{left.Count} {left.What}");
+    }
+}
