@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Sql;
@@ -68,16 +69,23 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
     /// <summary>Between looks when nothing is to be done, after a failure, and between notes.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
+    /// <summary>A move that is still wanted is tried again within this time, also when its owner is silent.</summary>
+    private static readonly TimeSpan ObstacleLife = TimeSpan.FromSeconds(30);
+
     private const int RestsAfterMove = 3, FirstRows = 1000, FewestRows = 100, MostRows = 1_000_000, MostTold = 100;
 
     private static readonly Task Never = new TaskCompletionSource().Task;
 
-    /// <summary>By table and place to go to: what could not be moved, and when it was tried.</summary>
-    private readonly Dictionary<(uint Space, string To), long> refused = [];
+    /// <summary>By table and place to go to: when the last move failed, and why.</summary>
+    private readonly ConcurrentDictionary<(uint Space, string To), (long At, string Why)> refused = [];
     private readonly HashSet<string> told = [];
     private long rowsAtOnce = FirstRows;
     private int turn;
     private long notedAt;
+
+    /// <summary>Why buckets do not move, one text for each table and target. Any thread may ask.</summary>
+    public IReadOnlyList<string> Obstacles =>
+        [.. refused.Values.Where(one => time.GetElapsedTime(one.At) < ObstacleLife).Select(one => one.Why).Order(StringComparer.Ordinal)];
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
@@ -113,7 +121,7 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
             {
                 // a table is finished before the next one begins, unless it has to be left
                 turn = (turn + i) % tables.Length;
-                TimeSpan took = await MoveAsync(table, move.Buckets, move.Next, move.To, cancel).ConfigureAwait(false);
+                TimeSpan took = await MoveAsync(table, move.Buckets, move.Next, move.From, move.To, cancel).ConfigureAwait(false);
                 if (time.GetElapsedTime(notedAt) > Pause)
                 {
                     await NoteAsync(wanted, cancel).ConfigureAwait(false);
@@ -133,7 +141,7 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
     }
 
     /// <summary>The next buckets of a table that are elsewhere than they should be, all from one place to another, and all the others; null when there are none, or it is left alone.</summary>
-    private (List<int> Buckets, IEnumerable<int> Next, string To)? Next(SpreadTable table, TierBuckets wanted)
+    private (List<int> Buckets, IEnumerable<int> Next, string From, string To)? Next(SpreadTable table, TierBuckets wanted)
     {
         int most = (int)Math.Clamp(rowsAtOnce * table.BucketCount / Math.Max(1, rows.EstimateRows(table)), 1, table.BucketCount);
         var buckets = new List<int>();
@@ -152,7 +160,7 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
             }
         }
 
-        return way is { } found ? (buckets, misplaced.SelectMany(one => Enumerable.Range(one.Range.First, one.Range.Count)), found.To) : null;
+        return way is { } found ? (buckets, misplaced.SelectMany(one => Enumerable.Range(one.Range.First, one.Range.Count)), found.From, found.To) : null;
     }
 
     /// <summary>Ranges with the owner that they should have, and the other one that they have.</summary>
@@ -174,7 +182,7 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         }
     }
 
-    private async Task<TimeSpan> MoveAsync(SpreadTable table, List<int> buckets, IEnumerable<int> next, string to, CancellationToken cancel)
+    private async Task<TimeSpan> MoveAsync(SpreadTable table, List<int> buckets, IEnumerable<int> next, string from, string to, CancellationToken cancel)
     {
         long begun = time.GetTimestamp();
         string? obstacle = null;
@@ -186,18 +194,20 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         }
         catch (DbException problem)
         {
-            obstacle = problem.Message;
+            obstacle = problem.Hint is null ? problem.Message : $"{problem.Message} ({problem.Hint})";
         }
 
         TimeSpan took = time.GetElapsedTime(begun);
         if (obstacle is not null)
         {
-            refused[(table.SpaceId, to)] = time.GetTimestamp();
+            string why = $"buckets of table {table.Name} cannot move from {from} to {to}: {obstacle}";
+            refused[(table.SpaceId, to)] = (time.GetTimestamp(), why);
             turn++;
-            Tell($"buckets of table {table.SpaceId} cannot go to {to} at the moment: {obstacle}");
+            Tell(why);
             return took;
         }
 
+        refused.TryRemove((table.SpaceId, to), out _);
         Fit(moved);
         log.LogDebug("{Count} buckets of table {Table} with {Rows} rows went to {Owner} in {Milliseconds:F0} ms", buckets.Count, table.SpaceId, moved.Rows, to, took.TotalMilliseconds);
         return took;
@@ -221,7 +231,7 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         }
     }
 
-    private bool IsLeftAlone(SpreadTable table, string to) => refused.TryGetValue((table.SpaceId, to), out long when) && time.GetElapsedTime(when) < Pause;
+    private bool IsLeftAlone(SpreadTable table, string to) => refused.TryGetValue((table.SpaceId, to), out (long At, string) last) && time.GetElapsedTime(last.At) < Pause;
 
     private async ValueTask NoteAsync(IReadOnlyDictionary<string, TierBuckets> wanted, CancellationToken cancel)
     {

@@ -193,7 +193,7 @@ public sealed partial class Coordinator
         catch (TimeoutException)
         {
             // rolling back gives up the wait
-            throw new DbException(SqlStates.LockNotAvailable, "the table is being used by a transaction that takes long", hint: "its buckets can be moved when that has ended");
+            throw new DbException(SqlStates.LockNotAvailable, "the table is being used by a transaction that takes long", hint: "pg_locks and pg_prepared_xacts show it");
         }
     }
 }

@@ -22,6 +22,9 @@ public sealed partial class Database
     /// <summary>Bytes of rows and indexes in use, of <see cref="StorageOptions.MemtxMemory"/>.</summary>
     public long UsedMemory => Engine.UsedMemory;
 
+    /// <summary>The error for full memory names this replicaset: the client may be connected to another one.</summary>
+    public void NameReplicaset(string name) => Engine.Replicaset = name;
+
     /// <summary>Begins a transaction; it costs nothing until it reads or writes.</summary>
     public Transaction BeginTransaction(IsolationLevel isolation, bool readOnly) => new(Engine, isolation, readOnly);
 

@@ -184,9 +184,14 @@ public static class ClusterStatus
             text.Append(CultureInfo.InvariantCulture, $" {row.Name}: {here} of {model.Tiers[row.Tier].BucketCount}, weight {row.Weight}")
                 .Append(coming > 0 ? string.Create(CultureInfo.InvariantCulture, $", {coming} are coming") : "")
                 .Append(going > 0 ? string.Create(CultureInfo.InvariantCulture, $", {going} are leaving") : "")
-                .Append(!model.HoldsRows(row.Name) ? "; it holds no rows: its instances may be expelled\n" : here + coming == 0 ? "; statements need it still: it is not known yet that all rows have left it\n" : "\n");
+                .Append(here + coming > 0 && model.HoldsRows(row.Name) ? "\n" : $"; {WithoutBuckets(model, row.Name)}\n");
         }
     }
+
+    private static string WithoutBuckets(ClusterModel model, string replicaset) =>
+        replicaset == model.DataReplicaset ? "it is the home, and keeps the schema and all tables that are not spread"
+        : model.HoldsRows(replicaset) ? "statements need it still: it is not known yet that all rows have left it"
+        : "it holds no rows: its instances may be expelled";
 
     /// <summary>Replicasets that could take a share of the home's rows.</summary>
     private static void AppendIdle(StringBuilder text, ClusterModel model)

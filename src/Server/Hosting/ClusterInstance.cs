@@ -111,7 +111,9 @@ internal sealed class ClusterInstance : IAsyncDisposable
             JudgeAtHome = logins.JudgeAsync,
         }, coordinator));
         var peers = new PeerLooks(here);
-        status = new StatusDesk(here, member, peers) { Note = async cancel => await backups.Missing.AskAsync(cancel) + sql.DescribeOldPasswords() };
+        var obstacles = new MoveObstacles(here, member, sql);
+        here.Services.Add(MoveObstacles.Procedure, (_, _) => obstacles.AnswerAsync());
+        status = new StatusDesk(here, member, peers) { Note = async cancel => await obstacles.AskAsync(cancel) + await backups.Missing.AskAsync(cancel) + sql.DescribeOldPasswords() };
         Gauges = new InstanceGauges(here, member, rows, status, backups);
         Page = new ClusterPage(here, member, rows, new InstanceSql(sql, Sessions, logins), backups, new InstanceKnowledge(status, facts));
         recovery = new RecoveryDesk(here, member, rows, news);

@@ -11,9 +11,13 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
 {
     private readonly CancellationTokenSource ending = new();
     private SqlEngine? engine;
+    private BucketMover? mover;
     private Task moving = Task.CompletedTask;
 
     public Coordinator Coordinator => coordinator;
+
+    /// <inheritdoc cref="BucketMover.Obstacles"/>
+    public IReadOnlyList<string> Obstacles => mover?.Obstacles ?? [];
 
     public IReadOnlyList<SpreadTable> Tables => engine!.SpreadTables;
 
@@ -36,7 +40,8 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
     public void Begin(SqlEngine opened)
     {
         engine = opened;
-        moving = Task.Run(() => new BucketMover(this, plan, time, log).RunAsync(ending.Token));
+        mover = new BucketMover(this, plan, time, log);
+        moving = Task.Run(() => mover.RunAsync(ending.Token));
     }
 
     public async ValueTask DisposeAsync()

@@ -52,6 +52,7 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
         TierOptions tier = member.Model.OptionsOf(row.Tier);
         var gate = new LeaseGate(member.Lease, () => data?.Node, () => sql.IsStandby, here.Time);
         database.SetAnswerGate(gate);
+        database.NameReplicaset(row.ReplicasetName);
         WriteAs(tier, database);
         opened(database);
         var options = new ReplicationOptions
@@ -160,10 +161,16 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
             node?.Reign?.Epoch ?? 0, member.Catalog.Image.Index, node?.PromisedTerm ?? 0, member.Lease.Term, member.Catalog.VoterId, homeLsn)
         {
             Process = member.Process,
-            Trouble = node is null ? copyProblem : node.Problem,
+            Trouble = node is null ? copyProblem : node.Problem ?? MemoryTrouble(data?.Database),
             UnwritableFor = node?.UnwritableFor ?? TimeSpan.Zero,
         };
     }
+
+    /// <summary>Null below 90 %, the threshold of the alert.</summary>
+    private static string? MemoryTrouble(Database? database) =>
+        database is not null && 100.0 * database.UsedMemory / database.Options.MemtxMemory is >= 90 and var percent
+            ? $"memtx_memory is {percent:F0} % full: delete rows, raise it, or lower the weight of this replicaset"
+            : null;
 
     /// <summary>Takes over the catalog's word about the own replicaset.</summary>
     public async Task FollowReignsAsync(CancellationToken cancel)

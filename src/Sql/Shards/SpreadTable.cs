@@ -16,6 +16,9 @@ public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<in
     /// <summary>Places of the distribution key's values in the primary key.</summary>
     public IReadOnlyList<int> KeyInPrimary { get; } = [.. KeyFields.Select(field => PrimaryFields.ToList().IndexOf(field))];
 
+    /// <summary>For messages.</summary>
+    public string Name => Definition?.Name ?? $"{SpaceId}";
+
     /// <summary>Tier whose replicasets its rows belong to.</summary>
     public string Tier { get; init; } = "";
 

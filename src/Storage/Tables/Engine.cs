@@ -65,6 +65,9 @@ internal sealed partial class Engine : IDisposable
     /// <summary>Bytes that system tables may use when users have taken all of <see cref="MemoryLimit"/>: without them nobody could drop a table, or hear of the cluster.</summary>
     public long SystemMemory { get; init; }
 
+    /// <inheritdoc cref="Database.NameReplicaset"/>
+    public string? Replicaset { get; set; }
+
     /// <summary>Bytes of rows and indexes in use.</summary>
     public long UsedMemory => Arena.UsedBytes;
 
@@ -314,7 +317,7 @@ internal sealed partial class Engine : IDisposable
         {
             throw new DbException(
                 SqlStates.OutOfMemory,
-                $"out of memory: rows and indexes use {Arena.UsedBytes} bytes of {limit}",
+                $"out of memory: rows and indexes use {Arena.UsedBytes} bytes of {limit}{(Replicaset is null ? "" : $" at replicaset {Replicaset}")}",
                 hint: isSystem ? "delete rows, or raise memtx_memory; for system tables --memtx-system-memory" : "delete rows, or raise memtx_memory");
         }
     }

@@ -36,6 +36,7 @@ public sealed unsafe partial class Transaction
             return 0;
         }
 
+        bool addsRows = journal.Exists(entry => entry.Kind != JournalKind.Delete);
         List<RecoveredRow> record = PreparedRecord.Rows(id, WritesToKeep(), engine.MaxTupleSize);
         if (!note.IsEmpty)
         {
@@ -45,7 +46,12 @@ public sealed unsafe partial class Transaction
         lock (engine.Gate)
         {
             CheckStillValid();
-            record.ForEach(row => engine.CheckRoom(SystemSpaces.FirstUserSpace, row.Tuple.Length)); // it stands for users' rows
+            if (addsRows)
+            {
+                // the record stands for users' rows; one of deletions alone is shorter than what it frees, and must pass when memory is full
+                record.ForEach(row => engine.CheckRoom(SystemSpaces.FirstUserSpace, row.Tuple.Length));
+            }
+
             return engine.CommitForeign(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(record));
         }
     }

@@ -100,6 +100,8 @@ public sealed class BucketMoverTests
         Assert.All(world.Tables.Skip(1), table => Assert.True(world.IsThere(table)));
         Assert.Empty(world.Noted);
         Assert.InRange(world.Refusals, 1, 10);
+        Assert.NotEmpty(mover.Obstacles);
+        Assert.All(mover.Obstacles, why => Assert.Matches("^buckets of table 1000 cannot move from a to [bc]: somebody writes for long$", why));
     }
 
     /// <summary>Tables, maps and moves in memory, and the cluster's word about them.</summary>
