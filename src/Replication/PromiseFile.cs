@@ -53,16 +53,7 @@ public sealed class PromiseFile
         {
             if (toTerm <= term)
                 return;
-            string path = Path.Combine(directory, FileName), temporary = path + LogFileName.InProgress;
-            if (files.FileExists(temporary))
-                files.Delete(temporary);
-            using (IFile file = files.Create(temporary))
-            {
-                file.Write(0, Encoding.ASCII.GetBytes(Line(toTerm)));
-                file.Sync();
-            }
-            files.Rename(temporary, path);
-            files.SyncDirectory(directory);
+            PendingFile.WriteAll(files, Path.Combine(directory, FileName), Encoding.ASCII.GetBytes(Line(toTerm)));
             Volatile.Write(ref term, toTerm);
         }
     }

@@ -35,6 +35,28 @@ public sealed class ScheduledBackupTests : IDisposable
         await UntilAsync(instance, () => instance.LogLines().Any(line => line.Contains(" E> the scheduled backup FAILED", StringComparison.Ordinal)));
     }
 
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task After_a_failed_trial_the_next_backup_is_a_full_one()
+    {
+        string shelf = directory.Sub("shelf");
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), "--backup-dir", shelf);
+        string snapshot = Directory.GetFiles(Path.Combine(shelf, (string)(await instance.ScalarAsync("BACKUP"))!), "*.snap").Single();
+        byte[] bytes = await File.ReadAllBytesAsync(snapshot);
+        bytes[^300] ^= 1;
+        await File.WriteAllBytesAsync(snapshot, bytes);
+        await instance.ScalarAsync("ALTER SYSTEM SET backup_full_every = 7");
+        await instance.ScalarAsync("ALTER SYSTEM SET backup_include_program = true");
+        await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = '* * * * * *'");
+        await UntilAsync(instance, () => instance.LogLines().Any(line => line.Contains("scheduled backup FAILED", StringComparison.Ordinal)));
+        await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = ''");
+        Assert.Single(Directory.GetFiles(shelf, "program.tar.gz", SearchOption.AllDirectories));
+
+        string said = await Peer.PicodataAsync(0, "backup", "create", instance.AdminSocket, "--incremental");
+        Assert.Contains("this is a full backup", said, StringComparison.Ordinal);
+        await Peer.PicodataAsync(0, "backup", "verify", Path.Combine(shelf, said.Split('\n')[0]));
+    }
+
     /// <summary>Both want the same name at the same second, and each has its own idea of how many shall stay.</summary>
     [Fact]
     [Trait("speed", "long")]

@@ -25,6 +25,8 @@ public sealed class ReachableFiles(IFileSystem disk, Func<string, IBucket> open,
 
     public void CreateDirectory(string path) => Of(path).CreateDirectory(path);
 
+    public PendingFile CreatePending(string path, string? workingPath = null) => Of(path).CreatePending(path, workingPath);
+
     public void Rename(string from, string to) => Of(from).Rename(from, to);
 
     public void Delete(string path) => Of(path).Delete(path);

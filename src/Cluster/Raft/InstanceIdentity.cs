@@ -29,7 +29,7 @@ public enum IdentityVerdict
 /// <code>
 /// [1, cluster uuid, instance uuid, boots, term, index, raft id or nil, raft address, [[path, device, inode, birth] ...], [voter ...], rows are old] sha256
 /// </code>
-/// I1 Written whole under another name, synced, renamed, directory synced. The new file's own inode is in it: it is made before it is filled.
+/// I1 Written whole as a pending file, synced, named, directory synced. The new file's own inode is in it: it is made before it is filled.
 /// I2 Files are the same when inode and time of birth are; the number of the device, which a restart of the machine may change, counts
 ///    only where no time of birth is kept.
 /// I3 <see cref="HighestTerm"/> and <see cref="HighestIndex"/> are noted behind the Raft files, never ahead of them: Raft files that are below them have
@@ -43,7 +43,6 @@ public sealed class InstanceIdentity
 {
     public const string FileName = InstanceData.IdentityFile;
 
-    private const string WorkingName = "identity.inprogress";
     private const int Version = 1;
 
     private readonly IFileSystem files;
@@ -85,20 +84,20 @@ public sealed class InstanceIdentity
     public bool AreRowsOld { get; private set; }
 
     /// <summary>Tells this directory from all copies of it, also on other machines. The same as long as the directory is.</summary>
-    public Guid Place
-    {
-        get
-        {
-            FileIdentity own = files.Identify(directory);
-            var text = new MsgPackWriter();
-            text.WriteUInt64(own.Inode);
-            text.WriteInt64(own.Birth);
-            text.WriteUInt64(own.Birth == 0 ? own.Device : 0);
-            return new Guid(SHA256.HashData(text.WrittenSpan).AsSpan(0, 16));
-        }
-    }
+    public Guid Place => PlaceOf(files, directory);
 
     private string File => Path.Combine(directory, FileName);
+
+    /// <inheritdoc cref="Place"/>
+    public static Guid PlaceOf(IFileSystem files, string directory)
+    {
+        FileIdentity own = files.Identify(directory);
+        var text = new MsgPackWriter();
+        text.WriteUInt64(own.Inode);
+        text.WriteInt64(own.Birth);
+        text.WriteUInt64(own.Birth == 0 ? own.Device : 0);
+        return new Guid(SHA256.HashData(text.WrittenSpan).AsSpan(0, 16));
+    }
 
     /// <summary>Reads the file and judges. Changes nothing.</summary>
     public static InstanceIdentity Load(IFileSystem files, string directory)
@@ -296,19 +295,12 @@ public sealed class InstanceIdentity
 
     private void Write()
     {
-        string working = Path.Combine(directory, WorkingName);
-        if (files.FileExists(working))
-            files.Delete(working);
-        using (IFile file = files.Create(working))
-        {
-            // the file exists before it is filled, so its inode, which the rename keeps, can be in it
-            SetPlace(FileName, files.Identify(working));
-            SetPlace("", files.Identify(directory));
-            file.Write(0, Encode());
-            file.Sync();
-        }
-        files.Rename(working, File);
-        files.SyncDirectory(directory);
+        // the file exists before it is filled, so its inode can be in it
+        using PendingFile pending = files.CreatePending(File);
+        SetPlace(FileName, pending.Identity);
+        SetPlace("", files.Identify(directory));
+        pending.Content.Write(0, Encode());
+        pending.Commit();
     }
 
     private void SetPlace(string path, FileIdentity identity) => places = [.. places.Where(place => place.Path != path), (path, identity)];

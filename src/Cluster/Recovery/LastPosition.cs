@@ -24,7 +24,6 @@ public sealed record LastPosition(Guid Instance, long Boots, ReplicaPosition End
 {
     public const string FileName = "position";
 
-    private const string WorkingName = FileName + LogFileName.InProgress;
     private const int Version = 1;
 
     /// <summary>The file in which this stands is the one that it was written to (N1).</summary>
@@ -60,25 +59,15 @@ public sealed record LastPosition(Guid Instance, long Boots, ReplicaPosition End
     /// <param name="isDurable">It survives a loss of power when this returns.</param>
     public void Write(IFileSystem files, string directory, bool isDurable)
     {
-        string working = Path.Combine(directory, WorkingName);
-        if (files.FileExists(working))
-        {
-            files.Delete(working);
-        }
-
-        using (IFile file = files.Create(working))
-        {
-            file.Write(0, Encode(files.Identify(working)));
-            if (isDurable)
-            {
-                file.Sync();
-            }
-        }
-
-        files.Rename(working, Path.Combine(directory, FileName));
+        using PendingFile pending = files.CreatePending(Path.Combine(directory, FileName));
+        pending.Content.Write(0, Encode(pending.Identity));
         if (isDurable)
         {
-            files.SyncDirectory(directory);
+            pending.Commit();
+        }
+        else
+        {
+            pending.Publish();
         }
     }
 

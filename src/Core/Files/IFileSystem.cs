@@ -23,6 +23,13 @@ public interface IFileSystem
     /// <summary>Creates a file that must not exist yet (O_EXCL), for reading and writing, mode 0640 less umask.</summary>
     IFile Create(string path);
 
+    /// <summary>Begins a file that gets its name when it is complete.</summary>
+    /// <param name="workingPath">Its name until then, where it needs one; null: the path with <see cref="RenamedFile.Ending"/>.</param>
+    PendingFile CreatePending(string path, string? workingPath = null) => new RenamedFile(this, path, workingPath ?? path + RenamedFile.Ending);
+
+    /// <summary>True when some process has the file open, this one included. False where the file system cannot tell.</summary>
+    bool IsOpen(string path) => false;
+
     /// <summary>False when there is no such file; where that cannot be told, as without the right to look, an <see cref="IOException"/>.</summary>
     bool FileExists(string path);
 

@@ -55,7 +55,7 @@ internal static class RunCommand
                 }
             }
 
-            var loader = new ConfigLoader();
+            var loader = new ConfigLoader { Inherit = directory => new DirectoryConfig(new RealFileSystem(), directory).Read() };
             InstanceConfig loaded = loader.Load(
                 arguments, parsed.GetValue(config), parsed.GetValue(items) ?? [], Environment.GetEnvironmentVariable, Directory.GetCurrentDirectory());
             bool forced = parsed.GetValue(force) || Environment.GetEnvironmentVariable("PICODATA_UNSAFE_FORCE_RECOVERY") == "true";

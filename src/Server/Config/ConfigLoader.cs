@@ -5,7 +5,7 @@ using YamlDotNet.RepresentationModel;
 namespace Picodata.Server;
 
 /// <summary>
-/// Collects the values of all parameters in the order of precedence: default, file, PICODATA_CONFIG_PARAMETERS,
+/// Collects the values of all parameters in the order of precedence: default, inherited by a copy, file, PICODATA_CONFIG_PARAMETERS,
 /// environment, flags, -c. A later source overrides an earlier one; every value remembers its source.
 /// </summary>
 internal sealed class ConfigLoader
@@ -22,6 +22,9 @@ internal sealed class ConfigLoader
 
     /// <summary>What the operator should hear before the instance starts.</summary>
     public IReadOnlyList<string> Warnings => warnings;
+
+    /// <summary>Tells what an instance inherits in a directory, given its absolute path.</summary>
+    public Func<string, Inheritance> Inherit { get; init; } = static _ => Inheritance.None;
 
     /// <param name="arguments">Values given as flags, by parameter path.</param>
     /// <param name="configFile">--config, or null.</param>
@@ -352,6 +355,13 @@ internal sealed class ConfigLoader
         if (usedFile is not null && !values.ContainsKey("cluster.name"))
         {
             throw new ConfigException("empty `cluster.name` parameter which is required to define instance membership");
+        }
+
+        Inheritance inherited = Inherit(Path.GetFullPath(values.GetValueOrDefault("instance.instance_dir")?.Text ?? ".", currentDirectory));
+        inherited.AddTo(values);
+        if (inherited.LeftBehind.Where(item => !values.ContainsKey(item[..item.IndexOf('=')])).ToArray() is { Length: > 0 } left)
+        {
+            warnings.Add($"the directory is a copy, and does not use the addresses and places of the original: {string.Join(", ", left)}");
         }
 
         foreach (ConfigParameter parameter in ConfigParameter.All.Where(parameter => parameter.Default is not null))

@@ -4,7 +4,7 @@ namespace Picodata.Server;
 internal enum ConfigKind { Text, Path, Address, AddressList, Size, Byte, Unsigned, Number, Bool, FailureDomain, LogLevel, LogFormat, ReplicationMode, WalMode }
 
 /// <summary>Where a value came from, weakest first, as Picodata has it.</summary>
-internal enum ConfigSource { Default, ConfigFile, EnvironmentItems, Environment, Flag, FlagItems }
+internal enum ConfigSource { Default, Inherited, ConfigFile, EnvironmentItems, Environment, Flag, FlagItems }
 
 /// <summary>
 /// One configuration parameter. The table below is the only place where its names, default and kind are written: the

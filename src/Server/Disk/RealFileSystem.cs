@@ -32,6 +32,24 @@ public sealed class RealFileSystem : IFileSystem
 
     public IFile Create(string path) => Open(path, Posix.ReadWrite | Posix.CreateNew);
 
+    public PendingFile CreatePending(string path, string? workingPath = null)
+    {
+        workingPath ??= path + RenamedFile.Ending;
+        if (FileExists(workingPath))
+            Delete(workingPath);
+        return UnnamedFile.TryCreate(this, path, workingPath, CreationMode) ?? (PendingFile)new RenamedFile(this, path, workingPath);
+    }
+
+    public bool IsOpen(string path)
+    {
+        int descriptor = Posix.open(path, Posix.ReadOnly | Posix.CloseOnExec, 0);
+        if (descriptor < 0)
+            return false;
+        bool isOpen = Posix.HasOtherOpeners(descriptor);
+        _ = Posix.close(descriptor);
+        return isOpen;
+    }
+
     public bool FileExists(string path) => File.Exists(path) || IsHidden(path);
 
     public bool DirectoryExists(string path) => Directory.Exists(path) || IsHidden(path);

@@ -184,6 +184,8 @@ internal sealed class ClusterInstance : IAsyncDisposable
         Begin("position", rows.NotePositionAsync);
         Begin("sentinel", member.WatchOfflineAsync);
         Begin("scheduled backups", backups.Schedule.FollowAsync);
+        var program = new DirectoryProgram(here.Files.Environment.Files, here.Files.Directory, here.Log);
+        Begin("program", cancel => program.FollowAsync(() => sql.Parameter("backup_include_program")?.AsBool, here.Time, cancel));
         backups.Archive.Begin();
     }
 

@@ -158,23 +158,8 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
         return isThere;
     }
 
-    private static void Write(IFileSystem disk, string directory, string file, string text)
-    {
-        string name = Path.Combine(directory, file), unfinished = name + ".inprogress";
-        if (disk.FileExists(unfinished))
-        {
-            disk.Delete(unfinished);
-        }
-
-        using (IFile made = disk.Create(unfinished))
-        {
-            made.Write(0, System.Text.Encoding.UTF8.GetBytes(text));
-            made.Sync();
-        }
-
-        disk.Rename(unfinished, name);
-        disk.SyncDirectory(directory);
-    }
+    private static void Write(IFileSystem disk, string directory, string file, string text) =>
+        PendingFile.WriteAll(disk, Path.Combine(directory, file), System.Text.Encoding.UTF8.GetBytes(text));
 
     /// <summary>The instance has its place, or was refused one.</summary>
     public void ForgetPendingUuid()

@@ -50,6 +50,7 @@ internal sealed class InstanceHost
         var host = new InstanceHost(config, loggers, audit);
         host.Announce(warnings);
         PrepareThreads();
+        ProgramFiles.BeginHashing();
         using var stop = new StopSignal(cancel);
         using CancellationTokenRegistration stopping = stop.Token.Register(static () => SystemdNotices.Own?.Stopping());
         using PosixSignalRegistration hangup = Hangup.Hear(() => SystemdNotices.Reload(() => host.reloading?.Run() ?? true));
@@ -87,6 +88,12 @@ internal sealed class InstanceHost
         foreach ((string path, string text, ConfigSource source) in config.Values)
         {
             log.LogDebug("'{Path}': {Value} ({Source})", path, text, source);
+        }
+
+        if (config.Values.Where(value => value.Source == ConfigSource.Inherited).ToArray() is { Length: > 0 } inherited)
+        {
+            string settings = string.Join(", ", inherited.Select(value => $"{value.Path}={value.Text}"));
+            log.LogInformation("inherited from the original of this directory, unless you set them: {Settings}", settings);
         }
 
         foreach (string warning in warnings)
@@ -153,6 +160,7 @@ internal sealed class InstanceHost
             return (0, instance.Ordered);
         }
 
+        RecordConfiguration();
         using IDisposable? traces = instance.BeginTraces();
         var pg = new PgConnectionService(
             instance.Sessions, TlsFiles.Options(config) with { Router = instance.Router, Direct = instance.Direct, TraceRatio = config.TraceRatio }, TimeProvider.System, loggers.CreateLogger("PgProto"));
@@ -188,6 +196,19 @@ internal sealed class InstanceHost
 
         log.LogCritical("the instance ends: {Reason}", await end);
         return (1, null);
+    }
+
+    /// <summary>Only after a start has succeeded, so that a refused configuration never replaces the one that worked.</summary>
+    private void RecordConfiguration()
+    {
+        try
+        {
+            new DirectoryConfig(new RealFileSystem(), config.InstanceDir).Write(config);
+        }
+        catch (IOException failed)
+        {
+            log.LogWarning("the configuration could not be recorded in {Directory}: {Reason}", config.InstanceDir, failed.Message);
+        }
     }
 
     /// <summary>The storage engine can promise nothing any more: leave at once, without the writes of a clean stop.</summary>

@@ -13,12 +13,37 @@ internal static class ProgramFiles
     /// <summary>Names of the archives in a backup.</summary>
     public const string Program = "program.tar.gz", Share = "share.tar.gz";
 
-    private static readonly Lazy<string> Sum = new(() => SumOf(AppContext.BaseDirectory), LazyThreadSafetyMode.PublicationOnly); // a failure is not kept
+    private static readonly Lock Hashing = new();
+
+    private static string? sum;
 
     /// <summary>
     /// SHA-256 over all files of the program, which tells two builds of one version apart: of the lines that <c>sha256sum</c> prints for them, sorted by their paths (from the program's folder on, with <c>/</c>).
     /// </summary>
-    public static string Sha256 => Sum.Value;
+    public static string Sha256
+    {
+        get
+        {
+            lock (Hashing)
+            {
+                return sum ??= SumOf(AppContext.BaseDirectory);
+            }
+        }
+    }
+
+    /// <summary>Hashes the files beside the start, before a package can replace them. The next reader of the hash meets a failure again.</summary>
+    public static void BeginHashing() => _ = Task.Run(() => Sha256);
+
+    /// <summary>Packs the program. Throws <see cref="IOException"/> if its files are no longer those that run.</summary>
+    public static void PackRunning(Stream target, CancellationToken cancel)
+    {
+        cancel.ThrowIfCancellationRequested();
+        Packed(Program, AppContext.BaseDirectory).Write(target);
+        if (SumOf(AppContext.BaseDirectory) != Sha256)
+        {
+            throw new IOException($"the files in {AppContext.BaseDirectory} have changed since the start; restart the instance");
+        }
+    }
 
     /// <summary>How this program is started once more. Behind <c>dotnet tool run</c> the process is <c>dotnet</c>, which must be told the assembly.</summary>
     public static ProcessStartInfo Again(IEnumerable<string> arguments) =>
@@ -43,7 +68,19 @@ internal static class ProgramFiles
     });
 
     private static IEnumerable<string> PathsIn(string directory) =>
-        Directory.EnumerateFiles(directory, "*", SearchOption.AllDirectories).Select(file => Path.GetRelativePath(directory, file).Replace('\\', '/')).Order(StringComparer.Ordinal);
+        FilesIn(directory, isTop: true).Select(file => Path.GetRelativePath(directory, file).Replace('\\', '/')).Order(StringComparer.Ordinal);
+
+    /// <summary>An instance may run in the program's folder or below it. Its files are not part of the program.</summary>
+    private static IEnumerable<string> FilesIn(string directory, bool isTop)
+    {
+        if (!Storage.InstanceData.IsIn(new RealFileSystem(), directory))
+        {
+            return Directory.EnumerateFiles(directory).Concat(Directory.EnumerateDirectories(directory).SelectMany(inner => FilesIn(inner, false)));
+        }
+
+        return !isTop ? [] : Directory.EnumerateFiles(directory)
+            .Where(file => Path.GetExtension(file) is ".dll" or ".so" or ".pdb" or ".json" || Path.GetFileName(file) is "picodata" or "createdump");
+    }
 
     private static string SumOf(string directory)
     {

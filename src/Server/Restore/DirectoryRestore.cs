@@ -88,6 +88,11 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
         DirectoryOutcome done = kind == BackupSourceKind.Copy ? await RestoreCopyAsync(place)
             : kind == BackupSourceKind.Shelf || wish.Moment is not null ? await RestoreMomentAsync(place)
             : await RestoreBackupAsync(place);
+        if (kind == BackupSourceKind.Copy && !done.Joins)
+        {
+            new DirectoryConfig(files, directory).InheritFrom(wish.Source);
+        }
+
         place.Complete();
         return GiveUp(done, formerLsn) with { IsKept = isKept, Remarks = [.. done.Remarks, .. Omissions()] };
     }

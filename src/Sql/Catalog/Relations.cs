@@ -224,7 +224,9 @@ public sealed class TableDef : Relation
 
     private TableIndex[]? computedIndexes;
 
-    internal uint NextIndexId => AllIndexes.Max(index => index.Storage.Id) + 1;
+    internal uint NextIndexId => AllIndexes.Max(index => index.Storage.Id) + 1 is < IndexParts.MaxIndexes and var next
+        ? next
+        : (uint)Enumerable.Range(1, int.MaxValue).First(id => AllIndexes.All(index => index.Storage.Id != id));
 
     public IReadOnlyList<CheckDef> Checks { get; init; } = [];
 

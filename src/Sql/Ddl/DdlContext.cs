@@ -281,6 +281,14 @@ internal sealed partial class DdlContext
     /// <summary>Writes an index into <c>_index</c> and <c>_pico_index</c>.</summary>
     public void PutIndex(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns, bool nullsAreEqual = false, bool isPartial = false)
     {
+        // an index that an earlier version made may still be altered
+        if ((id >= IndexParts.MaxIndexes || parts.Count > IndexParts.MaxParts) && !Writer.Lock(SystemSpaces.Index, RowBuilder.Key(spaceId, id)))
+        {
+            throw new DbException(
+                SqlStates.ProgramLimitExceeded,
+                $"cannot create index \"{name}\": a table has at most {IndexParts.MaxIndexes} indexes of at most {IndexParts.MaxParts} columns");
+        }
+
         Writer.Put(SystemSpaces.Index, RowBuilder.Key(spaceId, id), SpaceRows.Index(spaceId, id, name, isUnique, parts, columns, nullsAreEqual, isPartial));
         PutPicoIndex(spaceId, id, name, isUnique, parts, columns);
     }

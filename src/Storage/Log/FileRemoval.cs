@@ -16,6 +16,8 @@ namespace Picodata.Storage.Log;
 ///    no write found the disk full. One whose header is damaged cannot tell whether it is needed: it stays as if it were, and the log of the instance names it once.
 /// E5 Files that a new copy replaced (<c>.superseded</c>) go as those that stopped being needed when the copy came.
 /// E6 Marks of the newest log (<see cref="NewestLogMark"/>) stop being needed when a later one appears.
+/// E7 While a copier has a snapshot or a finished log open, nothing goes: it may have listed those files. That holds for one <c>copy_grace</c>
+///    at most, and E3 comes first.
 ///
 /// Thread-safe: the checkpoint thread and, with a full disk, the log thread come here.
 /// </summary>
@@ -25,6 +27,7 @@ internal sealed class FileRemoval(StorageEnvironment environment, Func<StorageOp
     private Func<long?> neededAfter = static () => null, archivedUpTo = static () => null, backedUpTo = static () => null;
     private readonly HashSet<string> damaged = [];
     private int component;
+    private DateTimeOffset? copiedSince;
 
     /// <summary>Files removed since the start.</summary>
     public long Removed { get; private set; }
@@ -74,9 +77,10 @@ internal sealed class FileRemoval(StorageEnvironment environment, Func<StorageOp
             {
                 List<Candidate> candidates = Candidates(now);
                 HashSet<string> pinned = diskIsFull ? [] : Pinned(candidates, now);
+                bool isCopied = !diskIsFull && candidates.Count > 0 && IsBeingCopied(now);
                 foreach (Candidate candidate in candidates.Where(candidate => !pinned.Contains(candidate.Name)))
                 {
-                    if (!diskIsFull && environment.Time.GetUtcNow() - candidate.UnneededSince < now.CopyGrace && HasRoom(now))
+                    if (!diskIsFull && (isCopied || environment.Time.GetUtcNow() - candidate.UnneededSince < now.CopyGrace) && HasRoom(now))
                         continue;
                     environment.Files.Delete(Path.Combine(now.Directory, candidate.Name));
                     environment.Log.LogInformation("removed {Name}", candidate.Name);
@@ -162,6 +166,17 @@ internal sealed class FileRemoval(StorageEnvironment environment, Func<StorageOp
                 environment.Log.LogWarning("{File} is damaged ({Kind}: expected {Expected}, found {Found}); this instance does not need it any more, but would not start with it: move it out of the directory", path, damage.Kind, damage.Expected, damage.Found);
             return false;
         }
+    }
+
+    /// <summary>E7. The newest log is not asked: this process has it open.</summary>
+    private bool IsBeingCopied(StorageOptions now)
+    {
+        string[] names = [.. environment.Files.List(now.Directory).Select(entry => entry.Name).Where(name => LogFileName.TryParse(name, out _, out _, out _))];
+        string? newestLog = names.LastOrDefault(name => name.EndsWith(LogFileName.Extension(LogFileKind.Xlog), StringComparison.Ordinal));
+        bool isOpen = names.Any(name => name != newestLog && environment.Files.IsOpen(Path.Combine(now.Directory, name)));
+        DateTimeOffset time = environment.Time.GetUtcNow();
+        copiedSince = isOpen ? copiedSince ?? time : null;
+        return time - copiedSince < now.CopyGrace;
     }
 
     private bool HasRoom(StorageOptions now) =>

@@ -53,17 +53,14 @@ internal sealed class LogSegment : IDisposable
     public static LogSegment Create(IFileSystem files, string directory, LogHeader header, bool syncs)
     {
         string path = System.IO.Path.Combine(directory, LogFileName.Of(LogFileKind.Xlog, header.VClock.Signature));
-        string temporary = path + LogFileName.InProgress;
-        if (files.FileExists(temporary))
-            files.Delete(temporary);
         byte[] text = header.Encode();
-        using (IFile file = files.Create(temporary))
+        using (PendingFile pending = files.CreatePending(path))
         {
-            file.Write(0, text);
-            SyncOrFail(file.Sync, temporary);
+            pending.Content.Write(0, text);
+            SyncOrFail(pending.Content.Sync, path);
+            pending.Publish();
+            SyncOrFail(pending.SyncName, directory);
         }
-        files.Rename(temporary, path);
-        SyncOrFail(() => files.SyncDirectory(directory), directory);
         return new LogSegment(files.OpenReadWrite(path), path, header, text.Length, syncs);
     }
 

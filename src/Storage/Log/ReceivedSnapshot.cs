@@ -21,23 +21,22 @@ public sealed class ReceivedSnapshot : IDisposable
 
     private readonly StorageEnvironment environment;
     private readonly string directory;
-    private readonly VClock clock;
     private readonly Queue<(uint SpaceId, ReadOnlyMemory<byte> Tuple)> localRows;
     private readonly HashSet<uint> localSpaces = [];
-    private readonly IFile file;
+    private readonly PendingFile pending;
     private readonly SnapWriter writer;
-    private bool isClosed;
 
     private ReceivedSnapshot(StorageEnvironment environment, string directory, Guid instance, VClock clock, IEnumerable<(uint, ReadOnlyMemory<byte>)> localRows)
     {
         this.environment = environment;
         this.directory = directory;
-        this.clock = clock.With(0, 0);
+        clock = clock.With(0, 0);
         this.localRows = new Queue<(uint, ReadOnlyMemory<byte>)>(localRows);
-        file = environment.Files.Create(Path.Combine(directory, Part));
+        string name = Path.Combine(directory, LogFileName.Of(LogFileKind.Snap, clock.Signature) + Received);
+        pending = environment.Files.CreatePending(name, Path.Combine(directory, Part));
         var options = new SnapWriterOptions { Timestamp = environment.Time.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0 };
-        var header = new LogHeader(LogFileKind.Snap, instance, this.clock) { OtherLines = new FileOrigin(HistoryLines.Unknown) { HasLog = true }.ToHeader() };
-        writer = new SnapWriter(file, header, options);
+        var header = new LogHeader(LogFileKind.Snap, instance, clock) { OtherLines = new FileOrigin(HistoryLines.Unknown) { HasLog = true }.ToHeader() };
+        writer = new SnapWriter(pending.Content, header, options);
     }
 
     /// <summary>Rows received so far.</summary>
@@ -47,13 +46,8 @@ public sealed class ReceivedSnapshot : IDisposable
     /// <param name="instance">UUID of the instance that will own the directory.</param>
     /// <param name="clock">The other's vector clock at the image.</param>
     /// <param name="localRows">In the order of a snapshot (<see cref="Database.LocalRows"/>).</param>
-    public static ReceivedSnapshot Begin(StorageEnvironment environment, string directory, Guid instance, VClock clock, IEnumerable<(uint SpaceId, ReadOnlyMemory<byte> Tuple)> localRows)
-    {
-        string part = Path.Combine(directory, Part);
-        if (environment.Files.FileExists(part))
-            environment.Files.Delete(part);
-        return new ReceivedSnapshot(environment, directory, instance, clock, localRows);
-    }
+    public static ReceivedSnapshot Begin(StorageEnvironment environment, string directory, Guid instance, VClock clock, IEnumerable<(uint SpaceId, ReadOnlyMemory<byte> Tuple)> localRows) =>
+        new(environment, directory, instance, clock, localRows);
 
     /// <summary>Adds a row; rows come in the order of the other's image.</summary>
     public void Add(uint spaceId, ReadOnlySpan<byte> tuple)
@@ -70,28 +64,15 @@ public sealed class ReceivedSnapshot : IDisposable
     {
         AddLocalBefore(uint.MaxValue);
         writer.Complete();
-        file.Sync();
-        Close();
-        string name = Path.Combine(directory, LogFileName.Of(LogFileKind.Snap, clock.Signature) + Received);
-        environment.Files.Rename(Path.Combine(directory, Part), name);
-        environment.Files.SyncDirectory(directory);
+        pending.Commit();
         FinishInterrupted(environment, directory);
     }
 
     /// <summary>Without <see cref="Complete"/>: gives up, nothing has happened.</summary>
     public void Dispose()
     {
-        if (isClosed)
-            return;
-        Close();
-        try
-        {
-            environment.Files.Delete(Path.Combine(directory, Part));
-        }
-        catch (IOException left)
-        {
-            environment.Log.LogWarning("the unfinished copy could not be removed: {Reason}", left.Message);
-        }
+        writer.Dispose();
+        pending.Dispose();
     }
 
     /// <summary>Goes on where a process ended that was putting a received snapshot in its place; does nothing when there is none.</summary>
@@ -134,16 +115,8 @@ public sealed class ReceivedSnapshot : IDisposable
             start = start[..file.Read(0, start)];
         if (!LogHeader.TryParse(start, LogFileKind.Snap, out LogHeader header, out _, out LogProblem? problem))
             throw problem!.ToException(snapshot, LogFileKind.Snap);
-        string log = Path.Combine(directory, LogFileName.Of(LogFileKind.Xlog, header.VClock.Signature)), temporary = log + LogFileName.InProgress;
-        if (files.FileExists(temporary))
-            files.Delete(temporary);
-        using (IFile file = files.Create(temporary))
-        {
-            file.Write(0, [.. new LogHeader(LogFileKind.Xlog, header.Instance, header.VClock).Encode(), .. BlockFormat.EofMarker]);
-            file.Sync();
-        }
-        files.Rename(temporary, log);
-        files.SyncDirectory(directory);
+        string log = Path.Combine(directory, LogFileName.Of(LogFileKind.Xlog, header.VClock.Signature));
+        PendingFile.WriteAll(files, log, [.. new LogHeader(LogFileKind.Xlog, header.Instance, header.VClock).Encode(), .. BlockFormat.EofMarker]);
     }
 
     private static void PutAside(IFileSystem files, string directory, IReadOnlyList<FileEntry> entries)
@@ -169,12 +142,5 @@ public sealed class ReceivedSnapshot : IDisposable
             if (localSpaces.Contains(row.SpaceId))
                 writer.AddRow(row.SpaceId, row.Tuple.Span, isLocal: true);
         }
-    }
-
-    private void Close()
-    {
-        isClosed = true;
-        writer.Dispose();
-        file.Dispose();
     }
 }

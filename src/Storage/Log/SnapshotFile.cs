@@ -4,7 +4,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Storage.Log;
 
 /// <summary>
-/// Writes a read view as a snapshot: under <c>.inprogress</c>, synced, then renamed, then the name synced (S5). A failure removes what
+/// Writes a read view as a snapshot: without a name, synced, then named, then the name synced (S5). A failure removes what
 /// was begun and is the caller's to report; a snapshot that has its name is complete.
 /// </summary>
 internal static class SnapshotFile
@@ -12,29 +12,13 @@ internal static class SnapshotFile
     /// <param name="pace">Called after every write, to hold the writer back; null writes at full speed.</param>
     public static void Write(ReadView view, LogHeader header, StorageEnvironment environment, string directory, SnapWriterOptions options, Action? pace, CancellationToken cancel)
     {
-        IFileSystem files = environment.Files;
-        string path = Path.Combine(directory, LogFileName.Of(LogFileKind.Snap, header.VClock.Signature));
-        string temporary = path + LogFileName.InProgress;
-        if (files.FileExists(temporary))
-            files.Delete(temporary);
-        try
+        using PendingFile pending = environment.Files.CreatePending(Path.Combine(directory, LogFileName.Of(LogFileKind.Snap, header.VClock.Signature)));
+        using (var writer = new SnapWriter(pace is null ? pending.Content : new PacedFile(pending.Content, pace), header, options))
         {
-            using (IFile file = files.Create(temporary))
-            {
-                using IFile target = pace is null ? file : new PacedFile(file, pace);
-                using var writer = new SnapWriter(target, header, options);
-                AddRows(view, writer, cancel);
-                writer.Complete();
-                file.Sync();
-            }
-            files.Rename(temporary, path);
+            AddRows(view, writer, cancel);
+            writer.Complete();
         }
-        catch (Exception failure) when (failure is IOException or OperationCanceledException)
-        {
-            RemoveBegun(files, temporary, failure);
-            throw;
-        }
-        files.SyncDirectory(directory);
+        pending.Commit();
     }
 
     private static void AddRows(ReadView view, SnapWriter writer, CancellationToken cancel)
@@ -54,19 +38,6 @@ internal static class SnapshotFile
                     cancel.ThrowIfCancellationRequested();
                 }
             }
-        }
-    }
-
-    private static void RemoveBegun(IFileSystem files, string temporary, Exception cause)
-    {
-        try
-        {
-            if (files.FileExists(temporary))
-                files.Delete(temporary);
-        }
-        catch (IOException second)
-        {
-            throw new IOException($"{cause.Message}; and {temporary} could not be removed: {second.Message}", cause);
         }
     }
 

@@ -47,6 +47,26 @@ public sealed class TarantoolReadsOursTests : IDisposable
     }
 
     [Fact]
+    public async Task With_indexes_of_every_form_in_a_backup_and_in_a_directory()
+    {
+        Peer.Require("tarantool");
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));
+        await instance.ScalarAsync("CREATE TABLE t (id int PRIMARY KEY, a int, b int NOT NULL, s text); INSERT INTO t VALUES (1, 1, 1, 'x')");
+        string[] forms = ["(a, b)", "(b, a)", "(b) WHERE a > 0", "(b, id DESC)", "(lower(s), b)", "(b, a) NULLS NOT DISTINCT"];
+        foreach (string form in forms)
+        {
+            await instance.ScalarAsync($"CREATE UNIQUE INDEX ON t {form}");
+        }
+
+        string backup = Path.Combine(instance.Directory, "backup", (string)(await instance.ScalarAsync("BACKUP"))!);
+        foreach ((string source, string copy) in new[] { (backup, "of-backup"), (instance.Directory, "of-directory") })
+        {
+            await Tarantool.CopyAsync(source, directory.Sub(copy));
+            Assert.Equal(["1"], await Tarantool.RunAsync(directory.Sub(copy), "out(box.space.t.index[6]:count())"));
+        }
+    }
+
+    [Fact]
     public async Task After_pgbench_and_kill_9()
     {
         Peer.Require("tarantool");

@@ -30,6 +30,25 @@ public abstract class FileSystemConformance
     }
 
     [Fact]
+    public void A_pending_file_replaces_the_old_one_only_when_it_is_published()
+    {
+        PendingFile.WriteAll(Files, At("a"), "old"u8);
+        using (PendingFile abandoned = Files.CreatePending(At("a")))
+        {
+            abandoned.Content.Write(0, "abandoned"u8);
+        }
+
+        Assert.Equal([("a", 3L)], Files.List(Root).Select(entry => (entry.Name, entry.Length)));
+        Files.Create(At("a" + RenamedFile.Ending)).Dispose();
+        using PendingFile pending = Files.CreatePending(At("a"));
+        pending.Content.Write(0, "newer"u8);
+        FileIdentity identity = pending.Identity;
+        pending.Commit();
+        Assert.Equal([("a", 5L)], Files.List(Root).Select(entry => (entry.Name, entry.Length)));
+        Assert.Equal(identity, Files.Identify(At("a")));
+    }
+
+    [Fact]
     public void Create_refuses_a_name_that_is_taken()
     {
         Files.Create(At("a")).Dispose();
