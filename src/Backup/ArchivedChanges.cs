@@ -19,12 +19,24 @@ public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IR
     public static ArchivedChanges? Of(IFileSystem files, string shelf, IReadOnlyList<string> archives, ShelfClusters clusters, BackedCluster cluster, DateTimeOffset from, BackupKeys keys)
     {
         IReadOnlyList<ShelvedBackup> leading = clusters.LeadingTo(cluster, ArchiveIndex.Read(new UnsealedFiles(files, BackupKeys.None), archives, cluster.Uuid));
-        if ((leading.FirstOrDefault(backup => backup.Manifest!.Moment <= from) ?? leading.LastOrDefault()) is not { } begin)
-            return null;
+        return (leading.FirstOrDefault(backup => backup.Manifest!.Moment <= from) ?? leading.LastOrDefault()) is { } begin
+            ? After(files, shelf, archives, begin, cluster, keys)
+            : null;
+    }
+
+    /// <summary>Those after each backup that leads to the moments of a cluster, the newest backup first.</summary>
+    public static IEnumerable<ArchivedChanges> AfterEach(
+        IFileSystem files, string shelf, IReadOnlyList<string> archives, ShelfClusters clusters, BackedCluster cluster, BackupKeys keys) =>
+        clusters.LeadingTo(cluster, ArchiveIndex.Read(new UnsealedFiles(files, BackupKeys.None), archives, cluster.Uuid))
+            .Select(begin => After(files, shelf, archives, begin, cluster, keys));
+
+    private static ArchivedChanges After(
+        IFileSystem files, string shelf, IReadOnlyList<string> archives, ShelvedBackup begin, BackedCluster cluster, BackupKeys keys)
+    {
         string directory = Path.Combine(shelf, begin.Name);
         try
         {
-            return new ArchivedChanges(files, BackupManifest.Read(files, directory, keys), archives, keys) { Cluster = cluster.Uuid }; // read anew: with the names of its tables
+            return new ArchivedChanges(files, BackupManifest.Read(files, directory, keys), archives, keys) { Cluster = cluster.Uuid, Directory = directory }; // read anew: with the names of its tables
         }
         catch (InvalidDataException refused)
         {
@@ -37,6 +49,18 @@ public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IR
 
     /// <summary>Whose log it is, where that is another cluster, which goes on from the backup's.</summary>
     public Guid Cluster { get; init; } = backup.ClusterUuid;
+
+    /// <summary>The backup that the transactions follow.</summary>
+    public BackupManifest Backup => backup;
+
+    /// <summary>Its directory, which <see cref="LoadCatalog"/> needs.</summary>
+    public string Directory { get; init; } = "";
+
+    /// <summary>Is given each transaction, and tells what that did to objects other than tables: this assembly does not know them.</summary>
+    public Func<LogTransaction, IEnumerable<string>>? OtherDefinitions { get; set; }
+
+    /// <summary>The system spaces before the first transaction.</summary>
+    public ReplayedRows LoadCatalog(CancellationToken cancel) => BackedCatalog.Load(files, Directory, keys ?? BackupKeys.None, cancel);
 
     /// <summary>In the order of the log.</summary>
     public IEnumerable<ArchivedChange> Read()
@@ -60,7 +84,7 @@ public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IR
 
     private string Describe(in LogTransaction transaction)
     {
-        var definitions = new List<string>();
+        var definitions = new List<string>(OtherDefinitions?.Invoke(transaction) ?? []);
         var counts = new SortedDictionary<uint, (int Inserted, int Changed, int Deleted)>();
         foreach (ref readonly LogRow row in transaction.Rows)
         {
@@ -81,7 +105,7 @@ public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IR
             };
         }
         IEnumerable<string> rows = counts.Select(pair => $"{Name(pair.Key)}:{Count(pair.Value.Inserted, "inserted")}{Count(pair.Value.Changed, "changed")}{Count(pair.Value.Deleted, "deleted")}");
-        return string.Join(", ", [.. definitions, .. rows]) is { Length: > 0 } text ? text : "system tables";
+        return string.Join(", ", [.. definitions.Distinct(), .. rows]) is { Length: > 0 } text ? text : "system tables";
     }
 
     private static string Count(int rows, string what) => rows == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" {rows} {what}");

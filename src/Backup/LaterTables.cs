@@ -4,8 +4,8 @@ using Picodata.Storage.Files;
 namespace Picodata.Backup;
 
 /// <summary>
-/// The sharded tables of a backup, learned from the rows of <c>_pico_table</c> that pass: their rows can come later, when there are replicasets to hold them. They come through
-/// one session, so tables of other databases than the first are not among them. Used by one thread.
+/// The sharded tables of a backup, learned from the rows of <c>_pico_table</c> that pass: their rows can come later, when there are replicasets to hold them.
+/// Used by one thread.
 /// </summary>
 public sealed class LaterTables
 {
@@ -26,10 +26,7 @@ public sealed class LaterTables
     {
         var reader = new MsgPackReader(definition);
         reader.ReadArrayHead();
-        if (reader.TryReadUInt32(out uint id) && id >= SystemSpaces.FirstUserSpace && !NamesDatabase(reader.ReadString()))
+        if (reader.TryReadUInt32(out uint id) && id >= SystemSpaces.FirstUserSpace)
             ids.Add(id);
     }
-
-    /// <summary><c>database.schema.table</c>: two dots outside of quotes.</summary>
-    private static bool NamesDatabase(string name) => name.Split('"').Where((_, i) => i % 2 == 0).Sum(part => part.Count('.')) > 1;
 }

@@ -1,16 +1,18 @@
-using System.Text;
 using Picodata.Storage;
 using Picodata.Storage.Files;
 
 namespace Picodata.Backup;
 
 /// <summary>
-/// The tables whose rows are wanted, by name, and with them all of the system's. Learns the ids from the rows of <c>_space</c> that pass: a table belongs to it when it had one of the names
-/// at any time. Used by one thread.
+/// The tables whose rows are wanted, and with them all of the system's. In a directory that Tarantool began, those may have high ids:
+/// they are learned from the rows of <c>_space</c> that pass. Used by one thread.
 /// </summary>
-internal sealed class TableChoice(IReadOnlyCollection<string> names)
+internal sealed class TableChoice(IEnumerable<uint> spaces)
 {
-    private readonly HashSet<uint> ids = [];
+    private readonly HashSet<uint> ids = [.. spaces];
+
+    /// <summary>No space with a higher id is wanted.</summary>
+    public uint Last { get; private set; } = spaces.Append(SystemSpaces.FirstUserSpace - 1).Max();
 
     public bool Has(uint spaceId) => spaceId < SystemSpaces.FirstUserSpace || ids.Contains(spaceId);
 
@@ -27,7 +29,10 @@ internal sealed class TableChoice(IReadOnlyCollection<string> names)
     {
         var reader = new MsgPackReader(tuple);
         if (reader.TryReadArrayHead(out int fields) && fields > 2 && reader.TryReadUInt32(out uint id) && reader.TrySkip() && reader.TryReadString(out ReadOnlySpan<byte> name)
-            && (name.StartsWith("_"u8) || names.Contains(Encoding.UTF8.GetString(name))))
+            && name.StartsWith("_pico_"u8))
+        {
             ids.Add(id);
+            Last = Math.Max(Last, id);
+        }
     }
 }

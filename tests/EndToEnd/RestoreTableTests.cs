@@ -50,7 +50,7 @@ public sealed class RestoreTableTests : IDisposable
 
     [Fact]
     [Trait("speed", "long")]
-    public async Task An_interrupted_restore_leaves_nothing_and_a_killed_one_what_the_next_removes()
+    public async Task An_interrupted_or_killed_restore_leaves_nothing()
     {
         await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), 1, ClusterProcesses.Apart(1), "--backup-dir", Shelf, "--memtx-memory", "1G");
         await FillAsync(cluster, 300_000);
@@ -64,7 +64,7 @@ public sealed class RestoreTableTests : IDisposable
         Assert.NotNull(await making);
         Assert.True(isSeen, "nothing was told of the backup while it was made");
         string[] command = ["restore", "--path", Shelf, "--peer", cluster["i1"].IprotoAddress, "--table", "accounts", "--as", "accounts_before"];
-        foreach ((string signal, long left) in new[] { ("INT", 0L), ("KILL", 1L) })
+        foreach (string signal in new[] { "INT", "KILL" })
         {
             using Process process = Process.Start(new ProcessStartInfo(InstanceProcess.Program, command) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true })!;
             process.StandardInput.Close();
@@ -76,7 +76,7 @@ public sealed class RestoreTableTests : IDisposable
 
             await process.WaitForExitAsync();
             Assert.NotEqual(0, process.ExitCode);
-            Assert.Equal(left, await cluster.AskAsync(Working));
+            await cluster.UntilAsync("the staged table is dropped", async () => await cluster.AskAsync(Working) is 0L);
             Assert.Equal(0L, await cluster.AskAsync("SELECT count(*) FROM pg_class WHERE relname = 'accounts_before'"));
         }
 

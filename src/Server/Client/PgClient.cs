@@ -133,6 +133,15 @@ internal sealed class PgClient : IDisposable
         await ReadResultsAsync(cancel);
     }
 
+    /// <summary>Runs a statement that reads COPY data, sends it these, and returns its results.</summary>
+    public async Task<IReadOnlyList<PgResult>> SendAsync(string sql, ReadOnlyMemory<byte> data, CancellationToken cancel)
+    {
+        await QueryAsync(sql, cancel);
+        await WriteCopyAsync(data, cancel);
+        await stream.WriteAsync(Head('c', 0), cancel);
+        return await ReadResultsAsync(cancel);
+    }
+
     /// <summary>The first value of the first row of a query.</summary>
     public async Task<string?> ScalarAsync(string sql, CancellationToken cancel) =>
         (await QueryAsync(sql, cancel))[^1].Rows[0][0];

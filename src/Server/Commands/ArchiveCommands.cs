@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.Globalization;
 using Picodata.Backup;
 using Picodata.Core;
+using Picodata.Sql;
+using Picodata.Storage;
 
 namespace Picodata.Server;
 
@@ -73,8 +75,8 @@ internal static class ArchiveCommands
         command.SetAction((parsed, cancel) =>
         {
             using var stop = new StopSignal(cancel);
-            DateTimeOffset first = parsed.GetValue(from) is { } early ? RestoreCommand.Time(early) : DateTimeOffset.MinValue;
-            DateTimeOffset last = parsed.GetValue(to) is { } late ? RestoreCommand.Time(late) : DateTimeOffset.MaxValue;
+            DateTimeOffset first = parsed.GetValue(from) is { } early ? RestoreOptions.Time(early) : DateTimeOffset.MinValue;
+            DateTimeOffset last = parsed.GetValue(to) is { } late ? RestoreOptions.Time(late) : DateTimeOffset.MaxValue;
             IFileSystem files = BucketOptions.Files(parsed, stop.Token);
             ShelfClusters clusters = Clusters(files, parsed);
             BackedCluster[] line = [.. clusters.LineOf(clusters.Choose(new ClusterWish(parsed.GetValue(ClusterOption.One)))).Reverse()];
@@ -108,6 +110,14 @@ internal static class ArchiveCommands
             Console.Out.WriteLine($"cluster {cluster.Name} ({cluster.Uuid:D}){Origin(cluster)}");
         }
 
+        using ReplayedRows? catalog = TryLoadCatalog(changes, cancel);
+        if (catalog is not null)
+        {
+            var history = new CatalogHistory(catalog);
+            changes.OtherDefinitions = transaction =>
+                history.Follow(transaction).Where(change => change.Kind.Word != CatalogKind.Table.Word).Select(change => change.ToString());
+        }
+
         foreach (ArchivedChange change in changes.Read().TakeWhile(change => change.Time <= last).Where(change => change.Time >= first))
         {
             cancel.ThrowIfCancellationRequested();
@@ -119,7 +129,21 @@ internal static class ArchiveCommands
             Console.Error.WriteLine($"picodata: left out: {finding}");
         }
 
-        return changes.Damage.Count == 0;
+        return changes.Damage.Count == 0 && catalog is not null;
+    }
+
+    /// <summary>The log is still listed when the backup before it is damaged.</summary>
+    private static ReplayedRows? TryLoadCatalog(ArchivedChanges changes, CancellationToken cancel)
+    {
+        try
+        {
+            return changes.LoadCatalog(cancel);
+        }
+        catch (Exception damaged) when (damaged is BackupException or CorruptionException or InvalidDataException or IOException)
+        {
+            Console.Error.WriteLine($"picodata: left out: the names of objects other than tables: {damaged.Message}");
+            return null;
+        }
     }
 
     private static string Origin(BackedCluster cluster) =>

@@ -1,220 +1,194 @@
-using System.Globalization;
 using Picodata.Backup;
 using Picodata.Core;
+using Picodata.Sql;
 using Picodata.Storage;
-using static Picodata.Server.CopiedTable;
 
 namespace Picodata.Server;
 
 /// <summary>
-/// A cluster that is larger than one machine begins without the rows of its sharded tables, and gets them when its replicasets are there (docs/internals/backup.md).
+/// A cluster that is larger than one machine begins without the rows of its sharded tables, and gets them when its replicasets have
+/// joined (docs/internals/restore-objects.md).
 ///
-/// U1 A table that waits for its rows is called <c>restoring_...</c>, and its comment names the backup. All get their names and comments back in one transaction, when each holds what the backup's manifest
-///    counts: users see one moment, or no table.
-/// U2 Rows go in by commits of some megabytes, in the order of the primary key. Who was interrupted or killed goes on behind those that are there; an advisory lock keeps a second one out.
-/// U3 The command holds one piece of rows, an instance those of its own buckets.
+/// U1 A table that waits for its rows refuses every statement. All are opened in one transaction, when each holds what the backup's
+///    manifest counts.
+/// U2 Rows are committed in the order of the backup. A run that follows an interrupted one skips as many as are there.
+///    An advisory lock keeps a second run out.
+/// U3 The command holds the rows of one commit, and an instance those of its own buckets.
 /// </summary>
 /// <param name="path">The backup.</param>
 internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys, Action<string, long, long> progress)
 {
+    /// <summary>The key of the advisory lock: "restore" in ASCII.</summary>
+    private const long LockKey = 0x726573746f7265;
+
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly StorageEnvironment environment = new(files);
-
-    /// <summary>Directory for what is needed meanwhile.</summary>
-    public string Temporary { get; init; } = Path.GetTempPath();
-
-    /// <summary>Bytes of rows that are held at once.</summary>
-    public int PieceBytes { get; init; } = 32 << 20;
-
-    /// <summary>Comment of a table that waits.</summary>
-    private static string MarkOf(string backup) => $"{Sql.SqlEngine.AwaitsRowsMark} --path .../{backup} --rows --peer ADDRESS";
+    /// <summary>Bytes of rows that are committed at once.</summary>
+    public int PieceBytes { get; init; } = 4 << 20;
 
     /// <summary>Marks tables that have no rows yet, in a restored directory on which nobody runs.</summary>
     public async Task SetAsideAsync(string directory, string backup, IEnumerable<BackedTable> tables, CancellationToken cancel)
     {
-        await using LocalSql sql = await LocalSql.OpenAsync(await new Restoration(environment, Guid.NewGuid, progress).OpenAsync(directory, cancel), cancel);
-        var steps = new List<string>();
-        foreach (BackedTable table in tables)
-        {
-            steps.AddRange(HiddenTable.Hide(await TableName.OfStoredAsync(sql.Session, table.Name, cancel), MarkOf(backup)));
-        }
-
-        await sql.Session.QueryAsync(string.Join(";\n", steps), cancel);
+        var restoration = new Restoration(new StorageEnvironment(files), Guid.NewGuid, progress);
+        await using LocalSql sql = await LocalSql.OpenAsync(await restoration.OpenAsync(directory, cancel), cancel);
+        await sql.Session.RestoreAsync($"HOLD {string.Join(", ", tables.Select(table => table.Id))} {RestoreCalls.Literal(backup)}", cancel);
     }
 
-    /// <summary>Brings the rows. Throws <see cref="ConfigException"/> when it cannot be done, <see cref="BackupException"/> when the backup is not what it says; run again, it goes on where it was.</summary>
+    /// <summary>
+    /// Loads the rows. Throws <see cref="ConfigException"/> when it cannot be done, and <see cref="BackupException"/> when the backup
+    /// is not what its manifest says.
+    /// </summary>
     public async Task<IReadOnlyList<BackedTable>> LoadAsync(PgClient cluster, CancellationToken cancel)
     {
         using BackedRows rows = BackedRows.Open(files, path, keys);
         string backup = rows.Manifest.Name;
-
-        // children may come before their parents
-        await cluster.QueryAsync("SET statement_timeout = 0; SET session_replication_role = replica", cancel);
-        HashSet<string> marked = [.. (await HiddenTable.FindAsync(cluster, MarkOf(backup), cancel)).Select(hidden => HiddenTable.FinalName(hidden)?.ToString()).OfType<string>()];
-        BackedTable[] waiting = [.. rows.Manifest.Tables.Where(table => marked.Contains(table.Name))];
-        if (waiting.Length == 0)
+        await cluster.QueryAsync("SET statement_timeout = 0; SET default_transaction_isolation = 'read committed'", cancel);
+        if (await cluster.ScalarAsync($"SELECT pg_try_advisory_lock({LockKey})", cancel) != "t")
         {
-            throw new ConfigException($"no table of this cluster waits for rows of backup {backup}");
+            throw new ConfigException("another run is loading rows into this cluster at this moment");
         }
 
-        string names = string.Join(", ", waiting.Select(table => table.Name));
-        await HiddenTable.LogAsync(cluster, $"rows of backup {backup} are being loaded: {names}", cancel);
-        var restoration = new Restoration(environment, Guid.NewGuid, (_, _, _) => { }) { Keys = keys };
-        await using PastTables past = await PastTables.OpenAsync(files, Temporary, directory => restoration.OpenDefinitionsAsync(directory, path, cancel), cancel);
-        foreach (PastKey key in await PastKey.AllAsync(past.Session, cancel))
-        {
-            // the local tables are emptied one by one
-            await past.Session.QueryAsync(key.Drop(), cancel);
-        }
-
-        var loads = new Dictionary<uint, TableRows>();
-        foreach (BackedTable table in waiting)
-        {
-            loads.Add(table.Id, await BeginAsync(past.Session, cluster, table, cancel));
-        }
-
+        var loader = new StoredRowLoader(cluster) { CommitBytes = PieceBytes };
+        Dictionary<uint, TableRows> tables = await FindWaitingAsync(cluster, loader, rows.Manifest, cancel);
+        string names = string.Join(", ", tables.Values.Select(table => table.Wanted.Name));
+        await cluster.LogAsync($"rows of backup {backup} are being loaded: {names}", cancel);
         await UntilSettledAsync(cluster, cancel);
-        await CopyAsync(rows, past, cluster, loads, cancel);
-        foreach (TableRows load in loads.Values)
+        await CopyAsync(rows, loader, tables, cancel);
+        foreach (TableRows table in tables.Values)
         {
-            progress($"comparing {load.Wanted.Name}", 0, 100);
-            load.Compare(await load.Table.SumAsync(cluster, load.Working, cancel));
+            await CompareAsync(cluster, loader, table, cancel);
         }
 
-        await ShowAsync(past.Session, cluster, loads.Values.Select(load => load.Table), cancel);
-        await HiddenTable.LogAsync(cluster, $"rows of backup {backup} are complete, all compared: {names}", cancel);
-        return waiting;
+        await ReleaseAsync(cluster, tables, cancel);
+        await cluster.LogAsync($"rows of backup {backup} are complete, all compared: {names}", CancellationToken.None);
+        return [.. tables.Values.Select(table => table.Wanted)];
     }
 
-    private static async Task<TableRows> BeginAsync(PgClient past, PgClient cluster, BackedTable table, CancellationToken cancel)
+    private static async Task<Dictionary<uint, TableRows>> FindWaitingAsync(
+        PgClient cluster, StoredRowLoader loader, BackupManifest manifest, CancellationToken cancel)
     {
-        TableName name = await TableName.OfStoredAsync(past, table.Name, cancel), working = HiddenTable.NameOf(name);
-        if (!await HiddenTable.TryLockAsync(cluster, working, cancel))
+        RestoreLine[] waiting = await cluster.RestoreAsync("LIST", cancel);
+        var tables = new Dictionary<uint, TableRows>();
+        foreach (BackedTable table in manifest.Tables)
         {
-            throw new ConfigException($"somebody else is loading rows of {table.Name} at this moment");
+            if (Array.Find(waiting, line => line.Space == table.Id && line.Text == manifest.Name) is not { } line)
+            {
+                continue;
+            }
+
+            long there = (await loader.SumAsync(table.Id, cancel)).Rows;
+            if (there > 0 && line.Name is not null)
+            {
+                // an older version may have loaded them through SQL, which can change stored values
+                await cluster.RestoreAsync($"CLEAR {table.Id}", cancel);
+                there = 0;
+            }
+
+            tables[table.Id] = new TableRows(table, there, line.Name);
         }
 
-        string there = (await cluster.ScalarAsync($"SELECT count(*) FROM {working.Sql}", cancel))!;
-        return new TableRows(table, working, await OfAsync(past, name, cancel), long.Parse(there, CultureInfo.InvariantCulture));
+        string others = string.Join(", ", waiting.Select(line => line.Text).Where(other => other.Length > 0).Distinct());
+        return tables.Count > 0 ? tables : throw new ConfigException(
+            $"no table of this cluster waits for rows of backup {manifest.Name}{(others.Length > 0 ? $", but some wait for {others}" : "")}");
     }
 
     /// <summary>Empty tables belong to the replicasets as soon as their buckets are shared out: before that all rows would go to one.</summary>
     private async Task UntilSettledAsync(PgClient cluster, CancellationToken cancel)
     {
-        if (await cluster.ScalarAsync("SELECT count(*) FROM _pico_replicaset WHERE state = 'ready'", cancel) is "0" or "1")
+        const string replicasets = "SELECT count(*) FROM _pico_replicaset WHERE state = 'ready'",
+            rebalancing = "SELECT count(*) FROM _pico_db_config WHERE key = 'rebalancer_enabled' AND value::TEXT = 'true'",
+            moving = "SELECT count(*) FROM _pico_bucket WHERE target_replicaset_name IS NOT NULL OR state <> 'active'";
+        if (await cluster.ScalarAsync(replicasets, cancel) is "0" or "1")
         {
             return;
         }
 
-        if (await cluster.ScalarAsync("SELECT count(*) FROM _pico_db_config WHERE key = 'rebalancer_enabled' AND value::TEXT = 'true'", cancel) == "0")
+        if (await cluster.ScalarAsync(rebalancing, cancel) == "0")
         {
-            throw new ConfigException("rebalancer_enabled is off: all rows would go to one replicaset. Say ALTER SYSTEM SET rebalancer_enabled = true, then run this again");
+            throw new ConfigException("rebalancer_enabled is off: all rows would go to one replicaset. "
+                + "Say ALTER SYSTEM SET rebalancer_enabled = true, then run this again");
         }
 
-        while (await cluster.ScalarAsync("SELECT count(*) FROM _pico_bucket WHERE target_replicaset_name IS NOT NULL OR state <> 'active'", cancel) != "0")
+        while (await cluster.ScalarAsync(moving, cancel) != "0")
         {
             progress("waiting until the replicasets have their buckets", 0, 100);
             await Task.Delay(LookInterval, cancel);
         }
     }
 
-    private async Task CopyAsync(BackedRows rows, PastTables past, PgClient cluster, Dictionary<uint, TableRows> loads, CancellationToken cancel)
+    private async Task CopyAsync(BackedRows rows, StoredRowLoader loader, Dictionary<uint, TableRows> tables, CancellationToken cancel)
     {
+        string? loading = null;
         for (bool isMore = true; isMore;)
         {
-            var touched = new HashSet<TableRows>();
-            long bytes = 0;
-            using (Transaction piece = past.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))
+            cancel.ThrowIfCancellationRequested();
+            isMore = rows.TryRead(Take);
+            if (loader.IsFull || !isMore)
             {
-                piece.BeginStatement();
-                while (bytes < PieceBytes && (isMore = rows.TryRead(Take)))
-                {
-                    cancel.ThrowIfCancellationRequested();
-                }
-
-                piece.EndStatement();
-                piece.Commit();
-
-                void Take(uint spaceId, ReadOnlySpan<byte> tuple)
-                {
-                    if (!loads.TryGetValue(spaceId, out TableRows? load))
-                    {
-                        return;
-                    }
-
-                    load.Read.Add(tuple);
-                    touched.Add(load);
-                    bytes += tuple.Length;
-                    if (piece.Insert(spaceId, tuple).Outcome != WriteOutcome.Done)
-                    {
-                        throw new BackupException($"{path}: {load.Wanted.Name} has two rows with one key: `picodata backup verify` tells more");
-                    }
-                }
+                await loader.FlushAsync(cancel);
             }
 
-            foreach (TableRows load in touched)
+            progress(loading is null ? "reading the backup" : $"loading {loading}", rows.Position, rows.Length);
+        }
+
+        void Take(uint space, ReadOnlySpan<byte> tuple)
+        {
+            if (tables.TryGetValue(space, out TableRows? table))
             {
-                await load.CopyAsync(past.Session, cluster, cancel);
-                progress($"loading {load.Wanted.Name}", rows.Position, rows.Length);
+                table.Read.Add(tuple);
+                loading = table.Wanted.Name;
+                if (table.Read.Rows > table.There)
+                {
+                    loader.Add(space, tuple);
+                }
             }
         }
     }
 
-    private static async Task ShowAsync(PgClient past, PgClient cluster, IEnumerable<CopiedTable> tables, CancellationToken cancel)
+    /// <summary>Both what was read and what the cluster holds must be what the manifest counts.</summary>
+    private async Task CompareAsync(PgClient cluster, StoredRowLoader loader, TableRows table, CancellationToken cancel)
     {
-        var steps = new List<string>();
-        foreach (CopiedTable table in tables)
+        BackedTable wanted = table.Wanted;
+        progress($"comparing {wanted.Name}", 0, 100);
+        if ((table.Read.Rows, table.Read.ToString()) != (wanted.Rows, wanted.Fingerprint))
         {
-            steps.AddRange(await HiddenTable.ShowAsync(past, table.Name, table.Name, cancel));
+            throw new BackupException($"{wanted.Name} has {table.Read.Rows} rows with fingerprint {table.Read} in the backup's snapshot, "
+                + $"and {wanted.Rows} with {wanted.Fingerprint} in its manifest: `picodata backup verify` tells more");
+        }
+
+        (long rows, string fingerprint) = await loader.SumAsync(wanted.Id, cancel);
+        if ((rows, fingerprint) != (wanted.Rows, wanted.Fingerprint))
+        {
+            await cluster.RestoreAsync($"CLEAR {wanted.Id}", cancel);
+            throw new ConfigException($"{wanted.Name} had {rows} rows with fingerprint {fingerprint} instead of {wanted.Rows} with "
+                + $"{wanted.Fingerprint}. It was emptied and still waits: run the command again");
+        }
+    }
+
+    /// <summary>This step cannot be interrupted: nobody would know whether it was done.</summary>
+    private async Task ReleaseAsync(PgClient cluster, Dictionary<uint, TableRows> tables, CancellationToken cancel)
+    {
+        var steps = new List<string> { $"RELEASE {string.Join(", ", tables.Keys)}" };
+        if (tables.Values.Where(table => table.OlderName is not null).ToArray() is [_, ..] renamed)
+        {
+            using var past = new PastCatalog(BackedCatalog.Load(files, path, keys, cancel));
+            steps.AddRange(renamed.Select(table => past.RenameBack(table.Wanted.Id, table.OlderName!)));
         }
 
         cancel.ThrowIfCancellationRequested();
-        await cluster.QueryAsync(string.Join(";\n", steps), CancellationToken.None); // not to be interrupted: nobody would know whether it was done
+        await cluster.RestoreAsync(string.Join(";\n", steps), CancellationToken.None);
     }
 
-    /// <summary>The rows of one table on their way.</summary>
-    /// <param name="there">So many of the first ones were in the cluster when this began.</param>
-    private sealed class TableRows(BackedTable wanted, TableName working, CopiedTable table, long there)
+    /// <param name="there">The number of rows that an earlier run has committed.</param>
+    /// <param name="olderName">The SQL name that a version before 0.3.0 has given the table; null if it has its own.</param>
+    private sealed class TableRows(BackedTable wanted, long there, string? olderName)
     {
-        /// <summary>As they stand in the backup.</summary>
         public RowSum Read;
-
-        private RowSum values;
-        private long passed;
 
         public BackedTable Wanted => wanted;
 
-        public TableName Working => working;
+        public long There => there;
 
-        public CopiedTable Table => table;
-
-        /// <summary>Takes the piece that is in the local table, and empties that.</summary>
-        public async Task CopyAsync(PgClient past, PgClient cluster, CancellationToken cancel)
-        {
-            (long rows, string fingerprint) = await table.SumAsync(past, table.Name, cancel);
-            values.AddText(fingerprint);
-            if (passed + rows > there)
-            {
-                await table.CopyAsync(past, cluster, working, Math.Max(0, there - passed), static _ => { }, cancel);
-            }
-
-            passed += rows;
-            await past.QueryAsync($"TRUNCATE TABLE {table.Name.Sql}", cancel);
-        }
-
-        /// <summary>What was read must be what the backup counts, and what the cluster has must be what was read.</summary>
-        public void Compare((long Rows, string Fingerprint) found)
-        {
-            if (Read.Rows != wanted.Rows || Read.ToString() != wanted.Fingerprint)
-            {
-                throw new BackupException($"{wanted.Name} has {Read.Rows} rows with fingerprint {Read} in the backup's snapshot, and {wanted.Rows} with {wanted.Fingerprint} in its manifest: `picodata backup verify` tells more");
-            }
-
-            if (found != (passed, values.ToString()))
-            {
-                throw new ConfigException($"{working} has {found.Rows} rows with fingerprint {found.Fingerprint} instead of {passed} with {values}: somebody has changed them. Say SET session_replication_role = replica; DELETE FROM {working.Sql}, then run this again");
-            }
-        }
+        public string? OlderName => olderName;
     }
 }

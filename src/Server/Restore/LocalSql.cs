@@ -24,7 +24,10 @@ internal sealed class LocalSql : IAsyncDisposable
         {
             var about = new SqlEngineOptions { InstanceUuid = database.InstanceUuid, ReplicasetUuid = database.ReplicasetUuid, ClusterUuid = database.ReplicasetUuid, IsOffline = true };
             sql.engine = await SqlEngine.OpenAsync(database, about, TimeProvider.System, new Random(), NullLogger.Instance, cancel);
-            await sql.EnterAsync(null, cancel);
+            var options = new PgWireOptions { TrustedUser = "admin" };
+            var stream = new LocalStream(new PgConnectionService(sql.engine, options, TimeProvider.System, NullLogger.Instance));
+            sql.serving = stream.Served;
+            sql.Session = await PgClient.BeginAsync(stream, cancel, PgClient.FirstDatabase);
             return sql;
         }
         catch
@@ -32,20 +35,6 @@ internal sealed class LocalSql : IAsyncDisposable
             await sql.DisposeAsync();
             throw;
         }
-    }
-
-    /// <summary>From here on <see cref="Session"/> is one in this database.</summary>
-    /// <param name="database">Null for the first.</param>
-    public async Task EnterAsync(string? database, CancellationToken cancel)
-    {
-        Session?.Dispose();
-        await serving;
-        var stream = new LocalStream(new PgConnectionService(engine!, new PgWireOptions { TrustedUser = "admin" }, TimeProvider.System, NullLogger.Instance));
-        serving = stream.Served;
-        Session = await PgClient.BeginAsync(stream, cancel, database ?? PgClient.FirstDatabase);
-
-        // whatever was set for the database, names are printed as the cluster's session reads them
-        await Session.QueryAsync("SET search_path = public", cancel);
     }
 
     public async ValueTask DisposeAsync()

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using static Picodata.Server.CopiedTable;
 
 namespace Picodata.Server;
 
@@ -7,13 +6,8 @@ namespace Picodata.Server;
 /// <param name="Database">Null for the one that the cluster began with.</param>
 internal sealed partial record TableName(string Name, string Schema = "public", string? Database = null)
 {
-    /// <summary>As SQL takes it in a session of its database.</summary>
-    public string Sql => $"{Quoted(Schema)}.{Quoted(Name)}";
-
-    /// <summary>A table of a backup's manifest or of <c>_pico_table</c>. A name of public may have dots of its own, so the catalog is asked.</summary>
-    /// <param name="session">In the first database of a catalog that has the table.</param>
-    public static async Task<TableName> OfStoredAsync(PgClient session, string stored, CancellationToken cancel) =>
-        Parse(stored) is { } dotted && await session.ScalarAsync($"SELECT to_regclass({Text(new TableName(stored).Sql)})", cancel) is null ? dotted : new TableName(stored);
+    /// <summary>A name as SQL takes it, whatever is in it.</summary>
+    public static string Quoted(string name) => $"\"{name.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     /// <summary><c>schema.table</c> or <c>database.schema.table</c> as SQL reads them; null for other texts.</summary>
     /// <param name="within">The database where the text names none.</param>

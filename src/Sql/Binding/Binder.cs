@@ -86,6 +86,9 @@ public sealed partial class Binder
     public BoundExpression BindConstantExpression(Expr expression, SqlType? type, int modifier = -1, string? column = null)
     {
         var frame = new ExpressionFrame(new Scope(null), "DEFAULT expressions");
+
+        // a statement that changes the catalog may have found the type before it loaded the catalog again
+        type = type is { IsUserDefined: true } ? catalog.FindType(type.Oid) ?? type : type;
         BoundExpression bound = BindExpression(expression, frame);
         return type is null ? ResolveUnknown(bound)
             : column is null ? CoerceTo(bound, type, modifier, CastContext.Assignment, expression.Position)

@@ -156,6 +156,7 @@ internal sealed class CatalogLoader
             IsInDefaultTier = distribution.Tier is null || distribution.Tier == defaultTier.Name,
             BucketCount = own.BucketCount > 0 ? own.BucketCount : 3000,
             IsUnlogged = space.IsTemporary,
+            AwaitedBackup = WaitingTables.BackupOf(name, extra),
             IsEmptiedAtCommit = extra.IsEmptiedAtCommit,
             PrimaryKeyName = isOurs ? extra.PrimaryKeyName : space.Primary?.Name,
         };

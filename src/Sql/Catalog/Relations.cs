@@ -283,6 +283,9 @@ public sealed class TableDef : Relation
 
     public bool IsUnlogged { get; init; }
 
+    /// <summary>The backup whose rows the table waits for (<see cref="WaitingTables"/>); null for a table that has its rows.</summary>
+    internal string? AwaitedBackup { get; init; }
+
     /// <summary>ON COMMIT DELETE ROWS.</summary>
     public bool IsEmptiedAtCommit { get; init; }
 

@@ -40,6 +40,9 @@ internal sealed record TableExtras
     /// <summary>Kept as <c>replica_identity</c> (<see cref="TableMarks"/>).</summary>
     public string ReplicaIdentity { get; init; } = TableMarks.Default;
 
+    /// <summary>Kept as <c>awaits</c>, only while the table waits for its rows (<see cref="WaitingTables"/>).</summary>
+    public string? AwaitedBackup { get; init; }
+
     public static string Key(uint spaceId) => $"sql:table:{spaceId}";
 
     /// <summary>The row of <c>_schema</c>.</summary>
@@ -48,7 +51,8 @@ internal sealed record TableExtras
         var row = new MsgPackWriter();
         row.WriteArrayHead(2);
         row.WriteString(Key(spaceId));
-        row.WriteMapHead((Security.IsNone ? 10 : 11) + (PartitionKey is null ? 0 : 1) + (PartitionLink is null ? 0 : 1));
+        row.WriteMapHead((Security.IsNone ? 10 : 11) + (PartitionKey is null ? 0 : 1) + (PartitionLink is null ? 0 : 1)
+            + (AwaitedBackup is null ? 0 : 1));
         row.WriteString("pk");
         WriteNullable(row, PrimaryKeyName);
         row.WriteString("checks");
@@ -123,6 +127,9 @@ internal sealed record TableExtras
                 case "replica_identity":
                     extras = extras with { ReplicaIdentity = reader.ReadString() };
                     break;
+                case "awaits":
+                    extras = extras with { AwaitedBackup = reader.ReadString() };
+                    break;
                 case "emptied":
                     extras = extras with { IsEmptiedAtCommit = reader.ReadBoolean() };
                     break;
@@ -179,6 +186,12 @@ internal sealed record TableExtras
         row.WriteString(ReplicaIdentity);
         row.WriteString("emptied");
         row.WriteBoolean(IsEmptiedAtCommit);
+        if (AwaitedBackup is not null)
+        {
+            row.WriteString("awaits");
+            row.WriteString(AwaitedBackup);
+        }
+
         if (PartitionKey is not null)
         {
             row.WriteString("partition_by");

@@ -80,6 +80,11 @@ internal sealed partial class DdlContext
     /// <param name="dropsRows">All rows are about to go.</param>
     public void NeedRows(TableDef table, bool dropsRows = false)
     {
+        if (!dropsRows)
+        {
+            WaitingTables.RequireRows(table);
+        }
+
         if (IsSpread?.Invoke(table) == true)
         {
             throw new RowsElsewhereException(table.Spread!, dropsRows);
@@ -163,6 +168,11 @@ internal sealed partial class DdlContext
                 throw AccessGate.DeniedForAll(AccessGate.Word(AccessRules.Find(command, AccessClass.Table)!.Value), name.Name);
             case TableDef table:
                 Gate.Require(command, table);
+                if (command != AccessCommand.Drop)
+                {
+                    WaitingTables.RequireRows(Catalog.Reached(table));
+                }
+
                 return table;
             default:
                 throw new DbException(SqlStates.WrongObjectType, $"\"{name.Name}\" is not a table", position: name.Position);

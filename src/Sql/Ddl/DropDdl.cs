@@ -243,6 +243,7 @@ internal static class DropDdl
         List<TableDef> tables = KeyDependents.ToTruncate(context, statement);
         foreach (TableDef table in tables)
         {
+            WaitingTables.RequireRows(table);
             if (new RowPolicies(context.Gate.Users, context.User.Id).Count(table, context.User.Id))
             {
                 // writing is one right here, and must not reach what policies hide

@@ -184,7 +184,9 @@ internal static partial class SequenceDdl
         }
     }
 
-    private static string RestartKey(SequenceDef sequence) => $"sql:sequence-restart:{sequence.SequenceId}";
+    public const string RestartPrefix = "sql:sequence-restart:";
+
+    private static string RestartKey(SequenceDef sequence) => $"{RestartPrefix}{sequence.SequenceId}";
 
     /// <summary>The value of the last RESTART while it is still to come. The storage keeps the value one step before it, which does not fit another step.</summary>
     private static long? UnusedRestart(DdlContext context, SequenceDef sequence)

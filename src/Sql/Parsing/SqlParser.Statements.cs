@@ -174,6 +174,11 @@ public sealed partial class SqlParser
             return ParseDiscard();
         }
 
+        if (AcceptWord("restore"))
+        {
+            return ParseRestore(position);
+        }
+
         if (AcceptWord("checkpoint"))
         {
             return new CheckpointStatement { Position = position };
@@ -233,6 +238,25 @@ public sealed partial class SqlParser
         _at++;
         string? root = Accept(Keyword.To) ? StringValue() : null;
         return new BackupStatement(root, AcceptWord("incremental")) { Position = position };
+    }
+
+    private RestoreStatement ParseRestore(int position)
+    {
+        RestoreStep step = Enum.GetValues<RestoreStep>().Cast<RestoreStep?>().FirstOrDefault(one => AcceptWord($"{one}".ToLowerInvariant()))
+            ?? throw ErrorAt(position, "RESTORE is a command of the program: run `picodata restore`", SqlStates.SyntaxError);
+        var spaces = new List<uint>();
+        if (step is not (RestoreStep.List or RestoreStep.Plan or RestoreStep.Stage or RestoreStep.Finish))
+        {
+            do
+            {
+                spaces.Add(uint.CreateSaturating(SignedInteger()));
+            }
+            while (step is RestoreStep.Hold or RestoreStep.Release && Accept(TokenKind.Comma));
+        }
+
+        string? backup = step == RestoreStep.Hold ? StringValue() : null;
+        bool skipsExisting = step == RestoreStep.Rows && AcceptWords("if", "not", "exists");
+        return new RestoreStatement(step, spaces, backup, skipsExisting) { Position = position };
     }
 
     private ExplainStatement ParseExplain()

@@ -47,6 +47,7 @@ internal static class ReachedTables
         IsInDefaultTier = stored.IsInDefaultTier,
         BucketCount = stored.BucketCount,
         IsUnlogged = stored.IsUnlogged,
+        AwaitedBackup = stored.AwaitedBackup,
     };
 
     /// <summary>A partition's foreign key, with the root's ordinals for its columns.</summary>

@@ -65,6 +65,9 @@ public sealed partial class SqlEngine : ISqlEngine
     /// <summary>The tables whose rows may be spread over several replicasets, as the newest committed catalog has them.</summary>
     public IReadOnlyList<SpreadTable> SpreadTables => [.. State.Catalog.AllRelations.OfType<TableDef>().Select(table => table.Spread).OfType<SpreadTable>()];
 
+    /// <summary>All objects of the newest committed catalog.</summary>
+    public IReadOnlyList<CatalogObject> CatalogObjects => CatalogListing.Of(State);
+
     /// <summary>The value of a parameter of ALTER SYSTEM.</summary>
     public Datum Parameter(string name) => State.Config[name];
 

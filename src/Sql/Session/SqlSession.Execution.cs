@@ -86,6 +86,11 @@ public sealed partial class SqlSession
             MayInline = function => IsPublic(function, catalog.Users),
         };
         BoundStatement bound = binder.Bind(statement);
+        foreach (RelationAccess access in bound.Accesses)
+        {
+            WaitingTables.RequireRows(access.Relation);
+        }
+
         var planner = new Planner(RowsOf, engine.Options.Shards is null ? null : IsSpread) { Statistics = engine.StatisticsOf, IsForOwner = transaction.IsDirect };
         PlanNode whole = planner.Plan(bound);
         PlanNode root = engine.Options.Shards is null

@@ -141,7 +141,9 @@ public sealed partial class SqlSession
             return await RunCopyAsync(copy, output).ConfigureAwait(false);
         }
 
-        UtilityResult result = await RunUtilityAsync(statement, sql, []).ConfigureAwait(false);
+        UtilityResult result = statement is RestoreStatement restore
+            ? await new RestoreRun(this, restore, output).RunAsync().ConfigureAwait(false)
+            : await RunUtilityAsync(statement, sql, []).ConfigureAwait(false);
         WriteRows(result, output);
         return result.Tag;
     }

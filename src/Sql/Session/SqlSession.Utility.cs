@@ -109,6 +109,9 @@ public sealed partial class SqlSession
                 return UtilityResult.Of(RunChannelStatement(statement));
             case BuiltInExtensionStatement:
                 return UtilityResult.Of("CREATE EXTENSION");
+            case RestoreStatement:
+                Gate.RequireAdmin(AccessCommand.Restore, "Restore");
+                throw Unsupported("RESTORE outside of a simple query", "run `picodata restore`");
             case UnsupportedStatement other:
                 throw Unsupported(other.What, null);
             default:

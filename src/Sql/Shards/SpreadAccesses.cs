@@ -72,6 +72,9 @@ internal sealed class SpreadAccesses
     /// <summary>Of a statement without a plan, which asks for the newest versions of single rows.</summary>
     public static SpreadAccesses ByKey(TableDef table, IShards shards) => new([new Use(table, false, null)], [], shards);
 
+    /// <summary>Of a statement without a plan, which reads all rows of a table.</summary>
+    public static SpreadAccesses Whole(TableDef table, IShards shards) => new([new Use(table, true, null)], [], shards);
+
     /// <summary>The tables that are spread now; null when there are none.</summary>
     public SpreadTable[]? Spread()
     {

@@ -10,7 +10,7 @@ internal enum AccessCommand
     NextValue, CurrentValue, SetValue,
     Create, Replace, Alter, AlterOwn, Rename, Comment, ChangeOwner, Drop, CreateIndex, RenameIndex, DropIndex, ChangePolicies, ChangeTriggers, Reference,
     Call, Grant,
-    CreateDatabase, ConfigureCluster, Checkpoint, Backup, AuditPolicy, RestorePoint, WriteLog, ReloadFiles, GrantOnAll,
+    CreateDatabase, ConfigureCluster, Checkpoint, Backup, Restore, AuditPolicy, RestorePoint, WriteLog, ReloadFiles, GrantOnAll,
 }
 
 /// <summary>What it is done to. The words are those of <c>_pico_privilege</c>, but for views and sequences, which count as tables there.</summary>
@@ -146,6 +146,7 @@ internal static class AccessRules
         new(AccessCommand.ConfigureCluster, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.Checkpoint, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.Backup, AccessClass.Universe, AccessRight.Admin),
+        new(AccessCommand.Restore, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.AuditPolicy, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.RestorePoint, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.WriteLog, AccessClass.Universe, AccessRight.Admin),
@@ -201,6 +202,7 @@ internal static class AccessRules
         [typeof(AuditPolicyStatement)] = [AccessCommand.AuditPolicy],
         [typeof(CheckpointStatement)] = [AccessCommand.Checkpoint],
         [typeof(BackupStatement)] = [AccessCommand.Backup],
+        [typeof(RestoreStatement)] = [AccessCommand.Restore, AccessCommand.Create],
 
         // made of others
         [typeof(ExplainStatement)] = [],

@@ -60,6 +60,15 @@ public sealed class ReplayedRows : IDisposable
         return new DatabaseImage(engine.OpenReadView(), VClock.Empty, 1, 0);
     }
 
+    /// <summary>A transaction that reads the rows as they are now. Dispose of it before the next <see cref="Apply"/>.</summary>
+    public Transaction BeginReading()
+    {
+        engine.FinishSnapshot();
+        return new Transaction(engine, IsolationLevel.ReadCommitted, true);
+    }
+
+    public long CountOf(uint spaceId) => engine.Statistics(spaceId).Rows;
+
     public void Dispose() => engine.Dispose();
 
     private static CorruptionException Unfit(RowApplyException unfit) =>

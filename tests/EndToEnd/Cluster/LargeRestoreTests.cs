@@ -54,12 +54,12 @@ public sealed class LargeRestoreTests : IDisposable
         using (Process killed = Process.Start(new ProcessStartInfo(InstanceProcess.Program, load) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true })!)
         {
             killed.StandardInput.Close();
-            await UntilAsync(home, "rows come", async () => await home.ScalarAsync("SELECT count(*) FROM restoring_orders") is > 0L);
+            await UntilAsync(home, "rows come", async () => await home.ScalarAsync("SELECT reltuples::INT8 FROM pg_class WHERE relname = 'orders'") is > 0L);
             killed.Kill();
             await killed.WaitForExitAsync();
         }
 
-        Assert.Equal(0L, await home.ScalarAsync("SELECT count(*) FROM pg_class WHERE relname = 'orders'"));
+        Assert.Equal("55000", (await Assert.ThrowsAsync<PostgresException>(() => home.ScalarAsync(Sum))).SqlState);
         await UntilAsync(home, "the killed command's session is over", async () => await home.ScalarAsync("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'") is 0L);
         Assert.Contains($"orders has its {Rows} rows", await Peer.PicodataAsync(0, load), StringComparison.Ordinal);
         Assert.Equal(sum, await home.ScalarAsync(Sum));

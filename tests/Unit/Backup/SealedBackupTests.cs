@@ -46,9 +46,21 @@ public sealed class SealedBackupTests
         Assert.Empty(history.Verify(last.Name).Damage);
         Assert.Equal(history.Moments[^1].Rows, await history.RestoreAsync(last.Name));
         await history.CheckAsync(RecoveryTarget.AtLsn(between.LastLsn), between);
-        await using Database single = await new Restoration(new StorageEnvironment(history.Disk), Guid.NewGuid, (_, _, _) => { }) { Keys = history.Keys }
-            .OpenTablesAsync("/single", history.Find(RecoveryTarget.Newest), ["t2000"], CancellationToken.None);
-        Assert.Equal(history.Moments[^1].Rows, TestTables.Read(single, ArchivedHistory.Table));
+        using ReplayedRows single = new Restoration(new StorageEnvironment(history.Disk), Guid.NewGuid, (_, _, _) => { }) { Keys = history.Keys }
+            .LoadTables(history.Find(RecoveryTarget.Newest), [ArchivedHistory.Table], CancellationToken.None);
+        using DatabaseImage image = single.OpenImage();
+        var rows = new SortedDictionary<long, long>();
+        while (image.MoveNext())
+        {
+            if (image.SpaceId == ArchivedHistory.Table)
+            {
+                var row = new Picodata.Storage.Files.MsgPackReader(image.Tuple);
+                row.ReadArrayHead();
+                rows.Add(row.ReadInt64(), row.ReadInt64());
+            }
+        }
+
+        Assert.Equal(history.Moments[^1].Rows, rows);
     }
 
     [Theory]

@@ -61,8 +61,8 @@ internal sealed class SqlBench : IAsyncDisposable
     }
 
     /// <summary>A client of admin, over the protocol.</summary>
-    public Task<PgClient> ConnectAsync() =>
-        PgClient.BeginAsync(new LocalStream(new PgConnectionService(Engine, new PgWireOptions { TrustedUser = "admin" }, TimeProvider.System, NullLogger.Instance)), default);
+    public Task<PgClient> ConnectAsync(string database = "admin") =>
+        PgClient.BeginAsync(new LocalStream(new PgConnectionService(Engine, new PgWireOptions { TrustedUser = "admin" }, TimeProvider.System, NullLogger.Instance)), default, database);
 
     public async ValueTask DisposeAsync()
     {

@@ -10,7 +10,8 @@ namespace Picodata.Unit.Reference;
 public sealed class GoldenReferenceTests
 {
     /// <summary>BACKUP needs a running instance, and stands in the page's head. The others are no statements for users.</summary>
-    private static readonly Type[] WithoutExample = [typeof(BackupStatement), typeof(EmptyStatement), typeof(DropAbsentStatement)];
+    private static readonly Type[] WithoutExample =
+        [typeof(BackupStatement), typeof(RestoreStatement), typeof(EmptyStatement), typeof(DropAbsentStatement)];
 
     [Fact]
     public async Task The_page_of_SQL_is_current()

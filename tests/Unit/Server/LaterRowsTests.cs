@@ -38,8 +38,19 @@ public sealed class LaterRowsTests : IAsyncLifetime
                 INSERT INTO rates VALUES ('a', 1);
                 ALTER TABLE "Odd name" ADD COLUMN later INT DEFAULT 100 REFERENCES second;
                 ALTER TABLE rates ADD FOREIGN KEY (rate) REFERENCES second;
-                CREATE TABLE hollow (id INT PRIMARY KEY)
+                CREATE TABLE hollow (id INT PRIMARY KEY);
+                ALTER TABLE second ADD CHECK (id < 0) NOT VALID;
+                CREATE POLICY p ON "Odd name" USING (id IN (SELECT id FROM second));
+                CREATE FUNCTION bump() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE rates SET rate = rate + 1; RETURN NULL; END';
+                CREATE TRIGGER bump AFTER INSERT ON second FOR EACH ROW EXECUTE FUNCTION bump();
+                ALTER TABLE second ENABLE ALWAYS TRIGGER bump;
+                CREATE TABLE debt (id INT PRIMARY KEY) PARTITION BY RANGE (id);
+                CREATE TABLE debt_low PARTITION OF debt DEFAULT;
+                INSERT INTO debt VALUES (1)
                 """, default);
+            await client.QueryAsync("CREATE DATABASE shop", default);
+            using PgClient shop = await past.ConnectAsync("shop");
+            await shop.QueryAsync("CREATE TABLE item (id INT PRIMARY KEY); INSERT INTO item VALUES (1), (2)", default);
             wanted = (await client.QueryAsync(Sums + "\"Odd name\"", default))[0].Rows[0];
             var about = new BackupManifest { Name = Name, Version = "1", Moment = DateTimeOffset.UnixEpoch, ClusterName = "demo", ClusterUuid = Guid.NewGuid(), Instance = "i1", Replicaset = "r1" };
             using DatabaseImage image = past.Database.OpenImage();
@@ -49,7 +60,7 @@ public sealed class LaterRowsTests : IAsyncLifetime
         var wish = new RestoreWish(Backup, [], null, BackupKeys.None) { LeavesRows = true };
         string data = Path.Combine(directory, "data");
         DirectoryOutcome outcome = await new DirectoryRestore(files, wish, data, (_, _, _) => { }, default).RunAsync(replaces: false);
-        Assert.Contains("WITHOUT 20100 rows of Odd name, second", outcome.Text, StringComparison.Ordinal);
+        Assert.Contains("WITHOUT 20103 rows of Odd name, second, debt, shop.public.item", outcome.Text, StringComparison.Ordinal);
         cluster = await LocalSql.OpenAsync(await new Restoration(new StorageEnvironment(files), Guid.NewGuid, (_, _, _) => { }).OpenAsync(data, default), default);
     }
 
@@ -60,13 +71,25 @@ public sealed class LaterRowsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Users_see_no_table_before_it_has_all_its_rows()
+    public async Task Waiting_tables_refuse_every_statement_until_all_have_their_rows()
     {
-        Assert.Equal(["hollow", "rates", "restoring_Odd name", "restoring_second"], await TablesAsync());
+        string[] refused =
+        [
+            "SELECT count(*) FROM second", "SELECT count(*) FROM rich", "SELECT count(*) FROM debt_low", "INSERT INTO debt_low VALUES (2)",
+            "INSERT INTO rich VALUES (0)", "COPY second TO STDOUT", "COPY second FROM STDIN", "TRUNCATE debt_low", "TRUNCATE debt",
+            "INSERT INTO rates VALUES ('b', 1)", "CREATE INDEX ON second (id)", "ALTER TABLE second ADD n INT", "DROP TABLE debt_low",
+            "DO $$ BEGIN PERFORM FROM second; END $$",
+        ];
+        foreach (string sql in refused)
+        {
+            Exception? error = await Record.ExceptionAsync(() => cluster.Session.QueryAsync(sql, default));
+            Assert.True(error is PgServerException { SqlState: SqlStates.ObjectNotInPrerequisiteState }, $"{sql}: {error?.Message}");
+        }
+
         Assert.Equal("1", await cluster.Session.ScalarAsync("SELECT rate FROM rates", default));
         IReadOnlyList<BackedTable> loaded = await LoadAsync();
-        Assert.Equal([20000, 100], loaded.Select(table => table.Rows));
-        Assert.Equal(["Odd name", "hollow", "rates", "second"], await TablesAsync());
+        Assert.Equal([20000, 100, 1, 2], loaded.Select(table => table.Rows));
+        Assert.Equal("1", await cluster.Session.ScalarAsync("SELECT rate FROM rates", default));
         Assert.Equal(wanted, (await cluster.Session.QueryAsync(Sums + "\"Odd name\"", default))[0].Rows[0]);
         Assert.Equal("it's money", await cluster.Session.ScalarAsync("SELECT obj_description('\"Odd name\"'::regclass::oid, 'pg_class')", default));
         Assert.Equal("19910", await cluster.Session.ScalarAsync("SELECT count(*) FROM rich", default));
@@ -91,7 +114,7 @@ public sealed class LaterRowsTests : IAsyncLifetime
                     }
                 },
                 stop.Token));
-            long there = long.Parse((await cluster.Session.ScalarAsync("SELECT count(*) FROM \"restoring_Odd name\"", default))!, CultureInfo.InvariantCulture);
+            long there = (await new StoredRowLoader(cluster.Session).SumAsync(await SpaceAsync("Odd name"), default)).Rows;
             Assert.InRange(there, before + 1, 19999);
             before = there;
         }
@@ -101,22 +124,40 @@ public sealed class LaterRowsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Rows_that_somebody_has_changed_are_found_and_what_to_do_is_said()
+    public async Task A_table_with_a_foreign_row_is_emptied_and_the_next_run_fills_it()
     {
-        await cluster.Session.QueryAsync("INSERT INTO restoring_second VALUES (7)", default); // as if it were the first of a hundred
-        await Assert.ThrowsAnyAsync<Exception>(() => LoadAsync());
-        Assert.DoesNotContain("second", await TablesAsync());
-        await cluster.Session.QueryAsync("DELETE FROM restoring_second; INSERT INTO restoring_second SELECT -i FROM generate_series(1, 100) AS g(i)", default);
-        ConfigException changed = await Assert.ThrowsAsync<ConfigException>(() => LoadAsync());
-        Assert.Contains("Say SET session_replication_role = replica; DELETE FROM \"public\".\"restoring_second\"", changed.Message, StringComparison.Ordinal);
-        await cluster.Session.QueryAsync("SET session_replication_role = replica; DELETE FROM \"restoring_second\"", default);
+        var loader = new StoredRowLoader(cluster.Session);
+        loader.Add(await SpaceAsync("second"), [0x91, 0xff]);
+        await loader.FlushAsync(default);
+        Assert.Contains("It was emptied", (await Assert.ThrowsAsync<ConfigException>(() => LoadAsync())).Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<PgServerException>(() => cluster.Session.QueryAsync("SELECT FROM rich", default));
         await LoadAsync();
         Assert.Equal("100", await cluster.Session.ScalarAsync("SELECT count(*) FROM second WHERE id BETWEEN 1 AND 100", default));
+    }
+
+    /// <summary>The statements are those that 0.2.0 ran for <c>--rows-later</c>, and for a <c>--rows</c> that was killed.</summary>
+    [Fact]
+    public async Task A_table_that_an_older_version_has_renamed_gets_its_rows_and_its_name()
+    {
+        await cluster.Session.QueryAsync(
+            $"""
+            RESTORE RELEASE {await SpaceAsync("Odd name")};
+            SET session_replication_role = replica;
+            INSERT INTO "Odd name" (id, owner, later) VALUES (1, 'through SQL', NULL);
+            ALTER TABLE "Odd name" RENAME TO "restoring_Odd name";
+            COMMENT ON TABLE "restoring_Odd name" IS 'waits for its rows: picodata restore --path .../{Name} --rows --peer ADDRESS'
+            """,
+            default);
+        await Assert.ThrowsAsync<PgServerException>(() => cluster.Session.QueryAsync("SELECT FROM rich", default));
+        await LoadAsync();
+        Assert.Equal(wanted, (await cluster.Session.QueryAsync(Sums + "\"Odd name\"", default))[0].Rows[0]);
+        Assert.Equal("it's money", await cluster.Session.ScalarAsync("SELECT obj_description('\"Odd name\"'::regclass)", default));
+        Assert.Equal("19910", await cluster.Session.ScalarAsync("SELECT count(*) FROM rich", default));
     }
 
     private Task<IReadOnlyList<BackedTable>> LoadAsync(Action<string>? watch = null, CancellationToken cancel = default) =>
         new LaterRows(files, Backup, BackupKeys.None, (work, _, _) => watch?.Invoke(work)) { PieceBytes = 4000 }.LoadAsync(cluster.Session, cancel);
 
-    private async Task<string[]> TablesAsync() =>
-        [.. (await cluster.Session.QueryAsync("SELECT relname FROM pg_class WHERE relkind = 'r' AND relnamespace = 2200 ORDER BY relname", default))[0].Rows.Select(row => row[0]!)];
+    private async Task<uint> SpaceAsync(string table) =>
+        uint.Parse((await cluster.Session.ScalarAsync($"SELECT id FROM _pico_table WHERE name = '{table}'", default))!, CultureInfo.InvariantCulture);
 }

@@ -91,8 +91,8 @@ public sealed class RestoreRoleTests
     public void A_table_is_found_as_people_type_it(string typed, string? table)
     {
         string[] tables = ["User Order", "test", "Test", "odd", "public.odd", "app.test", "shop.public.\"User Order\"", "say \"hi\""];
-        Assert.Equal(table, new TypedTable(typed, null).Find(tables)?.Name);
-        Assert.Equal("as it was", new TypedTable("test", "\"as it was\"").Find(tables)!.As);
+        Assert.Equal(table, new TypedTable(typed, null).Meanings.FirstOrDefault(tables.Contains));
+        Assert.Equal("as it was", new TypedTable("test", "\"as it was\"").NewName(new TableName("test")).Name);
     }
 
     private static Guid UuidOf(string name) => new(name[1], 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);

@@ -174,6 +174,7 @@ public sealed partial class SqlSession
     /// <summary>Begins a statement that reads the newest versions of single rows of a table, which is locked against DDL.</summary>
     private async ValueTask<ExecutionContext> BeginByKeyAsync(TableDef table)
     {
+        WaitingTables.RequireRows(table);
         await KeepPlacesAsync(table).ConfigureAwait(false);
         while (true)
         {

@@ -156,7 +156,9 @@ internal sealed class NamedTransactions(Database database, AdvisoryLocks advisor
 
     public static DbException NoSuch(string name) => new(SqlStates.UndefinedObject, $"prepared transaction with identifier \"{name}\" does not exist");
 
-    private static bool AwaitsRows(CatalogState state, uint space) => state.ExtrasOf(space).Comment?.StartsWith(SqlEngine.AwaitsRowsMark, StringComparison.Ordinal) == true;
+    private static bool AwaitsRows(CatalogState state, uint space) =>
+        state.ExtrasOf(space).AwaitedBackup is not null
+        || state.ExtrasOf(space).Comment?.StartsWith(SqlEngine.AwaitsRowsMark, StringComparison.Ordinal) == true;
 
     private static void TakeLocks(NamedTransaction named, Transaction look, CatalogState state, Predicate<uint> isMissing)
     {
@@ -182,7 +184,7 @@ internal sealed class NamedTransactions(Database database, AdvisoryLocks advisor
 
 public sealed partial class SqlEngine
 {
-    /// <summary>So begins the comment of a table that a restore has made, and whose rows it brings later.</summary>
+    /// <summary>Versions before 0.3.0 marked a table that waits for its rows with a comment that begins like this.</summary>
     public const string AwaitsRowsMark = "waits for its rows: picodata restore";
 
     internal NamedTransactions Named { get; }

@@ -1,0 +1,47 @@
+using System.CommandLine;
+using Picodata.Backup;
+using Picodata.Core;
+
+namespace Picodata.Server;
+
+/// <summary><c>picodata restore --rows</c>: loads the rows that <c>--rows-later</c> has left out into the running cluster.</summary>
+internal static class RestoreRowsCommand
+{
+    public static async Task<int> RunAsync(ParseResult parsed, PeerOptions peer, CancellationToken cancel)
+    {
+        if (RestoreOptions.FirstGiven(parsed, [.. RestoreOptions.OfDirectories, .. RestoreOptions.OfObjects, .. RestoreOptions.OfMoments,
+            RestoreOptions.Archive, RestoreOptions.Plan]) is { } other)
+        {
+            throw new ConfigException(
+                $"--rows brings what --rows-later has left out of the same backup into a running cluster: say it without {other.Name}");
+        }
+
+        using var stop = new StopSignal(cancel);
+        using var progress = new RecoveryProgress(Console.Error, !Console.IsErrorRedirected);
+        using PgClient cluster = await ClusterSession.OpenAsync(peer.Reach(parsed), stop.Token);
+        IFileSystem files = BucketOptions.Files(parsed, stop.Token);
+        string backup = BackupPath.Full(parsed.GetValue(RestoreOptions.Source)!);
+        BackupSource.Require(files, backup);
+        try
+        {
+            IReadOnlyList<BackedTable> loaded =
+                await new LaterRows(files, backup, BackupKeyOptions.Read(parsed), progress.Report).LoadAsync(cluster, stop.Token);
+            progress.Dispose();
+            foreach (BackedTable table in loaded)
+            {
+                Console.Out.WriteLine($"{table.Name} has its {table.Rows} rows, compared by fingerprint {table.Fingerprint}");
+            }
+
+            return 0;
+        }
+        catch (Exception broken) when (broken is PgServerException or IOException)
+        {
+            throw new ConfigException($"{broken.Message}\nWhat was loaded stays: run the command again, it goes on there");
+        }
+        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
+        {
+            progress.Dispose();
+            throw new InterruptedException("run the command again, it goes on there");
+        }
+    }
+}

@@ -1,0 +1,126 @@
+using Picodata.Sql.Routines;
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sql;
+
+/// <summary>What a transaction did to one object.</summary>
+/// <param name="Before">Null for an object that it created.</param>
+/// <param name="After">Null for an object that it dropped.</param>
+public sealed record CatalogChange(CatalogObject? Before, CatalogObject? After)
+{
+    public CatalogKind Kind => (Before ?? After)!.Kind;
+
+    public override string ToString() => (Before, After) switch
+    {
+        (null, _) => Kind == CatalogKind.Privilege ? $"GRANT {After!.Name}" : $"CREATE {Kind.Word} {After!.Name}",
+        (_, null) => Kind == CatalogKind.Privilege ? $"REVOKE {Before.Name}" : $"DROP {Kind.Word} {Before.Name}",
+        _ => Before.Name == After.Name ? $"ALTER {Kind.Word} {After.Name}" : $"RENAME {Kind.Word} {Before.Name} TO {After.Name}",
+    };
+}
+
+/// <summary>Follows a catalog through a log, and tells which objects each transaction created, changed and dropped.</summary>
+/// <param name="rows">The system spaces before the first transaction. They stay the caller's to dispose of.</param>
+public sealed class CatalogHistory(ReplayedRows rows)
+{
+    private CatalogState? state;
+    private Dictionary<(CatalogKind, uint, string), CatalogObject> objects = [];
+
+    /// <summary>The parts of an object that is created or dropped are not listed.</summary>
+    public IReadOnlyList<CatalogChange> Follow(LogTransaction transaction)
+    {
+        if (state is null)
+        {
+            Load();
+        }
+
+        bool isChanged = false;
+        var erased = new HashSet<uint>();
+        rows.Apply(transaction, (space, row) =>
+        {
+            bool isOfCatalog = IsOfCatalog(space, row.Span, erased);
+            isChanged |= isOfCatalog;
+            return isOfCatalog;
+        });
+        if (!isChanged)
+        {
+            return [];
+        }
+
+        Dictionary<(CatalogKind, uint, string), CatalogObject> before = objects;
+        Load();
+        CatalogChange[] changes =
+        [
+            .. before.Keys.Union(objects.Keys).SelectMany(key => Compare(before.GetValueOrDefault(key), objects.GetValueOrDefault(key), erased)),
+        ];
+        HashSet<uint> wholes = [.. changes.Where(change => change.Kind.Scope != KindScope.Part && (change.Before is null || change.After is null))
+            .Select(change => (change.Before ?? change.After)!.Oid)];
+        return [.. changes.Where(change => change.Kind.Scope != KindScope.Part || !IsPartOf(wholes, (change.Before ?? change.After)!))];
+    }
+
+    private static bool IsPartOf(HashSet<uint> wholes, CatalogObject part) =>
+        wholes.Contains(part.Oid) || (part.Definition is PrivilegeEntry entry && wholes.Contains(CatalogOids.Role(entry.GranteeId)));
+
+    /// <summary>An oid is free again after a DROP, so one transaction can give it to another object.</summary>
+    private static CatalogChange[] Compare(CatalogObject? before, CatalogObject? after, HashSet<uint> erased)
+    {
+        if (before is null || after is null)
+        {
+            return [new(before, after)];
+        }
+
+        bool isRenamed = before.Kind.Scope != KindScope.Part && before.Name != after.Name;
+        bool isRedefined = !before.Texts.SequenceEqual(after.Texts) || BodyOf(before) != BodyOf(after);
+        return before.Kind.Scope == KindScope.Whole && erased.Contains(before.Oid) ? [new(before, null), new(null, after)]
+            : isRenamed || isRedefined ? [new(before, after)]
+            : [];
+    }
+
+    private static string? BodyOf(CatalogObject one) => (one.Definition as StoredFunction)?.Body ?? (one.Definition as RoutineDef)?.Body;
+
+    /// <param name="erased">Gets the oids of the schemas, functions and sequences whose rows are deleted.</param>
+    private bool IsOfCatalog(uint space, ReadOnlySpan<byte> tupleOrKey, HashSet<uint> erased)
+    {
+        if (space is not (SystemSpaces.Schema or SystemSpaces.Sequence))
+        {
+            return space is not (SystemSpaces.SequenceData or SystemSpaces.Cluster or SystemSpaces.Truncate)
+                && state!.Catalog.FindTableBySpace(space) is { IsSystem: true };
+        }
+
+        var reader = new MsgPackReader(tupleOrKey);
+        bool isDeleted = reader.ReadArrayHead() == 1;
+        if (space == SystemSpaces.Sequence)
+        {
+            erased.Add(isDeleted ? CatalogOids.Sequence(reader.ReadUInt32()) : 0);
+            return true;
+        }
+
+        string key = reader.ReadString();
+        if (IdAfter(key, SchemaDef.Prefix) is { } schema && (isDeleted || SchemaDef.Read(schema, ref reader).Name.Length == 0))
+        {
+            erased.Add(schema);
+        }
+        else if (isDeleted && IdAfter(key, StoredFunction.Prefix) is { } function)
+        {
+            erased.Add(CatalogOids.Routine(function));
+        }
+
+        return key.StartsWith("sql:", StringComparison.Ordinal);
+    }
+
+    private static uint? IdAfter(string key, string prefix) =>
+        key.StartsWith(prefix, StringComparison.Ordinal) && uint.TryParse(key.AsSpan(prefix.Length), out uint id) ? id : null;
+
+    private void Load()
+    {
+        using Transaction reading = rows.BeginReading();
+        state = PastCatalog.Load(reading, PastCatalog.AnyTier, state);
+        objects = [];
+        foreach (CatalogObject one in CatalogListing.Of(state))
+        {
+            // a view's row has its name as its key, so a view is known by that
+            string name = one.Kind.Scope == KindScope.Part || one.Kind == CatalogKind.View ? one.OwnName : "";
+            objects[(one.Kind == CatalogKind.Partition ? CatalogKind.Table : one.Kind, one.Oid, name)] = one;
+        }
+    }
+}

@@ -1,0 +1,169 @@
+using System.Text.RegularExpressions;
+using Picodata.Core;
+using Picodata.Server;
+using Picodata.Sql;
+using Xunit;
+using static Picodata.Unit.Server.ObjectBench;
+
+namespace Picodata.Unit.Server;
+
+/// <summary><c>restore --schema</c> and <c>--database</c> bring back every kind of object that the catalog has.</summary>
+public sealed class SchemaRestoreTests
+{
+    private const string Users = "CREATE ROLE keeper; CREATE USER reader PASSWORD 'T0psecret!'";
+
+    private const string Shop =
+        """
+        CREATE SCHEMA app AUTHORIZATION keeper; COMMENT ON SCHEMA app IS 'the application'; GRANT USAGE ON SCHEMA app TO reader;
+        ALTER DEFAULT PRIVILEGES IN SCHEMA app GRANT SELECT ON TABLES TO reader;
+        CREATE TYPE app.state AS ENUM ('new', 'done'); ALTER TYPE app.state ADD VALUE 'open' BEFORE 'done';
+        CREATE DOMAIN app.amount AS int DEFAULT 1 CHECK (VALUE > 0); CREATE TYPE app.line AS (state app.state, n app.amount);
+        CREATE SEQUENCE app.numbers AS int START 10 MAXVALUE 1000; COMMENT ON SEQUENCE app.numbers IS 'numbers';
+        CREATE FUNCTION app.norm(t text, s app.state DEFAULT 'new') RETURNS text LANGUAGE sql IMMUTABLE AS 'SELECT lower(t)';
+        CREATE TABLE app.log (id serial, what text) DISTRIBUTED GLOBALLY;
+        CREATE TABLE app.orders (
+            id int PRIMARY KEY DEFAULT nextval('app.numbers'), gone app.state, name text CHECK (app.norm(name) <> ''), n app.amount,
+            state app.state DEFAULT 'new'::app.state, lines app.line[], twice bigint GENERATED ALWAYS AS (id * 2::bigint) STORED, small smallint);
+        ALTER TABLE app.orders DROP gone; COMMENT ON COLUMN app.orders.name IS 'who';
+        CREATE UNIQUE INDEX by_name ON app.orders (app.norm(name)) WHERE state <> 'done'; CREATE INDEX by_lines ON app.orders USING gin (lines);
+        INSERT INTO app.orders (id, name, state, lines, small) VALUES (1, 'A', 'open', '{"(done,2)"}', 100000);
+        CREATE TABLE app.events (at int, state app.state, owner int REFERENCES app.orders ON DELETE CASCADE) PARTITION BY LIST (state);
+        CREATE TABLE app.events_new PARTITION OF app.events FOR VALUES IN ('new'); CREATE TABLE app.events_rest PARTITION OF app.events DEFAULT;
+        INSERT INTO app.events VALUES (1, 'new', 1), (2, 'done', 1);
+        CREATE TABLE app.by_state (state app.state PRIMARY KEY, n int UNIQUE DEFERRABLE); INSERT INTO app.by_state VALUES ('open', 1);
+        CREATE FUNCTION app.note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO app.log (what) VALUES (TG_OP); RETURN NEW; END';
+        CREATE TRIGGER note BEFORE INSERT ON app.orders FOR EACH ROW WHEN (app.norm(NEW.name) <> 'x') EXECUTE FUNCTION app.note();
+        CREATE VIEW app.open WITH (security_barrier) AS SELECT o.id, o.state FROM app.orders o WHERE state = 'open';
+        CREATE TRIGGER instead INSTEAD OF UPDATE ON app.open FOR EACH ROW EXECUTE FUNCTION app.note();
+        CREATE FUNCTION app.everything() RETURNS SETOF app.orders LANGUAGE sql SET search_path = app AS 'SELECT * FROM orders';
+        CREATE PROCEDURE app.forget(int) AS $$DELETE FROM app.log WHERE id = $1$$;
+        ALTER TABLE app.orders OWNER TO keeper; ALTER TABLE app.orders ENABLE ROW LEVEL SECURITY;
+        CREATE POLICY seen ON app.orders TO reader USING (state IN (SELECT state FROM app.by_state));
+        GRANT USAGE ON SEQUENCE app.numbers TO reader; REVOKE EXECUTE ON FUNCTION app.everything() FROM PUBLIC
+        """;
+
+    /// <summary>Definitions as clients read them, without oids.</summary>
+    private const string Definitions =
+        """
+        SELECT string_agg(line, E'\n' ORDER BY line) FROM (
+            SELECT concat_ws(' ', relname, relkind, relowner::regrole, relacl, relrowsecurity, reloptions, obj_description(oid, 'pg_class'),
+                pg_get_expr(relpartbound, oid), pg_get_indexdef(oid), pg_get_viewdef(oid)) FROM pg_class WHERE relnamespace = 'app'::regnamespace
+            UNION ALL SELECT concat_ws(' ', table_name, column_name, udt_name, domain_name, column_default, generation_expression)
+                FROM information_schema.columns WHERE table_schema = 'app'
+            UNION ALL SELECT concat_ws(' ', conname, pg_get_constraintdef(oid)) FROM pg_constraint WHERE connamespace = 'app'::regnamespace
+            UNION ALL SELECT concat_ws(' ', pg_get_functiondef(oid), proacl) FROM pg_proc WHERE pronamespace = 'app'::regnamespace
+            UNION ALL SELECT pg_get_triggerdef(oid) FROM pg_trigger WHERE NOT tgisinternal
+            UNION ALL SELECT concat_ws(' ', policyname, roles, qual) FROM pg_policies
+            UNION ALL SELECT concat_ws(' ', nspowner::regrole, nspacl, obj_description(oid, 'pg_namespace')) FROM pg_namespace WHERE nspname = 'app'
+        ) AS lines (line)
+        """;
+
+    [Fact]
+    public async Task The_sample_has_an_object_of_every_kind()
+    {
+        await using ObjectBench cluster = await OpenAsync($"{Users}; {Shop}");
+        Assert.Empty(CatalogKind.All.Except(cluster.Bench.Engine.CatalogObjects.Select(one => one.Kind)));
+    }
+
+    /// <summary>K1 of <see cref="CatalogKind"/>: whoever keeps a new kind of row in <c>_schema</c> has to tell the restore of it.</summary>
+    [Fact]
+    public void Every_key_in_the_sources_belongs_to_a_kind()
+    {
+        var root = new DirectoryInfo(AppContext.BaseDirectory);
+        while (!File.Exists(Path.Combine(root.FullName, "Picodata.slnx")))
+        {
+            root = root.Parent!;
+        }
+
+        string[] keys =
+        [
+            .. Directory.EnumerateFiles(Path.Combine(root.FullName, "src"), "*.cs", SearchOption.AllDirectories)
+                .SelectMany(file => Regex.Matches(File.ReadAllText(file), "\"(sql:[a-z_:-]+)")).Select(match => match.Groups[1].Value),
+        ];
+        Assert.Contains("sql:view:", keys);
+        Assert.Equal(["sql:routine:"], keys.Where(key => !CatalogKind.Knows(key)).Distinct());
+    }
+
+    [Fact]
+    public async Task A_dropped_schema_comes_back_as_it_was()
+    {
+        await using ObjectBench cluster = await OpenAsync($"{Users}; {Shop}");
+        (string[] objects, string definitions) = (cluster.Objects, await cluster.RunAsync(Definitions));
+        await cluster.RunAsync("DROP SCHEMA app CASCADE; CREATE SCHEMA app; GRANT CREATE ON SCHEMA app TO reader; CREATE TYPE other AS ENUM ('x')");
+        Assert.Empty((await cluster.RestoreAsync(Schema("app"))).LeftOut);
+        Assert.Equal(objects, cluster.Objects.Except(["enum other"]));
+        Assert.Equal(definitions, await cluster.RunAsync(Definitions));
+        await UseAsync(cluster, "app", PgClient.FirstDatabase);
+    }
+
+    [Fact]
+    public async Task A_copy_of_a_schema_does_not_touch_the_original()
+    {
+        await using ObjectBench cluster = await OpenAsync($"{Users}; {Shop}");
+        string definitions = await cluster.RunAsync(Definitions);
+        Assert.Empty((await cluster.RestoreAsync(Schema("app", "copy"))).LeftOut);
+        await cluster.RunAsync("DROP SCHEMA app CASCADE");
+        await UseAsync(cluster, "copy", PgClient.FirstDatabase);
+        cluster.Backup();
+        Assert.Empty((await cluster.RestoreAsync(Schema("copy", "app"))).LeftOut);
+        await cluster.RunAsync("DROP SCHEMA copy CASCADE");
+        Assert.Equal(definitions, await cluster.RunAsync(Definitions));
+    }
+
+    [Theory]
+    [InlineData("shop")]
+    [InlineData("picodata")]
+    public async Task A_database_comes_back_in_another_cluster_whose_users_have_other_ids(string name)
+    {
+        await using ObjectBench source = await OpenAsync($"{Users}; {Shop}; ALTER DATABASE picodata SET app.mode = 'on'");
+        await using ObjectBench cluster = await OpenAsync($"CREATE ROLE first; {Users}");
+        cluster.Backup(source.Bench);
+        Assert.Empty((await cluster.RestoreAsync(Database("picodata", name))).LeftOut);
+        Assert.Equal(await source.RunAsync(Definitions), await cluster.RunAsync(Definitions, name));
+        Assert.Equal("on", await cluster.RunAsync("SHOW app.mode", name));
+        await UseAsync(cluster, "app", name);
+    }
+
+    [Fact]
+    public async Task An_undrop_of_a_schema_names_the_columns_that_other_tables_lost()
+    {
+        await using ObjectBench cluster = await OpenAsync(
+            $"""
+            {Users}; {Shop};
+            CREATE TABLE outside (id int PRIMARY KEY, state app.state);
+            CREATE TRIGGER note BEFORE INSERT ON outside FOR EACH ROW EXECUTE FUNCTION app.note()
+            """);
+        await cluster.RunAsync("DROP SCHEMA app CASCADE");
+        Assert.StartsWith("column state ON outside", Assert.Single((await cluster.RestoreAsync(isUndrop: true, Schema("app"))).LeftOut));
+        Assert.Equal("INSERT", await cluster.RunAsync("INSERT INTO outside VALUES (1); SELECT what FROM app.log"));
+    }
+
+    [Fact]
+    public async Task Views_and_policies_that_read_a_missing_table_are_named()
+    {
+        await using ObjectBench cluster = await OpenAsync(
+            """
+            CREATE SCHEMA app; CREATE TABLE member (id int); CREATE VIEW app.v AS SELECT id FROM member;
+            CREATE TABLE app.t (id int); CREATE POLICY p ON app.t AS RESTRICTIVE USING (id IN (SELECT id FROM member))
+            """);
+        await cluster.RunAsync("DROP SCHEMA app CASCADE; DROP TABLE member");
+        Assert.Collection(
+            (await cluster.RestoreAsync(Schema("app"))).LeftOut,
+            finding => Assert.Equal("view app.v: it needs table member, which does not exist", finding),
+            finding => Assert.StartsWith("policy p on table t is restored, but fails", finding));
+    }
+
+    private static async Task UseAsync(ObjectBench cluster, string app, string database)
+    {
+        Assert.Equal("1|A|1|open|{\"(done,2)\"}|2|100000", await cluster.RunAsync($"SELECT * FROM {app}.everything()", database));
+        Assert.Equal("10|1|new|20", await cluster.RunAsync($"INSERT INTO {app}.orders (name) VALUES ('b') RETURNING id, n, state, twice", database));
+        Assert.Equal("INSERT", await cluster.RunAsync($"SELECT what FROM {app}.log", database));
+        Assert.Equal("", await cluster.RunAsync($"CALL {app}.forget(1); SELECT what FROM {app}.log", database));
+        Assert.Equal(SqlStates.UniqueViolation, await cluster.StateAsync($"INSERT INTO {app}.orders (name) VALUES ('a')", database));
+        Assert.Equal(SqlStates.CheckViolation, await cluster.StateAsync($"INSERT INTO {app}.orders (name, n) VALUES ('c', 0)", database));
+        Assert.Equal("1|open", await cluster.RunAsync($"SELECT * FROM {app}.open", database));
+        Assert.Equal("1", await cluster.RunAsync($"SET ROLE reader; SELECT id FROM {app}.orders", database));
+        Assert.Equal("2", await cluster.RunAsync($"RESET ROLE; SELECT at FROM {app}.events_rest", database));
+        Assert.Equal("", await cluster.RunAsync($"DELETE FROM {app}.orders; SELECT at FROM {app}.events", database));
+    }
+}
