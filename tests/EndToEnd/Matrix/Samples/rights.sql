@@ -1,0 +1,51 @@
+--- kinds
+User | SELECT FROM pg_roles WHERE rolname = 'clerk' AND rolcanlogin
+Role | SELECT FROM pg_roles WHERE rolname = 'readers' AND NOT rolcanlogin
+Schema | SELECT FROM pg_namespace WHERE nspname = 'rights' AND nspacl IS NOT NULL
+Database | SELECT FROM pg_database WHERE datname = 'shop' AND datacl IS NOT NULL
+Privilege | SELECT FROM _pico_privilege WHERE object_type = 'universe' AND grantee_id > 31
+DefaultPrivilege | SELECT FROM pg_default_acl
+Policy PolicyCommand.All | SELECT FROM pg_policy WHERE polcmd = '*'
+PolicyCommand.Select | SELECT FROM pg_policy WHERE polcmd = 'r'
+PolicyCommand.Insert | SELECT FROM pg_policy WHERE polcmd = 'a'
+PolicyCommand.Update | SELECT FROM pg_policy WHERE polcmd = 'w'
+PolicyCommand.Delete | SELECT FROM pg_policy WHERE polcmd = 'd'
+
+--- create
+ALTER SCHEMA rights OWNER TO keeper;
+COMMENT ON SCHEMA rights IS 'who may do what';
+CREATE TABLE letter (id int PRIMARY KEY, reader text, secret bool DEFAULT false) DISTRIBUTED BY (id) :placed;
+INSERT INTO letter SELECT g, (ARRAY['clerk', 'keeper', 'nobody'])[g % 3 + 1], g > 27 FROM generate_series(1, 30) AS x(g);
+ALTER TABLE letter OWNER TO keeper;
+ALTER TABLE letter ENABLE ROW LEVEL SECURITY;
+ALTER TABLE letter FORCE ROW LEVEL SECURITY;
+CREATE POLICY reads ON letter FOR SELECT USING (reader = current_user);
+CREATE POLICY writes ON letter FOR INSERT TO readers WITH CHECK (reader = current_user);
+CREATE POLICY edits ON letter FOR UPDATE TO keeper USING (true);
+CREATE POLICY burns ON letter FOR DELETE USING (false);
+GRANT SELECT, INSERT, DELETE ON letter TO readers;
+CREATE TABLE notice (id int PRIMARY KEY);
+GRANT SELECT ON notice TO clerk WITH GRANT OPTION;
+GRANT SELECT ON letter TO stranger;
+
+--- change
+CREATE POLICY public_only ON letter AS RESTRICTIVE USING (NOT secret);
+REVOKE SELECT ON letter FROM stranger;
+-- a restore must not apply this to the tables that are older
+ALTER DEFAULT PRIVILEGES IN SCHEMA rights GRANT SELECT ON TABLES TO stranger;
+
+--- use
+CREATE TABLE fresh (id int PRIMARY KEY)
+SELECT has_table_privilege('stranger', 'fresh', 'SELECT') => t
+SET ROLE stranger
+SELECT count(*) FROM letter => 42501
+SELECT count(*) FROM notice => 42501
+SET ROLE keeper
+SELECT count(*) FROM letter => 9
+SET ROLE clerk
+INSERT INTO letter VALUES (100, 'keeper') => 42501
+INSERT INTO letter VALUES (100, 'clerk')
+DELETE FROM letter
+SELECT count(*) FROM letter => 10
+GRANT SELECT ON notice TO stranger
+SELECT has_table_privilege('stranger', 'notice', 'SELECT') => t
