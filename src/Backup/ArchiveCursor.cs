@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Storage;
 using Picodata.Storage.Files;
 
 namespace Picodata.Backup;

@@ -5,9 +5,6 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Backup;
 
-/// <summary>A position in a replicaset's log: the term of the row there, the LSN of that term's first row, and the row's own.</summary>
-public readonly record struct LogPlace(long Term, long TermStart, long Lsn);
-
 /// <summary>
 /// What an archive holds of one cluster's log, over all its directories and runs: they may overlap, and any of them will do for a row.
 ///
@@ -33,7 +30,8 @@ public sealed class ArchiveIndex
     private ILookup<long, ArchivedLog> byStart = Array.Empty<ArchivedLog>().ToLookup(log => log.StartLsn);
 
     /// <param name="IsArchived">False for an incremental backup.</param>
-    private readonly record struct Run(string Directory, bool IsArchived, bool MustBeSigned);
+    /// <param name="Prefix">What the names of its logs begin with.</param>
+    private readonly record struct Run(string Directory, bool IsArchived, bool MustBeSigned, string Prefix = "");
 
     /// <summary>Something that cannot be read, and what may be lost by it: rows of a term behind an LSN.</summary>
     private readonly record struct Finding(string Text, long Term, long BehindLsn);
@@ -83,13 +81,23 @@ public sealed class ArchiveIndex
     /// <param name="runs">Further runs that stand elsewhere: incremental backups of the cluster.</param>
     /// <param name="from">Who asks for nothing up to this LSN saves the reading of most logs that end there.</param>
     public static ArchiveIndex Read(
-        IFileSystem files, IReadOnlyList<string> roots, Guid cluster, IReadOnlyList<ReignRow>? history = null, IEnumerable<string>? runs = null, long from = 0)
+        IFileSystem files, IReadOnlyList<string> roots, Guid cluster, IReadOnlyList<ReignRow>? history = null, IEnumerable<string>? runs = null, long from = 0) =>
+        Read(files, roots, cluster, history, [.. (runs ?? []).Select(run => new Run(run, false, false))], from);
+
+    /// <summary>The same for the log of a replicaset other than the home. <see cref="Cluster"/> is then the replicaset's UUID.</summary>
+    public static ArchiveIndex ReadPart(IFileSystem files, IReadOnlyList<string> roots, Guid cluster, Guid replicaset, IEnumerable<string>? runs = null) => Read(
+        files, [.. roots.Select(root => ArchiveRun.RootOfParts(root, cluster))], replicaset, null, [.. (runs ?? []).Select(run => new Run(run, false, false, BackedPart.PrefixOf(replicaset)))], 0);
+
+    /// <summary>The marks that the archived runs have noted, and that count, in the order of the log.</summary>
+    internal IReadOnlyList<ClusterMark> NotedMarks() =>
+        [.. runs().Where(run => run.IsArchived).SelectMany(run => MarkNotes.Read(files, run.Directory)).Where(mark => Keeps(mark.Home)).DistinctBy(mark => mark.Home.Lsn).OrderBy(mark => mark.Home.Lsn)];
+
+    private static ArchiveIndex Read(IFileSystem files, IReadOnlyList<string> roots, Guid cluster, IReadOnlyList<ReignRow>? history, Run[] others, long from)
     {
-        string[] others = [.. runs ?? []];
         bool mustBeSigned = files is UnsealedFiles { AsksForSignatures: true };
         IEnumerable<string> own = roots.Select(root => ArchiveRun.DirectoryOf(root, cluster)).Where(files.DirectoryExists)
             .SelectMany(directory => files.List(directory).Where(entry => entry.IsDirectory).Select(run => Path.Combine(directory, run.Name)));
-        var index = new ArchiveIndex(files, cluster, () => [.. others.Select(run => new Run(run, false, false)), .. own.Select(run => new Run(run, true, mustBeSigned))], history, from);
+        var index = new ArchiveIndex(files, cluster, () => [.. others, .. own.Select(run => new Run(run, true, mustBeSigned))], history, from);
         index.Renew();
         return index;
     }
@@ -197,16 +205,16 @@ public sealed class ArchiveIndex
     private long TermAt(long lsn) => terms.Where(term => term.Value <= lsn).Select(term => term.Key).DefaultIfEmpty(0).Max();
 
     /// <summary>Names of a run's logs, oldest first.</summary>
-    private static IReadOnlyList<(string Name, long StartLsn)> LogsOf(IFileSystem files, string run) =>
+    private static IReadOnlyList<(string Name, long StartLsn)> LogsOf(IFileSystem files, string run, string prefix) =>
     [
-        .. files.List(run).Where(entry => !entry.IsDirectory && LogFileName.TryParse(entry.Name, out LogFileKind kind, out _, out bool isCanonical) && isCanonical && kind == LogFileKind.Xlog)
-            .Select(entry => (entry.Name, long.Parse(entry.Name.AsSpan(0, 20), System.Globalization.CultureInfo.InvariantCulture))),
+        .. files.List(run).Where(entry => !entry.IsDirectory && entry.Name.StartsWith(prefix, StringComparison.Ordinal) && LogFileName.TryParse(entry.Name[prefix.Length..], out LogFileKind kind, out _, out bool isCanonical) && isCanonical && kind == LogFileKind.Xlog)
+            .Select(entry => (entry.Name, long.Parse(entry.Name.AsSpan(prefix.Length, 20), System.Globalization.CultureInfo.InvariantCulture))),
     ];
 
     private void AddRun(Run run)
     {
         (string directory, bool mustBeSigned) = (run.Directory, run.MustBeSigned);
-        IReadOnlyList<(string Name, long StartLsn)> names = LogsOf(files, directory);
+        IReadOnlyList<(string Name, long StartLsn)> names = LogsOf(files, directory, run.Prefix);
         // all that begin behind the place, and the one in which it is
         names = [.. names.Skip(names.Count(log => log.StartLsn <= from) - 1)];
         if (BackupPath.IsInBucket(directory))

@@ -26,7 +26,8 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
         var clusters = ShelfClusters.Read(files, shelf, shelved, archives);
         BackedCluster own = clusters.Choose(new ClusterWish($"{cluster ?? clusters.Choose(ClusterWish.Any).Uuid:D}"));
         ShelvedBackup[] backups = [.. own.Backups.OrderByDescending(backup => backup.Manifest!.Lsn).ThenByDescending(backup => backup.Name, StringComparer.Ordinal)];
-        ShelvedBackup oldest = backups[Math.Min(keep, backups.Length) - 1];
+        ShelvedBackup oldest = backups.Where(backup => !backup.Manifest!.IsPartial).Take(keep).LastOrDefault() ?? backups[^1];
+        keep = Array.IndexOf(backups, oldest) + 1; // partial ones do not count
         BackupCheck check = BackupCheck.Run(files, Path.Combine(shelf, oldest.Name), static (_, _) => { }, cancel);
         if (check.Damage.Count > 0)
             throw new BackupException($"{oldest.Name} would be the oldest to stay, and is damaged: nothing older was removed\n  {string.Join("\n  ", check.Damage)}");
@@ -41,6 +42,22 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
         }
         foreach (string archive in archives.Select(archive => ArchiveRun.DirectoryOf(archive, own.Uuid)).Where(files.DirectoryExists))
             RemoveLogs(archive, ArchiveIndex.Read(files, archives, own.Uuid), oldest.Manifest!.Lsn);
+        foreach (string root in archives.Select(archive => ArchiveRun.RootOfParts(archive, own.Uuid)).Where(files.DirectoryExists))
+            RemoveLogsOfParts(root, archives, oldest.Manifest!);
+    }
+
+    /// <summary>A replicaset without a part in the oldest backup keeps its whole log if it joined later, and nothing if it had left by then.</summary>
+    private void RemoveLogsOfParts(string root, IReadOnlyList<string> archives, BackupManifest oldest)
+    {
+        foreach (FileEntry entry in files.List(root))
+        {
+            if (!entry.IsDirectory || !Guid.TryParseExact(entry.Name, "D", out Guid replicaset))
+                continue;
+            ArchiveIndex index = ArchiveIndex.ReadPart(files, archives, oldest.ClusterUuid, replicaset);
+            bool hasLeft = oldest is { Parts.Count: > 0, IsPartial: false } && index.Newest() is { } newest && index.EndOf(newest).Time < oldest.Moment;
+            if ((oldest.PartOf(replicaset)?.Lsn ?? (hasLeft ? index.End : null)) is { } neededAfter)
+                RemoveLogs(Path.Combine(root, entry.Name), index, neededAfter);
+        }
     }
 
     /// <summary>Y4: the newest backup that leads to the moments of each cluster that goes on from this one and has no backup yet.</summary>
@@ -80,7 +97,7 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
             .ToLookup(name => name.EndsWith(LogFileName.InProgress, StringComparison.Ordinal) || name.EndsWith(BucketUpload.Note, StringComparison.Ordinal));
         foreach (string unfinished in left[true])
             files.Delete(Path.Combine(run, unfinished));
-        if (left[false].Any(name => name != ArchiveRun.IdleName))
+        if (left[false].Any(name => name is not (ArchiveRun.IdleName or MarkNotes.FileName)))
             return;
         foreach (string idle in left[false])
             files.Delete(Path.Combine(run, idle));

@@ -36,6 +36,9 @@ public interface IArchiveWriter : IDisposable
     /// <summary>All that was committed until now is archived. Costs no sync: what a loss of power takes of it was not needed.</summary>
     void NoteIdle(DateTimeOffset now);
 
+    /// <summary>Notes beside the logs which marks were appended (<see cref="MarkNotes"/>). Does nothing when there is no new one.</summary>
+    void NoteMarks();
+
     /// <summary>Nothing more comes: a last log without rows proves where the archive ends.</summary>
     void Finish();
 }
@@ -64,6 +67,7 @@ public sealed class ArchiveRun : IArchiveWriter
     private readonly long fileBytes;
     private readonly RunFiles target;
     private readonly ArchiveSeal? seal;
+    private readonly MarkNotes marks = new();
     private BlockEncoder block = NewBlock();
     private IFile? file;
     private string? unnamed;
@@ -114,6 +118,9 @@ public sealed class ArchiveRun : IArchiveWriter
     /// <summary>Where the runs of a cluster are.</summary>
     internal static string DirectoryOf(string root, Guid cluster) => Path.Combine(root, cluster.ToString("D"));
 
+    /// <summary>The archive of the replicasets other than the home. It has a directory for each, as <paramref name="root"/> has one for each cluster.</summary>
+    public static string RootOfParts(string root, Guid cluster) => DirectoryOf(root, cluster) + ".replicasets";
+
     /// <summary>A run's name: in the order of the names the terms rise, and the runs of each.</summary>
     internal static string NameOf(long term, int number) => string.Create(CultureInfo.InvariantCulture, $"{term:D10}-{number:D6}");
 
@@ -135,6 +142,8 @@ public sealed class ArchiveRun : IArchiveWriter
             block.BeginTransaction();
             block.Rows.WriteRaw(rows.Span[start..next.End]);
             block.EndTransaction();
+            if (next.Mark is { } mark)
+                marks.Add(mark);
             (added, addedTime, start) = (next.LastLsn, next.Time, next.End);
         }
         Flush();
@@ -152,6 +161,9 @@ public sealed class ArchiveRun : IArchiveWriter
         if (isInBucket)
             note.Sync();
     }
+
+    /// <inheritdoc/>
+    public void NoteMarks() => marks.Write(files, directory);
 
     /// <summary>What <see cref="NoteIdle"/> has noted last in a run; null when there is nothing that can be read.</summary>
     internal static (long Lsn, DateTimeOffset Until)? ReadIdle(IFileSystem files, string directory)
@@ -259,6 +271,9 @@ public sealed class ArchiveRun : IArchiveWriter
 /// <param name="Point">The name that it gives to its moment, or null.</param>
 internal readonly record struct ArchivedTransaction(int End, long FirstLsn, long LastLsn, DateTimeOffset Time, string? Point)
 {
+    /// <summary>The mark that it logs, or null.</summary>
+    public ClusterMark? Mark { get; init; }
+
     public static ArchivedTransaction Read(ReadOnlySpan<byte> rows, int start)
     {
         var reader = new MsgPackReader(rows, start);
@@ -272,7 +287,7 @@ internal readonly record struct ArchivedTransaction(int End, long FirstLsn, long
             first = first == 0 ? header.Lsn : first;
             point ??= SchemaKeys.RestorePoint(body.SpaceId, rows.Slice(body.Tuple.Start, body.Tuple.Length));
             if (header.IsLast)
-                return new ArchivedTransaction(reader.Position, first, header.Lsn, TimeOf(header), point);
+                return new ArchivedTransaction(reader.Position, first, header.Lsn, TimeOf(header), point) { Mark = ClusterMark.Read(body.SpaceId, rows.Slice(body.Tuple.Start, body.Tuple.Length)) };
         }
     }
 

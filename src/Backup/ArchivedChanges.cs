@@ -5,10 +5,7 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Backup;
 
-/// <summary>What a transaction did, for a person who looks for a mistake.</summary>
-public sealed record ArchivedChange(long FirstLsn, long LastLsn, DateTimeOffset Time, string Text);
-
-/// <summary>Lists the transactions behind a backup. Tables are named as far as the backup and the log name them.</summary>
+/// <summary>Lists the transactions of the home's log behind a backup. Tables are named as far as the backup and the log name them.</summary>
 /// <param name="keys">Open what is encrypted; where they ask for signatures, what is not signed is left out.</param>
 public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IReadOnlyList<string> archives, BackupKeys? keys = null)
 {
@@ -63,7 +60,10 @@ public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IR
     public ReplayedRows LoadCatalog(CancellationToken cancel) => BackedCatalog.Load(files, Directory, keys ?? BackupKeys.None, cancel);
 
     /// <summary>In the order of the log.</summary>
-    public IEnumerable<ArchivedChange> Read()
+    public IEnumerable<ArchivedChange> Read() => ReadWithMarks().Where(change => change.Mark is null);
+
+    /// <inheritdoc cref="Read"/>
+    internal IEnumerable<ArchivedChange> ReadWithMarks()
     {
         ArchiveIndex archive = ArchiveIndex.Read(source, archives, Cluster);
         using var cursor = new ArchiveCursor(source, archive, backup.Place);
@@ -72,28 +72,17 @@ public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IR
         Damage = archive.Damage;
     }
 
-    private ArchivedChange? Next(ArchiveCursor cursor)
+    /// <summary>What a transaction of any replicaset did to the rows of tables.</summary>
+    internal ArchivedChange DescribeRows(in LogTransaction transaction, long lsn, DateTimeOffset time)
     {
-        while (cursor.MoveNext(out LogTransaction transaction))
-        {
-            if (transaction.Rows is not [{ Body: var body }] || !SchemaKeys.IsNews(body.SpaceId, transaction.Block.Bytes(body.Tuple)))
-                return new ArchivedChange(transaction.Rows[0].Header.Lsn, cursor.Place.Lsn, cursor.Time!.Value, Describe(transaction));
-        }
-        return null;
-    }
-
-    private string Describe(in LogTransaction transaction)
-    {
-        var definitions = new List<string>(OtherDefinitions?.Invoke(transaction) ?? []);
         var counts = new SortedDictionary<uint, (int Inserted, int Changed, int Deleted)>();
+        Guid? shared = null;
         foreach (ref readonly LogRow row in transaction.Rows)
         {
             RowBody body = row.Body;
-            ReadOnlySpan<byte> tuple = transaction.Block.Bytes(body.Tuple.Exists ? body.Tuple : body.Key);
             if (body.SpaceId < SystemSpaces.FirstUserSpace)
             {
-                if (Define(row.Header.Type, body.SpaceId, tuple) is { } definition)
-                    definitions.Add(definition);
+                shared ??= SchemaKeys.SharedTransaction(body.SpaceId, transaction.Block.Bytes(body.Tuple.Exists ? body.Tuple : body.Key));
                 continue;
             }
             (int inserted, int changed, int deleted) = counts.GetValueOrDefault(body.SpaceId);
@@ -104,16 +93,43 @@ public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IR
                 _ => (inserted, changed + 1, deleted),
             };
         }
-        IEnumerable<string> rows = counts.Select(pair => $"{Name(pair.Key)}:{Count(pair.Value.Inserted, "inserted")}{Count(pair.Value.Changed, "changed")}{Count(pair.Value.Deleted, "deleted")}");
-        return string.Join(", ", [.. definitions.Distinct(), .. rows]) is { Length: > 0 } text ? text : "system tables";
+        TableChange[] tables = [.. counts.Select(pair => new TableChange(Name(pair.Key), pair.Value.Inserted, pair.Value.Changed, pair.Value.Deleted))];
+        return new ArchivedChange(lsn, lsn, time, [], tables) { Transaction = shared };
     }
 
-    private static string Count(int rows, string what) => rows == 0 ? "" : string.Create(CultureInfo.InvariantCulture, $" {rows} {what}");
+    private ArchivedChange? Next(ArchiveCursor cursor)
+    {
+        while (cursor.MoveNext(out LogTransaction transaction))
+        {
+            LogRow first = transaction.Rows[0];
+            ReadOnlySpan<byte> tuple = transaction.Block.Bytes(first.Body.Tuple.Exists ? first.Body.Tuple : first.Body.Key);
+            bool forgetsDecisions = first.Header.Type == RequestType.Delete && SchemaKeys.Decision(first.Body.SpaceId, tuple) is not null;
+            if (forgetsDecisions || (transaction.Rows.Length == 1 && SchemaKeys.IsNews(first.Body.SpaceId, tuple)))
+                continue;
+            List<string> definitions = Definitions(transaction);
+            return DescribeRows(transaction, cursor.Place.Lsn, cursor.Time!.Value) with { FirstLsn = first.Header.Lsn, Definitions = definitions, Mark = ClusterMark.Read(first.Body.SpaceId, tuple) };
+        }
+        return null;
+    }
+
+    private List<string> Definitions(in LogTransaction transaction)
+    {
+        var definitions = new List<string>(OtherDefinitions?.Invoke(transaction) ?? []);
+        foreach (ref readonly LogRow row in transaction.Rows)
+        {
+            RowBody body = row.Body;
+            if (body.SpaceId < SystemSpaces.FirstUserSpace && Define(row.Header.Type, body.SpaceId, transaction.Block.Bytes(body.Tuple.Exists ? body.Tuple : body.Key)) is { } definition)
+                definitions.Add(definition);
+        }
+        return [.. definitions.Distinct()];
+    }
 
     private string? Define(RequestType type, uint spaceId, ReadOnlySpan<byte> tuple)
     {
         if (SchemaKeys.RestorePoint(spaceId, tuple) is { } point)
             return $"RESTORE POINT \"{point}\"";
+        if (SchemaKeys.Map(spaceId, tuple) is var (table, _))
+            return $"BUCKETS OF {Name(table)}";
         if (spaceId is not (SystemSpaces.Space or SystemSpaces.Truncate))
             return null;
         var reader = new MsgPackReader(tuple);

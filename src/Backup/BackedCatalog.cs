@@ -9,10 +9,12 @@ public static class BackedCatalog
     /// <summary>Throws <see cref="BackupException"/> for a broken chain, <see cref="CorruptionException"/> for damaged files.</summary>
     /// <param name="backup">A full or an incremental one.</param>
     public static ReplayedRows Load(IFileSystem files, string backup, BackupKeys keys, CancellationToken cancel) =>
-        Load(files, BackupChain.Read(files, backup, keys), keys, new TableChoice([]), cancel);
+        Load(files, BackupChain.Read(files, backup, keys), keys, null, cancel);
 
-    internal static ReplayedRows Load(IFileSystem files, BackupChain chain, BackupKeys keys, TableChoice system, CancellationToken cancel)
+    /// <param name="point">Null for the cut of the chain's last backup.</param>
+    internal static ReplayedRows Load(IFileSystem files, BackupChain chain, BackupKeys keys, PointInTime? point, CancellationToken cancel)
     {
+        var system = new TableChoice([]);
         using BackedRows snapshot = BackedRows.Open(
             files, chain.Problem is null ? chain.Links[0].Directory : throw new BackupException($"{chain.Problem}"), keys);
         var rows = new ReplayedRows();
@@ -24,10 +26,13 @@ public static class BackedCatalog
                 cancel.ThrowIfCancellationRequested();
             }
 
-            BackupRows.Replay(
-                new UnsealedFiles(files, keys), chain,
-                transaction => rows.Apply(transaction, (space, row) => system.Has(space) && BackupRows.Includes(space, row)),
-                static (_, _) => { }, cancel);
+            var context = new ReplayContext(new UnsealedFiles(files, keys), static (_, _, _) => { }, cancel) { Only = system };
+            BackupRows.ReplayChain(context, rows, chain);
+            if (point is not null)
+            {
+                context.Replay(rows, point.Archive, point.Manifest.Place, point.Place);
+            }
+
             return rows;
 
             void Take(uint space, ReadOnlySpan<byte> tuple)

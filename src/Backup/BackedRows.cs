@@ -1,18 +1,17 @@
 using Picodata.Core;
-using Picodata.Storage.Files;
 
 namespace Picodata.Backup;
 
 /// <summary>The rows of a full backup, read piece by piece in the order of its snapshot: they need not fit into memory. Used by one thread.</summary>
 public sealed class BackedRows : IDisposable
 {
-    private readonly LogFileReader reader;
+    private readonly MergedSnapshots reader;
 
-    private BackedRows(BackupManifest manifest, LogFileReader reader) => (Manifest, this.reader) = (manifest, reader);
+    private BackedRows(BackupManifest manifest, MergedSnapshots reader) => (Manifest, this.reader) = (manifest, reader);
 
     public BackupManifest Manifest { get; }
 
-    /// <summary>Bytes of the file that were read.</summary>
+    /// <summary>Bytes of the files that were read.</summary>
     public long Position => reader.Position;
 
     public long Length => reader.Length;
@@ -22,12 +21,12 @@ public sealed class BackedRows : IDisposable
     {
         BackupLink link = BackupChain.Read(files, backup, keys).Links[^1];
         return link.Manifest.Parent is null
-            ? new BackedRows(link.Manifest, SnapshotRows.Open(new UnsealedFiles(files, keys), link.SnapshotPath))
+            ? new BackedRows(link.Manifest, new MergedSnapshots(new UnsealedFiles(files, keys), link))
             : throw new BackupException($"{link.Manifest.Name} continues another backup: name a full one");
     }
 
     /// <summary>Gives the rows of the next block; false at the end. Throws <see cref="CorruptionException"/> at the first thing that is wrong.</summary>
-    public bool TryRead(RowTaker take) => SnapshotRows.TryReadBlock(reader, take);
+    public bool TryRead(RowTaker take) => reader.TryRead(take);
 
     public void Dispose() => reader.Dispose();
 }

@@ -8,7 +8,7 @@ public sealed record BackupLink(string Directory, BackupManifest Manifest)
     /// <summary>The snapshot of a full one.</summary>
     internal string SnapshotPath => Path.Combine(Directory, Manifest.Files.Single(IsSnapshot).Name);
 
-    internal static bool IsSnapshot(BackedFile file) => file.Name.EndsWith(".snap", StringComparison.Ordinal);
+    internal static bool IsSnapshot(BackedFile file) => file.Name.EndsWith(".snap", StringComparison.Ordinal) && !BackedPart.IsOfPart(file);
 }
 
 /// <summary>

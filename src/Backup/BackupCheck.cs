@@ -183,12 +183,12 @@ public sealed class BackupCheck
     private void CheckRows(BackupLink link, long before, long total)
     {
         string path = link.SnapshotPath;
-        if (!files.FileExists(path))
+        if (!files.FileExists(path) || (link.Manifest.Parts.Count > 0 && damage.Count > 0))
             return;
         var census = new TableCensus();
         try
         {
-            SnapshotRows.Read(new UnsealedFiles(files, keys), path, census.Add, (done, _) => progress(before + done, total), cancel);
+            SnapshotRows.Read(new UnsealedFiles(files, keys), link, census.Add, (done, _) => progress(before + done, total), cancel);
             damage.AddRange(Differences(Manifest!.Tables, census.Tables()).Select(difference => $"{Path.GetFileName(path)}: {difference}"));
         }
         catch (CorruptionException found)
@@ -205,9 +205,11 @@ public sealed class BackupCheck
     {
         try
         {
-            using ReplayedRows rows = BackupRows.Load(new UnsealedFiles(files, keys), chain, (done, all) => progress(before + (before * done / Math.Max(1, all)), total), cancel);
-            using DatabaseImage image = rows.OpenImage();
-            damage.AddRange(Differences(Manifest!.Tables, TableCensus.OfShared(image, cancel)).Select(difference => $"{BackupManifest.FileName}: {difference}"));
+            BackupRows.Prove(new ReplayContext(new UnsealedFiles(files, keys), (_, done, all) => progress(before + (before * done / Math.Max(1, all)), total), cancel), chain);
+        }
+        catch (RowsDifferException other)
+        {
+            damage.AddRange(other.Differences.Select(difference => $"{BackupManifest.FileName}: {difference}"));
         }
         catch (CorruptionException found)
         {

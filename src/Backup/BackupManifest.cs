@@ -27,8 +27,11 @@ public sealed record BackupManifest
     /// <summary>A file that stands beside the others until the backup is complete: the UUID of the instance that makes it.</summary>
     internal const string Mark = "unfinished";
 
-    /// <summary>What this program writes; it reads this and all before.</summary>
-    public const int KnownFormat = 2;
+    /// <summary>This program reads this format and all before. It writes it for backups with parts, and for partial ones.</summary>
+    public const int KnownFormat = 3;
+
+    /// <summary>The format of all other backups, which 0.2.0 reads too.</summary>
+    internal const int PlainFormat = 2;
 
     private const string SumStart = "  \"manifest_sha256\": \"", SumEnd = "\"\n}\n";
     private const int SumLength = 64, MaxLength = 256 << 20;
@@ -36,7 +39,7 @@ public sealed record BackupManifest
     /// <summary>Null in manifests without the member.</summary>
     private readonly IReadOnlyList<FormerCluster>? continues;
 
-    public int Format { get; init; } = KnownFormat;
+    public int Format { get; init; } = PlainFormat;
 
     public required string Name { get; init; }
 
@@ -61,6 +64,12 @@ public sealed record BackupManifest
 
     /// <summary>Others that had rows of spread tables: these are in it too.</summary>
     public IReadOnlyList<string> OtherReplicasets { get; init; } = [];
+
+    /// <summary>What the other replicasets have written. None in backups of versions before 0.3.0: their snapshot has all rows.</summary>
+    public IReadOnlyList<BackedPart> Parts { get => field ?? []; init; }
+
+    /// <summary>Replicasets that held rows and could not be reached. With any of them the backup is partial.</summary>
+    public IReadOnlyList<string> MissingReplicasets { get => field ?? []; init; }
 
     /// <summary>Clusters that this one goes on from, the one that it was made of first. None in backups of versions that did not know.</summary>
     public IReadOnlyList<FormerCluster> Continues
@@ -105,6 +114,18 @@ public sealed record BackupManifest
 
     [JsonIgnore]
     public long Rows => Tables.Sum(table => table.Rows);
+
+    [JsonIgnore]
+    public bool IsPartial => MissingReplicasets.Count > 0;
+
+    /// <summary>The home's snapshot has the rows of other replicasets too, so no log continues it.</summary>
+    internal bool IsMerged => OtherReplicasets.Count > 0 && Parts.Count == 0;
+
+    /// <summary>Its positions, as a mark has them.</summary>
+    internal ClusterMark Cut => new(
+        Moment, Place, [.. Parts.Where(part => part.TableIds.Count > 0).Select(part => new MarkedPart(part.Replicaset, part.Uuid, part.Place))], MissingReplicasets);
+
+    internal BackedPart? PartOf(Guid replicaset) => Parts.FirstOrDefault(part => part.Uuid == replicaset);
 
     internal byte[] Encode()
     {

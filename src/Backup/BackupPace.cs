@@ -15,7 +15,7 @@ public sealed record BackupPace(TimeSpan ReadTime, long RowBytes)
         long started = 0, before = 0, position = 0, bytes = 0, length = 1;
         try
         {
-            SnapshotRows.Read(new UnsealedFiles(files, keys), chain.Links[0].SnapshotPath, Take, Report, enough.Token);
+            SnapshotRows.Read(new UnsealedFiles(files, keys), chain.Links[0], Take, Report, enough.Token);
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {

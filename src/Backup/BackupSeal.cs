@@ -27,6 +27,9 @@ internal sealed class BackupSeal(byte[] dataKey)
     /// <summary>An encrypted file begins with this.</summary>
     public static ReadOnlySpan<byte> Magic => "PICODATA SEALED\n"u8;
 
+    /// <summary>For the replicasets that encrypt their own parts.</summary>
+    public byte[] DataKey => dataKey;
+
     public static BackupSeal Draw() => new(RandomNumberGenerator.GetBytes(KeyBytes));
 
     public static string NameOf(RSA key) => Convert.ToHexStringLower(SHA256.HashData(key.ExportSubjectPublicKeyInfo()));

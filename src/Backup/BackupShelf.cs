@@ -137,4 +137,4 @@ public static class BackupShelf
 }
 
 /// <summary>A backup cannot be made, used or removed, for a reason that a person can do something about.</summary>
-public sealed class BackupException(string message) : Exception(message);
+public class BackupException(string message) : Exception(message);

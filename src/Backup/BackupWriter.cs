@@ -18,6 +18,9 @@ public sealed record BackupOrder(string Root, BackupManifest About, Guid Owner, 
     /// <summary>What else belongs to it.</summary>
     public IReadOnlyList<BackedFolder> Folders { get; init; } = [];
 
+    /// <summary>The other replicasets, each of which writes its own rows.</summary>
+    public IReadOnlyList<PartSource> Parts { get; init; } = [];
+
     /// <summary>Who makes it: a copy of a directory keeps the UUID of its instance, and becomes another cluster.</summary>
     internal byte[] MarkText => Encoding.ASCII.GetBytes($"{Owner:D}\n{About.ClusterUuid:D}");
 }
@@ -35,9 +38,6 @@ public sealed class BackupNameTakenException(string directory) : IOException($"{
 /// </summary>
 public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
 {
-    /// <summary>Commits may wait for the same disk.</summary>
-    private const int SyncEvery = 2 << 20;
-
     /// <summary>Signs the manifest; null: nobody does.</summary>
     public ECDsa? Signer { get; init; }
 
@@ -52,8 +52,11 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
     public BackupManifest Write(BackupOrder order, DatabaseImage image, CancellationToken cancel) => Write(order, (directory, seal) =>
     {
         var census = new TableCensus();
-        BackedFile snapshot = WriteSnapshot(new BackupFile(files.Create(PathOfSnapshot(directory, image)), seal), order.About, image, census, cancel);
-        return order.About with { Files = [snapshot], Tables = census.Tables(), Lsn = image.Lsn, Continues = census.Continues };
+        using var parts = new PartCollector(files, order, seal, null, cancel);
+        using var file = new BackupFile(files.Create(PathOfSnapshot(directory, image)), seal);
+        bool isOneOfSeveral = order.About.IsPartial || order.Parts.Any(part => part.TableIds.Count > 0);
+        BackedFile snapshot = new SnapshotCopy(newUuid, order.About.Moment, Pace) { KeepsSharding = isOneOfSeveral }.Write(file, image, census.Add, cancel);
+        return parts.AddTo(order.About with { Files = [snapshot], Lsn = image.Lsn, Continues = census.Continues }, census);
     }, cancel);
 
     /// <summary>Writes one that continues another. Throws <see cref="LogGoneException"/> when the log does not lead from there to the image, which was not read then.</summary>
@@ -62,10 +65,11 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
     {
         BackupManifest parent = log.Parent.Manifest;
         List<BackedFile> logs = log.Write(files, directory, seal, image.Lsn, cancel);
-        IReadOnlyList<BackedTable> tables = TableCensus.OfShared(image, cancel, Pace);
+        using var parts = new PartCollector(files, order, seal, parent, cancel);
+        BackupManifest made = parts.AddTo(order.About with { Files = logs }, TableCensus.OfRows(image, cancel, Pace));
         if (BackupChain.Read(files, log.Parent.Directory) is not { Problem: null } chain || chain.Links[^1].Manifest.Sha256 != parent.Sha256)
             throw new IOException($"backup {parent.Name}, which this one continues, was removed meanwhile");
-        return order.About with { Parent = new ParentBackup(parent.Name, parent.Sha256), Files = logs, Tables = tables, Lsn = image.Lsn, Continues = parent.Continues };
+        return made with { Parent = new ParentBackup(parent.Name, parent.Sha256), Lsn = image.Lsn, Continues = parent.Continues };
     }, cancel);
 
     private BackupManifest Write(BackupOrder order, Func<string, BackupSeal?, BackupManifest> writeRows, CancellationToken cancel)
@@ -85,7 +89,8 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
                 instances.Add(WriteConfiguration(directory, configuration, seal, written));
             foreach (BackedFolder folder in order.Folders)
                 written.Add(WriteFolder(directory, folder, seal, cancel));
-            manifest = manifest with { Files = written, Instances = instances };
+            bool hasParts = manifest.Parts.Count > 0 || manifest.IsPartial;
+            manifest = manifest with { Files = written, Instances = instances, Format = hasParts ? BackupManifest.KnownFormat : manifest.Format };
             if (seal is not null)
                 written.Add(WriteNew(Path.Combine(directory, BackupManifest.TablesName), manifest.EncodeTables(), seal));
             cancel.ThrowIfCancellationRequested();
@@ -158,28 +163,6 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
     }
 
     private static string PathOfSnapshot(string directory, DatabaseImage image) => Path.Combine(directory, LogFileName.Of(LogFileKind.Snap, image.Clock.Signature));
-
-    private BackedFile WriteSnapshot(BackupFile target, BackupManifest about, DatabaseImage image, TableCensus census, CancellationToken cancel)
-    {
-        using BackupFile file = target;
-        file.Expect(image.MostBytes);
-        Guid instance = newUuid();
-        var rows = new StandaloneRows(instance, newUuid());
-        VClock clock = VClock.Empty.With(1, image.Clock.Signature);
-        var options = new SnapWriterOptions { Timestamp = about.Moment.ToUnixTimeMilliseconds() / 1000.0, Parallelism = 1, SyncEvery = SyncEvery, MaySpread = () => Pace?.MaySpread != false };
-        using var writer = new SnapWriter(file, new LogHeader(LogFileKind.Snap, instance, clock), options);
-        while (image.MoveNext())
-        {
-            cancel.ThrowIfCancellationRequested();
-            Pace?.Rest();
-            if (!rows.TryTranslate(image.SpaceId, image.Tuple, out ReadOnlySpan<byte> own))
-                continue;
-            census.Add(image.SpaceId, own);
-            writer.AddRow(image.SpaceId, own);
-        }
-        writer.Complete();
-        return file.Complete();
-    }
 
     private BackedInstance WriteConfiguration(string directory, InstanceConfiguration configuration, BackupSeal? seal, List<BackedFile> written)
     {

@@ -1,6 +1,5 @@
 using Picodata.Core;
 using Picodata.Storage;
-using Picodata.Storage.Files;
 using Picodata.Storage.Log;
 
 namespace Picodata.Backup;
@@ -11,11 +10,6 @@ namespace Picodata.Backup;
 /// <param name="Open">Reads the log from one LSN to another; null when it does not reach back so far.</param>
 public sealed record LogSince(BackupLink Parent, ArchiveOrigin Origin, Func<long, long, LogCatchUp?> Open)
 {
-    private const int PieceBytes = 8 << 20;
-
-    /// <summary>In parts of 16 MiB it fits into an upload.</summary>
-    private const long FileBytes = 64L << 30;
-
     /// <summary>
     /// Finds the newest backup of a shelf that an incremental one can continue. Null when there is none, and then why not.
     /// </summary>
@@ -39,45 +33,16 @@ public sealed record LogSince(BackupLink Parent, ArchiveOrigin Origin, Func<long
         string? problem = chain.Problem ?? chain.Links.Select(link => Lacks(files, link)).FirstOrDefault(lack => lack is not null)
             ?? KnownDamage.In(files, chain);
         reason = problem is not null ? $"the newest one before it, {newest.Name}, is not whole: {problem}"
-            : newest.OtherReplicasets.Count > 0 ? $"backup {newest.Name} has rows of spread tables, whose later changes are not in the home's log alone"
+            : newest.IsMerged ? $"backup {newest.Name} was made while an instance ran a version before 0.3.0, and has no part for each replicaset"
+            : newest.IsPartial ? $"backup {newest.Name} is partial"
             : !IsPartOf(reigns, newest.Place) ? $"the log has another history than backup {newest.Name}, which ends at LSN {newest.Lsn} of term {newest.Term}"
             : "";
         return reason.Length == 0 ? chain.Links[^1] : null;
     }
 
     /// <summary>Writes all rows up to an LSN into a backup's directory, as a run of an archive.</summary>
-    internal List<BackedFile> Write(IFileSystem files, string directory, BackupSeal? seal, long upTo, CancellationToken cancel)
-    {
-        var made = new List<BackedFile>();
-        var target = new RunFiles(path => new BackupFile(files.Create(path), seal), (file, _) => made.Add(((BackupFile)file).Complete()), Working: ""); // the manifest tells what is whole
-        using LogCatchUp log = Open(Parent.Manifest.Lsn, upTo) ?? throw Gone("it does not reach back so far any more");
-        using (var run = new ArchiveRun(files, directory, Origin, Parent.Manifest.Lsn, FileBytes, target))
-        {
-            for (var rows = new MsgPackWriter(); Read(log, rows); rows.Clear())
-            {
-                cancel.ThrowIfCancellationRequested();
-                run.Append(rows.WrittenMemory);
-            }
-            if (run.Lsn != upTo)
-                throw Gone($"it ends at LSN {run.Lsn}");
-            run.Finish();
-        }
-        return made;
-    }
-
-    private bool Read(LogCatchUp log, MsgPackWriter rows)
-    {
-        try
-        {
-            return log.TryRead(rows, PieceBytes);
-        }
-        catch (Exception gone) when (gone is CorruptionException or FileNotFoundException)
-        {
-            throw Gone(gone.Message);
-        }
-    }
-
-    private LogGoneException Gone(string reason) => new($"the log behind backup {Parent.Manifest.Name}, from LSN {Parent.Manifest.Lsn + 1} on, cannot be read: {reason}");
+    internal List<BackedFile> Write(IFileSystem files, string directory, BackupSeal? seal, long upTo, CancellationToken cancel) =>
+        new LogExcerpt(Origin, Open, Parent.Manifest.Lsn, upTo, $"backup {Parent.Manifest.Name}").Write(files, directory, path => new BackupFile(files.Create(path), seal), cancel);
 
     /// <summary>A file that is missing or has another length; its bytes are not read.</summary>
     private static string? Lacks(IFileSystem files, BackupLink link)
@@ -87,7 +52,7 @@ public sealed record LogSince(BackupLink Parent, ArchiveOrigin Origin, Func<long
     }
 
     /// <summary>X1 and X2 of <see cref="ArchiveIndex"/>, for a log that goes on.</summary>
-    private static bool IsPartOf(IReadOnlyList<ReignRow> reigns, LogPlace place) =>
+    internal static bool IsPartOf(IReadOnlyList<ReignRow> reigns, LogPlace place) =>
         reigns.Any(reign => (reign.Term, reign.StartLsn) == (place.Term, place.TermStart)) && !reigns.Any(later => later.Term > place.Term && later.StartLsn <= place.Lsn);
 }
 

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Storage;
 
 namespace Picodata.Backup;
 
@@ -13,6 +14,15 @@ public sealed record PointInTime(string Backup, BackupManifest Manifest, Archive
     /// <summary>Whose moment it is.</summary>
     public Guid Cluster => Archive.Cluster;
 
+    /// <summary>The positions of the other replicasets. Null: those of the backup's cut, or the home has all rows.</summary>
+    public IReadOnlyList<PartPoint>? Parts { get; init; }
+
+    /// <summary>True when the backup has these very rows, so that no log is needed.</summary>
+    public bool IsCutOfBackup => Place == Manifest.Place && Cluster == Manifest.ClusterUuid && (Parts ?? []).All(part => part.Place == Manifest.PartOf(part.Uuid)?.Place);
+
+    /// <summary>Rows of all logs between the backup and this point.</summary>
+    public long LogRows => Place.Lsn - Manifest.Lsn + (Parts ?? []).Sum(part => part.Place.Lsn - (Manifest.PartOf(part.Uuid)?.Lsn ?? 0));
+
     /// <summary>What was asked for and is not in it, or may be missing, one finding a line. Nothing: this is all.</summary>
     public IReadOnlyList<string> LeftOut { get; init; } = [];
 
@@ -20,4 +30,14 @@ public sealed record PointInTime(string Backup, BackupManifest Manifest, Archive
     /// <param name="hint">What to do to get what there is.</param>
     public PointInTime RequireAll(string hint) => LeftOut.Count == 0 ? this : throw new BackupException(
         $"only what was committed until {RecoveryTarget.Format(Time)}, LSN {Place.Lsn}, can be restored, and nothing was touched. Left out would be:{string.Concat(LeftOut.Concat(Remarks).Distinct().Select(finding => $"\n  {finding}"))}\n{hint}");
+}
+
+/// <summary>The position of a replicaset other than the home at a point in time.</summary>
+/// <param name="Archive">Leads there from the replicaset's part of the backup; null if the part is at that position.</param>
+public sealed record PartPoint(string Replicaset, Guid Uuid, ArchiveIndex? Archive, LogPlace Place)
+{
+    /// <summary>The replicaset could not be reached at the mark, so the position is an estimate.</summary>
+    public bool IsUnmarked { get; init; }
+
+    internal static PartPoint AtCut(BackedPart part) => new(part.Replicaset, part.Uuid, null, part.Place);
 }

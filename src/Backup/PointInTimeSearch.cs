@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Storage;
 using Picodata.Storage.Files;
 
 namespace Picodata.Backup;
@@ -18,7 +19,9 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
     private readonly string path = Path.TrimEndingDirectorySeparator(path);
     private readonly List<string> remarks = [];
     private readonly bool isShelf = !files.FileExists(Path.Combine(path, BackupManifest.FileName));
+    private readonly Dictionary<Guid, string[]> runs = [];
     private IReadOnlyList<ShelvedBackup> shelved = [];
+    private bool needsAllReplicasets;
 
     /// <summary>What is asked of the backup that it begins with, and opens it.</summary>
     public BackupKeys Keys { get; init; } = BackupKeys.None;
@@ -64,6 +67,16 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         PointInTime found = Find(clusters, line, logs, MemberOf(line, logs, wish), wish);
         return wish != RecoveryTarget.Newest ? found : found with { Remarks = [.. found.Remarks, .. Later(clusters, line[0].Uuid, found)] };
     }
+
+    /// <summary>The newest point that leaves out no replicaset, whatever lies after it.</summary>
+    internal PointInTime FindNewestWithAllReplicasets()
+    {
+        needsAllReplicasets = true;
+        return Find(RecoveryTarget.Newest);
+    }
+
+    /// <summary>The log of a replicaset other than the home, from the archives and the incremental backups.</summary>
+    internal ArchiveIndex ArchiveOfPart(Guid cluster, Guid replicaset) => ArchiveIndex.ReadPart(new UnsealedFiles(files, Keys), archives, cluster, replicaset, RunsOf(cluster));
 
     /// <summary>Others that go on from a cluster, and have newer moments.</summary>
     private static IEnumerable<string> Later(ShelfClusters clusters, Guid cluster, PointInTime found) =>
@@ -126,7 +139,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         RecoveryTarget target = wish ?? RecoveryTarget.AtLsn(backups[0].Manifest.Lsn);
         RecoveryTarget exact = target.Name is { } name ? Named(archive, name) : target;
         var passed = new List<BackupManifest>();
-        foreach ((string directory, BackupManifest manifest) in backups.Where(backup => exact.MayBeginWith(backup.Manifest)))
+        foreach ((string directory, BackupManifest manifest) in backups.Where(backup => exact.MayBeginWith(backup.Manifest)).OrderBy(backup => backup.Manifest.IsPartial))
         {
             if (!archive.Keeps(manifest.Place))
             {
@@ -163,6 +176,11 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         foreach (BackupManifest damaged in passed.Where(damaged => damaged.Lsn > reached))
         {
             yield return $"what backup {damaged.Name} holds, up to LSN {damaged.Lsn}: it is not whole";
+        }
+
+        foreach (ShelvedBackup partial in shelved.Where(backup => isShelf && backup.Manifest is { IsPartial: true } later && later.ClusterUuid == found.Cluster && later.Lsn > reached && later.Moment > found.Time && !wantsArchive))
+        {
+            yield return $"what the partial backup {partial.Name} holds: to restore that one, name it with --path";
         }
 
         foreach (ShelvedBackup unreadable in shelved.Where(backup => isShelf && backup is { Manifest: null, IsUnfinished: false } && IsNewer(backup.Name, found, wantsArchive)))
@@ -209,7 +227,9 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         isArchived ? BackupName.TimeOf(name) > found.Time + TimeSpan.FromMinutes(1) : string.CompareOrdinal(name, found.Manifest.Name) > 0;
 
     /// <summary>Incremental backups hold pieces of the log, too.</summary>
-    private ArchiveIndex Archive(Guid cluster) => ArchiveIndex.Read(new UnsealedFiles(files, Keys), archives, cluster, runs: BackupShelf.Runs(shelved, Shelf, cluster).Where(IsVouchedFor));
+    private ArchiveIndex Archive(Guid cluster) => ArchiveIndex.Read(new UnsealedFiles(files, Keys), archives, cluster, runs: RunsOf(cluster));
+
+    private string[] RunsOf(Guid cluster) => runs.TryGetValue(cluster, out string[]? known) ? known : runs[cluster] = [.. BackupShelf.Runs(shelved, Shelf, cluster).Where(IsVouchedFor)];
 
     /// <summary>Where signatures are asked for, an incremental backup's logs count only as the ones that were signed.</summary>
     private bool IsVouchedFor(string backup)
@@ -249,7 +269,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         ArchivedLog? point = archive.Logs.Where(log => log.Point == name && archive.LastOf(log) > log.StartLsn).MaxBy(log => log.StartLsn);
         string[] known = [.. archive.Logs.Where(log => log.Point is not null).OrderByDescending(log => log.StartLsn).Select(log => $"\"{log.Point}\" ({RecoveryTarget.Format(log.Time)})").Distinct().Take(10)];
         return point is not null
-            ? RecoveryTarget.AtLsn(point.StartLsn + 1)
+            ? RecoveryTarget.AtLsn(point.StartLsn + 1) with { IsRestorePoint = true }
             : throw new BackupException($"the archive has no restore point \"{name}\"; {(known.Length == 0 ? "it has none at all" : $"the newest are {string.Join(", ", known)}")}");
     }
 
@@ -259,9 +279,15 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
     private PointInTime Follow(PointInTime found, RecoveryTarget? wish, RecoveryTarget target, IReadOnlyList<(string, BackupManifest)> backups, List<BackupManifest> passed)
     {
         (BackupManifest manifest, ArchiveIndex archive) = (found.Manifest, found.Archive);
-        if (manifest.Term is null && wish is null && passed.Count == 0)
+        if (manifest.IsPartial)
         {
-            return found;
+            string[] later = wish is null ? [] : [$"whatever was committed after the partial backup {manifest.Name}"];
+            return found with { LeftOut = [$"all rows of replicaset {string.Join(", ", manifest.MissingReplicasets)}: backup {manifest.Name} is partial", .. later] };
+        }
+
+        if (wish is null && passed.Count == 0 && (manifest.Term is null || manifest.OtherReplicasets.Count > 0))
+        {
+            return found with { LeftOut = [.. Missing(found, false, passed)] };
         }
 
         if (manifest.Term is null)
@@ -269,55 +295,46 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
             throw new BackupException($"{found.Backup} was made by a version that did not archive: only its own moment, {RecoveryTarget.Format(manifest.Moment)}, can be restored, without --archive");
         }
 
-        long end = archive.End;
-        using var cursor = new ArchiveCursor(new UnsealedFiles(files, Keys), archive, found.Place);
-        bool isReached = false;
-        while (cursor.MoveNext(out LogTransaction transaction))
+        if (manifest.IsMerged)
         {
-            cancel.ThrowIfCancellationRequested();
-            isReached = target.Excludes(cursor.Place.Lsn, cursor.Time!.Value);
-            if (isReached)
-            {
-                break;
-            }
-
-            if (manifest.OtherReplicasets.Count > 0 || SpreadsBeyond(manifest.Replicaset, transaction))
-            {
-                string spread = $"from LSN {transaction.Rows[0].Header.Lsn} ({RecoveryTarget.Format(cursor.Time.Value)}) on tables are spread over several replicasets, and the archive has the home's log alone: from there on each backup is a moment of its own, which is restored without --archive";
-                return AcceptsLess ? found with { LeftOut = [spread] } : throw new BackupException($"{target} cannot be reached: {spread}. {Nearest(found, target, backups)}");
-            }
-            found = found with { Place = cursor.Place, Time = cursor.Time.Value };
-            progress("reading the archive", (found.Place.Lsn - manifest.Lsn) * 100 / Math.Max(1, end - manifest.Lsn), 100);
+            return OwnMomentOnly(found, target);
         }
+
+        var walk = new LogWalk(new UnsealedFiles(files, Keys), found, target, progress, cancel);
+        PointInTime home = walk.Read();
         remarks.AddRange(archive.Damage);
+        found = walk.Choose(home, replicaset => ArchiveOfPart(archive.Cluster, replicaset), needsAllReplicasets);
         if (wish is null || wish == RecoveryTarget.Newest)
         {
-            return found with { LeftOut = [.. Missing(found, wish is not null, passed)] };
+            return found with { LeftOut = [.. found.LeftOut, .. Missing(home, wish is not null, passed)] };
         }
 
-        if (!isReached && end > found.Place.Lsn)
+        long end = archive.End, reached = home.Place.Lsn;
+        if (!walk.IsReached && end > reached)
         {
-            remarks.Add($"GAP: the archive goes on up to LSN {end}, but lacks what follows LSN {found.Place.Lsn}: a backup from behind the gap would lead there");
+            remarks.Add($"GAP: the archive goes on up to LSN {end}, but lacks what follows LSN {reached}: a backup from behind the gap would lead there");
         }
 
-        if (isReached || target.IsReachedAt(found.Place.Lsn) || (end <= found.Place.Lsn && (target.Time <= found.Time || target.Time <= archive.CompleteUntil)))
+        if (walk.IsReached || target.IsReachedAt(reached) || (end <= reached && (target.Time <= home.Time || target.Time <= archive.CompleteUntil)))
         {
             return found;
         }
 
-        return AcceptsLess ? found with { LeftOut = [$"whatever was committed between LSN {found.Place.Lsn} and {target}"] } : throw Unreachable(target, found, backups);
+        return AcceptsLess ? found with { LeftOut = [.. found.LeftOut, $"whatever was committed between LSN {reached} and {target}"] } : throw Unreachable(target, found, backups);
     }
 
-    private static bool SpreadsBeyond(string home, in LogTransaction transaction)
+    /// <summary>For a backup of a sharded cluster whose replicasets wrote no parts.</summary>
+    private PointInTime OwnMomentOnly(PointInTime found, RecoveryTarget target)
     {
-        foreach (ref readonly LogRow row in transaction.Rows)
+        BackupManifest manifest = found.Manifest;
+        if (target.Position == manifest.Lsn || target.Time == manifest.Moment)
         {
-            if (SchemaKeys.SpreadsBeyond(home, row.Body.SpaceId, transaction.Block.Bytes(row.Body.Tuple)))
-            {
-                return true;
-            }
+            return found;
         }
-        return false;
+
+        string reason = $"whatever was committed after backup {manifest.Name}: the cluster was sharded, and an instance ran a version before 0.3.0, which archives the home's log alone. "
+            + "Restore that backup without --archive and without a point in time";
+        return AcceptsLess ? found with { LeftOut = [reason] } : throw new BackupException($"{target} cannot be reached, and nothing was touched. Left out would be {reason}");
     }
 
     private BackupException Unreachable(RecoveryTarget target, PointInTime? before, IReadOnlyList<(string, BackupManifest)> backups)

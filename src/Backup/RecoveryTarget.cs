@@ -22,6 +22,12 @@ public sealed partial record RecoveryTarget
     /// <summary>The last LSN that can belong to it, where it was named by one.</summary>
     internal long? Position => lsn ?? before - 1;
 
+    /// <summary>It is the LSN of a restore point. On a sharded cluster the mark that follows that row belongs to it.</summary>
+    internal bool IsRestorePoint { get; init; }
+
+    /// <summary>It was named by the first transaction that does not belong to it.</summary>
+    internal bool IsExclusive => before is not null;
+
     public static RecoveryTarget AtTime(DateTimeOffset time) => new() { Time = time };
 
     /// <summary>With every transaction that ends at this LSN or before.</summary>

@@ -25,25 +25,40 @@ public static class RecoveryWindow
     private static List<RecoveryStretch> Of(
         IFileSystem files, string shelf, IReadOnlyList<ShelvedBackup> shelved, IReadOnlyList<string> archives, Guid cluster, BackupKeys? keys, Func<ArchiveIndex, IReadOnlyList<ShelvedBackup>> leading)
     {
-        ArchiveIndex archive = ArchiveIndex.Read(new UnsealedFiles(files, keys ?? BackupKeys.None), archives, cluster, runs: BackupShelf.Runs(shelved, shelf, cluster));
+        var source = new UnsealedFiles(files, keys ?? BackupKeys.None);
+        string[] runs = [.. BackupShelf.Runs(shelved, shelf, cluster)];
+        ArchiveIndex archive = ArchiveIndex.Read(source, archives, cluster, runs: runs);
+        var segments = new WindowSegments(archive, replicaset => ArchiveIndex.ReadPart(source, archives, cluster, replicaset, runs));
+        ShelvedBackup[] backups = [.. leading(archive).Where(backup => !backup.Manifest!.IsPartial).OrderBy(backup => backup.Manifest!.Lsn)];
         var stretches = new List<RecoveryStretch>();
-        foreach (ShelvedBackup backup in leading(archive).OrderBy(backup => backup.Manifest!.Lsn))
-        {
-            BackupManifest cut = backup.Manifest!;
-            RecoveryStretch? before = stretches.LastOrDefault();
-            if (cut.Lsn <= before?.ToLsn)
-                continue;
-            if (cut.Lsn > before?.ToLsn + 1)
-                stretches.Add(new RecoveryStretch(before!.ToLsn + 1, cut.Lsn - 1, before.To, cut.Moment, null, "GAP: the archive lacks a part of this"));
-            (LogPlace end, DateTimeOffset? time) = archive.Follow(cut.Place);
-            stretches.Add(new RecoveryStretch(cut.Lsn, end.Lsn, cut.Moment, time ?? cut.Moment, backup.Name, ""));
-        }
-        long reached = stretches.Count > 0 ? stretches[^1].ToLsn : 0, last = archive.End;
+        for (int i = 0; i < backups.Length; i++)
+            Join(stretches, segments.After(backups[i].Name, backups[i].Manifest!, backups.ElementAtOrDefault(i + 1)?.Manifest));
+        long reached = segments.HomeEnd, last = archive.End;
         if (last > reached)
         {
             string note = stretches.Count > 0 ? "GAP: the archive lacks the beginning of this; make a BACKUP" : "archived, but there is no backup to begin with; make a BACKUP";
             stretches.Add(new RecoveryStretch(reached + 1, last, stretches.LastOrDefault()?.To, archive.Logs.Max(log => log.Time), null, note));
         }
         return stretches;
+    }
+
+    /// <summary>Appends the stretches that begin with the next backup.</summary>
+    private static void Join(List<RecoveryStretch> stretches, List<RecoveryStretch> next)
+    {
+        RecoveryStretch first = next[0];
+        if (stretches is [.., { Backup: not null } reachable] && reachable.ToLsn >= first.FromLsn)
+        {
+            stretches.RemoveAt(stretches.Count - 1);
+            next[0] = reachable with { ToLsn = first.ToLsn, To = first.To };
+        }
+        else if (stretches is [.., { Backup: null } gap])
+        {
+            stretches[^1] = gap with { ToLsn = Math.Max(gap.FromLsn, first.FromLsn - 1), To = first.From };
+        }
+        else if (stretches is [.., var before] && first.FromLsn > before.ToLsn + 1)
+        {
+            stretches.Add(new RecoveryStretch(before.ToLsn + 1, first.FromLsn - 1, before.To, first.From, null, "GAP: the archive lacks a part of this"));
+        }
+        stretches.AddRange(next);
     }
 }

@@ -6,34 +6,14 @@ namespace Picodata.Backup;
 public sealed partial class Restoration
 {
     /// <summary>The system spaces at a point in time.</summary>
-    public ReplayedRows LoadCatalog(PointInTime point, CancellationToken cancel)
-    {
-        var choice = new TableChoice([]);
-        return Continue(BackedCatalog.Load(Files, BackupChain.Read(Files, point.Backup, Keys), Keys, choice, cancel), point, choice, cancel);
-    }
+    public ReplayedRows LoadCatalog(PointInTime point, CancellationToken cancel) =>
+        BackedCatalog.Load(Files, BackupChain.Read(Files, point.Backup, Keys), Keys, point, cancel);
 
     /// <summary>The same with the rows of some tables. What came from the backup is compared with its manifest (N3).</summary>
-    public ReplayedRows LoadTables(PointInTime point, IEnumerable<uint> spaces, CancellationToken cancel)
-    {
-        var choice = new TableChoice(spaces);
-        return Continue(Load(BackupChain.Read(Files, point.Backup, Keys), cancel, choice), point, choice, cancel);
-    }
+    public ReplayedRows LoadTables(PointInTime point, IEnumerable<uint> spaces, CancellationToken cancel) =>
+        BackupRows.Load(Replays(cancel) with { Only = new TableChoice(spaces) }, BackupChain.Read(Files, point.Backup, Keys), point);
 
     /// <summary>Opens what was laid down, for whoever changes it before its first start.</summary>
     public Task<Database> OpenAsync(string directory, CancellationToken cancel) =>
         Database.OpenAsync(OptionsOf(directory, WalMode.Fsync), environment, cancel);
-
-    private ReplayedRows Continue(ReplayedRows rows, PointInTime point, TableChoice choice, CancellationToken cancel)
-    {
-        try
-        {
-            Replay(rows, point, cancel, choice);
-            return rows;
-        }
-        catch
-        {
-            rows.Dispose();
-            throw;
-        }
-    }
 }

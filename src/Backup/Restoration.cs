@@ -51,7 +51,7 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
             throw new BackupException($"{manifest.Name} continues another backup: rows can come later from a full one only; nothing was touched");
         BackupChain chain = BackupChain.Read(Files, order.Backup, Keys);
         order = order with { Cluster = manifest.ClusterUuid };
-        using (ReplayedRows? rows = manifest.Parent is null ? null : Load(chain, cancel))
+        using (ReplayedRows? rows = manifest.Parent is null ? null : BackupRows.Load(Replays(cancel), chain))
         {
             Files.CreateDirectory(order.Directory);
             RequireRoom(order.Directory, order.Later is null ? chain.Bytes : 0); // how much of it is definitions nobody knows yet
@@ -78,9 +78,8 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
     {
         BackupChain chain = BackupChain.Read(Files, point.Backup, Keys);
         IReadOnlyList<BackedTable> tables;
-        using (ReplayedRows rows = Load(chain, cancel))
+        using (ReplayedRows rows = BackupRows.Load(Replays(cancel), chain, point))
         {
-            Replay(rows, point, cancel);
             Files.CreateDirectory(order.Directory);
             RequireRoom(order.Directory, chain.Bytes);
             tables = LayDown(order with { Cluster = point.Cluster }, rows, point.Place.Lsn, cancel);
@@ -89,46 +88,13 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
         return tables.Sum(table => table.Rows);
     }
 
-    /// <summary>The rows at the backup's cut, compared with its manifest.</summary>
-    private ReplayedRows Load(BackupChain chain, CancellationToken cancel, TableChoice? only = null)
-    {
-        ReplayedRows rows = BackupRows.Load(Source, chain, (done, total) => progress("loading", done, total), cancel, only);
-        try
-        {
-            using DatabaseImage image = rows.OpenImage();
-            Compare($"{chain.Links[^1].Directory}, replayed,", chain.Links[^1].Manifest.Tables.Where(table => only?.Has(table.Id) != false), TableCensus.OfShared(image, cancel));
-            return rows;
-        }
-        catch
-        {
-            rows.Dispose();
-            throw;
-        }
-    }
+    private ReplayContext Replays(CancellationToken cancel) => new(Source, progress, cancel);
 
     private static void Compare(string what, IEnumerable<BackedTable> wanted, IEnumerable<BackedTable> found)
     {
         string[] differences = [.. BackupCheck.Differences(wanted.Where(table => !StandaloneRows.TellWhoSomebodyIs(table.Id)), found)];
         if (differences.Length > 0)
             throw new BackupException($"{what} does not hold what was to be restored: do not use it\n  {string.Join("\n  ", differences)}");
-    }
-
-    private void Replay(ReplayedRows rows, PointInTime point, CancellationToken cancel, TableChoice? only = null) => Follow(
-        point, transaction => rows.Apply(transaction, (spaceId, row) => BackupRows.Includes(spaceId, row) && only?.Has(spaceId) != false), percent => progress("replaying", percent, 100), cancel);
-
-    /// <summary>Gives the transactions between the backup and the moment, each whole.</summary>
-    private void Follow(PointInTime point, Action<LogTransaction> take, Action<long> report, CancellationToken cancel)
-    {
-        LogPlace start = point.Manifest.Place;
-        using var cursor = new ArchiveCursor(Source, point.Archive, start);
-        while (cursor.Place.Lsn < point.Place.Lsn && cursor.MoveNext(out LogTransaction transaction))
-        {
-            cancel.ThrowIfCancellationRequested();
-            take(transaction);
-            report((cursor.Place.Lsn - start.Lsn) * 100 / (point.Place.Lsn - start.Lsn));
-        }
-        if (cursor.Place != point.Place)
-            throw new BackupException($"the archive has changed meanwhile: it ends at LSN {cursor.Place.Lsn} instead of {point.Place.Lsn}; nothing was touched, run the command again");
     }
 
     private void RequireRoom(string directory, long bytes)
@@ -142,7 +108,7 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
     private void LayDown(RestoreOrder order, BackupLink backup, CancellationToken cancel)
     {
         VClock clock = LogFileReader.ReadHeader(Source, backup.SnapshotPath).VClock;
-        LayDown(order, clock, add => SnapshotRows.Read(Source, backup.SnapshotPath, Take(add), (done, total) => progress("writing", done, total), cancel));
+        LayDown(order, clock, add => SnapshotRows.Read(Source, backup, Take(add), (done, total) => progress("writing", done, total), cancel));
 
         RowTaker Take(RowTaker add) => order.Later is not { } later ? add : (spaceId, tuple) =>
         {

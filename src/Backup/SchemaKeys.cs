@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -7,6 +8,11 @@ namespace Picodata.Backup;
 /// <summary>Rows of <c>_schema</c> that mean something to backups: its first field is a key.</summary>
 internal static class SchemaKeys
 {
+    private static readonly byte[][] Bookkeeping =
+    [
+        .. ((string[])["mark", "news", "reign:", "backup", "restore_point", "decided:", "prepared:", "applied:", "settled:", "continues"]).Select(key => Encoding.ASCII.GetBytes("pico:" + key)),
+    ];
+
     /// <summary>The name of a restore point, when the row is one.</summary>
     public static string? RestorePoint(uint spaceId, ReadOnlySpan<byte> tuple)
     {
@@ -22,23 +28,77 @@ internal static class SchemaKeys
         return spaceId == SystemSpaces.Schema && reader.TryReadArrayHead(out _) && reader.TryReadString(out ReadOnlySpan<byte> key) && key.SequenceEqual("pico:news"u8);
     }
 
-    /// <summary>
-    /// True for the map of a table that others than the home have rows of (docs/internals/sharding.md): those are in logs that are not archived here.
-    /// The row is ["pico:shards:ID", buckets, [replicaset, ...], ...].
-    /// </summary>
+    /// <summary>True for the map of a table of which others than the home have buckets.</summary>
     /// <param name="tuple">A row; empty for a request that deletes one.</param>
-    public static bool SpreadsBeyond(string home, uint spaceId, ReadOnlySpan<byte> tuple)
+    public static bool SpreadsBeyond(string home, uint spaceId, ReadOnlySpan<byte> tuple) => Map(spaceId, tuple) is var (_, owners) && owners.Any(owner => owner != home);
+
+    /// <summary>Reads the row ["pico:shards:ID", buckets, [replicaset, ...], ...] (docs/internals/sharding.md). Null for all others.</summary>
+    public static (uint Table, string[] Owners)? Map(uint spaceId, ReadOnlySpan<byte> tuple)
     {
         var reader = new MsgPackReader(tuple);
-        if (spaceId != SystemSpaces.Schema || !reader.TryReadArrayHead(out _) || !reader.TryReadString(out ReadOnlySpan<byte> key) || !key.StartsWith("pico:shards:"u8))
-            return false;
-        if (!reader.TrySkip() || !reader.TryReadArrayHead(out int owners))
-            return true;
-        for (; owners > 0; owners--)
+        if (spaceId != SystemSpaces.Schema || !reader.TryReadArrayHead(out int fields) || fields < 3 || !reader.TryReadString(out ReadOnlySpan<byte> key) || !key.StartsWith("pico:shards:"u8))
+            return null;
+        reader.Skip();
+        string[] owners = new string[reader.ReadArrayHead()];
+        for (int i = 0; i < owners.Length; i++)
+            owners[i] = reader.ReadString();
+        return (uint.Parse(key["pico:shards:"u8.Length..], CultureInfo.InvariantCulture), owners);
+    }
+
+    /// <summary>The transaction that a decision's row or key names. Null for all other rows.</summary>
+    public static Guid? Decision(uint spaceId, ReadOnlySpan<byte> tupleOrKey) =>
+        spaceId == SystemSpaces.Schema && KeyOf(tupleOrKey) is var key && key.StartsWith("pico:decided:"u8)
+            ? Guid.ParseExact(Encoding.ASCII.GetString(key["pico:decided:"u8.Length..]), "N") : null;
+
+    /// <summary>The transaction that a decision or a prepared record belongs to. Null for all other rows.</summary>
+    public static Guid? SharedTransaction(uint spaceId, ReadOnlySpan<byte> tupleOrKey) =>
+        spaceId == SystemSpaces.Schema && KeyOf(tupleOrKey) is var key && key.StartsWith("pico:prepared:"u8)
+            ? Guid.ParseExact(Encoding.ASCII.GetString(key.Slice("pico:prepared:"u8.Length, 32)), "N") : Decision(spaceId, tupleOrKey);
+
+    /// <summary>The transactions whose decisions a replicaset has not forgotten.</summary>
+    public static List<Guid> Decisions(ReplayedRows replicaset)
+    {
+        var found = new List<Guid>();
+        using DatabaseImage image = replicaset.OpenImage();
+        using IndexCursor rows = image.OpenCursor(SystemSpaces.Schema, KeyRange.All);
+        while (rows.MoveNext())
         {
-            if (!reader.TryReadString(out ReadOnlySpan<byte> owner) || !owner.SequenceEqual(Encoding.UTF8.GetBytes(home)))
+            if (Decision(SystemSpaces.Schema, rows.Current) is { } id)
+                found.Add(id);
+        }
+        return found;
+    }
+
+    /// <summary>False for a transaction that a restore does not need: a replicaset's bookkeeping, or its copy of global rows.</summary>
+    public static bool ChangesRows(in LogTransaction transaction)
+    {
+        bool changes = false;
+        foreach (ref readonly LogRow row in transaction.Rows)
+        {
+            RowBody body = row.Body;
+            if (row.Header.Type == RequestType.Nop || body.SpaceId == SystemSpaces.Cluster)
+                continue;
+            ReadOnlySpan<byte> key = body.SpaceId == SystemSpaces.Schema ? KeyOf(transaction.Block.Bytes(body.Tuple.Exists ? body.Tuple : body.Key)) : default;
+            if (key.SequenceEqual("pico:home"u8))
+                return false;
+            changes |= !IsBookkeeping(key);
+        }
+        return changes;
+    }
+
+    private static bool IsBookkeeping(ReadOnlySpan<byte> key)
+    {
+        foreach (byte[] prefix in Bookkeeping)
+        {
+            if (key.StartsWith(prefix))
                 return true;
         }
         return false;
+    }
+
+    private static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> tupleOrKey)
+    {
+        var reader = new MsgPackReader(tupleOrKey);
+        return reader.TryReadArrayHead(out _) && reader.TryReadString(out ReadOnlySpan<byte> key) ? key : default;
     }
 }

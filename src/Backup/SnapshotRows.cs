@@ -21,6 +21,17 @@ internal static class SnapshotRows
         return reader.Header;
     }
 
+    /// <summary>As the other, for all rows of a full backup, whichever replicaset has written them.</summary>
+    public static void Read(IFileSystem files, BackupLink backup, RowTaker take, Action<long, long> progress, CancellationToken cancel)
+    {
+        using var reader = new MergedSnapshots(files, backup);
+        while (reader.TryRead(take))
+        {
+            cancel.ThrowIfCancellationRequested();
+            progress(reader.Position, reader.Length);
+        }
+    }
+
     public static LogFileReader Open(IFileSystem files, string path) => LogFileReader.Open(files, path, new LogReadOptions { Parallelism = 2 });
 
     /// <summary>Gives the rows of the next block; false at the end.</summary>

@@ -11,9 +11,12 @@ namespace Picodata.Backup;
 /// <param name="former">The cluster whose rows these are, when another one will begin with them; null: they stay that one's.</param>
 internal sealed class StandaloneRows(Guid instance, Guid replicaset, FormerCluster? former = null)
 {
-    private static readonly string[] Prefixes = ["pico:reign:", "pico:shards:", "pico:decided:", "pico:prepared:"];
+    private static readonly string[] Sharding = ["pico:shards:", "pico:decided:", "pico:prepared:", "pico:applied:", "pico:settled:"];
 
     private bool isRegistered, isTold = former is null;
+
+    /// <summary>For the snapshot of one replicaset among several: its maps, decisions and prepared records stay.</summary>
+    public bool KeepsSharding { get; init; }
 
     /// <summary>True for spaces whose rows are not the same in all copies of a backup.</summary>
     public static bool TellWhoSomebodyIs(uint spaceId) => spaceId is SystemSpaces.Schema or SystemSpaces.Cluster;
@@ -51,12 +54,14 @@ internal sealed class StandaloneRows(Guid instance, Guid replicaset, FormerClust
         string key = KeyOf(tuple);
         if (IsReplicaset(key))
             own = Row(writer => writer.WriteString(key), replicaset);
-        return !IsHistory(key) && (former is null || key != FormerCluster.Key);
+        return !IsHistory(key) && (KeepsSharding || !IsSharding(key)) && (former is null || key != FormerCluster.Key);
     }
 
     private static bool IsReplicaset(string key) => key is "cluster" or "replicaset_uuid";
 
-    private static bool IsHistory(string key) => key is "pico:home" or "pico:backup_log" or "pico:news" || Array.Exists(Prefixes, prefix => key.StartsWith(prefix, StringComparison.Ordinal));
+    private static bool IsHistory(string key) => key is "pico:home" or "pico:backup_log" or "pico:news" or ClusterMark.Key || key.StartsWith("pico:reign:", StringComparison.Ordinal);
+
+    private static bool IsSharding(string key) => Array.Exists(Sharding, prefix => key.StartsWith(prefix, StringComparison.Ordinal));
 
     private static string KeyOf(ReadOnlySpan<byte> tupleOrKey)
     {

@@ -15,7 +15,10 @@ public sealed class TableCensus
     internal IReadOnlyList<FormerCluster> Continues { get; private set; } = [];
 
     /// <summary>Counts all rows of an image but those that tell who somebody is: they differ between the copies of a backup.</summary>
-    internal static IReadOnlyList<BackedTable> OfShared(DatabaseImage image, CancellationToken cancel, CommitPace? pace = null)
+    internal static IReadOnlyList<BackedTable> OfShared(DatabaseImage image, CancellationToken cancel, CommitPace? pace = null) => OfRows(image, cancel, pace).Tables();
+
+    /// <inheritdoc cref="OfShared"/>
+    internal static TableCensus OfRows(DatabaseImage image, CancellationToken cancel, CommitPace? pace = null)
     {
         var census = new TableCensus();
         while (image.MoveNext())
@@ -25,7 +28,20 @@ public sealed class TableCensus
             if (!StandaloneRows.TellWhoSomebodyIs(image.SpaceId))
                 census.Add(image.SpaceId, image.Tuple);
         }
-        return census.Tables();
+        return census;
+    }
+
+    /// <summary>Adds rows that other replicasets have counted. No row may be added after this.</summary>
+    internal void Include(IEnumerable<BackedTable> tables)
+    {
+        Close();
+        open = default;
+        foreach (BackedTable table in tables)
+        {
+            RowSum sum = sums.GetValueOrDefault(table.Id);
+            sum.AddText(table.Fingerprint, table.Rows);
+            sums[table.Id] = sum;
+        }
     }
 
     public void Add(uint space, ReadOnlySpan<byte> tuple)

@@ -8,6 +8,27 @@ public sealed partial class Branch
     /// <summary>Keep the wide blocks that the view lacks undecided, as long as <see cref="hold"/> stands.</summary>
     private DeciderHolds? atDeciders;
 
+    private BranchCut? cut;
+
+    public PartOptions Parts { get; init; } = new();
+
+    private BranchCut Cut => cut ?? throw new InvalidDataException("a call that needs a cut, without one");
+
+    public async ValueTask<long> CutAsync(CancellationToken cancel)
+    {
+        // the view applies the blocks that are decided, and the holds keep the others undecided until the image is open
+        await BeginStatementAsync(opensView: true, cancel).ConfigureAwait(false);
+        cut = new BranchCut(database, Parts);
+        return cut.Activity;
+    }
+
+    public ValueTask<CutPosition> ConfirmCutAsync() => Cut.ConfirmAsync(statement);
+
+    public ValueTask<ReadOnlyMemory<byte>> MakePartAsync(ReadOnlyMemory<byte> order, CancellationToken stop) =>
+        Cut.NextAsync(order, statement, stop);
+
+    public ValueTask<LogProgress> ProgressAsync() => new(new LogProgress(database.Activity, Parts.ArchivedLsn()));
+
     public ValueTask HoldAsync(TimeSpan length)
     {
         EndHold();
@@ -34,6 +55,12 @@ public sealed partial class Branch
         atDeciders?.Release();
         (DirectCommits.Hold? over, hold, atDeciders) = (hold, null, null);
         return over is not null && prepared.Commits.Release(over);
+    }
+
+    private ValueTask EndCutAsync()
+    {
+        (BranchCut? over, cut) = (cut, null);
+        return over?.DisposeAsync() ?? default;
     }
 
     /// <summary>Nothing when there is a view. Else opens one that has all wide blocks which are decided.</summary>

@@ -282,7 +282,7 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
         EndScans();
         if (preparedAs == default)
             transaction.Rollback();
-        return default;
+        return EndCutAsync();
     }
 
     private ValueTask<BranchRows> BeginScanAsync(Scan scan, CancellationToken stop = default)

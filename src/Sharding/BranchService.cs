@@ -41,6 +41,11 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
 
     public BranchCounters Counters { get; init; } = new();
 
+    public PartOptions Parts { get; init; } = new();
+
+    /// <inheritdoc cref="Database.Activity"/>
+    public long Activity => database.Activity;
+
     /// <summary>Serves one stream until it ends.</summary>
     public async Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
     {
@@ -53,7 +58,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
         try
         {
             var frames = new BranchFrames(stream);
-            var serving = new BranchStream(prepared, frames, waitDefinitions, term => CheckTerm(asked, term), time, ending) { Fragments = Fragments, Counters = Counters };
+            var serving = new BranchStream(prepared, frames, waitDefinitions, term => CheckTerm(asked, term), time, ending) { Fragments = Fragments, Counters = Counters, Parts = Parts };
             if (asked.IsHandshake)
                 await ShakeAsync(asked, older, frames, serving, ending.Token).ConfigureAwait(false);
             await serving.RunAsync().ConfigureAwait(false);

@@ -32,6 +32,8 @@ internal sealed class BranchStream(
 
     public required BranchCounters Counters { get; init; }
 
+    public required PartOptions Parts { get; init; }
+
     private Branch Running => branch ?? throw new InvalidDataException("a call without a branch");
 
     /// <summary>Serves until the stream ends, or is to end.</summary>
@@ -173,6 +175,8 @@ internal sealed class BranchStream(
                 return default;
             case BranchCall.ConfirmHold:
                 return new BranchReply(await Running.ConfirmHoldAsync().ConfigureAwait(false) ? 1 : 0, 0, 0, default);
+            case BranchCall.Cut or BranchCall.ConfirmCut or BranchCall.MakePart or BranchCall.Progress:
+                return await DoInCutAsync(call, body).ConfigureAwait(false);
             case BranchCall.Certify:
                 await Running.CertifyAsync().ConfigureAwait(false);
                 return default;
@@ -189,6 +193,24 @@ internal sealed class BranchStream(
                 return default;
             default:
                 return await DoInStatementAsync(call, body).ConfigureAwait(false) with { Savepoint = await Running.SavepointAsync().ConfigureAwait(false) };
+        }
+    }
+
+    private async ValueTask<BranchReply> DoInCutAsync(BranchCall call, ReadOnlyMemory<byte> body)
+    {
+        switch (call)
+        {
+            case BranchCall.Cut:
+                await waitDefinitions(new MsgPackReader(body.Span).ReadInt64(), ending.Token).ConfigureAwait(false);
+                return new BranchReply(await Running.CutAsync(ending.Token).ConfigureAwait(false), 0, 0, default);
+            case BranchCall.ConfirmCut:
+                return new BranchReply(0, 0, 0, (await Running.ConfirmCutAsync().ConfigureAwait(false)).Encode());
+            case BranchCall.MakePart:
+                making = making.IsCancellationRequested ? new CancellationTokenSource() : making;
+                return new BranchReply(0, 0, 0, await Running.MakePartAsync(body, making.Token).ConfigureAwait(false));
+            default:
+                LogProgress progress = await Running.ProgressAsync().ConfigureAwait(false);
+                return new BranchReply(progress.Activity, progress.ArchivedLsn ?? -1, 0, default);
         }
     }
 
@@ -241,7 +263,7 @@ internal sealed class BranchStream(
 
     private void Begin(MsgPackReader reader)
     {
-        branch = new Branch(prepared, (IsolationLevel)reader.ReadInt64()) { Fragments = Fragments() };
+        branch = new Branch(prepared, (IsolationLevel)reader.ReadInt64()) { Fragments = Fragments(), Parts = Parts };
         term = reader.ReadInt64();
     }
 

@@ -141,6 +141,18 @@ internal enum BranchCall : byte
 
     ConfirmAdoption = 37,
 
+    /// <summary>As <see cref="Statement"/>. The answer's first number is the activity. Since 0.3.0, as the next three.</summary>
+    Cut = 48,
+
+    /// <summary>Nothing. The answer's bytes are the replicaset's UUID, then term, start of the term and LSN.</summary>
+    ConfirmCut = 49,
+
+    /// <summary>The order, in the first call. The answer's bytes are a message of the part's maker.</summary>
+    MakePart = 50,
+
+    /// <summary>Nothing. The answer's numbers are the activity and the archived LSN, or -1.</summary>
+    Progress = 51,
+
     Prepared = 64,
 
     Done = 65,

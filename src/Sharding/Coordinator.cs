@@ -24,6 +24,15 @@ public sealed record CoordinatorEnvironment
     /// <summary>False while a member of the cluster runs 0.1.0, which knows neither permits nor samples. It may be the next primary anywhere.</summary>
     public Func<bool> AreMembersCurrent { get; init; } = () => true;
 
+    /// <summary>False while a member runs a version before 0.3.0, which knows neither marks nor parts of backups.</summary>
+    public Func<bool> KnowsParts { get; init; } = () => true;
+
+    /// <summary>Marks leave out a replicaset that has been silent for so long.</summary>
+    public TimeSpan AbsentAfter { get; init; } = TimeSpan.FromSeconds(3);
+
+    /// <summary>Returns the LSN up to which the home's log is archived, or null if it is not archived.</summary>
+    public Func<long?> ArchivedLsn { get; init; } = () => null;
+
     /// <summary>About a failover. All times of permits for direct statements are multiples of it, the same in all reigns; zero: none are given.</summary>
     public TimeSpan PermitTime { get; init; }
 
@@ -61,7 +70,7 @@ public interface ITierPlaces
 public sealed partial class Coordinator : IShards, IAsyncDisposable
 {
     /// <summary>An owner that does not answer for so long lets go of the gate.</summary>
-    private static readonly TimeSpan GatePatience = TimeSpan.FromMilliseconds(200);
+    internal static readonly TimeSpan GatePatience = TimeSpan.FromMilliseconds(200);
 
     private readonly IOwners owners;
     private readonly CoordinatorEnvironment environment;
@@ -82,6 +91,7 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
         this.owners = owners;
         this.environment = environment;
         Maps = new ShardMaps(home);
+        Marks = new Marker(this, environment, life.Token);
         samples = new OwnerSamples(this, environment.AreMembersCurrent, life.Token);
         Decisions = new Decisions(database, environment.Random.NextInt64(), environment.Log);
         owners.Ask(Decisions);
@@ -103,7 +113,12 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     /// <summary>Name of the home replicaset.</summary>
     public string Home { get; }
 
+    /// <summary>Logs the cluster's points in time.</summary>
+    public Marker Marks { get; }
+
     internal ShardMaps Maps { get; }
+
+    internal bool KnowsParts => environment.KnowsParts();
 
     internal TimeProvider Time => environment.Time;
 
@@ -176,10 +191,24 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
         return new Held(this);
     }
 
+    /// <summary>Opens images of all replicasets at one instant. 08006 when one that holds rows is away.</summary>
+    public Task<ClusterCut> CutAsync(CutOrder order, CancellationToken cancel) => new Cutter(this, order, cancel).CutAsync();
+
+    /// <inheritdoc/>
+    public ValueTask MarkAsync() => Marks.MarkSoonAsync();
+
+    /// <summary>The replicasets other than the home that the newest maps name.</summary>
+    public IReadOnlyCollection<string> OwnersNow()
+    {
+        using Transaction transaction = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
+        return Maps.Owners(transaction);
+    }
+
     /// <summary>Ends what goes on in the background. Sessions have ended before.</summary>
     public async ValueTask DisposeAsync()
     {
         await life.CancelAsync().ConfigureAwait(false);
+        await Marks.StopAsync().ConfigureAwait(false);
         await EndPermitsAsync().ConfigureAwait(false);
         await Decisions.StopAsync().ConfigureAwait(false);
     }

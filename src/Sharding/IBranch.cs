@@ -64,6 +64,24 @@ public interface IBranch : IAsyncDisposable
     /// <summary>Ends the hold. True when no direct commit was applied or decided for this owner since it began, whether or not its time has run out.</summary>
     ValueTask<bool> ConfirmHoldAsync();
 
+    /// <summary>
+    /// As the first call after a hold: opens an image of the replicaset that has all decided transactions. Returns the
+    /// <see cref="Database.Activity"/> at that image.
+    /// </summary>
+    /// <param name="cancel">Ends the waits of this call and of the cut's others.</param>
+    ValueTask<long> CutAsync(CancellationToken cancel);
+
+    /// <summary>Waits until all commits in the image are acknowledged.</summary>
+    ValueTask<CutPosition> ConfirmCutAsync();
+
+    /// <summary>Returns the next message of the <see cref="PartMaker"/> that writes the image; empty when it has ended.</summary>
+    /// <param name="order">For the first call, which starts the maker.</param>
+    /// <param name="stop">As for <see cref="RunAsync"/>.</param>
+    ValueTask<ReadOnlyMemory<byte>> MakePartAsync(ReadOnlyMemory<byte> order, CancellationToken stop);
+
+    /// <summary>Says how far the replicaset's log is, without waiting.</summary>
+    ValueTask<LogProgress> ProgressAsync();
+
     /// <summary>As the first call: the branch goes on with the transaction of a direct block. 40001 when that is lost, or has run another number of statements.</summary>
     ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements);
 

@@ -63,6 +63,32 @@ internal sealed class RemoteBranch : IBranch
         return (await link.CallAsync(CancellationToken.None).ConfigureAwait(false)).First != 0;
     }
 
+    public async ValueTask<long> CutAsync(CancellationToken cancel)
+    {
+        statement = cancel;
+        link.Open(BranchCall.Cut).WriteInt64(options.Definitions());
+        return (await CallAsync().ConfigureAwait(false)).First;
+    }
+
+    public async ValueTask<CutPosition> ConfirmCutAsync()
+    {
+        link.Open(BranchCall.ConfirmCut);
+        return CutPosition.Decode((await CallAsync().ConfigureAwait(false)).Bytes.Span);
+    }
+
+    public async ValueTask<ReadOnlyMemory<byte>> MakePartAsync(ReadOnlyMemory<byte> order, CancellationToken stop)
+    {
+        link.Open(BranchCall.MakePart).WriteRaw(order.Span);
+        return (await CallAsync(stop).ConfigureAwait(false)).Bytes;
+    }
+
+    public async ValueTask<LogProgress> ProgressAsync()
+    {
+        link.Open(BranchCall.Progress);
+        BranchReply reply = await CallAsync().ConfigureAwait(false);
+        return new LogProgress(reply.First, reply.Second < 0 ? null : reply.Second);
+    }
+
     public async ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements)
     {
         MsgPackWriter call = link.Open(BranchCall.Adopt);

@@ -168,6 +168,19 @@ internal sealed class ShardMaps(string home)
     public IEnumerable<string> OwnersOf(Transaction transaction, uint spaceId) =>
         transaction.TryGet(SystemSpaces.Schema, 0, ShardMap.KeyOf(spaceId), out ReadOnlySpan<byte> row) ? Parse(spaceId, row).Owners.Where(owner => owner != home) : [];
 
+    /// <summary>For each replicaset but the home, the tables of which it has buckets in an image of the home.</summary>
+    public ILookup<string, uint> TablesOfOwners(DatabaseImage image)
+    {
+        var found = new List<(string Owner, uint Table)>();
+        using IndexCursor rows = image.OpenCursor(SystemSpaces.Schema, ShardMap.AllKeys);
+        while (rows.MoveNext())
+        {
+            uint table = ShardMap.SpaceOf(rows.Current);
+            found.AddRange(Parse(table, rows.Current).Owners.Where(owner => owner != home).Select(owner => (owner, table)));
+        }
+        return found.ToLookup(entry => entry.Owner, entry => entry.Table);
+    }
+
     /// <summary>Tables with a map.</summary>
     public static IReadOnlyList<uint> Tables(Transaction transaction)
     {

@@ -20,6 +20,25 @@ public sealed partial class Database
     /// <summary>Asked when files are removed: the LSN up to which the log is archived; null when it is not archived. See <see cref="StorageOptions.PinnedLogShare"/>.</summary>
     public void PinLogForArchive(Func<long?> archivedUpTo) => removal.PinForArchive(LogComponent, archivedUpTo);
 
+    /// <summary>The newest mark in the log; null if there is none.</summary>
+    public ClusterMark? LastMark()
+    {
+        using ReadView view = Engine.OpenReadView();
+        using IndexCursor row = view.OpenCursor(SystemSpaces.Schema, 0, KeyRange.Prefix(SystemSpaces.SchemaKey(ClusterMark.Key)), false);
+        return row.MoveNext() ? ClusterMark.Read(SystemSpaces.Schema, row.Current) : null;
+    }
+
+    /// <summary>Logs a mark in a commit of its own, and returns the commit's LSN.</summary>
+    public long WriteMark(ClusterMark mark)
+    {
+        byte[] row = mark.ToRow();
+        lock (Engine.Gate)
+        {
+            Engine.CommitRow(SystemSpaces.Schema, row);
+            return pipeline.LogLsn;
+        }
+    }
+
     /// <summary>Gives this moment of the log a name, in a commit of its own. Returns the commit's LSN, and its number to wait for.</summary>
     public (long Lsn, long Number) MarkRestorePoint(string name)
     {

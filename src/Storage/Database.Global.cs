@@ -7,6 +7,7 @@ public sealed partial class Database
 {
     private volatile DefinitionsMark definitions = new(-1, 0, 0);
     private long notedDefinitions;
+    private long positionNotes;
 
     /// <summary>On the home replicaset: an LSN of the log that is not before the newest change of a definition, and stays as it is until the next one.</summary>
     public long DefinitionsLsn
@@ -33,7 +34,13 @@ public sealed partial class Database
     }
 
     /// <summary>On another replicaset than the home: goes on with the copy of global rows.</summary>
-    public GlobalCopy ContinueGlobalCopy() => new(Engine);
+    public GlobalCopy ContinueGlobalCopy() => new(Engine, () => Interlocked.Increment(ref positionNotes));
+
+    /// <summary>Changes with every commit, except with those that only note a position in the home's log.</summary>
+    public long Activity => ActivityAt(LogLsn);
+
+    /// <summary><see cref="Activity"/> at a recent LSN, or less.</summary>
+    public long ActivityAt(long lsn) => lsn - Volatile.Read(ref positionNotes);
 
     /// <summary>On the home replicaset: appends the global rows out of rows of the log with an LSN above <paramref name="afterLsn"/> and not above <paramref name="lastLsn"/>.</summary>
     public void CopyGlobal(ReadOnlySpan<byte> rows, long afterLsn, long lastLsn, MsgPackWriter target)

@@ -11,6 +11,7 @@ public sealed class DatabaseImage : IDisposable
     private readonly ReadView view;
     private readonly IEnumerator<SpaceDef> spaces;
     private readonly GlobalRows? global;
+    private Func<uint, bool>? wanted;
     private IndexCursor? cursor;
     private long passedBytes;
 
@@ -53,6 +54,15 @@ public sealed class DatabaseImage : IDisposable
     /// <summary>The current row.</summary>
     public ReadOnlySpan<byte> Tuple => cursor!.Current;
 
+    /// <summary>The rows of one space within a range of its primary key. It does not move the image's own position.</summary>
+    public IndexCursor OpenCursor(uint spaceId, in KeyRange range) => view.OpenCursor(spaceId, 0, in range, descending: false);
+
+    /// <summary>The order of a space's primary key; null if there is no such space.</summary>
+    public IndexOrder? OrderOf(uint spaceId) => view.Catalog.Find(spaceId)?.Primary is { } primary ? new IndexOrder(primary.Key) : null;
+
+    /// <summary>From now on <see cref="MoveNext"/> passes over the spaces that are not wanted.</summary>
+    public void Restrict(Func<uint, bool> isWanted) => wanted = isWanted;
+
     public bool MoveNext()
     {
         while (MoveNextShared())
@@ -73,6 +83,8 @@ public sealed class DatabaseImage : IDisposable
             cursor = null;
             if (!spaces.MoveNext())
                 return false;
+            if (wanted?.Invoke(spaces.Current.Id) == false)
+                continue;
             SpaceId = spaces.Current.Id;
             cursor = view.OpenCursor(SpaceId);
             if (Complete is not null && view.Catalog.Find(SpaceId)?.Primary is { } primary)

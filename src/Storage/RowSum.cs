@@ -32,6 +32,13 @@ public struct RowSum
     /// <summary>Adds rows that were summed elsewhere, by the text of their sum.</summary>
     public void AddText(string text) => sum += UInt128.Parse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
 
+    /// <summary>As <see cref="AddText(string)"/>, and counts the rows.</summary>
+    public void AddText(string text, long rows)
+    {
+        AddText(text);
+        Rows += rows;
+    }
+
     /// <summary>32 hexadecimal digits.</summary>
     public override readonly string ToString() => sum.ToString("x32", CultureInfo.InvariantCulture);
 }

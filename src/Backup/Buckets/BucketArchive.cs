@@ -59,6 +59,9 @@ public sealed class BucketArchive : IArchiveWriter
     public void NoteIdle(DateTimeOffset now) => tail.NoteIdle(now);
 
     /// <inheritdoc/>
+    public void NoteMarks() => tail.NoteMarks();
+
+    /// <inheritdoc/>
     public void Finish()
     {
         large.Finish();

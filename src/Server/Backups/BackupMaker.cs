@@ -9,7 +9,7 @@ using Picodata.Storage;
 
 namespace Picodata.Server;
 
-/// <summary><c>BACKUP</c> (docs/internals/backup.md): on the home's primary, which has the rows of spread tables sent by their owners. Owns what is known of a backup that is being made.</summary>
+/// <summary><c>BACKUP</c> (docs/internals/backup.md): on the home's primary, which has every other replicaset write its own part. Owns what is known of a backup that is being made.</summary>
 internal sealed class BackupMaker(InstanceContext here, Membership member, InstanceRows rows, BackupConfigurations configurations)
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
@@ -30,7 +30,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
     public required Func<string, Datum?> Parameter { get; init; }
 
     /// <summary>A backup whose rows are being written.</summary>
-    private sealed record BackupWork(string Name, string Directory, DateTimeOffset Begun, long Started, DatabaseImage Image, long Bytes);
+    private sealed record BackupWork(string Name, string Directory, DateTimeOffset Begun, long Started, DatabaseImage Image, long Bytes, BackupParts Parts);
 
     /// <summary>Makes one, and tells log and audit log of it.</summary>
     public async ValueTask<BackupAnswer> MakeAsync(Coordinator coordinator, BackupWish wish, CancellationToken cancel)
@@ -139,37 +139,70 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         long second = await TakeSecondAsync(database, root, cancel);
         string program = await Task.Run(() => ProgramFiles.Sha256, cancel);
         IReadOnlyList<InstanceConfiguration> configured = await configurations.AskAllAsync(cancel);
-        using ClusterCut cut = await coordinator.CutAsync(cancel);
-        DatabaseImage image = cut.Image;
-        IReadOnlyList<Storage.ReignRow> reigns = database.Reigns();
-        Storage.ReignRow reign = reigns.LastOrDefault(reign => reign.StartLsn <= image.Lsn);
+        using ClusterCut cut = await CutAsync(coordinator, wish, cancel);
+        ClusterMark positions = await cut.ConfirmAsync();
+        (DatabaseImage image, LogPlace reign) = (cut.Image, positions.Home);
+        var parts = new BackupParts(cut, positions);
         var about = new BackupManifest
         {
             Name = BackupName.Of(second),
             Version = ProgramVersion.Text,
             ProgramSha256 = program,
-            Moment = here.Time.GetUtcNow(),
+            Moment = cut.Time,
             ClusterName = member.Identity.ClusterName,
             ClusterUuid = member.Identity.ClusterUuid,
             Instance = member.Self.Name,
             Replicaset = member.Self.ReplicasetName,
-            OtherReplicasets = [.. cut.Owners.Order(StringComparer.Ordinal)],
+            OtherReplicasets = cut.Owners,
+            MissingReplicasets = cut.Absent,
             Term = reign.Term,
-            TermStart = reign.StartLsn,
+            TermStart = reign.TermStart,
             Omitted = BackupOmissions.Of(database.Schema, ServiceCookie.IsIn(here.Files.Disk, here.Files.Directory)),
         };
-        backupWork = new BackupWork(about.Name, root, about.Moment, here.Time.GetTimestamp(), image, BytesOfRows(database));
-        await database.WaitDurableAsync(image.Number, cancel);
-        var order = new BackupOrder(root, about, database.InstanceUuid, configured) { Folders = ProgramFiles.ToBackUp(wish.WithProgram, here.Config.ShareDir) };
-        var origin = new ArchiveOrigin(member.Identity.ClusterUuid, database.InstanceUuid, reign.Term, database.LogComponent, reigns);
+        backupWork = new BackupWork(about.Name, root, about.Moment, here.Time.GetTimestamp(), image, BytesOfRows(database), parts);
+        var order = new BackupOrder(root, about, database.InstanceUuid, configured) { Folders = ProgramFiles.ToBackUp(wish.WithProgram, here.Config.ShareDir), Parts = parts.Sources(remark => Add(remarks, remark)) };
+        var origin = new ArchiveOrigin(member.Identity.ClusterUuid, database.InstanceUuid, reign.Term, database.LogComponent, database.Reigns());
         BackupManifest made = await Task.Run(() => WriteBackup(order, wish.IsIncremental ? origin : null, image, remarks, cancel), cancel);
         here.Log.LogInformation(
             "backup {Name} is complete in {Root}: {Rows} rows up to LSN {Lsn}, {Bytes} bytes{Parent}",
             made.Name, root, made.Rows, made.Lsn, made.Bytes, made.Parent is { } parent ? $", and continues {parent.Name}" : "");
         remarks.AddRange(about.Omitted.Describe().Select(omitted => $"the backup does not hold {omitted}"));
+        if (made.IsPartial)
+        {
+            remarks.Add($"this backup is PARTIAL: it lacks the rows of replicaset {string.Join(", ", made.MissingReplicasets)}, and is restored with --incomplete only");
+        }
+
         KeepLogForNext(database, made.Lsn, wish.IsIncremental);
         await Task.Run(() => LookAtRetention(root, remarks), cancel);
         return made.Name;
+    }
+
+    private async Task<ClusterCut> CutAsync(Coordinator coordinator, BackupWish wish, CancellationToken cancel)
+    {
+        var order = new CutOrder { Spare = here.Config.ArchiveDir is null ? [] : BackupParts.Spare(member.Model), IsPartial = wish.IsPartial };
+        try
+        {
+            ClusterCut cut = await coordinator.CutAsync(order, cancel);
+            if (!cut.HasParts)
+            {
+                cut.MergeRows();
+            }
+
+            return cut;
+        }
+        catch (DbException away) when (away.SqlState == SqlStates.ConnectionFailure && !wish.IsPartial)
+        {
+            throw new DbException(away.SqlState, away.Message, away.Detail, "make the backup again when the replicaset is back; BACKUP OPTION (ALLOW_PARTIAL = true) saves the rows of the others now", cause: away);
+        }
+    }
+
+    /// <summary>Parts are written side by side.</summary>
+    private static void Add(List<string> remarks, string remark)
+    {
+        lock (remarks)
+        {
+            remarks.Add(remark);
+        }
     }
 
     /// <summary>Who sets backup_keep expects that it rules all backups, and it rules behind scheduled ones.</summary>
@@ -238,8 +271,8 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
 
     private BackupLink? FindParent(IFileSystem reachable, BackupOrder order, ArchiveOrigin origin, BackupKeys keys, out string whyFull)
     {
-        whyFull = "tables have rows in several replicasets, and the home's log has not all of their changes";
-        return order.About.OtherReplicasets.Count > 0 ? null : LogSince.FindParent(reachable, order.Root, origin.Cluster, origin.Reigns, keys, out whyFull);
+        whyFull = order.About.IsPartial ? "a replicaset cannot be reached" : "tables have rows in several replicasets, and an instance runs a version before 0.3.0";
+        return order.About.IsPartial || (order.About.OtherReplicasets.Count > 0 && order.Parts.Count == 0) ? null : LogSince.FindParent(reachable, order.Root, origin.Cluster, origin.Reigns, keys, out whyFull);
     }
 
     /// <summary>The backup is made, whatever becomes of this: without it the next one may have to be full.</summary>
@@ -263,7 +296,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
             return null;
         }
 
-        long done = work.Image.PassedBytes, total = Math.Max(done, work.Bytes);
+        long done = work.Image.PassedBytes + work.Parts.Progress.Done, total = Math.Max(done, work.Bytes + work.Parts.Progress.Total);
         double? left = done == 0 ? null : here.Time.GetElapsedTime(work.Started).TotalSeconds * (total - done) / done;
         return new BackupProgress(work.Name, work.Directory, work.Begun, done, total, left is { } seconds ? Math.Round(seconds, 1) : null);
     }

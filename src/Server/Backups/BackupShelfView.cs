@@ -24,6 +24,9 @@ internal sealed class BackupShelfView(InstanceContext here)
         }
     }
 
+    private static string? WhyPartial(BackupManifest manifest) =>
+        manifest.IsPartial ? $"partial: it lacks the rows of replicaset {string.Join(", ", manifest.MissingReplicasets)}" : null;
+
     private IReadOnlyList<BackupEntry> DescribeBackups()
     {
         IFileSystem reachable = here.Reachable;
@@ -35,6 +38,6 @@ internal sealed class BackupShelfView(InstanceContext here)
         BackupProof? proof = BackupProof.Read(reachable, Path.Combine(here.Config.BackupDir, backup.Name));
         return backup.Manifest is not { } manifest
             ? new BackupEntry(backup.Name, null, null, null, null, null, null, null, backup.Problem)
-            : new BackupEntry(backup.Name, manifest.ClusterName, manifest.Moment, manifest.Parent?.Name, manifest.Encryption is null ? manifest.Rows : null, manifest.Bytes, proof?.At, proof?.Seconds, null);
+            : new BackupEntry(backup.Name, manifest.ClusterName, manifest.Moment, manifest.Parent?.Name, manifest.Encryption is null ? manifest.Rows : null, manifest.Bytes, proof?.At, proof?.Seconds, WhyPartial(manifest));
     }
 }

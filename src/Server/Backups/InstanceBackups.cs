@@ -10,6 +10,7 @@ internal sealed class InstanceBackups
     private readonly BackupConfigurations configurations;
     private readonly BackupMaker maker;
     private readonly BackupGauges gauges;
+    private readonly HomeNote[] notes;
 
     public InstanceBackups(InstanceContext here, Membership member, InstanceRows rows, SqlInRole sql, InstanceSessions sessions)
     {
@@ -21,7 +22,13 @@ internal sealed class InstanceBackups
         gauges = new BackupGauges(here, member, rows);
         Missing = new MissingBackup(here, member, rows);
         Schedule = new ScheduledBackups(here, member, sql, sessions, Trial) { Maker = maker, Missing = Missing };
-        Archive = new LogArchive(here, member, rows);
+        Marks = new MarkReport(here, sql);
+        Archive = new LogArchive(here, member, rows, Marks);
+        notes =
+        [
+            new HomeNote(here, member, MissingBackup.Procedure, Missing.DescribeAsync),
+            new HomeNote(here, member, MarkReport.Procedure, _ => Task.FromResult(Marks.Describe())),
+        ];
     }
 
     public ScheduledBackups Schedule { get; }
@@ -37,11 +44,17 @@ internal sealed class InstanceBackups
 
     public LogArchive Archive { get; }
 
+    public MarkReport Marks { get; }
+
+    /// <summary>What <c>picodata status</c> says about backups and points in time.</summary>
+    public async Task<string> AskNotesAsync(CancellationToken cancel) => string.Concat(await Task.WhenAll(notes.Select(note => note.AskAsync(cancel))));
+
     /// <summary>What peers may ask.</summary>
     public void Serve()
     {
         here.Services.Add(BackupConfigurations.Procedure, (_, _) => new(configurations.Tell()));
-        here.Services.Add(MissingBackup.Procedure, (_, cancel) => Missing.TellAsync(cancel));
+        Array.ForEach(notes, note => note.Serve());
+        Archive.Shared.Serve();
     }
 
     /// <summary>What sessions can say and see of backups.</summary>
@@ -52,12 +65,14 @@ internal sealed class InstanceBackups
         BackupProgress = maker.TellProgress,
         Backups = Shelf.List,
         CheckParameter = BackupSchedule.Check,
+        RestorePointProblem = Marks.Fault,
         RecoveryWindow = here.Config.ArchiveDir is null ? null : Archive.TellWindow,
     };
 
     public void Measure(Scrape scrape)
     {
         Archive.Measure(scrape);
+        Marks.Measure(scrape);
         Schedule.Measure(scrape);
         gauges.Measure(scrape);
     }

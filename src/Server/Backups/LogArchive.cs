@@ -2,33 +2,53 @@ using Microsoft.Extensions.Logging;
 using Picodata.Backup;
 using Picodata.Core;
 using Picodata.Replication;
-using Picodata.Sharding;
 using Picodata.Sql.SystemViews;
 using Picodata.Storage;
 
 namespace Picodata.Server;
 
-/// <summary>The archive of the log (docs/internals/backup.md): written by the home's primary, whoever that is.</summary>
-internal sealed class LogArchive(InstanceContext here, Membership member, InstanceRows rows)
+/// <summary>The archive of the log (docs/internals/backup.md): the primary of each replicaset that may hold rows writes its own.</summary>
+internal sealed class LogArchive(InstanceContext here, Membership member, InstanceRows rows, MarkReport marks)
 {
     private static readonly TimeSpan LastShipment = TimeSpan.FromSeconds(2);
 
     private readonly CancellationTokenSource archiveEnds = new();
 
-    private LogArchiver? archiver;
+    private volatile LogArchiver? archiver;
+
+    public SharedArchive Shared { get; } = new(here, member);
 
     /// <summary>All zero where the log is not archived.</summary>
     public ArchiveFigures Figures => archiver?.Figures ?? new(0, null, null, 0, null);
+
+    /// <inheritdoc cref="LogArchiver.ArchivedLsn"/>
+    public long? ArchivedLsn => archiver is null ? null : archiver.ArchivedLsn ?? 0;
 
     private Task archiving = Task.CompletedTask;
 
     public void Begin()
     {
-        if (here.Config.ArchiveDir is { } root)
+        if (!member.IsHome && !BackupParts.MayHoldRows(member.Model, member.Self))
         {
-            archiver = new LogArchiver(BackupPath.IsInBucket(root) ? here.Reachable : here.Files.Disk, root, here.Time, here.Loggers.CreateLogger("Archive")) { Seal = ReadArchiveSeal };
-            archiving = Task.Run(() => ArchiveAsync(archiver, archiveEnds.Token));
+            return;
         }
+
+        if (here.Config.ArchiveDir is { } directory)
+        {
+            archiving = Start(directory);
+        }
+        else if (!member.IsHome)
+        {
+            archiving = Task.Run(async () => await (await Shared.FindAsync(archiveEnds.Token) is { } shared ? Start(shared) : Task.CompletedTask));
+        }
+    }
+
+    private Task Start(string directory)
+    {
+        string root = member.IsHome ? directory : ArchiveRun.RootOfParts(directory, member.Identity.ClusterUuid);
+        var target = new LogArchiver(BackupPath.IsInBucket(root) ? here.Reachable : here.Files.Disk, root, here.Time, here.Loggers.CreateLogger("Archive")) { Seal = ReadArchiveSeal };
+        archiver = target;
+        return Task.Run(() => ArchiveAsync(target, archiveEnds.Token));
     }
 
     /// <summary>The keys of backups are those of the archive.</summary>
@@ -75,14 +95,14 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
     }
 
     /// <summary>Also when the archiver does not know yet how far the archive reaches.</summary>
-    private bool OwesArchive() => archiver is { } target && member.IsHome && rows.Data is { Node: { Role: ReplicationRole.Primary } node } && (target.ArchivedLsn ?? -1) < node.CommitLsn;
+    private bool OwesArchive() => archiver is { } target && rows.Data is { Node: { Role: ReplicationRole.Primary } node } && (target.ArchivedLsn ?? -1) < node.CommitLsn;
 
     private async Task ArchiveAsync(LogArchiver target, CancellationToken cancel)
     {
         while (!cancel.IsCancellationRequested)
         {
             Task next = here.Changes.Next;
-            if (member.IsHome && rows.Data is { Node.Role: ReplicationRole.Primary } path)
+            if (rows.Data is { Node.Role: ReplicationRole.Primary } path)
             {
                 await ArchiveAsync(target, path, cancel);
             }
@@ -95,10 +115,11 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
     private async Task ArchiveAsync(LogArchiver target, DataPath path, CancellationToken cancel)
     {
         path.Database.PinLogForArchive(() => path.Node.Role == ReplicationRole.Primary ? target.ArchivedLsn ?? 0 : null);
-        _ = Task.Run(() => AdviseBackup(path.Database), cancel);
+        _ = member.IsHome ? Task.Run(() => AdviseBackup(path.Database), cancel) : null;
+        Guid log = member.IsHome ? member.Identity.ClusterUuid : path.Database.ReplicasetUuid;
         try
         {
-            await path.Node.ReadCommittedAsync((committed, ended) => target.RunAsync(path.Database, committed, member.Identity.ClusterUuid, ended), cancel);
+            await path.Node.ReadCommittedAsync((committed, ended) => target.RunAsync(path.Database, committed, log, ended), cancel);
         }
         catch (Exception ended)
         {
@@ -116,7 +137,7 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
         if (archiver is { } target && rows.Data is { Node.Role: ReplicationRole.Primary })
         {
             scrape.Set("pico_archive_lsn", target.ArchivedLsn ?? 0);
-            scrape.Set("pico_archive_lag_seconds", target.Exposure.TotalSeconds);
+            scrape.Set("pico_archive_lag_seconds", Math.Max(target.Exposure.TotalSeconds, marks.Exposure.TotalSeconds));
             scrape.Set("pico_archive_gaps_total", target.Gaps);
             scrape.Set("pico_archive_failures_total", target.Failures);
         }
@@ -150,7 +171,11 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
 
         List<RecoverySpan> spans = [.. looking.Result.Select(stretch => new RecoverySpan(
             stretch.Backup is null ? "gap" : "reachable", stretch.FromLsn, stretch.ToLsn, stretch.From, stretch.To, stretch.Backup, stretch.Note.Length > 0 ? stretch.Note : null))];
-        if (rows.Data is { Node: { Role: ReplicationRole.Primary } node } path)
+        if (marks.Pending() is { } unmarked)
+        {
+            spans.Add(unmarked);
+        }
+        else if (member.IsHome && rows.Data is { Node: { Role: ReplicationRole.Primary } node })
         {
             long? archived = archiver?.ArchivedLsn;
             if (archived is null || archived < node.CommitLsn)
@@ -158,12 +183,6 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
                 DateTimeOffset now = here.Time.GetUtcNow();
                 TimeSpan exposure = archiver?.Exposure ?? TimeSpan.Zero;
                 spans.Add(new RecoverySpan("pending", archived + 1, node.CommitLsn, now - exposure, now, null, $"not archived yet, for {exposure.TotalSeconds:F1} s"));
-            }
-
-            if (Coordinator.OwnersIn(path.Database, member.Self.ReplicasetName) is { Count: > 0 } others)
-            {
-                spans.Add(new RecoverySpan(
-                    "spread", null, null, null, null, null, $"tables have rows in {string.Join(", ", others.Order(StringComparer.Ordinal))}: moments since the first one has cannot be restored, backups can"));
             }
         }
 

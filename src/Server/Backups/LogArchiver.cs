@@ -9,7 +9,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Server;
 
 /// <summary>
-/// Ships the log of the home's primary into the archive while it is primary (docs/internals/backup.md).
+/// Ships the log of a replicaset's primary into the archive while it is primary (docs/internals/backup.md).
 ///
 /// Z1 Whatever the archive's disk does, also when it hangs, nothing of the database waits for it: it is touched only by tasks that hold nothing but their own buffers.
 /// Z2 After a failure it goes on from where the archive ends durably, as long as the database's logs reach back there.
@@ -24,6 +24,9 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
 
     /// <summary>So often it notes that nothing was committed: each time costs a storage that counts its calls one.</summary>
     private readonly TimeSpan idlePace = BackupPath.IsInBucket(root) ? TimeSpan.FromMinutes(1) : TimeSpan.FromSeconds(1);
+
+    /// <summary>So often at most it notes the newest marks beside the logs.</summary>
+    private readonly TimeSpan marksPace = TimeSpan.FromMilliseconds(BackupPath.IsInBucket(root) ? 10_000 : 400);
 
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1), EndLimit = TimeSpan.FromSeconds(1);
 
@@ -102,6 +105,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
                     if (written.IsCompletedSuccessfully)
                     {
                         last?.Finish();
+                        last?.NoteMarks();
                     }
                 }
             }, TaskScheduler.Default);
@@ -147,7 +151,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
     private async Task ShipAsync(Database database, CommittedLog committed, ArchiveOrigin origin, CancellationToken cancel)
     {
         string data = database.Options.Directory;
-        long noted = 0;
+        long noted = 0, notedMarks = 0, notedUpTo = -1;
         var rows = new MsgPackWriter();
         while (true)
         {
@@ -182,6 +186,12 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
             {
                 await OnTargetAsync(() => { idle.NoteIdle(now); return 0; }, cancel);
                 noted = looked;
+            }
+
+            if (run is { } marked && time.GetElapsedTime(notedMarks) >= marksPace && notedUpTo != archived)
+            {
+                await OnTargetAsync(() => { marked.NoteMarks(); return 0; }, cancel);
+                (notedMarks, notedUpTo) = (looked, archived);
             }
 
             if (last >= commit)

@@ -1,9 +1,7 @@
-using Microsoft.Extensions.Logging;
 using Picodata.Backup;
 using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Replication;
-using Picodata.Storage.Files;
 
 namespace Picodata.Server;
 
@@ -15,40 +13,13 @@ internal sealed class MissingBackup(InstanceContext here, Membership member, Ins
     /// <summary>Asked of the home's primary: what <c>picodata status</c> is to tell, or nothing.</summary>
     public const string Procedure = ".proc_missing_backup";
 
-    private static readonly ReadOnlyMemory<byte> Nothing = new byte[] { 0x90 };
-
     private Task<bool> looking = Task.FromResult(false);
 
     /// <summary>The clusters that this one goes on from; none when it began with nothing. On the home's primary.</summary>
     public IReadOnlyList<FormerCluster> Former => rows.Data is { } path ? FormerCluster.Of(path.Database) : [];
 
     /// <summary>A line for people, or an empty text; also when the disk with the backups does not answer soon.</summary>
-    public async ValueTask<ReadOnlyMemory<byte>> TellAsync(CancellationToken cancel)
-    {
-        var answer = new MsgPackWriter();
-        answer.WriteString(await DescribeAsync(cancel));
-        return answer.WrittenMemory;
-    }
-
-    /// <summary>The same, wherever it is known; empty when nobody answers.</summary>
-    public async Task<string> AskAsync(CancellationToken cancel)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        limit.CancelAfter(PeerLooks.Limit);
-        try
-        {
-            return member.HomePrimaryAddress() is { } address
-                ? new MsgPackReader((await here.Network.CallAsync(address, Procedure, Nothing, limit.Token)).Span).ReadString()
-                : await DescribeAsync(limit.Token);
-        }
-        catch (Exception silent) when (silent is PeerException or OperationCanceledException && !cancel.IsCancellationRequested)
-        {
-            here.Log.LogDebug("nobody tells whether there is a backup: {Reason}", silent.Message);
-            return "";
-        }
-    }
-
-    private async Task<string> DescribeAsync(CancellationToken cancel)
+    public async Task<string> DescribeAsync(CancellationToken cancel)
     {
         if (!member.IsHome || rows.Data is not { Node.Role: ReplicationRole.Primary } || Former is not [var former, ..])
         {

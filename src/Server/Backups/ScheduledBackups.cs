@@ -50,7 +50,7 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
     }
 
     Task<IReadOnlyList<DateTimeOffset>> IScheduledBackups.FindAsync(CancellationToken cancel) => Task.Run<IReadOnlyList<DateTimeOffset>>(
-        () => [.. BackupShelf.List(here.Config.Buckets.Files(cancel), here.Config.BackupDir).Where(backup => backup.Manifest?.ClusterUuid == member.Identity.ClusterUuid).Select(backup => backup.Manifest!.Moment)], cancel);
+        () => [.. BackupShelf.List(here.Config.Buckets.Files(cancel), here.Config.BackupDir).Where(backup => backup.Manifest?.ClusterUuid == member.Identity.ClusterUuid && !backup.Manifest.IsPartial).Select(backup => backup.Manifest!.Moment)], cancel);
 
     /// <summary>How many backups the newest one is made of. Where it cannot be continued, the next is a full one by itself.</summary>
     private int LengthOfChain()

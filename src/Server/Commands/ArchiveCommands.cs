@@ -51,7 +51,7 @@ internal static class ArchiveCommands
         try
         {
             PointInTime found = new PointInTimeSearch(files, shelf, archives, progress.Report, cancel) { Keys = keys, Whose = new ClusterWish($"{cluster:D}") }.Find(RecoveryTarget.AtLsn(upTo));
-            damage = [.. found.Remarks];
+            damage = [.. found.Remarks.Union(found.LeftOut)];
         }
         catch (BackupException refused)
         {
@@ -118,18 +118,19 @@ internal static class ArchiveCommands
                 history.Follow(transaction).Where(change => change.Kind.Word != CatalogKind.Table.Word).Select(change => change.ToString());
         }
 
-        foreach (ArchivedChange change in changes.Read().TakeWhile(change => change.Time <= last).Where(change => change.Time >= first))
+        var all = new ClusterChanges(files, changes, Archives(parsed), keys);
+        foreach (ArchivedChange change in all.Read().TakeWhile(change => change.Time <= last).Where(change => change.Time >= first))
         {
             cancel.ThrowIfCancellationRequested();
             Console.Out.WriteLine($"{Moment(change.Time)}  LSN {Range(change)}  {change.Text}");
         }
 
-        foreach (string finding in changes.Damage)
+        foreach (string finding in all.Damage)
         {
             Console.Error.WriteLine($"picodata: left out: {finding}");
         }
 
-        return changes.Damage.Count == 0 && catalog is not null;
+        return all.Damage.Count == 0 && catalog is not null;
     }
 
     /// <summary>The log is still listed when the backup before it is damaged.</summary>

@@ -146,17 +146,21 @@ internal static class BackupCommand
         command.Arguments.Add(socket);
         command.Options.Add(root);
         command.Options.Add(incremental);
+        var partial = new Option<bool>("--allow-partial") { Description = "Leave out replicasets that cannot be reached; the backup is then marked as partial" };
         command.Options.Add(program);
+        command.Options.Add(partial);
         command.SetAction(async (parsed, cancel) =>
         {
             using var stop = new StopSignal(cancel);
             BucketOptions.Refuse(parsed);
             string to = parsed.GetValue(root) is { } directory ? $" TO '{BackupPath.Full(directory).Replace("'", "''", StringComparison.Ordinal)}'" : "";
+            string[] wanted = [.. parsed.GetValue(program) ? ["INCLUDE_PROGRAM = true"] : Array.Empty<string>(), .. parsed.GetValue(partial) ? ["ALLOW_PARTIAL = true"] : Array.Empty<string>()];
+            string options = wanted.Length == 0 ? "" : $" OPTION ({string.Join(", ", wanted)})";
             try
             {
                 string path = parsed.GetValue(socket)!;
                 using PgClient client = await PgClient.ConnectAsync(path, stop.Token);
-                Task<string?> making = AdminStatement.ScalarAsync(client, path, "BACKUP" + to + (parsed.GetValue(incremental) ? " INCREMENTAL" : "") + (parsed.GetValue(program) ? " OPTION (INCLUDE_PROGRAM = true)" : ""), stop.Token);
+                Task<string?> making = AdminStatement.ScalarAsync(client, path, "BACKUP" + to + (parsed.GetValue(incremental) ? " INCREMENTAL" : "") + options, stop.Token);
                 if (!Console.IsErrorRedirected)
                 {
                     await ShowProgressAsync(path, making, stop.Token);
@@ -228,7 +232,8 @@ internal static class BackupCommand
     /// <param name="areSeveral">Backups of several clusters are there, which may have the same name.</param>
     private static string Line(BackupManifest manifest, bool areSeveral)
     {
-        string rows = manifest.Encryption is null ? $"{manifest.Rows,12} rows" : "        encrypted", kind = manifest.Parent is { } parent ? $"incremental, continues {parent.Name}" : "full";
+        string rows = manifest.Encryption is null ? $"{manifest.Rows,12} rows" : "        encrypted", kind = manifest.Parent is { } parent ? $"incremental, continues {parent.Name}"
+            : manifest.IsPartial ? $"PARTIAL, without replicaset {string.Join(", ", manifest.MissingReplicasets)}" : "full";
         return $"{manifest.Name}  {Size(manifest.Bytes),10}  {rows}  cluster {manifest.ClusterName}{(areSeveral ? $" ({manifest.ClusterUuid:D})" : "")}  {kind}";
     }
 
@@ -274,6 +279,16 @@ internal static class BackupCommand
             instances   {string.Join(", ", manifest.Instances.Select(instance => instance.Configuration is null ? $"{instance.Name} (without configuration)" : instance.Name))}
 
             """);
+        foreach (BackedPart part in manifest.Parts)
+        {
+            Console.Out.WriteLine($"part        LSN {part.Lsn} of replicaset {part.Replicaset}, with rows of {part.TableIds.Count} tables");
+        }
+
+        if (manifest.IsPartial)
+        {
+            Console.Out.WriteLine($"it is PARTIAL: it lacks the rows of replicaset {string.Join(", ", manifest.MissingReplicasets)}");
+        }
+
         foreach (string omitted in manifest.Omitted?.Describe() ?? [])
         {
             Console.Out.WriteLine($"it does not hold {omitted}");

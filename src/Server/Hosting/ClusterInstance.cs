@@ -95,7 +95,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         sql = new SqlInRole(Sessions, (onlyReads, cancel) => engine!.OpenAsync(onlyReads, cancel), log);
         rows = new InstanceRows(here, member, sql, news.Listen);
         global = new GlobalRows(here, member, rows, sql);
-        spread = new SpreadRows(here, member, global, sql);
+        spread = new SpreadRows(here, member, global, sql) { ArchivedLsn = () => backups!.Archive.ArchivedLsn };
         sessions = new InstanceSessions(here, member, rows, global, sql, Sessions);
         backups = new InstanceBackups(here, member, rows, sql, sessions);
         facts = new ClusterFacts(here, member, rows, backups.Archive);
@@ -113,7 +113,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         var peers = new PeerLooks(here);
         var obstacles = new MoveObstacles(here, member, sql);
         here.Services.Add(MoveObstacles.Procedure, (_, _) => obstacles.AnswerAsync());
-        status = new StatusDesk(here, member, peers) { Note = async cancel => await obstacles.AskAsync(cancel) + await backups.Missing.AskAsync(cancel) + sql.DescribeOldPasswords() };
+        status = new StatusDesk(here, member, peers) { Note = async cancel => await obstacles.AskAsync(cancel) + await backups.AskNotesAsync(cancel) + sql.DescribeOldPasswords() };
         Gauges = new InstanceGauges(here, member, rows, status, backups);
         Page = new ClusterPage(here, member, rows, new InstanceSql(sql, Sessions, logins), backups, new InstanceKnowledge(status, facts));
         recovery = new RecoveryDesk(here, member, rows, news);
@@ -186,6 +186,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         Begin("scheduled backups", backups.Schedule.FollowAsync);
         var program = new DirectoryProgram(here.Files.Environment.Files, here.Files.Directory, here.Log);
         Begin("program", cancel => program.FollowAsync(() => sql.Parameter("backup_include_program")?.AsBool, here.Time, cancel));
+        Begin("points in time", backups.Marks.WatchAsync);
         backups.Archive.Begin();
     }
 
@@ -213,6 +214,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
             return;
         }
 
+        await spread.WaitForLastMarkAsync();
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(deadline);
         limit.CancelAfter(TimeSpan.FromSeconds(5));
         try

@@ -86,7 +86,7 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
         using RestorePlace place = RestorePlace.Open(files, directory, wish.Source, replaces, InstanceFiles.Identity);
         long? formerLsn = RestorePlace.LastLsn(files, directory);
         DirectoryOutcome done = kind == BackupSourceKind.Copy ? await RestoreCopyAsync(place)
-            : kind == BackupSourceKind.Shelf || wish.Moment is not null ? await RestoreMomentAsync(place)
+            : kind == BackupSourceKind.Shelf || wish.Moment is not null || ReadManifest() is { IsPartial: true } ? await RestoreMomentAsync(place)
             : await RestoreBackupAsync(place);
         if (kind == BackupSourceKind.Copy && !done.Joins)
         {
@@ -132,7 +132,7 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
         }
 
         var order = new RestoreOrder(point.Backup, place.Path) { IsVerified = true };
-        DirectoryOutcome done = point.Place == point.Manifest.Place && point.Cluster == point.Manifest.ClusterUuid
+        DirectoryOutcome done = point.IsCutOfBackup
             ? await RestoreAsync(order, point.Backup)
             : Tell(point, await Restoration().RunAsync(order, point, stop));
         return done with { Remarks = [.. point.Remarks.Except(point.LeftOut)], LeftOut = point.LeftOut };
@@ -258,7 +258,7 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
 
     private DirectoryOutcome Tell(PointInTime point, long rows) => Begin(
         $"{directory} holds cluster {point.Manifest.ClusterName}{Rename(point.Manifest)} as it was behind LSN {point.Place.Lsn} of {RecoveryTarget.Format(point.Time)}, "
-        + $"from backup {point.Manifest.Name} and {point.Place.Lsn - point.Manifest.Lsn} rows of the log: {rows} rows, compared with what was replayed",
+        + $"from backup {point.Manifest.Name} and {point.LogRows} rows of the log: {rows} rows, compared with what was replayed",
         point.Place.Lsn, point.Time, point.Manifest.Instances.Select(instance => instance.Name), point.Manifest.Instance) with { Cluster = point.Cluster };
 
     private DirectoryOutcome Tell(RestoredCopy copy) => Begin(

@@ -20,7 +20,7 @@ internal sealed class RestorePlan(IFileSystem files, PointInTime point, BackupKe
         BackupPace pace = BackupPace.Measure(files, chain, keys, TimeProvider.System, cancel);
         (string What, double Cost)[] steps = [.. Steps()];
         int width = steps.Max(step => step.What.Length) + 2;
-        long logRows = point.Place.Lsn - point.Manifest.Lsn;
+        long logRows = point.LogRows;
         string[] lines =
         [
             " PLAN: nothing is changed",
@@ -54,7 +54,7 @@ internal sealed class RestorePlan(IFileSystem files, PointInTime point, BackupKe
             yield break;
         }
 
-        if (chain.Links.Count > 1 || point.Place != point.Manifest.Place)
+        if (chain.Links.Count > 1 || !point.IsCutOfBackup)
         {
             yield return ("load its rows into memory, and replay the log", Replaying);
         }

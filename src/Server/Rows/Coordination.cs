@@ -12,7 +12,7 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
     private readonly CancellationTokenSource ending = new();
     private SqlEngine? engine;
     private BucketMover? mover;
-    private Task moving = Task.CompletedTask;
+    private Task moving = Task.CompletedTask, marking = Task.CompletedTask;
 
     public Coordinator Coordinator => coordinator;
 
@@ -42,12 +42,13 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
         engine = opened;
         mover = new BucketMover(this, plan, time, log);
         moving = Task.Run(() => mover.RunAsync(ending.Token));
+        marking = Task.Run(() => coordinator.Marks.RunAsync(ending.Token));
     }
 
     public async ValueTask DisposeAsync()
     {
         await ending.CancelAsync();
-        await moving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAll(moving, marking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await coordinator.DisposeAsync();
         await owners.DisposeAsync();
         ending.Dispose();

@@ -15,7 +15,16 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     /// <summary>A failover takes less.</summary>
     private static readonly TimeSpan FailoverPatience = TimeSpan.FromSeconds(3);
 
+    /// <summary>The home takes two marks in this time.</summary>
+    private static readonly TimeSpan MarkPatience = TimeSpan.FromMilliseconds(600);
+
     private volatile BranchService? branches;
+
+    /// <summary><see cref="Database.Activity"/> at the last cut that included this replicaset; -1 before the first.</summary>
+    private long cutActivity = -1;
+
+    /// <summary>Returns the LSN up to which this instance has archived its log, or null.</summary>
+    public required Func<long?> ArchivedLsn { get; init; }
 
     private BranchService Branches => branches
         ?? throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} does not serve the rows of {member.Self.ReplicasetName} yet; `picodata status` tells what it waits for");
@@ -51,6 +60,9 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
             Log = words,
             OwnerPatience = FailoverPatience + (member.Timings.RoundTrip * 20),
             AreMembersCurrent = () => MemberVersions.AreCurrent(member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion)),
+            KnowsParts = () => MemberVersions.AreAtLeast(MemberVersions.WithClusterRestores, member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion)),
+            AbsentAfter = FailoverPatience + (member.Timings.RoundTrip * 20),
+            ArchivedLsn = ArchivedLsn,
             PermitTime = PermitTime,
             HoldTime = TimeSpan.FromMilliseconds(20) + (member.Timings.RoundTrip * 2),
             Tiers = plan,
@@ -63,12 +75,37 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     {
         Fragments = () => sql.Fragments,
         Counters = here.Files.Metrics.Branches,
+        Parts = new PartOptions
+        {
+            Maker = BackupParts.Maker(here, member, path.Database),
+            ArchivedLsn = ArchivedLsn,
+            Confirmed = activity => Volatile.Write(ref cutActivity, activity),
+        },
         Permit = new PermitOptions(member.Self.ReplicasetName, here.Network, member.HomePrimaryAddress, PermitTime)
         {
             AddressOf = replicaset => member.PrimaryAddress(_ => replicaset),
             Term = path.Node.PrimaryTerm,
         },
     };
+
+    /// <summary>Before a primary stops without a successor: gives its last commits a moment to get into a mark.</summary>
+    public async Task WaitForLastMarkAsync()
+    {
+        if (here.Config.ArchiveDir is null || member.HasSuccessor)
+        {
+            return;
+        }
+
+        if (sql.Beside is Coordination reign)
+        {
+            await reign.Coordinator.MarkAsync();
+        }
+        else if (sql.Beside is BranchService service && Volatile.Read(ref cutActivity) >= 0)
+        {
+            long activity = service.Activity;
+            await here.UntilAsync(() => Volatile.Read(ref cutActivity) >= activity, MarkPatience, CancellationToken.None);
+        }
+    }
 
     /// <summary>As any primary: the way to rows that others send to this replicaset.</summary>
     public ExchangePeers ExchangePeers() => new(here.Network, replicaset => member.PrimaryAddress(_ => replicaset), here.Time);

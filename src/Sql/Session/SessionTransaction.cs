@@ -96,6 +96,9 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     /// <summary>It has changed the catalog.</summary>
     public bool HasDdl { get; private set; }
 
+    /// <summary>It has named a restore point, which needs a mark on a sharded cluster.</summary>
+    public bool HasRestorePoint { get; set; }
+
     /// <summary>It has changed users or rights: nobody else can, until it ends.</summary>
     public bool HasUserChanges { get; set; }
 
@@ -388,6 +391,12 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         using IDisposable? recalled = (HasDdl || HasUserChanges || HasChangedParameters) && engine.Options.Shards is { } shards
             ? await shards.RecallPermitsAsync().ConfigureAwait(false)
             : null;
+        if ((HasDdl || HasUserChanges || HasRestorePoint) && engine.Options.Shards is { HasSpread: true } sharded)
+        {
+            // a restore can then reach the state just before this commit
+            await sharded.MarkAsync().ConfigureAwait(false);
+        }
+
         (Transaction? here, IShardedTransaction? elsewhere) = (Storage, Elsewhere);
         (Storage, Elsewhere) = (null, null);
         (bool hasDdl, bool hasChangedParameters) = (HasDdl, HasChangedParameters);
@@ -510,6 +519,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         auditedChanges.Clear();
         Channels.RollbackTo(0);
         (InBlock, IsFailed, isStatementOpen, HasDdl, HasUserChanges, HasChangedParameters, WaitsForOwners) = (false, false, false, false, false, false, false);
+        HasRestorePoint = false;
         own = null;
     }
 

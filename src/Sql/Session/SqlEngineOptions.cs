@@ -102,6 +102,9 @@ public sealed record SqlEngineOptions
     /// <summary>Null where the log is not archived.</summary>
     public Func<IReadOnlyList<SystemViews.RecoverySpan>>? RecoveryWindow { get; init; }
 
+    /// <summary>Says since when and why a sharded cluster has no restorable points in time; null while it has.</summary>
+    public Func<string?> RestorePointProblem { get; init; } = static () => null;
+
     /// <summary>Tells how far the backup is that is being made.</summary>
     public Func<SystemViews.BackupProgress?>? BackupProgress { get; init; }
 

@@ -45,7 +45,7 @@ public sealed partial class SqlSession
 
         if (engine.Options.RecoveryWindow is null)
         {
-            throw new DbException(SqlStates.ObjectNotInPrerequisiteState, "the log is not archived: there would be nothing to restore to this point from", hint: "set instance.archive_dir on all instances of the cluster's first tier");
+            throw new DbException(SqlStates.ObjectNotInPrerequisiteState, "the log is not archived: there would be nothing to restore to this point from", hint: "set instance.archive_dir on all instances that hold rows");
         }
 
         if (name.Length == 0 || name.Any(char.IsControl) || name != name.Trim() || Encoding.UTF8.GetByteCount(name) > LongestPointName)
@@ -53,8 +53,14 @@ public sealed partial class SqlSession
             throw new DbException(SqlStates.InvalidParameterValue, $"the name of a restore point has 1 to {LongestPointName} bytes, no control characters, and no blanks around it");
         }
 
+        if (engine.Options.RestorePointProblem() is { } problem)
+        {
+            AddNotice(NoticeSeverity.Warning, SqlStates.ObjectNotInPrerequisiteState, $"this point cannot be restored as things are: points in time end {problem}");
+        }
+
         (long lsn, long number) = engine.Database.MarkRestorePoint(name);
         transaction.AwaitToo(number);
+        transaction.HasRestorePoint = true;
         return lsn;
     }
 }

@@ -7,7 +7,11 @@ namespace Picodata.Sql;
 /// <param name="Root">Directory to put it in; null for the configured one.</param>
 /// <param name="IsIncremental">True when only what has changed since the newest one there is wanted.</param>
 /// <param name="WithProgram">The program's files belong to it, too.</param>
-public sealed record BackupWish(string? Root, bool IsIncremental, bool WithProgram);
+public sealed record BackupWish(string? Root, bool IsIncremental, bool WithProgram)
+{
+    /// <summary>Replicasets that cannot be reached are left out.</summary>
+    public bool IsPartial { get; init; }
+}
 
 /// <summary>Makes backups for <c>BACKUP</c>.</summary>
 public delegate ValueTask<BackupAnswer> BackupMaker(BackupWish wish, CancellationToken cancel);
@@ -17,7 +21,7 @@ public delegate ValueTask<BackupAnswer> BackupMaker(BackupWish wish, Cancellatio
 /// <param name="Remarks">What about it is not as somebody might expect.</param>
 public sealed record BackupAnswer(string Name, string Place, IReadOnlyList<string> Remarks);
 
-/// <summary><c>BACKUP [TO 'dir'] [INCREMENTAL] [WAIT APPLIED ...] [OPTION (TIMEOUT = seconds, INCLUDE_PROGRAM = true)]</c>.</summary>
+/// <summary><c>BACKUP [TO 'dir'] [INCREMENTAL] [WAIT APPLIED ...] [OPTION (TIMEOUT = seconds, INCLUDE_PROGRAM = true, ALLOW_PARTIAL = true)]</c>.</summary>
 public sealed partial class SqlSession
 {
     private static readonly ResultColumn[] BackupColumns = [new("backup_dir_name", SqlType.Text)];
@@ -41,12 +45,12 @@ public sealed partial class SqlSession
         }
 
         BackupMaker make = engine.Options.MakeBackup ?? throw Unsupported("BACKUP", null);
-        (TimeSpan? longest, bool withProgram) = OptionsOf(backup);
+        (TimeSpan? longest, bool withProgram, bool isPartial) = OptionsOf(backup);
         using CancellationTokenSource limit = longest is { } most ? new CancellationTokenSource(most, engine.Time) : new CancellationTokenSource();
         using var either = CancellationTokenSource.CreateLinkedTokenSource(work.Token, limit.Token);
         try
         {
-            BackupAnswer made = await make(new BackupWish(backup.Root, backup.IsIncremental, withProgram), either.Token).ConfigureAwait(false);
+            BackupAnswer made = await make(new BackupWish(backup.Root, backup.IsIncremental, withProgram) { IsPartial = isPartial }, either.Token).ConfigureAwait(false);
             foreach (string remark in made.Remarks)
             {
                 AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, remark);
@@ -61,15 +65,21 @@ public sealed partial class SqlSession
         }
     }
 
-    private static (TimeSpan? Limit, bool WithProgram) OptionsOf(BackupStatement backup)
+    private static (TimeSpan? Limit, bool WithProgram, bool IsPartial) OptionsOf(BackupStatement backup)
     {
         TimeSpan? limit = null;
-        bool withProgram = false;
+        bool withProgram = false, isPartial = false;
         foreach (StatementOption option in backup.OptionClause)
         {
             if (option is { Name: "include_program", Value: ColumnExpr { Parts: ["true" or "false"] } word })
             {
                 withProgram = word.Parts[0] == "true";
+                continue;
+            }
+
+            if (option is { Name: "allow_partial", Value: ColumnExpr { Parts: ["true" or "false"] } allowed })
+            {
+                isPartial = allowed.Parts[0] == "true";
                 continue;
             }
 
@@ -81,9 +91,9 @@ public sealed partial class SqlSession
             };
             limit = seconds is > 0 and <= int.MaxValue / 1000
                 ? TimeSpan.FromSeconds(seconds)
-                : throw new DbException(SqlStates.InvalidParameterValue, $"BACKUP knows OPTION (TIMEOUT = seconds), up to {int.MaxValue / 1000}, and INCLUDE_PROGRAM = true", position: option.Position);
+                : throw new DbException(SqlStates.InvalidParameterValue, $"BACKUP knows OPTION (TIMEOUT = seconds), up to {int.MaxValue / 1000}, INCLUDE_PROGRAM = true and ALLOW_PARTIAL = true", position: option.Position);
         }
 
-        return (limit, withProgram);
+        return (limit, withProgram, isPartial);
     }
 }

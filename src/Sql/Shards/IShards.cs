@@ -47,6 +47,9 @@ public interface IShards
     /// <summary>Takes back all permits for direct statements, and gives none until the result is disposed of. An owner that is away is waited for until its permit has run out.</summary>
     ValueTask<IDisposable> RecallPermitsAsync();
 
+    /// <summary>Logs a point in time of all replicasets. It never fails, and does not wait long for a replicaset that is away.</summary>
+    ValueTask MarkAsync() => default;
+
     /// <summary>Begins the part of a transaction that concerns other replicasets; nothing is sent yet.</summary>
     /// <param name="home">The transaction at home. Its statements are begun and ended by the session; it is committed and rolled back through the result.</param>
     /// <param name="isolation">As that of <paramref name="home"/>.</param>

@@ -23,11 +23,13 @@ public sealed class GlobalCopy
     private static readonly byte[] PositionKey = [0x91, 0xa9, .. "pico:home"u8];
 
     private readonly Engine engine;
+    private readonly Action noted;
     private readonly long generation;
     private readonly List<RecoveredRow> transaction = [];
 
-    internal GlobalCopy(Engine engine)
+    internal GlobalCopy(Engine engine, Action noted)
     {
+        this.noted = noted;
         this.engine = engine;
         using ReadView view = engine.OpenReadView();
         generation = view.Generation;
@@ -83,6 +85,7 @@ public sealed class GlobalCopy
     {
         transaction.Clear();
         Commit(position);
+        noted();
     }
 
     /// <summary>Throws 40001 when commits were taken back since the copy began: what it wrote may be among them.</summary>

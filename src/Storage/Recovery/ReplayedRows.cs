@@ -41,16 +41,44 @@ public sealed class ReplayedRows : IDisposable
             rows.Add(new RecoveredRow(
                 (RecoveredOperation)row.Header.Type, body.SpaceId, Slice(body.Tuple), Slice(body.Key), Slice(body.Operations), body.IndexId, (int)body.IndexBase));
         }
+        Apply(rows);
+
+        ReadOnlyMemory<byte> Slice(PayloadSlice slice) => slice.Exists ? block.Memory(slice) : default;
+    }
+
+    /// <summary>In the place of a snapshot: the rows that a new replicaset has at LSN 0.</summary>
+    public void Bootstrap() => Recovery.Bootstrap.Load(engine, Guid.Empty, Guid.Empty);
+
+    /// <summary>True when the space has a row with the primary key of this one.</summary>
+    public bool HasKeyOf(uint spaceId, ReadOnlySpan<byte> tuple)
+    {
         try
         {
-            engine.ApplyRecovered(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(rows));
+            return engine.HasRecoveredKey(spaceId, tuple);
         }
         catch (RowApplyException unfit)
         {
             throw Unfit(unfit);
         }
+    }
 
-        ReadOnlyMemory<byte> Slice(PayloadSlice slice) => slice.Exists ? block.Memory(slice) : default;
+    /// <summary>The transactions that have a <see cref="PreparedRecord"/>.</summary>
+    public IReadOnlyList<Guid> Prepared()
+    {
+        using ReadView view = engine.OpenReadView();
+        return PreparedRecord.FindAll(view);
+    }
+
+    /// <summary>Applies the writes of some prepared transactions, as far as their tables are wanted, and ends their records.</summary>
+    public void CommitPrepared(Func<Guid, bool> wasCommitted, Func<uint, bool> isWanted)
+    {
+        foreach (Guid id in Prepared().Where(wasCommitted))
+        {
+            List<RecoveredRow> writes, end;
+            using (ReadView view = engine.OpenReadView())
+                (writes, end) = PreparedRecord.Read(view, id);
+            Apply([.. writes.Where(row => isWanted(row.SpaceId)), .. end]);
+        }
     }
 
     /// <summary>All rows as they are now, in the order of a snapshot. To be disposed of before the next transaction.</summary>
@@ -70,6 +98,18 @@ public sealed class ReplayedRows : IDisposable
     public long CountOf(uint spaceId) => engine.Statistics(spaceId).Rows;
 
     public void Dispose() => engine.Dispose();
+
+    private void Apply(List<RecoveredRow> changes)
+    {
+        try
+        {
+            engine.ApplyRecovered(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(changes));
+        }
+        catch (RowApplyException unfit)
+        {
+            throw Unfit(unfit);
+        }
+    }
 
     private static CorruptionException Unfit(RowApplyException unfit) =>
         new(DamageKinds.ApplyError, "(replayed rows)", -1, unfit.Expected, unfit.Found, "the log does not continue these rows: they come from another history");

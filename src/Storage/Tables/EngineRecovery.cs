@@ -37,6 +37,16 @@ internal sealed unsafe partial class Engine
         }
     }
 
+    /// <summary>True when a space has a row with the primary key of this one.</summary>
+    public bool HasRecoveredKey(uint spaceId, ReadOnlySpan<byte> tuple)
+    {
+        RowTree primary = CheckedPrimary(SpaceForRow(spaceId), tuple);
+        fixed (byte* row = tuple)
+        {
+            return primary.FindRow(row) != 0;
+        }
+    }
+
     /// <summary>The snapshot is complete.</summary>
     public void FinishSnapshot()
     {

@@ -91,7 +91,7 @@ internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists)
         IReadOnlyCollection<long> acknowledged = bank.AcknowledgedNow();
         HistoryTransaction noted = lists.History.Begin(isRepeatable: true);
         long began = lists.History.Now();
-        using ClusterCut cut = await bank.Coordinator.CutAsync(end);
+        using ClusterCut cut = await bank.Coordinator.CutAsync(new CutOrder(), end);
         long ended = lists.History.Now();
         await home.WaitDurableAsync(cut.Image.Number, end);
         var about = new BackupManifest

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Picodata.Backup;
 using Picodata.Core;
 using Picodata.Storage.Files;
+using Picodata.Storage;
 using Xunit;
 
 namespace Picodata.Unit.Backup;

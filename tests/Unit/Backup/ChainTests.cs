@@ -153,7 +153,7 @@ public sealed class ChainTests
         history.Create();
         Refuses("no backup of this cluster yet");
         history.BackUp("r2");
-        Refuses("spread tables");
+        Refuses("has no part for each replicaset");
         ModelledDisk replica = history.Disk.AfterKill();
         long kept = history.Database.LogLsn;
         history.BackUp();

@@ -259,9 +259,9 @@ public sealed class PointInTimeTests
         Assert.Contains(point.Remarks, remark => remark.Contains(damaged.Name, StringComparison.Ordinal));
     }
 
-    /// <summary>Rows of spread tables are in logs that are not archived here (docs/internals/sharding.md).</summary>
+    /// <summary>As 0.2.0 has left it: the rows of spread tables are in logs that it did not archive.</summary>
     [Fact]
-    public async Task From_the_first_spread_table_on_there_are_no_moments_between_backups()
+    public async Task Without_marks_there_are_no_moments_from_the_first_spread_table_on()
     {
         await using ArchivedHistory history = await ArchivedHistory.BeginAsync();
         history.Create();
@@ -274,13 +274,13 @@ public sealed class PointInTimeTests
         Fill(history, 2);
         history.Ship();
         await history.CheckAsync(RecoveryTarget.AtLsn(last.LastLsn), last);
-        string refusal = Assert.Throws<BackupException>(() => history.Find(RecoveryTarget.Newest)).Message;
-        Assert.Contains("spread over several replicasets", refusal, StringComparison.Ordinal);
+        string refusal = Assert.Throws<BackupException>(() => history.Find(RecoveryTarget.Newest).RequireAll("")).Message;
+        Assert.Contains("no mark follows them", refusal, StringComparison.Ordinal);
         Assert.Contains($"LSN {last.LastLsn}", refusal, StringComparison.Ordinal);
         history.BackUp("r2");
         Fill(history, 1);
         history.Ship();
-        Assert.Contains("spread over several replicasets", Assert.Throws<BackupException>(() => history.Find(RecoveryTarget.Newest)).Message, StringComparison.Ordinal);
+        Assert.Contains("a version before 0.3.0", Assert.Throws<BackupException>(() => history.Find(RecoveryTarget.Newest)).Message, StringComparison.Ordinal);
     }
 
     [Fact]

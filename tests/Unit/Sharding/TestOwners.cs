@@ -161,6 +161,14 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask<bool> ConfirmHoldAsync() => CallAsync("release", branch.ConfirmHoldAsync);
 
+    public ValueTask<long> CutAsync(CancellationToken cancel) => CallAsync("statement", () => branch.CutAsync(cancel));
+
+    public ValueTask<CutPosition> ConfirmCutAsync() => CallAsync("cut", branch.ConfirmCutAsync);
+
+    public ValueTask<ReadOnlyMemory<byte>> MakePartAsync(ReadOnlyMemory<byte> order, CancellationToken stop) => CallAsync("part", () => branch.MakePartAsync(order, stop));
+
+    public ValueTask<LogProgress> ProgressAsync() => CallAsync("progress", branch.ProgressAsync);
+
     public ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements) => CallAsync("adopt", () => branch.AdoptAsync(block, statements));
 
     public ValueTask ConfirmAdoptionAsync() => CallAsync("adopt", branch.ConfirmAdoptionAsync);

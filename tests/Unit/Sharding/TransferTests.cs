@@ -98,7 +98,8 @@ public sealed class TransferTests
                         TestTables.Done(sharded.Insert(TestShards.Spread, TestTables.Tuple(Extra + i, 0)));
                         return null;
                     }));
-                using ClusterCut cut = await shards.Coordinator.CutAsync(CancellationToken.None);
+                using ClusterCut cut = await shards.Coordinator.CutAsync(new CutOrder(), CancellationToken.None);
+                cut.MergeRows();
                 List<(long Key, long Value)> rows = Read(cut);
                 Assert.Equal(rows.OrderBy(row => row.Key), rows);
                 Assert.Equal(Accounts + i, rows.Count);

@@ -39,7 +39,7 @@ export function flawOf(seen, backup) {
 }
 
 /**
- * None while tables are spread over replicasets: the archive then promises no moment.
+ * None if an instance of 0.2.0 says that tables are spread: its archive then promises no point in time.
  * @param {Shelf} seen
  */
 function spansOf(seen) {

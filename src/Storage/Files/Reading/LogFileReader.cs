@@ -82,6 +82,7 @@ public sealed class LogFileReader : IDisposable
     public static LogFileReader Open(IFileSystem files, string path, LogReadOptions options)
     {
         string name = System.IO.Path.GetFileName(path);
+        name = name[(name.LastIndexOf('_') + 1)..]; // in a backup, the files of other replicasets than the home have a prefix
         if (!LogFileName.TryParse(name, out LogFileKind kind, out long signature, out bool isCanonical))
         {
             throw new ArgumentException($"{name} is not the name of a snapshot or a log");

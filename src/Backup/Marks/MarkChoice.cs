@@ -1,0 +1,207 @@
+using System.Globalization;
+using Picodata.Core;
+using Picodata.Storage;
+
+namespace Picodata.Backup;
+
+/// <summary>
+/// Chooses the point of a sharded cluster that a restore reaches: the last mark up to the target that all archives reach. Used once.
+///
+/// F5 Every commit before the target that the point lacks is reported. Within <see cref="Spacing"/> of a given target it is a remark,
+///    because marks lie that far apart. Any other is in <see cref="PointInTime.LeftOut"/>.
+/// F6 Between two marks the target itself is reached if no replicaset commits after it, or if only one commits at all.
+/// </summary>
+/// <param name="home">The position in the home's log that the target means.</param>
+internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail trail, PartLogs logs, CancellationToken cancel)
+{
+    /// <summary>A working cluster takes four marks in this time.</summary>
+    private static readonly TimeSpan Spacing = TimeSpan.FromSeconds(1);
+
+    private readonly List<string> leftOut = [], remarks = [];
+
+    public required RecoveryTarget Target { get; init; }
+
+    /// <summary>The time that the target means for the other replicasets.</summary>
+    public required DateTimeOffset Until { get; init; }
+
+    /// <summary>A mark that leaves out a replicaset is not chosen.</summary>
+    public bool NeedsAllReplicasets { get; init; }
+
+    private bool IsNewest => Target == RecoveryTarget.Newest;
+
+    public PointInTime Choose()
+    {
+        ClusterMark mark = LastReached();
+        ClusterMark? next = leftOut.Count == 0 && trail.Beyond is [{ Absent.Count: 0 } first, ..] && Lacking(first) is null ? first : null;
+        bool takesNext = Target.IsRestorePoint && mark.Home.Lsn < Target.Position && next?.Time - Until < Spacing;
+        PointInTime point = takesNext ? PointAt(next!) : Approach(mark, next);
+        return point with { Remarks = [.. home.Remarks, .. logs.Damage, .. remarks], LeftOut = leftOut };
+    }
+
+    private ClusterMark LastReached()
+    {
+        ClusterMark reached = trail.Within[0];
+        string? lack = null;
+        foreach (ClusterMark mark in trail.Within.Skip(1).Where(mark => !NeedsAllReplicasets || mark.Absent.Count == 0))
+        {
+            if (Lacking(mark) is not { } part)
+            {
+                (reached, lack) = (mark, null);
+            }
+            else if (logs.Reached(part.Uuid).Lsn <= part.Place.Lsn)
+            {
+                // otherwise the mark was cut just before the backup, and logged after it
+                lack = DescribeLack(part, reached, mark);
+            }
+        }
+
+        leftOut.AddRange(lack is null ? [] : [lack]);
+        return reached;
+    }
+
+    private MarkedPart? Lacking(ClusterMark mark) => mark.Parts.FirstOrDefault(part => !logs.Reaches(part));
+
+    private string DescribeLack(MarkedPart part, ClusterMark reached, ClusterMark wanted)
+    {
+        string reason = logs.ArchiveOf(part.Uuid).Logs.Count == 0
+            ? $"there is no archive of replicaset {part.Replicaset}. If its members have their own archive_dir, add --archive for each"
+            : $"the archive of replicaset {part.Replicaset} ends or has a gap at LSN {logs.Reached(part.Uuid).Lsn}, before {part.Place.Lsn}";
+        return $"what was committed between {RecoveryTarget.Format(reached.Time)} and {RecoveryTarget.Format(wanted.Time)}: {reason}";
+    }
+
+    /// <summary>Looks at what was committed between a mark and the target.</summary>
+    private PointInTime Approach(ClusterMark mark, ClusterMark? next)
+    {
+        PointInTime point = PointAt(mark);
+        if (leftOut.Count > 0)
+        {
+            return point;
+        }
+
+        LogStretch own = LogStretch.Read(files, home.Archive, mark.Home, next?.Home.Lsn ?? long.MaxValue, Target.Excludes, cancel);
+        LogStretch[] others = [.. mark.Parts.Select(part => After(part, next))];
+        LogStretch[] all = [own, .. others];
+        if (next is null)
+        {
+            RequireEnds(mark, others);
+        }
+        else if (all.Any(log => log.Wanted > 0) && Exactly(point, next, own, others) is { } exact)
+        {
+            return exact;
+        }
+
+        Report(mark, next, all);
+        return point;
+    }
+
+    private LogStretch After(MarkedPart part, ClusterMark? next)
+    {
+        long end = next?.Parts.FirstOrDefault(later => later.Uuid == part.Uuid)?.Place.Lsn ?? long.MaxValue;
+        return LogStretch.Read(files, logs.ArchiveOf(part.Uuid), part.Place, end, (_, time) => time > Until, cancel);
+    }
+
+    /// <summary>F6.</summary>
+    private PointInTime? Exactly(PointInTime point, ClusterMark next, LogStretch own, LogStretch[] others)
+    {
+        int[] busy = [.. Enumerable.Range(0, others.Length).Where(i => others[i].Wanted + others[i].Later > 0)];
+        if (busy.Length == 0 && !own.MovesBuckets)
+        {
+            return point with { Place = home.Place, Time = home.Time };
+        }
+
+        if (Target.Time is not { } time)
+        {
+            return null;
+        }
+
+        if (own.Later == 0 && others.All(log => log.Later == 0))
+        {
+            return PointAt(next) with { Time = time };
+        }
+
+        return busy is [var only] && own.Wanted + own.Later == 0
+            ? point with { Time = time, Parts = [.. point.Parts!.Select((part, i) => i == only ? part with { Place = others[i].LastWanted } : part)] }
+            : null;
+    }
+
+    /// <summary>No later mark is reached, so each archive has to show by itself that it has all commits up to the target.</summary>
+    private void RequireEnds(ClusterMark mark, LogStretch[] others)
+    {
+        foreach ((MarkedPart part, LogStretch log) in mark.Parts.Zip(others).Where(pair => !pair.Second.PassesTarget))
+        {
+            ArchiveIndex archive = logs.ArchiveOf(part.Uuid);
+            string? reason = Math.Max(archive.End, archive.NotedEnd) > log.End.Lsn || archive.DamageBehind(log.End).Any()
+                ? "its archive is damaged or has a gap there"
+                : archive.ArchivedEnd is null && home.Archive.ArchivedEnd is not null
+                ? "it has no archive here. If its members have their own archive_dir, add --archive for each"
+                : Target.Time > mark.Time && !(Target.Time <= archive.CompleteUntil)
+                ? $"its archive does not reach {Target}"
+                : null;
+            if (reason is not null)
+            {
+                leftOut.Add($"whatever replicaset {part.Replicaset} committed after LSN {log.End.Lsn}: {reason}");
+            }
+        }
+    }
+
+    /// <summary>F5.</summary>
+    private void Report(ClusterMark mark, ClusterMark? next, LogStretch[] all)
+    {
+        if (all.Min(log => log.FirstTime) is not { } first)
+        {
+            return;
+        }
+
+        string count = all.Sum(log => log.Wanted).ToString(CultureInfo.InvariantCulture);
+        string what = $"{count} commits of replicasets after the mark of {RecoveryTarget.Format(mark.Time)}";
+        string later = next is null ? "" : $"; the next mark is at {RecoveryTarget.Format(next.Time)}, LSN {next.Home.Lsn}";
+        if (!IsNewest && Until - first <= Spacing)
+        {
+            remarks.Add($"{what} and before {Target}: a sharded cluster is restored to a mark{later}");
+        }
+        else
+        {
+            leftOut.Add($"{what}: no mark {(IsNewest ? "follows them" : $"before {Target} has them")}, so they may be parts of transactions{later}");
+        }
+    }
+
+    private PointInTime PointAt(ClusterMark mark) => home with
+    {
+        Place = mark.Home,
+        Time = mark.Time,
+        Parts =
+        [
+            .. mark.Parts.Select(part => new PartPoint(part.Replicaset, part.Uuid, logs.ArchiveOf(part.Uuid), part.Place)),
+            .. mark.Absent.Select(name => Estimate(name, mark)).OfType<PartPoint>(),
+        ],
+    };
+
+    /// <summary>The position of a replicaset that a mark leaves out. It is exact if the replicaset changed nothing while it was away.</summary>
+    private PartPoint? Estimate(string replicaset, ClusterMark mark)
+    {
+        MarkedPart? Named(ClusterMark other) => other.Parts.FirstOrDefault(part => part.Replicaset == replicaset);
+        ClusterMark? complete = trail.Within.TakeWhile(other => !ReferenceEquals(other, mark)).LastOrDefault(other => Named(other) is not null);
+        MarkedPart? back = trail.Within.Concat(trail.Beyond).Where(other => other.Home.Lsn > mark.Home.Lsn).Select(Named).OfType<MarkedPart>()
+            .FirstOrDefault();
+        if ((complete is null ? back : Named(complete)) is not { } known)
+        {
+            leftOut.Add($"all rows of replicaset {replicaset}: it could not be reached, and no mark names its archive");
+            return null;
+        }
+
+        ArchiveIndex archive = logs.ArchiveOf(known.Uuid);
+        long end = back?.Place.Lsn ?? long.MaxValue;
+        LogStretch log = LogStretch.Read(files, archive, logs.StartOf(known.Uuid), end, (_, time) => time > mark.Time, cancel);
+        if (complete is not null && log.End == back?.Place
+            && LogStretch.Read(files, archive, known.Place, end, (_, _) => false, cancel).Wanted == 0)
+        {
+            return new PartPoint(replicaset, known.Uuid, archive, known.Place);
+        }
+
+        leftOut.Add(
+            $"the newest commits of replicaset {replicaset}, which could not be reached at {RecoveryTarget.Format(mark.Time)}: its rows are "
+            + $"those of LSN {log.LastWanted.Lsn}, and transactions that it shared with others around then may be there in part"
+            + (complete is null ? "" : $". The last mark with that replicaset is at {RecoveryTarget.Format(complete.Time)}"));
+        return new PartPoint(replicaset, known.Uuid, archive, log.LastWanted) { IsUnmarked = true };
+    }
+}

@@ -1,0 +1,170 @@
+using Microsoft.Extensions.Logging;
+using Picodata.Core;
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>
+/// Logs marks at the home while other replicasets hold rows (docs/internals/sharded-backup.md). Thread-safe.
+///
+/// M4 One mark is taken at a time, so the row of a mark comes before the home's position in the next one.
+/// M5 No mark is taken while nothing is committed.
+/// M6 A replicaset is left out only when it has been silent for longer than a failover takes.
+/// </summary>
+public sealed class Marker
+{
+    /// <summary>A cut that needs more attempts is left to the next round.</summary>
+    private const int Attempts = 2;
+
+    /// <summary>After a cut the marker rests so many times as long as the cut took.</summary>
+    private const int RestFactor = 3;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250), LongestRest = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long DDL waits for its mark.</summary>
+    private static readonly TimeSpan CommitPatience = TimeSpan.FromSeconds(1);
+
+    private readonly Coordinator coordinator;
+    private readonly CoordinatorEnvironment environment;
+    private readonly CancellationToken life;
+    private readonly SemaphoreSlim turn = new(1);
+    private readonly Dictionary<string, OwnerWatch> watches = [];
+    private readonly MarkBacklog backlog;
+
+    /// <summary>The home's LSN if nothing was committed there since the last cut; otherwise less.</summary>
+    private long markedLsn = -1;
+
+    private long markedMapChanges;
+    private TimeSpan cutTime;
+    private volatile ClusterMark? last;
+
+    internal Marker(Coordinator coordinator, CoordinatorEnvironment environment, CancellationToken life)
+    {
+        (this.coordinator, this.environment, this.life) = (coordinator, environment, life);
+        backlog = new MarkBacklog(environment.ArchivedLsn);
+        last = coordinator.Database.LastMark();
+    }
+
+    public MarkState State => backlog.State;
+
+    private TimeProvider Time => environment.Time;
+
+    /// <summary>False for a cluster that has all its rows at the home, and whose log says so.</summary>
+    private bool MayNeedMarks => coordinator.HasSpread || last?.IsSharded() == true;
+
+    /// <summary>Takes marks until it is cancelled.</summary>
+    public async Task RunAsync(CancellationToken cancel)
+    {
+        while (true)
+        {
+            long began = Time.GetTimestamp();
+            await MarkAsync().WaitAsync(cancel).ConfigureAwait(false);
+            long rest = Math.Max((Interval - Time.GetElapsedTime(began)).Ticks, cutTime.Ticks * RestFactor);
+            TimeSpan pause = MayNeedMarks ? new TimeSpan(Math.Clamp(rest, TimeSpan.TicksPerMillisecond, LongestRest.Ticks)) : LongestRest;
+            await Time.WaitAsync(pause, cancel).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>As <see cref="MarkAsync"/>, for a caller that goes on without the mark when it is late.</summary>
+    public async ValueTask MarkSoonAsync()
+    {
+        if (MayNeedMarks)
+        {
+            await ((Task)MarkAsync()).WaitAsync(CommitPatience, Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>
+    /// Returns a mark that has every commit acknowledged before the call. Null if none is needed, or none can be taken now:
+    /// then <see cref="State"/> says why.
+    /// </summary>
+    public async Task<ClusterMark?> MarkAsync()
+    {
+        await turn.WaitAsync(life).ConfigureAwait(false);
+        try
+        {
+            life.ThrowIfCancellationRequested();
+            cutTime = TimeSpan.Zero;
+            return MayNeedMarks ? await MarkInTurnAsync().ConfigureAwait(false) : null;
+        }
+        catch (DbException failure)
+        {
+            environment.Log.LogDebug("no mark was taken: {Reason}", failure.Message);
+            backlog.Fail(Time.GetUtcNow(), failure.Message);
+            return null;
+        }
+        finally
+        {
+            turn.Release();
+        }
+    }
+
+    /// <summary>Completes when no mark uses the database any more. The coordinator's life has ended before.</summary>
+    internal async Task StopAsync()
+    {
+        await turn.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        turn.Release();
+    }
+
+    private async Task<ClusterMark?> MarkInTurnAsync()
+    {
+        DateTimeOffset began = Time.GetUtcNow();
+        long mapChanges = coordinator.MapChanges;
+        IReadOnlyCollection<string> owners = coordinator.OwnersNow();
+        if (owners.Count > 0 && !coordinator.KnowsParts)
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "an instance runs a version before 0.3.0, which does not archive sharded rows");
+        }
+
+        bool isAtHome = owners.Count == 0 && (!coordinator.KnowsParts || (last?.IsSharded() != true && mapChanges == markedMapChanges));
+        OwnerWatch[] asked = [.. owners.Select(WatchOf)];
+        await Task.WhenAll(asked.Select(watch => watch.AskAsync())).ConfigureAwait(false);
+        if (Array.Find(asked, watch => watch is { IsSilent: true, IsAbsent: false }) is { } silent)
+        {
+            throw Owner.Away(silent.Name, null);
+        }
+
+        if (!isAtHome && (coordinator.Database.LogLsn != markedLsn || Array.Exists(asked, HasChanged)))
+        {
+            backlog.Expose(began);
+            await CutAsync([.. asked.Where(watch => watch.IsSilent).Select(watch => watch.Name)]).ConfigureAwait(false);
+            markedMapChanges = mapChanges;
+        }
+
+        backlog.Review(began, watches);
+        return isAtHome ? null : last;
+    }
+
+    private static bool HasChanged(OwnerWatch watch) => watch.Marked != (watch.IsSilent ? null : watch.Progress?.Activity);
+
+    private async Task CutAsync(string[] absent)
+    {
+        long began = Time.GetTimestamp();
+        ClusterCut cut;
+        try
+        {
+            cut = await coordinator.CutAsync(new CutOrder { Absent = absent, Attempts = Attempts }, life).ConfigureAwait(false);
+        }
+        finally
+        {
+            cutTime = Time.GetElapsedTime(began);
+        }
+
+        using (cut)
+        {
+            ClusterMark mark = await cut.ConfirmAsync().ConfigureAwait(false);
+            long lsn = coordinator.Database.WriteMark(mark);
+            (last, markedLsn) = (mark, lsn == mark.Home.Lsn + 1 ? lsn : -1);
+            foreach (OwnerWatch watch in watches.Values)
+            {
+                watch.Marked = cut.Activities.TryGetValue(watch.Name, out long activity) ? activity : null;
+            }
+
+            backlog.Add(mark, lsn);
+        }
+    }
+
+    private OwnerWatch WatchOf(string name) => watches.TryGetValue(name, out OwnerWatch? known)
+        ? known
+        : watches[name] = new OwnerWatch(coordinator.Owner(name), Time, environment.AbsentAfter, life);
+}
