@@ -34,10 +34,12 @@ internal sealed class TestReplicaset : IAsyncDisposable
         DisconnectGrace = TimeSpan.FromMilliseconds(150),
     };
 
+    public Guid Uuid { get; private init; }
+
     /// <summary>The first member bootstraps and is primary of term 1; the others copy it and are brought into the in-sync set.</summary>
-    public static async Task<TestReplicaset> StartAsync(int count, int seed = 1, Func<string, ReplicationOptions>? options = null, string? stranger = null, Func<string, (IFileSystem Files, string Directory)>? files = null)
+    public static async Task<TestReplicaset> StartAsync(int count, int seed = 1, Func<string, ReplicationOptions>? options = null, string? stranger = null, Func<string, (IFileSystem Files, string Directory)>? files = null, Guid? uuid = null)
     {
-        var set = new TestReplicaset { Options = options ?? Default };
+        var set = new TestReplicaset { Options = options ?? Default, Uuid = uuid ?? Replicaset };
         for (int i = 0; i < count; i++)
         {
             string name = ((char)('a' + i)).ToString();
@@ -161,7 +163,7 @@ internal sealed class TestMember(TestReplicaset set, string name, Guid uuid, Mod
 
     public async Task OpenAsync()
     {
-        Database = await Database.OpenAsync(StorageOf() with { InstanceUuid = uuid, ReplicasetUuid = TestReplicaset.Replicaset }, Environment(), CancellationToken.None);
+        Database = await Database.OpenAsync(StorageOf() with { InstanceUuid = uuid, ReplicasetUuid = set.Uuid }, Environment(), CancellationToken.None);
         Node = new ReplicationNode(
             Database, PromiseFile.Open(Files, Directory), set.Options(name), Outgoing, set.Authority, new ReplicationEnvironment { Random = new Random(7) });
         set.Network.Listen(Address, this);
@@ -176,7 +178,7 @@ internal sealed class TestMember(TestReplicaset set, string name, Guid uuid, Mod
             Directory = Directory,
             Name = name,
             InstanceUuid = uuid,
-            ReplicasetUuid = TestReplicaset.Replicaset,
+            ReplicasetUuid = set.Uuid,
             ClusterUuid = TestReplicaset.Cluster,
             PrimaryAddress = $"{set.Authority.Current.Primary}:3301",
             LocalRows = localRows ?? [],

@@ -75,7 +75,7 @@ internal sealed class ReplicatedPlace(TestReplicaset set, HomeWay way) : IBankPl
 
     public static async Task<ReplicatedPlace> StartAsync(HomeWay way)
     {
-        TestReplicaset set = await TestReplicaset.StartAsync(2);
+        TestReplicaset set = await TestReplicaset.StartAsync(2, uuid: Guid.NewGuid());
         foreach (SpreadTable table in SpreadBank.Tables)
             await set["a"].Database.WaitDurableAsync(set["a"].CreateTable(table.SpaceId), CancellationToken.None);
         return new ReplicatedPlace(set, way);

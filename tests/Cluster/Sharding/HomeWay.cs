@@ -10,6 +10,12 @@ internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpa
 {
     private int term;
 
+    /// <summary>How it writes its parts of backups.</summary>
+    public Func<Picodata.Storage.Database, PartOptions> Parts { get; init; } = _ => new PartOptions();
+
+    /// <summary>Null: the definitions never change.</summary>
+    public BankDefinitions? Definitions { get; init; }
+
     /// <summary>For its next reign.</summary>
     public PermitOptions From(MemoryNetwork network, string owner) =>
         new(Replicaset, new Ways(network.From(owner), Calls, Replicaset), Address, PermitTime) { AddressOf = name => name, Term = ++term };

@@ -15,7 +15,10 @@ internal sealed class OwnerPrimary : IPeerService, IAsyncDisposable
     public OwnerPrimary(TestReplicaset set, string name, HomeWay? home = null)
     {
         (this.set, Member) = (set, set[name]);
-        service = new BranchService(Member.Database, TestReplicaset.Cluster, (_, _) => default, TimeProvider.System, NullLogger.Instance) { Permit = home?.From(set.Network, Member.Address) };
+        service = new BranchService(Member.Database, TestReplicaset.Cluster, (version, cancel) => home?.Definitions?.BringAsync(Member.Database, version, cancel) ?? default, TimeProvider.System, NullLogger.Instance)
+        {
+            Permit = home?.From(set.Network, Member.Address), Parts = home?.Parts(Member.Database) ?? new PartOptions(),
+        };
         Direct = new OwnerSessions(Member.Database, service);
         set.Network.Listen(Member.Address, this);
     }

@@ -43,6 +43,16 @@ internal sealed class SpreadBank : IAsyncDisposable
 
     public OwnerCalls Calls { get; }
 
+    public BankBackups Backups => field ??= new BankBackups(this);
+
+    public BankDefinitions Definitions { get; } = new();
+
+    /// <summary>False: the coordinator takes the places for ones of 0.2.0.</summary>
+    public bool KnowsParts { get; set; } = true;
+
+    /// <summary>For coordinators of later reigns.</summary>
+    public TimeSpan AbsentAfter { get; set; } = TimeSpan.FromMinutes(1);
+
     /// <summary>Direct blocks that were committed at several owners.</summary>
     public int WideBlocks => wideBlocks;
 
@@ -65,12 +75,12 @@ internal sealed class SpreadBank : IAsyncDisposable
     public Owners Owners => owners;
 
     /// <param name="hasNorth">A third owner has half of the buckets that the home would have.</param>
-    public static async Task<SpreadBank> StartAsync(int seed, bool isReplicated, TimeSpan? permitTime = null, bool hasNorth = false)
+    public static async Task<SpreadBank> StartAsync(int seed, bool isReplicated, TimeSpan? permitTime = null, bool hasNorth = false, Func<SpreadBank, Task>? beforeSpreading = null)
     {
         var bank = new SpreadBank(seed, permitTime ?? ShortPermit);
         foreach (string name in ((string[])["east", "west", "north"])[..(hasNorth ? 3 : 2)])
         {
-            var way = new HomeWay(name, () => $"home{bank.term}:1", bank.PermitTime, bank.Calls);
+            var way = new HomeWay(name, () => $"home{bank.term}:1", bank.PermitTime, bank.Calls) { Parts = database => bank.Backups.PartsOf(name, database), Definitions = bank.Definitions };
             bank.Places.Add(name, isReplicated ? await ReplicatedPlace.StartAsync(way) : new SinglePlace(await TestOwner.StartAsync(TestOwner.Name, new MemoryNetwork(), way)));
         }
         await bank.OpenHomeAsync();
@@ -83,6 +93,7 @@ internal sealed class SpreadBank : IAsyncDisposable
                 TestTables.Put(setup, Table, account, Balance);
             await bank.home.WaitDurableAsync(setup.Commit(), CancellationToken.None);
         }
+        await (beforeSpreading?.Invoke(bank) ?? Task.CompletedTask);
         foreach (SpreadTable table in Tables)
         {
             await bank.MoveAsync(table, "east", bucket => bucket % 3 == 0);
@@ -297,11 +308,15 @@ internal sealed class SpreadBank : IAsyncDisposable
     {
         term++;
         home = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, new StorageEnvironment(disk), CancellationToken.None);
+        await home.WaitDurableAsync(home.BeginReign(term).Number, CancellationToken.None);
+        await Definitions.PublishAsync(home);
         owners = OwnersOf(term);
         coordinator = new Coordinator(home, "home", owners, new CoordinatorEnvironment
         {
             Random = new Random(random.Next()),
             PermitTime = PermitTime,
+            KnowsParts = () => KnowsParts,
+            AbsentAfter = AbsentAfter,
             MostUnheardWrites = 3,
             HoldTime = TimeSpan.FromMilliseconds(random.Next(2) == 0 ? 0.1 : 20), // the first runs out in most cases
         });
@@ -315,7 +330,7 @@ internal sealed class SpreadBank : IAsyncDisposable
         var ways = new WaysToPlaces(Places, $"home{term}:1");
         return new Owners(
             new CuttingNetwork(ways) { Pause = PauseAsync },
-            new OwnersOptions { Cluster = TestOwner.Cluster, Name = "home", Term = () => term, Process = new Guid(term, 0, 0, new byte[8]), AddressOf = ways.AddressOf, Definitions = () => home.DefinitionsLsn },
+            new OwnersOptions { Cluster = TestOwner.Cluster, Name = "home", Term = () => term, Process = new Guid(term, 0, 0, new byte[8]), AddressOf = ways.AddressOf, Definitions = () => Definitions.Version },
             NullLogger.Instance);
     }
 

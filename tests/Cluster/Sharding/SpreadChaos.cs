@@ -5,7 +5,7 @@ using Picodata.Sql;
 namespace Picodata.ClusterUnit.Sharding;
 
 /// <summary>Clients of a <see cref="SpreadBank"/> at work while lines break, calls are lost, owners and the coordinator lose their power, and buckets move. What is drawn from a seed is the same each time; threads come as they come.</summary>
-internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts cuts, int seed)
+internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts cuts, SpreadSchema schema, int seed)
 {
     private const int Payers = 2, ListClients = 4, DirectClients = 2, BlockClients = 3, DirectPayers = 2;
 
@@ -20,19 +20,23 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
 
     public static async Task<ChaosCounts> RunAsync(int seed, int rounds, bool isReplicated)
     {
-        SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated, hasNorth: true);
+        SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated, hasNorth: true, beforeSpreading: seed % 3 == 0 ? BackUpAsync : null);
         bank.Calls.Passes = _ => Task.FromResult(Random.Shared.Next(CallsForOneLost) != 0);
         var lists = new SpreadLists(bank);
-        var cuts = new SpreadCuts(bank, lists);
-        var chaos = new SpreadChaos(bank, lists, cuts, seed);
+        var schema = new SpreadSchema(bank, lists.History.Now);
+        var cuts = new SpreadCuts(bank, lists, schema);
+        var chaos = new SpreadChaos(bank, lists, cuts, schema, seed);
         for (int round = 0; round < rounds; round++)
             await chaos.RunAsync(round);
         await Leftovers.CheckAsync(bank, $"seed {seed}");
         await bank.DisposeAsync(); // not behind a failure: somebody may be at work there still, and would read memory that is freed
         int acknowledged = bank.Acknowledged + lists.History.Transactions.Count(transaction => transaction.End == TransactionEnd.Committed);
         return new ChaosCounts(acknowledged, bank.DirectStatements, lists.Blocks.Direct, bank.WideBlocks, lists.Blocks.Adopted, chaos.moves, cuts.Restored,
-            chaos.bulk.Committed);
+            chaos.bulk.Committed, cuts.Points, schema.Changes);
     }
+
+    /// <summary>Such a backup has no parts: the places are replayed from their first rows.</summary>
+    private static Task BackUpAsync(SpreadBank bank) => bank.Backups.BackUpAsync(new Picodata.Sharding.CutOrder(), false, () => { }, CancellationToken.None);
 
     private async Task RunAsync(int round)
     {
@@ -48,6 +52,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             .. Enumerable.Range(BlockClients + 1, DirectPayers).Select(i => Task.Run(() => bank.TransferDirectlyAsync(~(own + i) & int.MaxValue, end.Token))),
             Task.Run(() => bank.NoteDirectlyAsync(end.Token)),
             Task.Run(() => bulk.WorkAsync(own, end.Token, kill.Token)),
+            Task.Run(() => schema.WorkAsync(own, end.Token, kill.Token)),
         ];
         string when = $"seed {seed}, round {round}, ";
         try
@@ -61,7 +66,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             throw new InvalidOperationException($"{when}clients {string.Join(' ', clients.Select(client => client.Status))}: {failure.Message}", failure);
         }
         await bank.CheckAsync(when);
-        await cuts.CheckAsync(when);
+        await cuts.CheckAsync(when, random);
         await lists.CheckAsync(when);
     }
 
@@ -103,9 +108,10 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
 /// <param name="Transactions">Acknowledged ones; the direct statements and blocks are among them.</param>
 /// <param name="Backups">Restored ones.</param>
 internal readonly record struct ChaosCounts(int Transactions, int DirectStatements, int DirectBlocks, int WideBlocks, int AdoptedBlocks, int Moves, int Backups,
-    int BulkTransactions)
+    int BulkTransactions, int PointsInTime, int DefinitionChanges)
 {
     public static ChaosCounts operator +(ChaosCounts a, ChaosCounts b) => new(
         a.Transactions + b.Transactions, a.DirectStatements + b.DirectStatements, a.DirectBlocks + b.DirectBlocks, a.WideBlocks + b.WideBlocks,
-        a.AdoptedBlocks + b.AdoptedBlocks, a.Moves + b.Moves, a.Backups + b.Backups, a.BulkTransactions + b.BulkTransactions);
+        a.AdoptedBlocks + b.AdoptedBlocks, a.Moves + b.Moves, a.Backups + b.Backups, a.BulkTransactions + b.BulkTransactions,
+        a.PointsInTime + b.PointsInTime, a.DefinitionChanges + b.DefinitionChanges);
 }

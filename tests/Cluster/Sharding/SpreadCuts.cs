@@ -1,45 +1,50 @@
 using Picodata.Backup;
 using Picodata.Core;
-using Picodata.Harness;
-using Picodata.Harness.Disk;
 using Picodata.Harness.Histories;
 using Picodata.Sharding;
 using Picodata.Storage;
-using Picodata.Unit.Durability;
 using Xunit;
 
 namespace Picodata.ClusterUnit.Sharding;
 
 /// <summary>
-/// Makes backups of a <see cref="SpreadBank"/> as BACKUP does, by cuts while its clients work. When these have stopped each backup is restored: it must hold a state that the bank was in, with everything that was acknowledged
-/// before, and for the lists it counts as one more view, of a moment while the cut was made.
+/// Makes backups and marks of a <see cref="SpreadBank"/> while its clients work. When these have stopped, each of them is restored. It must
+/// hold a state that the bank was in, with everything that was acknowledged before. For the lists it counts as one more view.
 /// </summary>
-internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists)
+internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists, SpreadSchema schema)
 {
-    private const string Shelf = "/backup";
-    private const int MostPause = 12;
+    private const int MostPause = 6, MostCuts = 3;
 
-    private readonly ModelledDisk disk = new();
     private readonly List<TakenCut> taken = [];
-    private int drawn;
 
+    /// <summary>What was acknowledged before some times of the real clock, which the logs go by.</summary>
+    private readonly List<(DateTimeOffset Time, IReadOnlyCollection<long> Transfers)> acknowledged = [];
+
+    /// <param name="Backup">Null for a mark.</param>
     /// <param name="Began">By the clock of the history.</param>
-    private sealed record TakenCut(string Name, IReadOnlyCollection<long> Acknowledged, HistoryTransaction Noted, long Began, long Ended);
+    private sealed record TakenCut(string? Backup, ClusterMark? Mark, IReadOnlyCollection<long> Acknowledged, long Began, long Ended);
 
     /// <summary>Backups that were restored.</summary>
     public int Restored { get; private set; }
 
-    /// <summary>Makes one at some moment before the end, if it can; a failure is one that BACKUP answers with an error.</summary>
+    /// <summary>Points in time that were restored.</summary>
+    public int Points { get; private set; }
+
+    private BankBackups Backups => bank.Backups;
+
+    private bool HasBackup => BackupShelf.Newest(Backups.Disk, BankBackups.Shelf, TestOwner.Cluster) is not null;
+
+    /// <summary>A failure is one that BACKUP answers with an error, or one that leaves the mark to the next round.</summary>
     public async Task WorkAsync(int seed, CancellationToken end)
     {
         var chance = new Random(seed);
-        for (bool isMade = false; !isMade && !end.IsCancellationRequested;)
+        for (bool wantsBackup = !HasBackup || chance.Next(2) == 0; taken.Count < MostCuts && !end.IsCancellationRequested;)
         {
             await Task.Delay(chance.Next(MostPause), CancellationToken.None);
             try
             {
-                taken.Add(await TakeAsync(end));
-                isMade = true;
+                taken.AddRange(await TakeAsync(wantsBackup, chance.Next(3) != 0, end) is { } cut ? [cut] : []);
+                wantsBackup = false;
             }
             catch (DbException)
             {
@@ -53,54 +58,83 @@ internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists)
     }
 
     /// <summary>Everybody has stopped. To be called before the lists are checked.</summary>
-    public async Task CheckAsync(string when)
+    public async Task CheckAsync(string when, Random chance)
     {
+        if (HasBackup && await TakeAsync(false, false, CancellationToken.None) is { } last)
+        {
+            taken.Add(last);
+        }
+
+        await Backups.ShipAsync();
         foreach (TakenCut cut in taken)
         {
-            string directory = $"/restored/{cut.Name}", told = $"{when}, backup {cut.Name}";
-            var storage = new StorageEnvironment(disk) { Time = new QuietTime(), Random = new Random(1) };
-            await new Restoration(storage, Draw, (_, _, _) => { }).RunAsync(new RestoreOrder(Path.Combine(Shelf, cut.Name), directory), CancellationToken.None);
-            await using Database found = await Database.OpenAsync(new StorageOptions { Directory = directory, CheckpointInterval = TimeSpan.Zero }, storage, CancellationToken.None);
-            bank.CheckRows(TestTables.Read(found, SpreadBank.Tables[0].SpaceId), cut.Acknowledged, told);
-            cut.Noted.Note(cut.Began, ReadLists(found), [], cut.Ended);
-            cut.Noted.Ends(TransactionEnd.Committed);
-            Restored++;
+            string told = $"{when}, {(cut.Backup is null ? $"the mark at LSN {cut.Mark!.Home.Lsn}" : $"backup {cut.Backup}")}";
+            if ((cut.Backup is null ? RestoreMark(cut.Mark!, told) : await Backups.RestoreAsync(cut.Backup)) is { } rows)
+            {
+                Check(cut, rows, told);
+            }
         }
+
+        if (taken.Count > 1 && !Backups.HasGap)
+        {
+            CheckTimeBetween(acknowledged[^taken.Count].Time, acknowledged[^1].Time, chance, when);
+        }
+
+        Restored += taken.Count(cut => cut.Backup is not null);
         taken.Clear();
     }
 
-    private static List<SeenList> ReadLists(Database found)
+    private Func<uint, List<byte[]>>? RestoreMark(ClusterMark mark, string told)
     {
-        using Transaction transaction = found.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        transaction.BeginStatement();
-        var seen = new List<SeenList>();
-        foreach (uint table in (uint[])[SpreadLists.Spread.SpaceId, SpreadLists.Whole])
+        PointInTime point = Backups.Search().Find(RecoveryTarget.AtLsn(mark.Home.Lsn));
+        if (Backups.HasGap && point.LeftOut.Count > 0)
         {
-            using IndexCursor rows = transaction.OpenCursor(table, 0, KeyRange.All, descending: false);
-            while (rows.MoveNext())
-                seen.Add(SpreadLists.Read(rows.Current));
+            return null;
         }
-        return SpreadLists.WithEmpty(seen);
+
+        Assert.True(point.LeftOut.Count == 0 && point.Place == mark.Home, $"{told}: reached {point.Place}; {string.Join("; ", point.LeftOut)}");
+        Points++;
+        return Backups.Read(point);
     }
 
-    private async Task<TakenCut> TakeAsync(CancellationToken end)
+    private void Check(TakenCut cut, Func<uint, List<byte[]>> rows, string told)
+    {
+        bank.CheckRows(BankBackups.Pairs(rows(SpreadBank.Tables[0].SpaceId)), cut.Acknowledged, told);
+        schema.Check(table => rows(table).Count, cut.Began, cut.Ended, told);
+        List<SeenList> seen = [.. rows(SpreadLists.Spread.SpaceId).Concat(rows(SpreadLists.Whole)).Select(row => SpreadLists.Read(row))];
+        HistoryTransaction view = lists.History.Begin(isRepeatable: true);
+        view.Note(cut.Began, SpreadLists.WithEmpty(seen), [], cut.Ended);
+        view.Ends(TransactionEnd.Committed);
+    }
+
+    /// <summary>Whatever time a restore says that it reaches, it has all that was acknowledged before that time.</summary>
+    private void CheckTimeBetween(DateTimeOffset first, DateTimeOffset last, Random chance, string when)
+    {
+        DateTimeOffset oldest = BackupShelf.List(Backups.Disk, BankBackups.Shelf).Min(backup => backup.Manifest?.Moment)!.Value;
+        DateTimeOffset time = first + ((last - first) * chance.NextDouble());
+        PointInTime point = Backups.Search().Find(RecoveryTarget.AtTime(time < oldest ? oldest : time));
+
+        // logs round their times to milliseconds
+        IReadOnlyCollection<long> before = acknowledged.LastOrDefault(sample => sample.Time.AddMilliseconds(1) < point.Time).Transfers ?? [];
+        bank.CheckRows(BankBackups.Pairs(Backups.Read(point)(SpreadBank.Tables[0].SpaceId)), before, $"{when}, the time {time:O}");
+        Points++;
+    }
+
+    private async Task<TakenCut?> TakeAsync(bool isBackup, bool isIncremental, CancellationToken end)
     {
         Database home = bank.Home;
-        (long second, long number) = home.TakeBackupSecond(DateTimeOffset.UnixEpoch.ToUnixTimeSeconds());
-        await home.WaitDurableAsync(number, end);
-        IReadOnlyCollection<long> acknowledged = bank.AcknowledgedNow();
-        HistoryTransaction noted = lists.History.Begin(isRepeatable: true);
-        long began = lists.History.Now();
-        using ClusterCut cut = await bank.Coordinator.CutAsync(new CutOrder(), end);
-        long ended = lists.History.Now();
-        await home.WaitDurableAsync(cut.Image.Number, end);
-        var about = new BackupManifest
+        IReadOnlyCollection<long> before = bank.AcknowledgedNow();
+        acknowledged.Add((DateTimeOffset.UtcNow, before));
+        long began = lists.History.Now(), ended = 0;
+        if (isBackup)
         {
-            Name = BackupName.Of(second), Version = "1", Moment = DateTimeOffset.UnixEpoch, ClusterName = "bank", ClusterUuid = TestOwner.Cluster, Instance = "home", Replicaset = "home", OtherReplicasets = [.. cut.Owners],
-        };
-        BackupManifest made = await Task.Run(() => new BackupWriter(disk, Draw).Write(new BackupOrder(Shelf, about, home.InstanceUuid, []), cut.Image, end), end);
-        return new TakenCut(made.Name, acknowledged, noted, began, ended);
-    }
+            BackupManifest made = await Backups.BackUpAsync(new CutOrder(), isIncremental, () => ended = lists.History.Now(), end);
+            return new TakenCut(made.Name, null, before, began, ended);
+        }
 
-    private Guid Draw() => new(Interlocked.Increment(ref drawn), 0, 0x4000, 0x80, 0, 0, 0, 0, 0, 0, 1);
+        ClusterMark? mark = await bank.Coordinator.Marks.MarkAsync();
+        ended = lists.History.Now();
+        await home.WaitDurableAsync(home.AppliedLsn, CancellationToken.None);
+        return mark is null ? null : new TakenCut(null, mark, before, began, ended);
+    }
 }

@@ -89,7 +89,12 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
     private async Task OpenAsync()
     {
         Database = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, new StorageEnvironment(Disk), CancellationToken.None);
-        service = new BranchService(Database, Cluster, WaitDefinitionsAsync, TimeProvider.System, NullLogger.Instance) { Fragments = () => Fragments, Permit = home?.From(network, Address) };
+        if (home is not null)
+            await Database.WaitDurableAsync(Database.BeginReign(Database.Reigns().LastOrDefault().Term + 1).Number, CancellationToken.None);
+        service = new BranchService(Database, Cluster, WaitDefinitionsAsync, TimeProvider.System, NullLogger.Instance)
+        {
+            Fragments = () => Fragments, Permit = home?.From(network, Address), Parts = home?.Parts(Database) ?? new PartOptions(),
+        };
         Direct = new OwnerSessions(Database, service);
         Network.Listen(Address, this);
     }
@@ -115,6 +120,7 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
             Waited.Add(lsn);
         if (Lag > TimeSpan.Zero)
             await Task.Delay(Lag, cancel);
+        await (home?.Definitions?.BringAsync(Database, lsn, cancel) ?? default);
     }
 }
 
