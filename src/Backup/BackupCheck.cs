@@ -25,11 +25,13 @@ public sealed class BackupCheck
     private BackupCheck(IFileSystem files, string directory, BackupKeys keys, Action<long, long> progress, CancellationToken cancel)
     {
         this.files = files;
-        this.directory = directory;
+        this.directory = Path.TrimEndingDirectorySeparator(directory); // shells complete names with one, and the name matters
         this.keys = keys;
         this.progress = progress;
         this.cancel = cancel;
     }
+
+    private enum Depth { Bytes, StoredRows, ReplayedRows }
 
     /// <summary>Null when not even that can be read.</summary>
     public BackupManifest? Manifest { get; private set; }
@@ -51,16 +53,12 @@ public sealed class BackupCheck
 
     /// <param name="progress">Bytes done and bytes to do; files are read twice, as bytes and as rows.</param>
     /// <param name="replays">False: the rows of an incremental backup are not made; whoever makes them anyway compares them himself.</param>
-    public static BackupCheck Run(IFileSystem files, string directory, Action<long, long> progress, CancellationToken cancel, bool replays = true, BackupKeys? keys = null)
-    {
-        directory = Path.TrimEndingDirectorySeparator(directory); // shells complete names with one, and the name matters
-        var check = new BackupCheck(files, directory, keys ?? BackupKeys.None, progress, cancel);
-        if (BackupSource.WhyNone(files, directory) is { } reason)
-            check.damage.Add(reason);
-        else
-            check.Run(replays);
-        return check;
-    }
+    public static BackupCheck Run(IFileSystem files, string directory, Action<long, long> progress, CancellationToken cancel, bool replays = true, BackupKeys? keys = null) =>
+        new BackupCheck(files, directory, keys ?? BackupKeys.None, progress, cancel).Run(replays ? Depth.ReplayedRows : Depth.StoredRows);
+
+    /// <summary>Checks every byte and no row. For a caller that reads all rows anyway, and compares them with the manifest.</summary>
+    internal static BackupCheck RunOnBytes(IFileSystem files, string directory, Action<long, long> progress, BackupKeys keys, CancellationToken cancel) =>
+        new BackupCheck(files, directory, keys, progress, cancel).Run(Depth.Bytes);
 
     /// <summary>What tells the rows of two censuses apart; nothing when they are the same.</summary>
     internal static IEnumerable<string> Differences(IEnumerable<BackedTable> wanted, IEnumerable<BackedTable> found)
@@ -77,7 +75,16 @@ public sealed class BackupCheck
             yield return $"table {table.Name}: {table.Rows} rows that should not be there";
     }
 
-    private void Run(bool replays)
+    private BackupCheck Run(Depth depth)
+    {
+        if (BackupSource.WhyNone(files, directory) is { } reason)
+            damage.Add(reason);
+        else
+            CheckChain(depth);
+        return this;
+    }
+
+    private void CheckChain(Depth depth)
     {
         BackupChain chain;
         try
@@ -93,7 +100,7 @@ public sealed class BackupCheck
         Manifest = chain.Links[^1].Manifest;
         if (Path.GetFileName(directory) is var name && BackupName.IsName(name) && name != Manifest.Name)
             damage.Add($"{BackupManifest.FileName}: it is that of backup {Manifest.Name}, in the place of {name}");
-        long done = 0, total = chain.Links.Sum(link => link.Manifest.Bytes) * 2;
+        long done = 0, total = chain.Links.Sum(link => link.Manifest.Bytes) * (depth == Depth.Bytes ? 1 : 2);
         foreach (BackupLink link in chain.Links)
         {
             CheckFiles(link, done, total);
@@ -108,9 +115,9 @@ public sealed class BackupCheck
         if (Unread is not null && keys.Readers.Count > 0)
             damage.Add(Unread);
         int findings = damage.Count;
-        if (Unread is null && Manifest.Parent is null && Manifest.Files.Count(BackupLink.IsSnapshot) == 1)
+        if (Unread is null && (depth > Depth.Bytes || damage.Count > 0) && Manifest.Parent is null && Manifest.Files.Count(BackupLink.IsSnapshot) == 1)
             CheckRows(chain.Links[0], done, total);
-        else if (Unread is null && damage.Count == 0 && replays)
+        else if (Unread is null && damage.Count == 0 && depth == Depth.ReplayedRows)
             CheckReplayedRows(chain, done, total);
         if (damage.Count > findings)
             damagedLinks.Add(Path.GetFileName(directory));

@@ -36,7 +36,7 @@ public sealed partial record BackupOmissions(int UnloggedCount, IReadOnlyList<st
 
         if (Cookie)
         {
-            yield return "the service password: a restored instance needs the file .picodata-cookie in its directory, or it runs without one";
+            yield return "the service password: a restored instance runs without one unless its directory has .picodata-cookie";
         }
     }
 

@@ -46,28 +46,32 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
     /// <summary>Throws <see cref="BackupException"/> when it cannot be done, with all that the check found.</summary>
     public async Task<BackupManifest> RunAsync(RestoreOrder order, CancellationToken cancel)
     {
-        BackupManifest manifest = order.IsVerified ? BackupManifest.Read(Files, order.Backup, Keys) : Verify(order.Backup, cancel);
+        // Rows that are restored now are compared when they are loaded, so they need no pass of their own.
+        bool areRowsVerified = order.IsVerified || order.Later is not null;
+        BackupManifest manifest = order.IsVerified ? BackupManifest.Read(Files, order.Backup, Keys)
+            : Verify(order.Backup, areRowsVerified, cancel);
         if (order.Later is not null && manifest.Parent is not null)
             throw new BackupException($"{manifest.Name} continues another backup: rows can come later from a full one only; nothing was touched");
-        BackupChain chain = BackupChain.Read(Files, order.Backup, Keys);
-        order = order with { Cluster = manifest.ClusterUuid };
-        using (ReplayedRows? rows = manifest.Parent is null ? null : BackupRows.Load(Replays(cancel), chain))
+        try
         {
-            Files.CreateDirectory(order.Directory);
-            RequireRoom(order.Directory, order.Later is null ? chain.Bytes : 0); // how much of it is definitions nobody knows yet
-            if (rows is null)
-                LayDown(order, chain.Links[0], cancel);
-            else
-                LayDown(order, rows, manifest.Lsn, cancel);
+            IReadOnlyList<BackedTable> wanted = LayDown(order with { Cluster = manifest.ClusterUuid }, manifest, cancel);
+            await CompareAsync(order.Directory, wanted, manifest.Omitted?.Cookie == true, cancel).ConfigureAwait(false);
+            return manifest;
         }
-        BackedTable[] wanted = [.. manifest.Tables.Except(order.Later?.Of(manifest) ?? [])];
-        await CompareAsync(order.Directory, wanted, manifest.Omitted?.Cookie == true, cancel).ConfigureAwait(false);
-        return manifest;
+        catch (Exception wrong) when (wrong is CorruptionException or BackupException && !areRowsVerified)
+        {
+            // Either the backup or the directory's disk is at fault. If it is the backup, this says what is damaged.
+            Verify(order.Backup, withRows: true, cancel);
+            throw;
+        }
     }
 
-    private BackupManifest Verify(string backup, CancellationToken cancel)
+    private BackupManifest Verify(string backup, bool withRows, CancellationToken cancel)
     {
-        BackupCheck check = BackupCheck.Run(Files, backup, (done, total) => progress("verifying", done, total), cancel, replays: false, Keys);
+        void Report(long done, long total) => progress("verifying", done, total);
+        BackupCheck check = withRows
+            ? BackupCheck.Run(Files, backup, Report, cancel, replays: false, Keys)
+            : BackupCheck.RunOnBytes(Files, backup, Report, Keys, cancel);
         return check.Manifest is not { } manifest || check.Damage.Count > 0 ? throw new BackupException($"{backup} cannot be restored, and nothing was touched:\n  {string.Join("\n  ", check.Damage)}")
             : check.Unread is not null ? throw new BackupException($"{check.Unread}; nothing was touched")
             : manifest;
@@ -104,11 +108,31 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
             throw new BackupException($"{directory}: {free} bytes are free, and {bytes} are needed; nothing was touched");
     }
 
-    /// <summary>A full backup's snapshot, row by row: it need not fit into memory.</summary>
-    private void LayDown(RestoreOrder order, BackupLink backup, CancellationToken cancel)
+    /// <summary>Lays the rows at a backup's cut down. Gives the census that they must have.</summary>
+    private IReadOnlyList<BackedTable> LayDown(RestoreOrder order, BackupManifest manifest, CancellationToken cancel)
     {
-        VClock clock = LogFileReader.ReadHeader(Source, backup.SnapshotPath).VClock;
-        LayDown(order, clock, add => SnapshotRows.Read(Source, backup, Take(add), (done, total) => progress("writing", done, total), cancel));
+        BackupChain chain = BackupChain.Read(Files, order.Backup, Keys);
+        using ReplayedRows? rows = manifest.Parent is null ? null : BackupRows.Load(Replays(cancel), chain);
+        Files.CreateDirectory(order.Directory);
+        RequireRoom(order.Directory, order.Later is null ? chain.Bytes : 0); // how much of it is definitions nobody knows yet
+        return rows is null ? LayDown(order, chain.Links[0], cancel) : LayDown(order, rows, manifest.Lsn, cancel);
+    }
+
+    /// <summary>A full backup is copied block by block if it is one snapshot and all of it is wanted, otherwise row by row.</summary>
+    private IReadOnlyList<BackedTable> LayDown(RestoreOrder order, BackupLink backup, CancellationToken cancel)
+    {
+        var snapshot = new RestoredSnapshot(environment, newUuid, order);
+        if (order.Later is null && backup.Manifest.Parts.Count == 0)
+            snapshot.Copy(Source, backup.SnapshotPath, Report, cancel);
+        else
+            snapshot.Write(LogFileReader.ReadHeader(Source, backup.SnapshotPath).VClock, ReadRows);
+        if (snapshot.HeadDifferences(backup.Manifest.Tables).FirstOrDefault() is { } difference)
+            throw new BackupException($"{backup.Directory} does not hold what its manifest counts: {difference}");
+        return snapshot.Expect(backup.Manifest.Tables.Except(order.Later?.Of(backup.Manifest) ?? []));
+
+        void Report(long done, long total) => progress("writing", done, total);
+
+        void ReadRows(RowTaker add) => SnapshotRows.Read(Source, backup, Take(add), Report, cancel);
 
         RowTaker Take(RowTaker add) => order.Later is not { } later ? add : (spaceId, tuple) =>
         {
@@ -127,7 +151,8 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
     private IReadOnlyList<BackedTable> LayDown(RestoreOrder order, DatabaseImage image, long lsn, CancellationToken cancel)
     {
         var census = new TableCensus();
-        LayDown(order, VClock.Of(1, lsn), add =>
+        var snapshot = new RestoredSnapshot(environment, newUuid, order);
+        snapshot.Write(VClock.Of(1, lsn), add =>
         {
             progress("writing", 0, 100);
             while (image.MoveNext())
@@ -137,25 +162,7 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
                 census.Add(image.SpaceId, image.Tuple);
             }
         });
-        return census.Tables();
-    }
-
-    private void LayDown(RestoreOrder order, VClock clock, Action<RowTaker> read)
-    {
-        Guid instance = newUuid();
-        FormerCluster? former = order.Cluster is { } cluster ? new FormerCluster(cluster, clock.Signature, environment.Time.GetUtcNow()) : null;
-        var own = new StandaloneRows(instance, newUuid(), former);
-        using ReceivedSnapshot copy = ReceivedSnapshot.Begin(environment, order.Directory, instance, clock, []);
-        read(Add);
-        copy.Complete();
-
-        void Add(uint spaceId, ReadOnlySpan<byte> tuple)
-        {
-            if (own.Before(spaceId, tuple) is { } told)
-                copy.Add(SystemSpaces.Schema, told);
-            if (own.TryTranslate(spaceId, tuple, out ReadOnlySpan<byte> row))
-                copy.Add(spaceId, row);
-        }
+        return snapshot.Expect(census.Tables());
     }
 
     /// <summary>For a directory that is opened to be looked at: whatever was in it has room.</summary>

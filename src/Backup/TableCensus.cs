@@ -8,8 +8,8 @@ public sealed class TableCensus
 {
     private readonly SortedDictionary<uint, RowSum> sums = [];
     private readonly Dictionary<uint, string> names = [];
+    private readonly RowSumBatch open = new();
     private uint spaceId;
-    private RowSum open;
 
     /// <summary>The clusters that the one of these rows goes on from.</summary>
     internal IReadOnlyList<FormerCluster> Continues { get; private set; } = [];
@@ -35,7 +35,6 @@ public sealed class TableCensus
     internal void Include(IEnumerable<BackedTable> tables)
     {
         Close();
-        open = default;
         foreach (BackedTable table in tables)
         {
             RowSum sum = sums.GetValueOrDefault(table.Id);
@@ -50,7 +49,6 @@ public sealed class TableCensus
         {
             Close();
             spaceId = space;
-            open = sums.GetValueOrDefault(space);
         }
         if (space == SystemSpaces.Space)
             LearnName(tuple);
@@ -68,8 +66,10 @@ public sealed class TableCensus
 
     private void Close()
     {
-        if (open.Rows > 0)
-            sums[spaceId] = open;
+        RowSum sum = open.Take();
+        sum.Add(sums.GetValueOrDefault(spaceId));
+        if (sum.Rows > 0)
+            sums[spaceId] = sum;
     }
 
     /// <summary><c>_space</c>: [id, owner, name, ...].</summary>

@@ -18,6 +18,12 @@ public struct RowSum
     {
         Span<byte> hash = stackalloc byte[SHA256.HashSizeInBytes];
         SHA256.HashData(tuple, hash);
+        AddHash(hash);
+    }
+
+    /// <summary>Adds a row by its SHA-256, or by the first 16 bytes of that.</summary>
+    internal void AddHash(ReadOnlySpan<byte> hash)
+    {
         sum += BinaryPrimitives.ReadUInt128LittleEndian(hash);
         Rows++;
     }

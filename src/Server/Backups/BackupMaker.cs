@@ -12,6 +12,8 @@ namespace Picodata.Server;
 /// <summary><c>BACKUP</c> (docs/internals/backup.md): on the home's primary, which has every other replicaset write its own part. Owns what is known of a backup that is being made.</summary>
 internal sealed class BackupMaker(InstanceContext here, Membership member, InstanceRows rows, BackupConfigurations configurations)
 {
+    private const string OmissionPrefix = "the backup does not hold ";
+
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
 
     private int isMakingBackup;
@@ -74,7 +76,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
                 name = await TryWriteBackupAsync(coordinator, root, wish, remarks, cancel);
             }
 
-            remarks.ForEach(remark => here.Log.LogWarning("backup {Name}: {Remark}", name, remark));
+            remarks.ForEach(remark => here.Log.Log(LevelOf(remark), "backup {Name}: {Remark}", name, remark));
             return new BackupAnswer(name, BackupPath.IsInBucket(root) ? root : $"{root} on the machine of instance {member.Self.Name}", remarks);
         }
         catch (DiskFullException full)
@@ -90,6 +92,10 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
             Volatile.Write(ref isMakingBackup, 0);
         }
     }
+
+    /// <summary>Every backup of a cluster has the same omissions, so they are no warning.</summary>
+    private static LogLevel LevelOf(string remark) =>
+        remark.StartsWith(OmissionPrefix, StringComparison.Ordinal) ? LogLevel.Information : LogLevel.Warning;
 
     /// <summary>Where a backup is to stand.</summary>
     /// <param name="said">Null: nothing was.</param>
@@ -166,7 +172,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         here.Log.LogInformation(
             "backup {Name} is complete in {Root}: {Rows} rows up to LSN {Lsn}, {Bytes} bytes{Parent}",
             made.Name, root, made.Rows, made.Lsn, made.Bytes, made.Parent is { } parent ? $", and continues {parent.Name}" : "");
-        remarks.AddRange(about.Omitted.Describe().Select(omitted => $"the backup does not hold {omitted}"));
+        remarks.AddRange(about.Omitted.Describe().Select(omitted => OmissionPrefix + omitted));
         if (made.IsPartial)
         {
             remarks.Add($"this backup is PARTIAL: it lacks the rows of replicaset {string.Join(", ", made.MissingReplicasets)}, and is restored with --incomplete only");

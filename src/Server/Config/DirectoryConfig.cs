@@ -45,7 +45,7 @@ internal sealed class DirectoryConfig(IFileSystem files, string directory)
             return Inheritance.FromOriginal(Parse(EffectivePath, effective), directory);
         }
 
-        return ReadText(InheritedPath) is { } inherited ? Inheritance.FromKept(Parse(InheritedPath, inherited), directory) : Inheritance.None;
+        return ReadText(InheritedPath) is { } kept ? Inheritance.FromKept(Parse(InheritedPath, kept), directory) : Inheritance.None;
     }
 
     /// <summary>Records the configuration of a start that has succeeded.</summary>
@@ -53,7 +53,7 @@ internal sealed class DirectoryConfig(IFileSystem files, string directory)
     {
         Keep([.. config.Values.Where(value => value.Source == ConfigSource.Inherited).Select(value => (value.Path, value.Text))]);
         string[] commands = [.. config.Values.Where(value => IsCommand(value.Path, value.Text)).Select(value => value.Path)];
-        string withheld = string.Concat(commands.Select(path => $"# {path} is a command. It is left out, because it may contain a secret.\n"));
+        string withheld = string.Concat(commands.Select(path => $"# {path} is a command, and is left out: it may contain a secret.\n"));
         string yaml = ConfigYaml.Of(config, (path, text) => commands.Contains(path) ? null : Absolute(path, text));
         Replace(EffectivePath, EffectiveHeader + PlaceLine + withheld + yaml);
     }
@@ -69,11 +69,14 @@ internal sealed class DirectoryConfig(IFileSystem files, string directory)
     }
 
     private static bool IsCommand(string path, string text) =>
-        path is "instance.audit" or "instance.log.destination" && (text.StartsWith('|') || text.StartsWith("pipe:", StringComparison.Ordinal));
+        path is "instance.audit" or "instance.log.destination"
+            && (text.StartsWith('|') || text.StartsWith("pipe:", StringComparison.Ordinal));
 
     /// <summary>A copy is started from another current directory.</summary>
     private static string Absolute(string path, string text) =>
-        ConfigParameter.Find(path)?.Kind == ConfigKind.Path && text.Length > 0 && !Backup.BackupPath.IsInBucket(text) ? Path.GetFullPath(text) : text;
+        ConfigParameter.Find(path)?.Kind == ConfigKind.Path && text.Length > 0 && !Backup.BackupPath.IsInBucket(text)
+            ? Path.GetFullPath(text)
+            : text;
 
     private static IReadOnlyDictionary<string, string> Parse(string file, string text)
     {

@@ -30,10 +30,8 @@ internal sealed record Inheritance(IReadOnlyDictionary<string, string> Values, I
         string? home = original.GetValueOrDefault("instance.instance_dir");
         Dictionary<string, string> relative = original.ToDictionary(
             pair => pair.Key, pair => (home is null ? null : Inside(home, pair.Key, pair.Value)) ?? pair.Value);
-        return FromKept(relative, directory) with
-        {
-            LeftBehind = [.. original.Where(pair => !IsIn(Inherited, pair.Key) && !IsIn(InCatalog, pair.Key)).Select(pair => $"{pair.Key}={pair.Value}")],
-        };
+        IEnumerable<string> left = original.Keys.Where(path => !IsIn(Inherited, path) && !IsIn(InCatalog, path));
+        return FromKept(relative, directory) with { LeftBehind = [.. left.Select(path => $"{path}={original[path]}")] };
     }
 
     /// <param name="kept">Paths in it may be relative to the directory.</param>
@@ -54,7 +52,8 @@ internal sealed record Inheritance(IReadOnlyDictionary<string, string> Values, I
         foreach ((string path, string text) in Values)
         {
             // an address that is given for a port also opens that port
-            if (path.EndsWith(".enabled", StringComparison.Ordinal) && given.ContainsKey(path.Replace(".enabled", ".listen", StringComparison.Ordinal)))
+            if (path.EndsWith(".enabled", StringComparison.Ordinal)
+                && given.ContainsKey(path.Replace(".enabled", ".listen", StringComparison.Ordinal)))
             {
                 continue;
             }
@@ -75,11 +74,12 @@ internal sealed record Inheritance(IReadOnlyDictionary<string, string> Values, I
         catch (ConfigException wrong)
         {
             throw new ConfigException(
-                $"error in {DirectoryConfig.InheritedName} or {DirectoryConfig.EffectiveName} of the instance's directory: {wrong.Message}");
+                $"error in {DirectoryConfig.InheritedName} or {DirectoryConfig.EffectiveName} of the directory: {wrong.Message}");
         }
     }
 
-    private static bool IsPath(string parameter, string text) => text.Length > 0 && ConfigParameter.Find(parameter)?.Kind == ConfigKind.Path;
+    private static bool IsPath(string parameter, string text) =>
+        text.Length > 0 && ConfigParameter.Find(parameter)?.Kind == ConfigKind.Path;
 
     private static bool IsIn(string[] sections, string path) =>
         sections.Any(section => path == section || path.StartsWith(section + '.', StringComparison.Ordinal));

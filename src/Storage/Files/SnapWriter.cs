@@ -67,15 +67,18 @@ public sealed class SnapWriter : IDisposable
         }
     }
 
+    /// <summary>Appends stored bytes of another snapshot. All calls together must give whole blocks (<see cref="RowRenumbering"/>).</summary>
+    public void AddBlocks(ReadOnlySpan<byte> stored)
+    {
+        Flush();
+        file.Write(position, stored);
+        position += stored.Length;
+    }
+
     /// <summary>Writes what is open, and the EOF marker. Does not sync.</summary>
     public void Complete()
     {
-        CloseBlock();
-        while (packing.Count > 0)
-        {
-            WriteOldest();
-        }
-
+        Flush();
         file.Write(position, BlockFormat.EofMarker);
         position += BlockFormat.EofMarker.Length;
     }
@@ -92,6 +95,15 @@ public sealed class SnapWriter : IDisposable
         while (packers.TryTake(out Packer? packer))
         {
             packer.Codec.Dispose();
+        }
+    }
+
+    private void Flush()
+    {
+        CloseBlock();
+        while (packing.Count > 0)
+        {
+            WriteOldest();
         }
     }
 

@@ -26,16 +26,14 @@ public sealed class ReceivedSnapshot : IDisposable
     private readonly PendingFile pending;
     private readonly SnapWriter writer;
 
-    private ReceivedSnapshot(StorageEnvironment environment, string directory, Guid instance, VClock clock, IEnumerable<(uint, ReadOnlyMemory<byte>)> localRows)
+    private ReceivedSnapshot(StorageEnvironment environment, string directory, LogHeader header, IEnumerable<(uint, ReadOnlyMemory<byte>)> localRows)
     {
         this.environment = environment;
         this.directory = directory;
-        clock = clock.With(0, 0);
         this.localRows = new Queue<(uint, ReadOnlyMemory<byte>)>(localRows);
-        string name = Path.Combine(directory, LogFileName.Of(LogFileKind.Snap, clock.Signature) + Received);
+        string name = Path.Combine(directory, LogFileName.Of(LogFileKind.Snap, header.VClock.Signature) + Received);
         pending = environment.Files.CreatePending(name, Path.Combine(directory, Part));
         var options = new SnapWriterOptions { Timestamp = environment.Time.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0 };
-        var header = new LogHeader(LogFileKind.Snap, instance, clock) { OtherLines = new FileOrigin(HistoryLines.Unknown) { HasLog = true }.ToHeader() };
         writer = new SnapWriter(pending.Content, header, options);
     }
 
@@ -46,8 +44,18 @@ public sealed class ReceivedSnapshot : IDisposable
     /// <param name="instance">UUID of the instance that will own the directory.</param>
     /// <param name="clock">The other's vector clock at the image.</param>
     /// <param name="localRows">In the order of a snapshot (<see cref="Database.LocalRows"/>).</param>
-    public static ReceivedSnapshot Begin(StorageEnvironment environment, string directory, Guid instance, VClock clock, IEnumerable<(uint SpaceId, ReadOnlyMemory<byte> Tuple)> localRows) =>
-        new(environment, directory, instance, clock, localRows);
+    /// <param name="renumbering">Needed when <see cref="AddBlocks"/> brings rows whose numbers do not follow those before.</param>
+    public static ReceivedSnapshot Begin(
+        StorageEnvironment environment, string directory, Guid instance, VClock clock,
+        IEnumerable<(uint SpaceId, ReadOnlyMemory<byte> Tuple)> localRows, RowRenumbering? renumbering = null)
+    {
+        IReadOnlyList<string> lines = new FileOrigin(HistoryLines.Unknown) { HasLog = true }.ToHeader();
+        var header = new LogHeader(LogFileKind.Snap, instance, clock.With(0, 0)) { OtherLines = renumbering is null ? lines : [.. lines, renumbering.ToHeader()] };
+        return new ReceivedSnapshot(environment, directory, header, localRows);
+    }
+
+    /// <summary>Adds the remaining rows as another snapshot stores them. Only for a snapshot without replica-local rows.</summary>
+    public void AddBlocks(ReadOnlySpan<byte> stored) => writer.AddBlocks(stored);
 
     /// <summary>Adds a row; rows come in the order of the other's image.</summary>
     public void Add(uint spaceId, ReadOnlySpan<byte> tuple)

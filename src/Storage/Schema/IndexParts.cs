@@ -8,7 +8,7 @@ namespace Picodata.Storage;
 /// </summary>
 public static class IndexParts
 {
-    /// <summary>Tarantool's limits. It refuses a file with an index whose id is not below the first, or with more parts than the second.</summary>
+    /// <summary>Tarantool refuses a file with an index id from the first number on, or with more parts than the second.</summary>
     public const int MaxIndexes = 128, MaxParts = 255;
 
     /// <summary>The parts follow space, id, name, type and options.</summary>

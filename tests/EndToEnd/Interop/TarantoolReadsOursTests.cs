@@ -51,7 +51,8 @@ public sealed class TarantoolReadsOursTests : IDisposable
     {
         Peer.Require("tarantool");
         using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));
-        await instance.ScalarAsync("CREATE TABLE t (id int PRIMARY KEY, a int, b int NOT NULL, s text); INSERT INTO t VALUES (1, 1, 1, 'x')");
+        await instance.ScalarAsync("CREATE TABLE t (id int PRIMARY KEY, a int, b int NOT NULL, s text)");
+        await instance.ScalarAsync("INSERT INTO t SELECT g, g, g, md5(g::text) FROM generate_series(1, 5000) AS x(g)");
         string[] forms = ["(a, b)", "(b, a)", "(b) WHERE a > 0", "(b, id DESC)", "(lower(s), b)", "(b, a) NULLS NOT DISTINCT"];
         foreach (string form in forms)
         {
@@ -59,10 +60,12 @@ public sealed class TarantoolReadsOursTests : IDisposable
         }
 
         string backup = Path.Combine(instance.Directory, "backup", (string)(await instance.ScalarAsync("BACKUP"))!);
-        foreach ((string source, string copy) in new[] { (backup, "of-backup"), (instance.Directory, "of-directory") })
+        string restored = directory.Sub("restored");
+        await Peer.PicodataAsync(0, "restore", "--path", backup, "--instance-dir", restored);
+        foreach ((string source, string copy) in new[] { (backup, "of-backup"), (instance.Directory, "of-live"), (restored, "of-restored") })
         {
             await Tarantool.CopyAsync(source, directory.Sub(copy));
-            Assert.Equal(["1"], await Tarantool.RunAsync(directory.Sub(copy), "out(box.space.t.index[6]:count())"));
+            Assert.Equal(["5000"], await Tarantool.RunAsync(directory.Sub(copy), "out(box.space.t.index[6]:count())"));
         }
     }
 

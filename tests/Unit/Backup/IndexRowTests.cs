@@ -1,3 +1,4 @@
+using Picodata.Backup;
 using Picodata.Core;
 using Picodata.Harness.Disk;
 using Picodata.Storage;
@@ -26,6 +27,39 @@ public sealed class IndexRowTests
         await using SqlBench started = await SqlBench.OpenAsync(old.Disk.AfterPowerLoss(Survival.Nothing, seed: 1));
         Assert.Equal(written, IndexOf(started).Tuple.ToArray());
         Assert.Equal("23505", await RefusalAsync(started, "INSERT INTO t VALUES (2, 2, 3)"));
+    }
+
+    [Fact]
+    public async Task A_restore_rewrites_such_a_row_and_copies_the_later_blocks()
+    {
+        await using SqlBench old = await SqlBench.OpenAsync();
+        await RunAsync(old, $"{Table}; CREATE INDEX i ON t (a, b); INSERT INTO t SELECT g, g, g FROM generate_series(2, 20000) AS x(g)");
+        byte[] written = IndexOf(old).Tuple.ToArray();
+        await StoreMixedAsync(old.Database, IndexOf(old));
+        var about = new BackupManifest
+        {
+            Name = BackupName.Of(1), Version = "0.2.0", Moment = default, ClusterName = "c", ClusterUuid = ArchivedHistory.Cluster,
+            Instance = "i", Replicaset = "r",
+        };
+        using (DatabaseImage image = old.Database.OpenImage())
+        {
+            new BackupWriter(old.Disk, Guid.NewGuid).Write(new BackupOrder("/backup", about, ArchivedHistory.Owner, []), image, default);
+        }
+
+        var restoration = new Restoration(new StorageEnvironment(old.Disk), Guid.NewGuid, (_, _, _) => { });
+        await restoration.RunAsync(new RestoreOrder($"/backup/{about.Name}", "/restored"), default);
+
+        string snapshot = old.Disk.List("/restored").Single(entry => entry.Name.EndsWith(".snap", StringComparison.Ordinal)).Name;
+        using LogFileReader reader = LogFileReader.Open(old.Disk, $"/restored/{snapshot}", new LogReadOptions());
+        bool hasRow = false;
+        while (reader.TryReadBlock(out LogBlock block))
+        {
+            hasRow |= block.Payload.IndexOf(written) >= 0;
+        }
+
+        Assert.True(hasRow);
+        Assert.InRange(RowRenumbering.Of(reader.Header)!.Row, 1, reader.RowsRead / 2);
+        Assert.Empty(reader.Problems);
     }
 
     [Fact]

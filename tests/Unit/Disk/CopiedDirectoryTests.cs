@@ -34,7 +34,8 @@ public sealed class CopiedDirectoryTests : IDisposable
         var time = new QuietTime();
         time.Advance(DateTimeOffset.UtcNow.AddDays(1) - time.GetUtcNow());
         var options = new StorageOptions { Directory = root, CheckpointInterval = TimeSpan.Zero, CopyGraceMinFree = 0 };
-        await using Database database = await Database.OpenAsync(options, new StorageEnvironment(new RealFileSystem()) { Time = time }, default);
+        await using Database database =
+            await Database.OpenAsync(options, new StorageEnvironment(new RealFileSystem()) { Time = time }, default);
         string first = Directory.GetFiles(root, "*.snap").Single();
         using FileStream copier = File.OpenRead(first);
 

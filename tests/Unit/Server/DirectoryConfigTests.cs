@@ -56,7 +56,8 @@ public sealed class DirectoryConfigTests : IDisposable
         Start("original", $"{Tls}.enabled=true", $"{Tls}.cert_file={At("original/tls/a.crt")}", $"{Tls}.key_file={At("original-a.key")}");
         Start(Copy("original", "copy"));
         InstanceConfig second = Start(Copy("copy", "second"));
-        Assert.Equal((true, At("second/tls/a.crt"), At("original-a.key")), (second.TlsEnabled, second.TlsCertificateFile, second.TlsKeyFile));
+        Assert.Equal((true, At("second/tls/a.crt"), At("original-a.key")),
+            (second.TlsEnabled, second.TlsCertificateFile, second.TlsKeyFile));
     }
 
     [Fact]
@@ -83,7 +84,8 @@ public sealed class DirectoryConfigTests : IDisposable
     {
         Directory.CreateDirectory(At("copy"));
         File.WriteAllText(At($"copy/{DirectoryConfig.EffectiveName}"), text);
-        Assert.Contains(DirectoryConfig.EffectiveName, Assert.Throws<ConfigException>(() => Start("copy")).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            DirectoryConfig.EffectiveName, Assert.Throws<ConfigException>(() => Start("copy")).Message, StringComparison.Ordinal);
     }
 
     private string At(string name) => Path.Combine(root, name);
@@ -92,7 +94,8 @@ public sealed class DirectoryConfigTests : IDisposable
     {
         Directory.CreateDirectory(At(name));
         var loader = new ConfigLoader { Inherit = directory => new DirectoryConfig(new RealFileSystem(), directory).Read() };
-        InstanceConfig config = loader.Load(new Dictionary<string, string> { ["instance.instance_dir"] = At(name) }, null, items, _ => null, root);
+        InstanceConfig config = loader.Load(
+            new Dictionary<string, string> { ["instance.instance_dir"] = At(name) }, null, items, _ => null, root);
         new DirectoryConfig(new RealFileSystem(), config.InstanceDir).Write(config);
         warnings = loader.Warnings;
         return config;

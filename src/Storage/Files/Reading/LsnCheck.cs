@@ -7,6 +7,7 @@ namespace Picodata.Storage.Files;
 internal sealed class LsnCheck(LogHeader header)
 {
     private readonly RunningVClock clock = new(header.VClock);
+    private readonly RowRenumbering? renumbering = RowRenumbering.Of(header);
     private long snapshotRow;
     private bool toldSnapshotStep;
 
@@ -42,10 +43,11 @@ internal sealed class LsnCheck(LogHeader header)
 
     private void CheckSnapshotRow(long lsn, long offset, Action<LogProblem> report)
     {
-        if (lsn != snapshotRow && !toldSnapshotStep)
+        long expected = renumbering?.NumberOf(snapshotRow) ?? snapshotRow;
+        if (lsn != expected && !toldSnapshotStep)
         {
             toldSnapshotStep = true;
-            report(new LogProblem(DamageKinds.SnapLsnStep, offset, $"row number {snapshotRow}", $"{lsn}", false));
+            report(new LogProblem(DamageKinds.SnapLsnStep, offset, $"row number {expected}", $"{lsn}", false));
         }
 
         snapshotRow++;
