@@ -34,7 +34,7 @@ public sealed class RestoreTableTests : IDisposable
 
         // the peer is no primary: the command finds it
         string[] moment = ["restore", "--path", Shelf, "--archive", Archive, "--to-name", "good", "--peer", cluster["i2"].IprotoAddress];
-        string plan = await Peer.PicodataAsync(0, [.. moment, "--table", "accounts", "--plan"]);
+        string plan = await Peer.PicodataAsync(0, [.. moment, "--table", "accounts", "--as", "accounts_before", "--plan"]);
         Assert.Contains($", LSN {named} of cluster", plan, StringComparison.Ordinal);
         Assert.Contains("load them as restoring_accounts", plan, StringComparison.Ordinal);
         string output = await Peer.PicodataAsync(0, [.. moment, "--table", "accounts", "--as", "accounts_before", "--table", "rates", "--as", "rates"]);

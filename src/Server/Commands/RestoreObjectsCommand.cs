@@ -7,7 +7,9 @@ using static Picodata.Server.RestoreOptions;
 
 namespace Picodata.Server;
 
-/// <summary><c>picodata restore --table|--schema|--database</c>: restores objects into a running cluster (docs/restore-objects.md).</summary>
+/// <summary>
+/// <c>picodata restore --table|--schema|--database</c>: restores objects into a running cluster (docs/restore-objects.md).
+/// </summary>
 internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach, RecoveryProgress progress, CancellationToken stop)
 {
     private readonly IFileSystem files = BucketOptions.Files(parsed, stop);
@@ -42,17 +44,20 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
 
         if (FirstGiven(parsed, OfDirectories) is { } other)
         {
-            throw new ConfigException($"{option.Name} restores into a running cluster (--peer), {other.Name} into a directory: say one of them");
+            throw new ConfigException(
+                $"{option.Name} restores into a running cluster (--peer), {other.Name} into a directory: say one of them");
         }
 
         if (parsed.GetValue(Undrop) && (FirstGiven(parsed, OfMoments) is not null || FirstGiven(parsed, [Archive]) is null))
         {
-            throw new ConfigException("--undrop finds the point in time in the archive: say it with --archive, and without a point in time");
+            throw new ConfigException(
+                "--undrop finds the point in time in the archive: say it with --archive, and without a point in time");
         }
 
         (string[] objects, string[] names) = (parsed.GetValue(option)!, parsed.GetValue(As) ?? []);
         return names.Length > 0 && names.Length != objects.Length
-            ? throw new ConfigException($"there are {objects.Length} {option.Name} and {names.Length} --as: say a name for each, or for none")
+            ? throw new ConfigException(
+                $"there are {objects.Length} {option.Name} and {names.Length} --as: say a name for each, or for none")
             : objects.Concat(names).Any(name => name.Length == 0) ? throw new ConfigException("a name cannot be empty")
             : [.. objects.Select((name, i) => new TypedObject(chosen, name, names.ElementAtOrDefault(i)))];
     }
@@ -63,16 +68,27 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
     private async Task<int> RunAsync(TypedObject[] typed)
     {
         // a wrong address or password is reported before the backup is read
-        (await ClusterSession.OpenAsync(reach, stop)).Dispose();
-        PointInTime point = FindPoint(typed, new ClusterWish(parsed.GetValue(ClusterOption.One), Own: await ClusterSession.FindUuidAsync(reach, stop)));
+        using (PgClient cluster = await ClusterSession.OpenAsync(reach, stop))
+        {
+            if (parsed.GetValue(Undrop) && !await DropSearch.UntilArchivedAsync(cluster, stop))
+            {
+                throw new ConfigException("nothing was restored: the archive is behind the cluster, so it may lack the last DROP. "
+                    + "See `picodata status`, or name the point in time with --before-transaction instead of --undrop");
+            }
+        }
+
+        PointInTime point =
+            FindPoint(typed, new ClusterWish(parsed.GetValue(ClusterOption.One), Own: await ClusterSession.FindUuidAsync(reach, stop)));
         var restoration = new Restoration(new StorageEnvironment(files), Guid.NewGuid, progress.Report) { Keys = keys };
         using var past = new PastCatalog(restoration.LoadCatalog(point, stop));
-        var request = new ObjectRequest([.. typed.Select(one => one.Wish(past, RecoveryTarget.Format(point.Time)))], parsed.GetValue(Undrop));
+        var request =
+            new ObjectRequest([.. typed.Select(one => one.Wish(past, RecoveryTarget.Format(point.Time)))], parsed.GetValue(Undrop));
         var load = new ObjectLoad(
             (database, cancel) => ClusterSession.OpenAsync(reach, cancel, database),
             spaces => restoration.LoadTables(point, spaces, stop),
             progress.Report);
-        return parsed.GetValue(Plan) ? TellPlan(point, await load.PlanAsync(request, past, stop)) : Tell(point, await load.RunAsync(request, past, stop));
+        return parsed.GetValue(Plan)
+            ? TellPlan(point, await load.PlanAsync(request, past, stop)) : Tell(point, await load.RunAsync(request, past, stop));
     }
 
     private PointInTime FindPoint(TypedObject[] typed, ClusterWish whose)
@@ -125,7 +141,8 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
 
         foreach (LoadedTable table in loaded.Tables)
         {
-            Console.Out.WriteLine($"{table.As} holds {table.Name} {moment}: {table.Rows} rows, compared by fingerprint {table.Fingerprint}");
+            Console.Out.WriteLine(
+                $"{table.As} holds {table.Name} {moment}: {table.Rows} rows, compared by fingerprint {table.Fingerprint}");
         }
 
         foreach (string note in Texts(loaded.Lines, RestoreLine.Note))

@@ -31,7 +31,8 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
     {
         var restoration = new Restoration(new StorageEnvironment(files), Guid.NewGuid, progress);
         await using LocalSql sql = await LocalSql.OpenAsync(await restoration.OpenAsync(directory, cancel), cancel);
-        await sql.Session.RestoreAsync($"HOLD {string.Join(", ", tables.Select(table => table.Id))} {RestoreCalls.Literal(backup)}", cancel);
+        await sql.Session.RestoreAsync(
+            $"HOLD {string.Join(", ", tables.Select(table => table.Id))} {RestoreCalls.Literal(backup)}", cancel);
     }
 
     /// <summary>
@@ -88,11 +89,13 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         }
 
         string others = string.Join(", ", waiting.Select(line => line.Text).Where(other => other.Length > 0).Distinct());
-        return tables.Count > 0 ? tables : throw new ConfigException(
-            $"no table of this cluster waits for rows of backup {manifest.Name}{(others.Length > 0 ? $", but some wait for {others}" : "")}");
+        return tables.Count > 0 ? tables : throw new ConfigException($"no table of this cluster waits for rows of backup {manifest.Name}"
+            + (others.Length > 0 ? $", but some wait for {others}" : ""));
     }
 
-    /// <summary>Empty tables belong to the replicasets as soon as their buckets are shared out: before that all rows would go to one.</summary>
+    /// <summary>
+    /// Empty tables belong to the replicasets as soon as their buckets are shared out: before that all rows would go to one.
+    /// </summary>
     private async Task UntilSettledAsync(PgClient cluster, CancellationToken cancel)
     {
         const string replicasets = "SELECT count(*) FROM _pico_replicaset WHERE state = 'ready'",

@@ -142,7 +142,8 @@ internal sealed class ObjectLoad(
     /// <summary>After a lost answer: a staged table has either got its name, or is dropped with its session.</summary>
     private async Task<bool> WasCommittedAsync(uint? staged, string reason)
     {
-        var unknown = new ConfigException($"{reason}\nIt is not known whether the restore was committed: either all objects exist, or none");
+        var unknown =
+            new ConfigException($"{reason}\nIt is not known whether the restore was committed: either all objects exist, or none");
         using var limit = new CancellationTokenSource(OutcomePatience);
         try
         {

@@ -40,7 +40,8 @@ internal sealed class StoredRowLoader(PgClient cluster)
         foreach ((int place, (uint space, int start)) in runs.Index())
         {
             int end = place + 1 < runs.Count ? runs[place + 1].Start : pending.Length;
-            await cluster.SendAsync($"RESTORE ROWS {space}{(SkipsExisting ? " IF NOT EXISTS" : "")}", pending.WrittenMemory[start..end], cancel);
+            await cluster.SendAsync(
+                $"RESTORE ROWS {space}{(SkipsExisting ? " IF NOT EXISTS" : "")}", pending.WrittenMemory[start..end], cancel);
         }
 
         runs.Clear();

@@ -12,6 +12,11 @@ internal static class ColumnNames
         text, All(SqlParser.ParseExpression(text)).Where(found => found.Parts[^1] == column), found => (found.Position, found.Parts.Count),
         (_, before, _) => before + SystemViews.Deparser.Identifier(newName));
 
+    /// <summary>The text of an expression over one table, without that table's name before its columns.</summary>
+    public static string Unqualified(string text) => WrittenNames.Exchange(
+        text, All(SqlParser.ParseExpression(text)).Where(found => found.Parts.Count > 1), found => (found.Position, found.Parts.Count),
+        (_, _, column) => column);
+
     private static IEnumerable<ColumnExpr> All(Expr? expression) =>
         (expression is ColumnExpr column ? [column] : Enumerable.Empty<ColumnExpr>()).Concat(Children(expression).SelectMany(All));
 

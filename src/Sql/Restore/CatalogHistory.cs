@@ -26,6 +26,12 @@ public sealed class CatalogHistory(ReplayedRows rows)
     private CatalogState? state;
     private Dictionary<(CatalogKind, uint, string), CatalogObject> objects = [];
 
+    /// <summary>True when the listing of <see cref="objects"/> is older than the rows.</summary>
+    private bool isStale = true;
+
+    /// <summary>Only transactions that delete rows of the catalog are described. The others then cost much less.</summary>
+    public bool DropsOnly { get; init; }
+
     /// <summary>The parts of an object that is created or dropped are not listed.</summary>
     public IReadOnlyList<CatalogChange> Follow(LogTransaction transaction)
     {
@@ -34,27 +40,50 @@ public sealed class CatalogHistory(ReplayedRows rows)
             Load();
         }
 
-        bool isChanged = false;
+        (bool isChanged, bool drops) = (false, false);
         var erased = new HashSet<uint>();
-        rows.Apply(transaction, (space, row) =>
+        foreach (ref readonly LogRow row in transaction.Rows)
         {
-            bool isOfCatalog = IsOfCatalog(space, row.Span, erased);
-            isChanged |= isOfCatalog;
-            return isOfCatalog;
-        });
-        if (!isChanged)
-        {
-            return [];
+            RowBody body = row.Body;
+            if (row.Header.Type != RequestType.Nop && IsOfCatalog(body.SpaceId, BytesOf(transaction, body), erased))
+            {
+                isChanged = true;
+                drops |= row.Header.Type == RequestType.Delete || erased.Count > 0;
+            }
         }
 
+        bool isDescribed = DropsOnly ? drops : isChanged;
+        if (isDescribed && isStale)
+        {
+            Load();
+        }
+
+        if (isChanged)
+        {
+            rows.Apply(transaction, (space, row) => IsOfCatalog(space, row.Span, erased));
+            isStale = true;
+        }
+
+        return isDescribed ? Describe(erased) : [];
+    }
+
+    private static ReadOnlySpan<byte> BytesOf(LogTransaction transaction, RowBody body) =>
+        transaction.Block.Bytes(body.Tuple.Exists ? body.Tuple : body.Key);
+
+    private CatalogChange[] Describe(HashSet<uint> erased)
+    {
         Dictionary<(CatalogKind, uint, string), CatalogObject> before = objects;
         Load();
         CatalogChange[] changes =
         [
-            .. before.Keys.Union(objects.Keys).SelectMany(key => Compare(before.GetValueOrDefault(key), objects.GetValueOrDefault(key), erased)),
+            .. before.Keys.Union(objects.Keys)
+                .SelectMany(key => Compare(before.GetValueOrDefault(key), objects.GetValueOrDefault(key), erased)),
         ];
-        HashSet<uint> wholes = [.. changes.Where(change => change.Kind.Scope != KindScope.Part && (change.Before is null || change.After is null))
-            .Select(change => (change.Before ?? change.After)!.Oid)];
+        HashSet<uint> wholes =
+        [
+            .. changes.Where(change => change.Kind.Scope != KindScope.Part && (change.Before is null || change.After is null))
+                .Select(change => (change.Before ?? change.After)!.Oid),
+        ];
         return [.. changes.Where(change => change.Kind.Scope != KindScope.Part || !IsPartOf(wholes, (change.Before ?? change.After)!))];
     }
 
@@ -91,7 +120,7 @@ public sealed class CatalogHistory(ReplayedRows rows)
         bool isDeleted = reader.ReadArrayHead() == 1;
         if (space == SystemSpaces.Sequence)
         {
-            erased.Add(isDeleted ? CatalogOids.Sequence(reader.ReadUInt32()) : 0);
+            erased.UnionWith(isDeleted ? [CatalogOids.Sequence(reader.ReadUInt32())] : []);
             return true;
         }
 
@@ -115,7 +144,7 @@ public sealed class CatalogHistory(ReplayedRows rows)
     {
         using Transaction reading = rows.BeginReading();
         state = PastCatalog.Load(reading, PastCatalog.AnyTier, state);
-        objects = [];
+        (objects, isStale) = ([], false);
         foreach (CatalogObject one in CatalogListing.Of(state))
         {
             // a view's row has its name as its key, so a view is known by that

@@ -42,7 +42,8 @@ public sealed class CatalogKind
     public static CatalogKind View { get; } = new("view", "VIEW", KindScope.Whole, "sql:view:");
 
     public static CatalogKind Sequence { get; } = new(
-        "sequence", "SEQUENCE", KindScope.Whole, "sql:sequence:", SequenceRow.CreatorPrefix, SequenceNotes.Prefix, SequenceDdl.RestartPrefix);
+        "sequence", "SEQUENCE", KindScope.Whole,
+        "sql:sequence:", SequenceRow.CreatorPrefix, SequenceNotes.Prefix, SequenceDdl.RestartPrefix);
 
     public static CatalogKind Enum { get; } = new("enum", "TYPE", KindScope.Whole, TypeRow.Prefix);
 

@@ -26,7 +26,9 @@ internal sealed class CatalogListing
         return listing.objects;
     }
 
-    /// <summary>The object that defines a type: an array has that of its elements, a row type its relation. 0 for a built-in type.</summary>
+    /// <summary>
+    /// The object that defines a type: an array has that of its elements, a row type its relation. 0 for a built-in type.
+    /// </summary>
     public static uint OwnerOf(SqlType? type) => (type is null ? null : UserType.Of(type)) switch
     {
         null or DroppedType => 0,
@@ -44,7 +46,8 @@ internal sealed class CatalogListing
     {
         _ when DefaultPrivileges.Is(entry) => DefaultPrivileges.PlaceOf(entry),
         { ObjectId: UserCatalog.AllObjects } => 0,
-        { ObjectType: "table" } => entry.ObjectId < CatalogOids.Sequence(0) ? CatalogOids.Table((uint)entry.ObjectId) : (uint)entry.ObjectId,
+        { ObjectType: "table" } =>
+            entry.ObjectId < CatalogOids.Sequence(0) ? CatalogOids.Table((uint)entry.ObjectId) : (uint)entry.ObjectId,
         { ObjectType: "routine" } => CatalogOids.Routine((uint)entry.ObjectId),
         { ObjectType: "schema" or "database" } => (uint)entry.ObjectId,
         _ => 0,
@@ -54,12 +57,14 @@ internal sealed class CatalogListing
     {
         foreach (DatabaseDef database in catalog.Namespaces.Databases)
         {
-            Add(new(CatalogKind.Database, CatalogLoader.Quote(database.Name)) { Oid = database.Oid, OwnName = database.Name, Definition = database });
+            string name = CatalogLoader.Quote(database.Name);
+            Add(new(CatalogKind.Database, name) { Oid = database.Oid, OwnName = database.Name, Definition = database });
         }
 
         foreach (SchemaDef schema in catalog.Namespaces.Schemas.Where(schema => !schema.IsSystem && !schema.IsTemporary))
         {
-            Add(new(CatalogKind.Schema, NameOf(catalog.Namespaces, schema)) { Oid = schema.Oid, OwnName = schema.Name, Definition = schema });
+            string name = NameOf(catalog.Namespaces, schema);
+            Add(new(CatalogKind.Schema, name) { Oid = schema.Oid, OwnName = schema.Name, Definition = schema });
         }
     }
 
@@ -74,7 +79,8 @@ internal sealed class CatalogListing
                 TypeKind.Domain => CatalogKind.Domain,
                 _ => CatalogKind.CompositeType,
             };
-            CatalogObject whole = Add(Member(kind, type.Type.Oid, row.SchemaOid, row.Name, type) with { Uses = [.. type.Parts.Select(OwnerOf)] });
+            CatalogObject whole =
+                Add(Member(kind, type.Type.Oid, row.SchemaOid, row.Name, type) with { Uses = [.. type.Parts.Select(OwnerOf)] });
             if (row.DefaultText is not null)
             {
                 AddPart(whole, CatalogKind.Default, "value", row, [row.DefaultText]);
@@ -91,7 +97,8 @@ internal sealed class CatalogListing
 
     private void AddRelations()
     {
-        foreach (Relation relation in catalog.AllRelations.Where(relation => wholes.ContainsKey(relation.SchemaOid)).OrderBy(one => one.Oid))
+        foreach (Relation relation in catalog.AllRelations.Where(relation => wholes.ContainsKey(relation.SchemaOid))
+            .OrderBy(one => one.Oid))
         {
             CatalogKind kind = relation switch
             {
@@ -182,7 +189,8 @@ internal sealed class CatalogListing
     {
         foreach (UserEntry user in users.Users)
         {
-            objects.Add(new(user.IsRole ? CatalogKind.Role : CatalogKind.User, user.Name) { Oid = CatalogOids.Role(user.Id), Definition = user });
+            CatalogKind kind = user.IsRole ? CatalogKind.Role : CatalogKind.User;
+            objects.Add(new(kind, user.Name) { Oid = CatalogOids.Role(user.Id), Definition = user });
         }
 
         foreach (PrivilegeEntry entry in users.Privileges)
@@ -212,7 +220,8 @@ internal sealed class CatalogListing
     private CatalogObject Member(CatalogKind kind, uint oid, uint schemaOid, string name, object definition)
     {
         SchemaDef schema = catalog.FindSchema(schemaOid)!;
-        return new(kind, catalog.Namespaces.StoredName(schema, name)) { Oid = oid, OwnName = name, Schema = schema, Definition = definition };
+        string stored = catalog.Namespaces.StoredName(schema, name);
+        return new(kind, stored) { Oid = oid, OwnName = name, Schema = schema, Definition = definition };
     }
 
     private CatalogObject Add(CatalogObject whole)
@@ -222,5 +231,13 @@ internal sealed class CatalogListing
     }
 
     private void AddPart(CatalogObject whole, CatalogKind kind, string name, object definition, string?[] texts, params uint[] uses) =>
-        objects.Add(whole with { Kind = kind, Name = $"{name} ON {whole.Name}", OwnName = name, Definition = definition, Texts = texts, Uses = uses });
+        objects.Add(whole with
+        {
+            Kind = kind,
+            Name = $"{name} ON {whole.Name}",
+            OwnName = name,
+            Definition = definition,
+            Texts = texts,
+            Uses = uses,
+        });
 }

@@ -39,7 +39,8 @@ internal sealed class FreeOids(DdlContext context)
         SchemaDef => SchemaDdl.NextOid(context) - 1,
         SequenceDef => CatalogOids.Sequence(SequenceDdl.NextId(context) - 1),
         ViewDef => present.AllRelations.OfType<ViewDef>().Select(view => view.Oid).Append(CatalogOids.View(0)).Max(),
-        StoredFunction => present.StoredRoutines.Functions.Select(one => one.Oid).Append(CatalogOids.Routine(StoredFunction.FirstId - 1)).Max(),
+        StoredFunction =>
+            present.StoredRoutines.Functions.Select(one => one.Oid).Append(CatalogOids.Routine(StoredFunction.FirstId - 1)).Max(),
         RoutineDef => present.AllRoutines.Select(routine => routine.Oid).Append(CatalogOids.Routine(0)).Max(),
         _ => throw new InvalidOperationException($"a restore has no oids for a {definition.GetType().Name}"),
     };

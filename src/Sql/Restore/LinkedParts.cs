@@ -61,7 +61,8 @@ internal sealed class LinkedParts(DdlContext context, Relocation places, Restore
                 }
 
                 return null;
-            case (ColumnDef column, TableDef table) when part.Kind == CatalogKind.Default && table.FindColumn(column.Name) is >= 0 and var ordinal:
+            case (ColumnDef column, TableDef table) when part.Kind == CatalogKind.Default
+                && table.FindColumn(column.Name) is >= 0 and var ordinal:
                 Change(table, old => old);
                 columns[table.SpaceId][ordinal] = table.Columns[ordinal] with { DefaultText = places.Text(column.DefaultText) };
                 return null;
@@ -82,7 +83,8 @@ internal sealed class LinkedParts(DdlContext context, Relocation places, Restore
             Change(table, old => old);
         }
 
-        StoredTrigger trigger = past with { Id = nextTrigger++, RelationOid = relation.Oid, FunctionId = function.Id, When = places.Text(past.When) };
+        StoredTrigger trigger =
+            past with { Id = nextTrigger++, RelationOid = relation.Oid, FunctionId = function.Id, When = places.Text(past.When) };
         context.Writer.Insert(SystemSpaces.Schema, trigger.ToRow());
         return null;
     }

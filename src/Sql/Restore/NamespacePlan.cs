@@ -32,7 +32,8 @@ internal sealed class NamespacePlan(DdlContext context, RestoreRoots roots, Relo
     public SchemaDef For(CatalogObject one, ObjectWish wish) =>
         roots.Has(one.Schema!.Oid) || wish.From.Schema == wish.To.Schema ? For(one.Schema)
         : Find(wish.To.Schema!) ?? throw new DbException(
-            SqlStates.InvalidSchemaName, $"there is no schema {wish.To.Schema} for {wish.To}", hint: "run CREATE SCHEMA, or name another with --as");
+            SqlStates.InvalidSchemaName, $"there is no schema {wish.To.Schema} for {wish.To}",
+            hint: "run CREATE SCHEMA, or name another with --as");
 
     /// <summary>The schema that stands for one of the past. If it is missing, it is restored without its other members.</summary>
     public SchemaDef For(SchemaDef past) => Find(past) ?? Restore(roots.Find(past.Oid)!, past.Name, null);
@@ -41,7 +42,8 @@ internal sealed class NamespacePlan(DdlContext context, RestoreRoots roots, Relo
     public SchemaDef? Find(SchemaDef past) => Find(places.Find(past.Oid)?.Name ?? past.Name);
 
     private SchemaDef? Find(string name) =>
-        restored.GetValueOrDefault(name) ?? (present.FindSchema(places.Database, name) is { IsSystem: false, IsTemporary: false } one ? one : null);
+        restored.GetValueOrDefault(name)
+            ?? (present.FindSchema(places.Database, name) is { IsSystem: false, IsTemporary: false } one ? one : null);
 
     private void PlaceDatabase(ObjectWish wish)
     {
@@ -56,7 +58,8 @@ internal sealed class NamespacePlan(DdlContext context, RestoreRoots roots, Relo
         if (!roots.Has(past.Oid) && wish.To.Database != past.OwnName)
         {
             throw new DbException(
-                SqlStates.InvalidCatalogName, $"there is no database {wish.To.Database}", hint: "run CREATE DATABASE, or name another with --as");
+                SqlStates.InvalidCatalogName, $"there is no database {wish.To.Database}",
+                hint: "run CREATE DATABASE, or name another with --as");
         }
 
         if (wish.To.Database is "postgres" or "template0" or "template1")

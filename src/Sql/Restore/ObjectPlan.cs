@@ -88,7 +88,8 @@ internal sealed class ObjectPlan
         {
             string reason = one.Definition is UserType ? "the type of that name has changed since" : "that name is in use";
             bool isCopy = roots.Request.Wishes.All(other => other.From != other.To);
-            report.Add(new RestoreLine(isCopy ? RestoreLine.Note : RestoreLine.LeftOut, $"the name of {one}: {reason}, so it is called {name}"));
+            string what = isCopy ? RestoreLine.Note : RestoreLine.LeftOut;
+            report.Add(new RestoreLine(what, $"the name of {one}: {reason}, so it is called {name}"));
         }
 
         return name;
@@ -161,7 +162,8 @@ internal sealed class ObjectPlan
     {
         uint? oid = namespaces.Find(one.Schema!) is not { } schema ? null : one.Definition switch
         {
-            Relation => present.Catalog.RelationIn(schema.Oid, one.OwnName) is { } now && (now is SequenceDef) == (one.Definition is SequenceDef)
+            Relation => present.Catalog.RelationIn(schema.Oid, one.OwnName) is { } now
+                && (now is SequenceDef) == (one.Definition is SequenceDef)
                 ? now.Oid
                 : null,
             UserType type => present.Catalog.Types.Find(schema.Oid, one.OwnName) is { } now && TypeFit.Fits(type.Row, now.Row, places)

@@ -43,7 +43,8 @@ internal sealed class ObjectRestore : IDisposable
         var places = new Relocation(past, roots.Database, followsTables: request.Wishes[0].From.Table is null);
         var plan = new ObjectPlan(context, roots, places, report);
         plan.Make(staged);
-        HashSet<(string, string)> older = context.Catalog.Namespaces.FindDatabase(plan.Database) is null ? [] : [.. Texts(context, plan).Select(Key)];
+        HashSet<(string, string)> older = context.Catalog.Namespaces.FindDatabase(plan.Database) is null
+            ? [] : [.. Texts(context, plan).Select(Key)];
         var rights = new RestoredRights(context, places, report);
         new ObjectWriter(context, places, rights, report).Write();
         new LinkedParts(context, places, rights, report).Write(plan.LostParts);

@@ -39,15 +39,18 @@ internal sealed class ObjectWriter(DdlContext context, Relocation places, Restor
     {
         DatabaseDef => 0,
         SchemaDef => 1,
-        ViewDef => 3,
+        TableDef => 3,
+        ViewDef => 4,
         _ => 2,
     };
 
     private void Tell(CatalogObject past, CatalogObject now)
     {
-        RestoreLine line = past.Definition is TableDef table
-            ? new(RestoreLine.Table, past.Name, table.SpaceId, CatalogOids.SpaceOf(now.Oid))
-            : new(RestoreLine.Object, past.Kind.Name);
+        // the rows of a partition are counted with its topmost table
+        uint space = (past.Definition as TableDef)?.SpaceId ?? 0;
+        RestoreLine line = past.Kind == CatalogKind.Table
+            ? new(RestoreLine.Table, past.Name, space, CatalogOids.SpaceOf(now.Oid))
+            : new(RestoreLine.Object, past.Kind.Name, space);
         report.Add(line with { Name = now.Name });
 
         // as with CREATE, views and sequences are not audited
@@ -65,7 +68,8 @@ internal sealed class ObjectWriter(DdlContext context, Relocation places, Restor
                 WriteDatabase(one, database);
                 break;
             case SchemaDef schema:
-                context.PutSchema(schema with { Oid = one.Oid, Name = one.Name, Owner = rights.Owner(schema.Owner), Database = places.Database });
+                context.PutSchema(
+                    schema with { Oid = one.Oid, Name = one.Name, Owner = rights.Owner(schema.Owner), Database = places.Database });
                 break;
             case UserType type:
                 WriteType(one, type.Row);
@@ -152,29 +156,19 @@ internal sealed class ObjectWriter(DdlContext context, Relocation places, Restor
         {
             Put(SequenceRow.OwnerKey(id), SequenceRow.WriteOwner(id, CatalogOids.SpaceOf(table.Oid), past.OwnerColumnNumber - 1));
         }
-
-        if (places.Restored.FirstOrDefault(other => other.Past.Definition is TableDef filled && Fills(past, filled) is not null) is { } user)
-        {
-            byte[] link = Fills(past, (TableDef)user.Past.Definition!)!;
-            context.Writer.Insert(
-                SystemSpaces.SpaceSequence, RowEdit.With(link, (0, SystemRows.Of(CatalogOids.SpaceOf(user.Oid))), (1, SystemRows.Of(id))));
-        }
     }
-
-    /// <summary>The row of <c>_space_sequence</c> by which Tarantool ties the sequence to the table; null when there is none.</summary>
-    private byte[]? Fills(SequenceDef sequence, TableDef table) =>
-        table.Columns.Any(column => column.IsForeign) && places.Past.Row(SystemSpaces.SpaceSequence, RowBuilder.Key(table.SpaceId)) is { } row
-        && new Storage.Files.MsgPackReader(new TupleReader(row).Raw(1)).ReadUInt32() == sequence.SequenceId ? row : null;
 
     private void WriteView(RestoredObject one, ViewDef past)
     {
         ColumnDef[] columns =
         [
-            .. past.Columns.Select(column => column with { Type = context.Catalog.FindType(places.TypeOid(column.Type.Oid)) ?? column.Type }),
+            .. past.Columns.Select(column =>
+                column with { Type = context.Catalog.FindType(places.TypeOid(column.Type.Oid)) ?? column.Type }),
         ];
         string stored = context.PutName(one.Oid, one.Name, one.Schema);
         uint id = one.Oid - CatalogOids.View(0);
-        context.Writer.Insert(SystemSpaces.Schema, ViewRow.Write(id, stored, rights.Owner(past.Owner), places.Text(past.Text), columns, past.Options));
+        context.Writer.Insert(
+            SystemSpaces.Schema, ViewRow.Write(id, stored, rights.Owner(past.Owner), places.Text(past.Text), columns, past.Options));
     }
 
     private void WriteFunction(RestoredObject one, StoredFunction past) => FunctionDdl.Put(context, past with
@@ -184,7 +178,8 @@ internal sealed class ObjectWriter(DdlContext context, Relocation places, Restor
         Owner = rights.Owner(past.Owner),
         Body = bodies.Body(one.Past, past.Body),
         ResultOid = places.TypeOid(past.ResultOid),
-        Parameters = [.. past.Parameters.Select(old => old with { TypeOid = places.TypeOid(old.TypeOid), Default = places.Text(old.Default) })],
+        Parameters = [.. past.Parameters.Select(old =>
+            old with { TypeOid = places.TypeOid(old.TypeOid), Default = places.Text(old.Default) })],
         Settings = [.. past.Settings.Select(old => old.Name == SessionPath.Setting ? (old.Name, bodies.Path(old.Value)) : old)],
     });
 

@@ -101,7 +101,8 @@ public sealed class PastCatalog : IDisposable
 
     /// <summary>A row of a system space; null when there is none.</summary>
     internal byte[]? Row(uint space, ReadOnlyMemory<byte> key) =>
-        reading.Schema.Space(space)?.Primary is not null && reading.TryGet(space, 0, key.Span, out ReadOnlySpan<byte> row) ? row.ToArray() : null;
+        reading.Schema.Space(space)?.Primary is not null && reading.TryGet(space, 0, key.Span, out ReadOnlySpan<byte> row)
+            ? row.ToArray() : null;
 
     /// <summary>The keys of <c>_schema</c> that belong to no <see cref="CatalogKind"/>.</summary>
     internal List<string> UnknownKeys()

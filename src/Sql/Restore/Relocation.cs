@@ -50,7 +50,8 @@ internal sealed class Relocation(PastCatalog past, DatabaseDef database, bool fo
         uint owner = Oid(CatalogListing.OwnerOf(type));
         return type is not null && UserType.Of(type) is null ? oid
             : owner == 0 ? 0
-            : UserType.Of(type!) is CompositeType { Relation: not null } ? (type!.IsArray ? CompositeType.RowArrayOid(owner) : CatalogOids.RowType(owner))
+            : UserType.Of(type!) is CompositeType { Relation: not null }
+                ? (type!.IsArray ? CompositeType.RowArrayOid(owner) : CatalogOids.RowType(owner))
             : owner + (type!.IsArray ? 1u : 0);
     }
 
@@ -60,7 +61,8 @@ internal sealed class Relocation(PastCatalog past, DatabaseDef database, bool fo
 
     /// <summary>The oids of the objects that an object of the past needs.</summary>
     public IEnumerable<uint> Needs(CatalogObject one) =>
-        one.Uses.Concat(one.Texts.OfType<string>().SelectMany(TextNames.In).SelectMany(Meanings)).Where(oid => oid != 0 && oid != one.Oid).Distinct();
+        one.Uses.Concat(one.Texts.OfType<string>().SelectMany(TextNames.In).SelectMany(Meanings)).Where(oid => oid != 0 && oid != one.Oid)
+            .Distinct();
 
     /// <summary>A kept text with the names that its objects get.</summary>
     [return: System.Diagnostics.CodeAnalysis.NotNullIfNotNull(nameof(text))]
@@ -77,7 +79,8 @@ internal sealed class Relocation(PastCatalog past, DatabaseDef database, bool fo
 
         // the name of an array type is that of its elements after an underscore
         string prefix = name.Name == moved.Past.OwnName ? "" : "_";
-        return name with { Schema = name.Schema is null && moved.Schema.Name == "public" ? null : moved.Schema.Name, Name = prefix + moved.Name };
+        bool isBare = name.Schema is null && moved.Schema.Name == "public";
+        return name with { Schema = isBare ? null : moved.Schema.Name, Name = prefix + moved.Name };
     }
 
     /// <summary>A function's name stands for all its overloads, and for a cast to the type of that name.</summary>

@@ -23,8 +23,9 @@ internal sealed class RestoreRoots
         ILookup<ObjectPath?, CatalogObject> byPath = wholes.Values.ToLookup(past.PathOf);
         foreach (ObjectWish wish in request.Wishes)
         {
-            Add(byPath[wish.From].FirstOrDefault()
-                ?? throw new DbException(SqlStates.UndefinedObject, $"there was no {wish.From.Kind} {wish.From} at that point in time"), wish);
+            CatalogObject named = byPath[wish.From].FirstOrDefault()
+                ?? throw new DbException(SqlStates.UndefinedObject, $"there was no {wish.From.Kind} {wish.From} at that point in time");
+            Add(named, wish);
         }
 
         Database = past.Catalog.Namespaces.FindDatabase(request.Wishes[0].From.Database)!;
@@ -60,11 +61,12 @@ internal sealed class RestoreRoots
 
     private void Add(CatalogObject one, ObjectWish wish)
     {
-        if (one.Kind == CatalogKind.Partition && Past.Catalog.PartitionOf((TableDef)one.Definition!)!.Root.Table is var top && !Has(top.Oid))
+        if (one.Kind == CatalogKind.Partition && Past.Catalog.PartitionOf((TableDef)one.Definition!)!.Root.Table is var top
+            && !Has(top.Oid))
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported, $"{one.Name} is a partition, and its rows are those of {top.StoredName}",
-                hint: "restore that table with --table and --as, and take the rows from there");
+                hint: "restore that table with --table and --as, then DETACH the partition from the copy and ATTACH it");
         }
 
         if (!roots.TryAdd(one.Oid, (one, wish)))
@@ -82,11 +84,13 @@ internal sealed class RestoreRoots
     {
         DatabaseDef => wholes.Values.Where(other => other.Definition is SchemaDef schema && schema.Database == one.Oid),
         SchemaDef => wholes.Values.Where(other => other.Schema?.Oid == one.Oid && other.Kind != CatalogKind.Partition),
-        TableDef table => (Past.Catalog.PartitionOf(table)?.Children ?? []).Select(child => wholes[child.Table.Oid]).Concat(Sequences[one.Oid]),
+        TableDef table =>
+            (Past.Catalog.PartitionOf(table)?.Children ?? []).Select(child => wholes[child.Table.Oid]).Concat(Sequences[one.Oid]),
         _ => [],
     };
 
     /// <summary>By the oids of the tables that own them.</summary>
     private ILookup<uint, CatalogObject> Sequences =>
-        field ??= wholes.Values.Where(one => one.Kind == CatalogKind.Sequence).ToLookup(one => ((SequenceDef)one.Definition!).OwnerTableOid);
+        field ??= wholes.Values.Where(one => one.Kind == CatalogKind.Sequence)
+            .ToLookup(one => ((SequenceDef)one.Definition!).OwnerTableOid);
 }

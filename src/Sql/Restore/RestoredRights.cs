@@ -23,7 +23,8 @@ internal sealed class RestoredRights(DdlContext context, Relocation places, Rest
         if (present.Users.Count + created.Count >= UserCatalog.CountMax)
         {
             throw new DbException(
-                SqlStates.ProgramLimitExceeded, $"owner {name} does not exist, and the cluster has no room for another role", hint: "drop one");
+                SqlStates.ProgramLimitExceeded, $"owner {name} does not exist, and the cluster has no room for another role",
+                hint: "drop one");
         }
 
         var role = new UserEntry(UserRows.TakeId(context.Transaction, present), name, IsRole: true, UserCatalog.Admin, null, "");
@@ -49,7 +50,9 @@ internal sealed class RestoredRights(DdlContext context, Relocation places, Rest
             : policy with { Roles = roles, Using = places.Text(policy.Using), Check = places.Text(policy.Check) };
     }
 
-    /// <summary>Call this after all owners are known. An empty schema or database that was filled loses the privileges that it had.</summary>
+    /// <summary>
+    /// Call this after all owners are known. An empty schema or database that was filled loses the privileges that it had.
+    /// </summary>
     public void WritePrivileges()
     {
         foreach (RestoredObject place in places.Restored.Where(one => one.Schema is null))
@@ -90,5 +93,6 @@ internal sealed class RestoredRights(DdlContext context, Relocation places, Rest
 
     private string NameOf(uint id) => places.Past.State.Users.Find(id)?.Name ?? $"dropped_user_{id}";
 
-    private uint? Find(uint id) => id < UserCatalog.FirstId ? id : created.TryGetValue(id, out uint role) ? role : present.Find(NameOf(id))?.Id;
+    private uint? Find(uint id) =>
+        id < UserCatalog.FirstId ? id : created.TryGetValue(id, out uint role) ? role : present.Find(NameOf(id))?.Id;
 }

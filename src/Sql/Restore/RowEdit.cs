@@ -2,7 +2,10 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
-/// <summary>Copies a row of the catalog with some values replaced. All other values keep their bytes, also those that this version does not know.</summary>
+/// <summary>
+/// Copies a row of the catalog with some values replaced. All other values keep their bytes, also those that this version does not
+/// know.
+/// </summary>
 internal static class RowEdit
 {
     /// <summary>An array with other values at some positions.</summary>

@@ -27,7 +27,8 @@ internal static class StagedTables
         context.Reload();
         foreach (TableDef table in staged.Values.Select(space => context.Catalog.FindTableBySpace(space)!))
         {
-            if (isPlaced && table.Spread is { } spread && table.Tier != context.HomeTier && !context.Shards!.TryPlace(context.Transaction, spread))
+            if (isPlaced && table.Spread is { } spread && table.Tier != context.HomeTier
+                && !context.Shards!.TryPlace(context.Transaction, spread))
             {
                 throw new TierUnclaimedException(table.Tier);
             }
@@ -41,18 +42,22 @@ internal static class StagedTables
         uint id = context.NewSpaceId();
         Distribution distribution = DistributionOf(context, table);
         ColumnDef[] columns = [.. table.Columns.Select(column => Bare(column, distribution.Columns.Contains(column.Ordinal)))];
-        context.Writer.Insert(SystemSpaces.Space, SpaceRows.Space(id, context.PutName(CatalogOids.Table(id), name), table.IsUnlogged, columns));
+        context.Writer.Insert(
+            SystemSpaces.Space, SpaceRows.Space(id, context.PutName(CatalogOids.Table(id), name), table.IsUnlogged, columns));
         context.PutPicoTable(id, name, distribution, columns, UserCatalog.Admin, table.IsUnlogged);
         foreach (IndexDef index in table.Space.Indexes)
         {
-            context.Writer.Insert(SystemSpaces.Index, RowEdit.With(index.Tuple, (0, SystemRows.Of(id)), (2, SystemRows.Of($"{id}_{index.Id}"))));
+            context.Writer.Insert(
+                SystemSpaces.Index, RowEdit.With(index.Tuple, (0, SystemRows.Of(id)), (2, SystemRows.Of($"{id}_{index.Id}"))));
         }
 
         context.PutExtras(id, new TableExtras { AwaitedBackup = "" });
         return id;
     }
 
-    /// <summary>A table whose rows have to stay together is staged at the home without a distribution key, so that no bucket moves.</summary>
+    /// <summary>
+    /// A table whose rows have to stay together is staged at the home without a distribution key, so that no bucket moves.
+    /// </summary>
     private static Distribution DistributionOf(DdlContext context, TableDef table)
     {
         if (table.Distribution.Kind != DistributionKind.ShardedByColumns)
@@ -67,7 +72,9 @@ internal static class StagedTables
             : table.Distribution with { Tier = tier.Name };
     }
 
-    /// <summary>The types of users may not exist yet. An enum is stored as bytes; any other column of such a type is staged as a dropped one.</summary>
+    /// <summary>
+    /// The types of users may not exist yet. An enum is stored as bytes; any other column of such a type is staged as a dropped one.
+    /// </summary>
     private static ColumnDef Bare(ColumnDef column, bool distributes)
     {
         ColumnDef bare = column with { DefaultText = null, GeneratedText = null, Identity = IdentityKind.None, Domain = null };

@@ -65,7 +65,8 @@ internal sealed class StoredRowBatches
 
         foreach (ReadOnlyMemory<byte> tuple in batch)
         {
-            bool exists = skipsExisting && context.TryGetLatest(table.SpaceId, 0, PendingChecks.KeyOf(tuple.Span, table.PrimaryIndex!), out _);
+            bool exists = skipsExisting
+                && context.TryGetLatest(table.SpaceId, 0, PendingChecks.KeyOf(tuple.Span, table.PrimaryIndex!), out _);
             if (!exists && context.Insert(table.SpaceId, tuple.Span) is { Outcome: not WriteOutcome.Done } refusal)
             {
                 return refusal;

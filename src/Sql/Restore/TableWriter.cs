@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using Picodata.Core;
+using Picodata.Sql.Types;
 using Picodata.Storage;
+using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
@@ -19,16 +21,18 @@ internal sealed class TableWriter(DdlContext context, Relocation places, Restore
         FieldWriter format = RowEdit.Format(past.Space.Tuple, (key, text) => key switch
         {
             "pg_type" => places.StoredType(text),
-            "default_expr" or "generated_expr" => places.Text(text),
+            "default_expr" => places.Text(text),
+            "generated_expr" => OverColumns(text),
             _ => text,
         });
-        context.Writer.Put(
-            SystemSpaces.Space, RowBuilder.Key(space), RowEdit.With(past.Space.Tuple, (0, SystemRows.Of(space)), (2, SystemRows.Of(stored)), (6, format)));
+        byte[] definition = RowEdit.With(past.Space.Tuple, (0, SystemRows.Of(space)), (2, SystemRows.Of(stored)), (6, format));
+        context.Writer.Put(SystemSpaces.Space, RowBuilder.Key(space), definition);
         Distribution distribution = past.Distribution with { Tier = staged.Distribution.Tier };
         context.Writer.Put(
             context.State.SystemSpace(PicoSystemTables.Table), RowBuilder.Key(space),
             PicoRows.Table(space, stored, distribution, past.Columns, owner, past.IsUnlogged));
         WriteIndexes();
+        WriteSequenceLink();
         context.PutExtras(space, Extras());
         foreach (int ordinal in places.Past.State.WidenedKeys.Select(WidenedColumns.ColumnOf).Distinct()
             .Where(column => column.Space == past.SpaceId).Select(column => column.Ordinal))
@@ -45,10 +49,23 @@ internal sealed class TableWriter(DdlContext context, Relocation places, Restore
         {
             (uint id, string name) = (index.Storage.Id, restored.IndexNames[index.Storage.Id]);
             ReadOnlyMemory<byte> key = RowBuilder.Key(space, id);
-            context.Writer.Put(SystemSpaces.Index, key, RowEdit.With(index.Storage.Tuple, (0, SystemRows.Of(space)), (2, SystemRows.Of(name))));
+            context.Writer.Put(
+                SystemSpaces.Index, key, RowEdit.With(index.Storage.Tuple, (0, SystemRows.Of(space)), (2, SystemRows.Of(name))));
             string stored = context.Catalog.Namespaces.StoredName(restored.Schema!, name);
             context.Writer.Put(
-                context.State.SystemSpace(PicoSystemTables.Index), key, PicoRows.Index(space, id, stored, index.IsUnique, index.Parts, past.Columns));
+                context.State.SystemSpace(PicoSystemTables.Index), key,
+                PicoRows.Index(space, id, stored, index.IsUnique, index.Parts, past.Columns));
+        }
+    }
+
+    /// <summary>Tarantool ties a sequence to a table by a row of <c>_space_sequence</c>: [space, sequence, ...].</summary>
+    private void WriteSequenceLink()
+    {
+        if (places.Past.Row(SystemSpaces.SpaceSequence, RowBuilder.Key(past.SpaceId)) is { } link
+            && places.Oid(CatalogOids.Sequence(new MsgPackReader(new TupleReader(link).Raw(1)).ReadUInt32())) is not 0 and var oid)
+        {
+            FieldWriter sequence = SystemRows.Of(oid - CatalogOids.Sequence(0));
+            context.Writer.Insert(SystemSpaces.SpaceSequence, RowEdit.With(link, (0, SystemRows.Of(space)), (1, sequence)));
         }
     }
 
@@ -59,11 +76,11 @@ internal sealed class TableWriter(DdlContext context, Relocation places, Restore
         return extras with
         {
             PrimaryKeyName = extras.PrimaryKeyName is null ? null : restored.IndexNames[0],
-            Checks = [.. extras.Checks.Select(check => check with { Text = places.Text(check.Text) })],
+            Checks = [.. extras.Checks.Select(check => check with { Text = OverColumns(check.Text) })],
             Indexes = extras.Indexes.ToImmutableSortedDictionary(index => index.Key, index => Options(index.Key, index.Value)),
             ForeignKeys = [],
             Security = extras.Security with { Policies = [] },
-            PartitionKey = extras.PartitionKey?.WithTexts(text => places.Text(text)),
+            PartitionKey = extras.PartitionKey?.WithTexts(OverColumns),
             PartitionLink = extras.PartitionLink is { } link
                 ? link with { ParentSpace = CatalogOids.SpaceOf(places.Oid(CatalogOids.Table(link.ParentSpace))) }
                 : null,
@@ -72,11 +89,14 @@ internal sealed class TableWriter(DdlContext context, Relocation places, Restore
 
     private IndexOptions Options(uint id, IndexOptions options) => options.Definition is not { } definition ? options : options with
     {
-        Definition = definition.WithTexts(text => places.Text(text)) with
+        Definition = definition.WithTexts(OverColumns) with
         {
             UnbuiltName = definition.UnbuiltName is null ? null : restored.IndexNames[id],
         },
     };
+
+    /// <summary>An expression may have the table's old name before its columns.</summary>
+    private string OverColumns(string text) => places.Text(restored.IsCopy ? ColumnNames.Unqualified(text) : text);
 
     private void Remark(Distribution distribution, RestoreReport report)
     {
@@ -87,10 +107,11 @@ internal sealed class TableWriter(DdlContext context, Relocation places, Restore
 
         if (distribution.Tier != past.Distribution.Tier)
         {
-            report.Note($"{restored.Past} was in tier {past.Distribution.Tier}, which cannot hold it here: it is in tier {distribution.Tier}");
+            report.Note($"{restored.Past} is in tier {distribution.Tier}: tier {past.Distribution.Tier} cannot hold it here");
         }
 
-        foreach (ColumnDef column in past.Columns.Where(column => !column.IsHidden && (column.Type.Element ?? column.Type).IsObjectReference))
+        foreach (ColumnDef column in past.Columns.Where(column => !column.IsHidden
+            && (column.Type.Element ?? column.Type).IsObjectReference))
         {
             report.Note($"column {column.Name} of {restored.Past} keeps its stored oids, but restored objects have new oids");
         }

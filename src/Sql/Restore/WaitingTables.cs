@@ -46,10 +46,14 @@ internal static class WaitingTables
             Name = isRenamed ? Deparser.Qualified(table.Schema, table.Name) : null,
         };
 
-    /// <summary>Marks tables. A table that is gone is skipped: a backup may hold the staged tables of a restore that was running.</summary>
+    /// <summary>
+    /// Marks tables. A backup may have been made during another restore: its staged tables are gone by now, and a table that was
+    /// waiting keeps waiting for the backup that has all its rows.
+    /// </summary>
     public static void Hold(DdlContext context, IEnumerable<uint> spaces, string backup)
     {
-        foreach (TableDef table in spaces.Select(context.Catalog.FindTableBySpace).OfType<TableDef>().Where(table => !table.IsSystem))
+        foreach (TableDef table in spaces.Select(context.Catalog.FindTableBySpace).OfType<TableDef>()
+            .Where(table => table is { IsSystem: false, AwaitedBackup: null }))
         {
             Put(context, table, context.State.ExtrasOf(table.SpaceId) with { AwaitedBackup = backup });
         }

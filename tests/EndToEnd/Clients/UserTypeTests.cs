@@ -81,8 +81,9 @@ public sealed class UserTypeTests : IDisposable
 
         await instance.ScalarAsync("DROP TABLE people; DROP TYPE place, positive; ALTER TYPE mood RENAME VALUE 'fine' TO 'good'");
         string[] restore = ["restore", "--path", shelf, "--peer", instance.IprotoAddress, "--table", "people"];
-        Assert.Contains("invalid input value for enum mood: \"fine\"", await Peer.PicodataAsync(1, restore), StringComparison.Ordinal);
-        await instance.ScalarAsync("DROP TYPE mood");
+        Assert.Contains("so it is called mood1", await Peer.PicodataAsync(3, restore), StringComparison.Ordinal);
+        Assert.Equal(InOrder, await RowsAsync(instance, "people"));
+        await instance.ScalarAsync("DROP TABLE people; DROP TYPE place, positive, mood, mood1");
         await Peer.PicodataAsync(0, restore);
         Assert.Equal(InOrder, await RowsAsync(instance, "people"));
         Assert.Equal("23514", (await Assert.ThrowsAsync<PostgresException>(() => instance.ScalarAsync("INSERT INTO people VALUES (0)"))).SqlState);

@@ -135,6 +135,13 @@ public sealed class LaterRowsTests : IAsyncLifetime
         Assert.Equal("100", await cluster.Session.ScalarAsync("SELECT count(*) FROM second WHERE id BETWEEN 1 AND 100", default));
     }
 
+    [Fact]
+    public async Task A_table_that_waits_does_not_take_the_rows_of_a_backup_made_meanwhile()
+    {
+        await cluster.Session.RestoreAsync($"HOLD {await SpaceAsync("second")} '20270101T000000'", default);
+        Assert.All(await cluster.Session.RestoreAsync("LIST", default), line => Assert.Equal(Name, line.Text));
+    }
+
     /// <summary>The statements are those that 0.2.0 ran for <c>--rows-later</c>, and for a <c>--rows</c> that was killed.</summary>
     [Fact]
     public async Task A_table_that_an_older_version_has_renamed_gets_its_rows_and_its_name()

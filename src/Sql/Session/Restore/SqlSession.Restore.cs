@@ -9,7 +9,9 @@ namespace Picodata.Sql;
 
 public sealed partial class SqlSession
 {
-    /// <summary>What RESTORE STAGE has prepared for RESTORE FINISH: the request, and the staged space for each space of the backup.</summary>
+    /// <summary>
+    /// What RESTORE STAGE has prepared for RESTORE FINISH: the request, and the staged space for each space of the backup.
+    /// </summary>
     private (ReadOnlyMemory<byte> Request, Dictionary<uint, uint> Spaces)? staged;
 
     /// <summary>One RESTORE statement (docs/internals/restore-objects.md).</summary>
@@ -171,7 +173,8 @@ public sealed partial class SqlSession
                 else
                 {
                     throw result.Outcome != WriteOutcome.Duplicate ? WriteTarget.SerializationFailure() : new DbException(
-                        SqlStates.UniqueViolation, $"a stored row has a key that table \"{table.Name}\" has in index \"{result.Index?.Name}\"");
+                        SqlStates.UniqueViolation,
+                        $"a stored row has a key that table \"{table.Name}\" has in index \"{result.Index?.Name}\"");
                 }
             }
         }
@@ -213,7 +216,8 @@ public sealed partial class SqlSession
                 else if (session.IsSpread(table))
                 {
                     IShards shards = session.engine.Options.Shards!;
-                    SpreadAccesses accesses = mode == TableLockMode.Write ? SpreadAccesses.ByKey(table, shards) : SpreadAccesses.Whole(table, shards);
+                    SpreadAccesses accesses = mode == TableLockMode.Write
+                        ? SpreadAccesses.ByKey(table, shards) : SpreadAccesses.Whole(table, shards);
                     wait = await session.BeginSpreadAsync(context, accesses, [table.Spread!], []).ConfigureAwait(false);
                 }
 

@@ -60,7 +60,8 @@ internal sealed class ObjectBench(SqlBench bench) : IAsyncDisposable
     public async Task<LoadedObjects> RestoreAsync(bool isUndrop, params TypedObject[] typed)
     {
         using var past = new PastCatalog(Rows([]));
-        var load = new ObjectLoad((database, _) => bench.ConnectAsync(database ?? PgClient.FirstDatabase), Rows, (work, _, _) => Watch(work));
+        var load = new ObjectLoad(
+            (database, _) => bench.ConnectAsync(database ?? PgClient.FirstDatabase), Rows, (work, _, _) => Watch(work));
         return await load.RunAsync(new ObjectRequest([.. typed.Select(one => one.Wish(past, "then"))], isUndrop), past, default);
     }
 

@@ -23,12 +23,15 @@ public sealed class SchemaRestoreTests
         CREATE TABLE app.log (id serial, what text) DISTRIBUTED GLOBALLY;
         CREATE TABLE app.orders (
             id int PRIMARY KEY DEFAULT nextval('app.numbers'), gone app.state, name text CHECK (app.norm(name) <> ''), n app.amount,
-            state app.state DEFAULT 'new'::app.state, lines app.line[], twice bigint GENERATED ALWAYS AS (id * 2::bigint) STORED, small smallint);
+            state app.state DEFAULT 'new'::app.state, lines app.line[], twice bigint GENERATED ALWAYS AS (id * 2::bigint) STORED,
+                small smallint);
         ALTER TABLE app.orders DROP gone; COMMENT ON COLUMN app.orders.name IS 'who';
-        CREATE UNIQUE INDEX by_name ON app.orders (app.norm(name)) WHERE state <> 'done'; CREATE INDEX by_lines ON app.orders USING gin (lines);
+        CREATE UNIQUE INDEX by_name ON app.orders (app.norm(name)) WHERE state <> 'done';
+        CREATE INDEX by_lines ON app.orders USING gin (lines);
         INSERT INTO app.orders (id, name, state, lines, small) VALUES (1, 'A', 'open', '{"(done,2)"}', 100000);
         CREATE TABLE app.events (at int, state app.state, owner int REFERENCES app.orders ON DELETE CASCADE) PARTITION BY LIST (state);
-        CREATE TABLE app.events_new PARTITION OF app.events FOR VALUES IN ('new'); CREATE TABLE app.events_rest PARTITION OF app.events DEFAULT;
+        CREATE TABLE app.events_new PARTITION OF app.events FOR VALUES IN ('new');
+        CREATE TABLE app.events_rest PARTITION OF app.events DEFAULT;
         INSERT INTO app.events VALUES (1, 'new', 1), (2, 'done', 1);
         CREATE TABLE app.by_state (state app.state PRIMARY KEY, n int UNIQUE DEFERRABLE); INSERT INTO app.by_state VALUES ('open', 1);
         CREATE FUNCTION app.note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO app.log (what) VALUES (TG_OP); RETURN NEW; END';
@@ -47,14 +50,16 @@ public sealed class SchemaRestoreTests
         """
         SELECT string_agg(line, E'\n' ORDER BY line) FROM (
             SELECT concat_ws(' ', relname, relkind, relowner::regrole, relacl, relrowsecurity, reloptions, obj_description(oid, 'pg_class'),
-                pg_get_expr(relpartbound, oid), pg_get_indexdef(oid), pg_get_viewdef(oid)) FROM pg_class WHERE relnamespace = 'app'::regnamespace
+                pg_get_expr(relpartbound, oid), pg_get_indexdef(oid),
+                    pg_get_viewdef(oid)) FROM pg_class WHERE relnamespace = 'app'::regnamespace
             UNION ALL SELECT concat_ws(' ', table_name, column_name, udt_name, domain_name, column_default, generation_expression)
                 FROM information_schema.columns WHERE table_schema = 'app'
             UNION ALL SELECT concat_ws(' ', conname, pg_get_constraintdef(oid)) FROM pg_constraint WHERE connamespace = 'app'::regnamespace
             UNION ALL SELECT concat_ws(' ', pg_get_functiondef(oid), proacl) FROM pg_proc WHERE pronamespace = 'app'::regnamespace
             UNION ALL SELECT pg_get_triggerdef(oid) FROM pg_trigger WHERE NOT tgisinternal
             UNION ALL SELECT concat_ws(' ', policyname, roles, qual) FROM pg_policies
-            UNION ALL SELECT concat_ws(' ', nspowner::regrole, nspacl, obj_description(oid, 'pg_namespace')) FROM pg_namespace WHERE nspname = 'app'
+            UNION ALL SELECT concat_ws(' ', nspowner::regrole, nspacl, obj_description(oid,
+                'pg_namespace')) FROM pg_namespace WHERE nspname = 'app'
         ) AS lines (line)
         """;
 
@@ -89,7 +94,8 @@ public sealed class SchemaRestoreTests
     {
         await using ObjectBench cluster = await OpenAsync($"{Users}; {Shop}");
         (string[] objects, string definitions) = (cluster.Objects, await cluster.RunAsync(Definitions));
-        await cluster.RunAsync("DROP SCHEMA app CASCADE; CREATE SCHEMA app; GRANT CREATE ON SCHEMA app TO reader; CREATE TYPE other AS ENUM ('x')");
+        await cluster.RunAsync(
+            "DROP SCHEMA app CASCADE; CREATE SCHEMA app; GRANT CREATE ON SCHEMA app TO reader; CREATE TYPE other AS ENUM ('x')");
         Assert.Empty((await cluster.RestoreAsync(Schema("app"))).LeftOut);
         Assert.Equal(objects, cluster.Objects.Except(["enum other"]));
         Assert.Equal(definitions, await cluster.RunAsync(Definitions));
@@ -156,7 +162,8 @@ public sealed class SchemaRestoreTests
     private static async Task UseAsync(ObjectBench cluster, string app, string database)
     {
         Assert.Equal("1|A|1|open|{\"(done,2)\"}|2|100000", await cluster.RunAsync($"SELECT * FROM {app}.everything()", database));
-        Assert.Equal("10|1|new|20", await cluster.RunAsync($"INSERT INTO {app}.orders (name) VALUES ('b') RETURNING id, n, state, twice", database));
+        Assert.Equal(
+            "10|1|new|20", await cluster.RunAsync($"INSERT INTO {app}.orders (name) VALUES ('b') RETURNING id, n, state, twice", database));
         Assert.Equal("INSERT", await cluster.RunAsync($"SELECT what FROM {app}.log", database));
         Assert.Equal("", await cluster.RunAsync($"CALL {app}.forget(1); SELECT what FROM {app}.log", database));
         Assert.Equal(SqlStates.UniqueViolation, await cluster.StateAsync($"INSERT INTO {app}.orders (name) VALUES ('a')", database));

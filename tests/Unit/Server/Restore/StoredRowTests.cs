@@ -20,7 +20,8 @@ public sealed class StoredRowTests
         await using SpreadPlaces places = await SpreadPlaces.OpenAsync(3);
         using PgClient client = await places.Bench.ConnectAsync();
         await client.QueryAsync("CREATE TABLE t (id int PRIMARY KEY, v int CHECK (v < 0))", default);
-        uint space = uint.Parse((await client.ScalarAsync("SELECT id FROM _pico_table WHERE name = 't'", default))!, CultureInfo.InvariantCulture);
+        uint space = uint.Parse(
+            (await client.ScalarAsync("SELECT id FROM _pico_table WHERE name = 't'", default))!, CultureInfo.InvariantCulture);
         await places.SpreadAsync();
         await LoadAsync(new StoredRowLoader(client), space, Rows / 2);
         PgServerException twice = await Assert.ThrowsAsync<PgServerException>(() => LoadAsync(new StoredRowLoader(client), space, Rows));
@@ -71,7 +72,8 @@ public sealed class StoredRowTests
         await using SqlBench bench = await SqlBench.OpenAsync();
         using PgClient client = await bench.ConnectAsync();
         await client.QueryAsync("CREATE ROLE bob; CREATE TABLE t (id int PRIMARY KEY); ALTER TABLE t OWNER TO bob", default);
-        Assert.Equal(state, (await Assert.ThrowsAsync<PgServerException>(() => client.SendAsync(sql, Convert.FromHexString(data), default))).SqlState);
+        Assert.Equal(state, (await Assert.ThrowsAsync<PgServerException>(() => client.SendAsync(sql, Convert.FromHexString(data), default)))
+            .SqlState);
         Assert.Equal("0", await client.ScalarAsync("SELECT count(*) FROM t", default));
     }
 

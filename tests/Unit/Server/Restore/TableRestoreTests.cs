@@ -19,7 +19,7 @@ public sealed class TableRestoreTests
             CREATE FUNCTION fire() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM spy(0); RETURN NEW; END';
             CREATE FUNCTION vat(n int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT n * 20 / 100';
             CREATE DOMAIN amount AS int;
-            CREATE TABLE bill (id int PRIMARY KEY CHECK (spy(id)), net amount, tax int GENERATED ALWAYS AS (vat(net)) STORED);
+            CREATE TABLE bill (id int PRIMARY KEY CHECK (spy(bill.id)), net amount, tax int GENERATED ALWAYS AS (vat(bill.net)) STORED);
             INSERT INTO bill (id, net) VALUES (1, 100), (2, -5);
             CREATE TRIGGER fire BEFORE INSERT ON bill FOR EACH ROW EXECUTE FUNCTION fire();
             ALTER TABLE bill ENABLE ALWAYS TRIGGER fire, ADD CHECK (net > 0) NOT VALID;
@@ -52,7 +52,8 @@ public sealed class TableRestoreTests
             CREATE POLICY tenancy ON doc USING (doc.tenant = 1)
             """);
         Assert.Empty((await cluster.RestoreAsync(Table("doc", "before"))).LeftOut);
-        const string rights = "has_table_privilege('bob', 'before', 'SELECT'), has_table_privilege('lead', 'before', 'SELECT WITH GRANT OPTION')";
+        const string rights =
+            "has_table_privilege('bob', 'before', 'SELECT'), has_table_privilege('lead', 'before', 'SELECT WITH GRANT OPTION')";
         Assert.Equal("f|t", await cluster.RunAsync($"SELECT {rights}"));
         Assert.Equal("1", await cluster.RunAsync("SET ROLE app; SELECT id FROM before"));
     }
@@ -73,7 +74,8 @@ public sealed class TableRestoreTests
             finding => Assert.StartsWith("user app", finding),
             finding => Assert.StartsWith("policy everything", finding),
             finding => Assert.StartsWith("privilege read ON table doc FOR boss", finding));
-        Assert.Equal("app|f", await cluster.RunAsync("SELECT rolname, rolcanlogin FROM pg_roles r, pg_class c WHERE r.oid = relowner AND relname = 'doc'"));
+        Assert.Equal("app|f",
+            await cluster.RunAsync("SELECT rolname, rolcanlogin FROM pg_roles r, pg_class c WHERE r.oid = relowner AND relname = 'doc'"));
         Assert.Equal("", await cluster.RunAsync("SET ROLE other; SELECT id FROM doc"));
     }
 
@@ -112,7 +114,8 @@ public sealed class TableRestoreTests
             """);
         await cluster.RunAsync("DROP TABLE ticket, spent; ALTER TABLE aside RENAME TO damaged; SELECT setval('aside_id_seq', 500)");
         Assert.Empty((await cluster.RestoreAsync(Table("ticket"), Table("spent"))).LeftOut);
-        Assert.Equal("T-8", await cluster.RunAsync("INSERT INTO ticket (email) VALUES ('a') ON CONFLICT ON CONSTRAINT one_email DO NOTHING RETURNING no"));
+        Assert.Equal("T-8",
+            await cluster.RunAsync("INSERT INTO ticket (email) VALUES ('a') ON CONFLICT ON CONSTRAINT one_email DO NOTHING RETURNING no"));
         Assert.Equal(SqlStates.SequenceGeneratorLimitExceeded, await cluster.StateAsync("INSERT INTO spent DEFAULT VALUES"));
         Assert.Equal(2, (await cluster.RestoreAsync(Table("aside"))).LeftOut.Count(finding => finding.Contains("that name is in use")));
         Assert.Equal("1", await cluster.RunAsync("INSERT INTO aside DEFAULT VALUES RETURNING id"));
@@ -172,11 +175,13 @@ public sealed class TableRestoreTests
         await using ObjectBench cluster = await OpenAsync(
             """
             CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1);
-            CREATE TABLE child (id int PRIMARY KEY, up int REFERENCES child, parent int REFERENCES parent); INSERT INTO child VALUES (1, 1, 1)
+            CREATE TABLE child (id int PRIMARY KEY, up int REFERENCES child, parent int REFERENCES parent);
+            INSERT INTO child VALUES (1, 1, 1)
             """);
         const string keys = "SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE contype = 'f' ORDER BY oid";
         await cluster.RunAsync("DROP TABLE child; DELETE FROM parent");
-        Assert.EndsWith("FOREIGN KEY (parent) REFERENCES parent(id)", Assert.Single((await cluster.RestoreAsync(Table("child", "kid"))).LeftOut));
+        Assert.EndsWith(
+            "FOREIGN KEY (parent) REFERENCES parent(id)", Assert.Single((await cluster.RestoreAsync(Table("child", "kid"))).LeftOut));
         Assert.Equal("FOREIGN KEY (up) REFERENCES kid(id)", await cluster.RunAsync(keys));
         Assert.Contains("which is NOT VALID", Assert.Single((await cluster.RestoreAsync(Table("child"))).LeftOut));
         Assert.EndsWith("REFERENCES child(id);FOREIGN KEY (parent) REFERENCES parent(id) NOT VALID", await cluster.RunAsync(keys));
@@ -186,7 +191,8 @@ public sealed class TableRestoreTests
     public async Task A_refused_request_changes_nothing()
     {
         await using ObjectBench cluster = await OpenAsync(
-            "CREATE TABLE t (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE low PARTITION OF t DEFAULT; CREATE TABLE u (id int)");
+            "CREATE TABLE t (id int PRIMARY KEY) PARTITION BY RANGE (id); CREATE TABLE low PARTITION OF t DEFAULT;"
+            + "CREATE TABLE u (id int)");
         string[] before = cluster.Objects;
         (TypedObject[] Typed, string Words)[] refusals =
         [
@@ -217,7 +223,8 @@ public sealed class TableRestoreTests
                 loader.FlushAsync(default).GetAwaiter().GetResult();
             }
         };
-        Assert.Contains("would have 2 rows", (await Assert.ThrowsAsync<ConfigException>(() => cluster.RestoreAsync(Table("t", "back")))).Message);
+        Assert.Contains("would have 2 rows", (await Assert.ThrowsAsync<ConfigException>(() => cluster.RestoreAsync(Table("t", "back"))))
+            .Message);
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         while (await cluster.RunAsync("SELECT name FROM _pico_table WHERE id > 1024") != "t")
         {
@@ -230,7 +237,8 @@ public sealed class TableRestoreTests
     {
         await using ObjectBench cluster = await OpenAsync("CREATE UNLOGGED TABLE t (id int); INSERT INTO t VALUES (1)");
         Assert.Contains("UNLOGGED", Assert.Single((await cluster.RestoreAsync(Table("t", "back"))).LeftOut));
-        Assert.Equal("u", await cluster.RunAsync("INSERT INTO back VALUES (1); SELECT relpersistence FROM pg_class WHERE relname = 'back'"));
+        Assert.Equal(
+            "u", await cluster.RunAsync("INSERT INTO back VALUES (1); SELECT relpersistence FROM pg_class WHERE relname = 'back'"));
     }
 
     [Fact]
