@@ -15,23 +15,24 @@ public sealed class RestoreMatrixTests
     ];
 
     /// <summary>The cells of the slice or the others. The variable MATRIX narrows them: <c>Spread/Table</c>, <c>/Full</c>.</summary>
-    public static TheoryData<Shape, Way> Cells(bool ofSlice)
+    public static IEnumerable<TheoryDataRow<Shape, Way>> Cells(bool ofSlice)
     {
         string[] wanted = (Environment.GetEnvironmentVariable("MATRIX") ?? "").Split(',');
-        return new TheoryData<Shape, Way>(
+        IEnumerable<TheoryDataRow<Shape, Way>> cells =
             from shape in Enum.GetValues<Shape>()
             from way in Enum.GetValues<Way>()
             where Slice.Contains((shape, way)) == ofSlice
             where wanted.Any(cell => $"{shape}/{way}".Contains(cell, StringComparison.OrdinalIgnoreCase))
-            select (shape, way));
+            select new TheoryDataRow<Shape, Way>(shape, way);
+        return cells.DefaultIfEmpty(new TheoryDataRow<Shape, Way>(default, default) { Skip = "MATRIX names no cell of this test" });
     }
 
-    [Theory(SkipTestWithoutData = true)]
+    [Theory]
     [MemberData(nameof(Cells), true)]
     [Trait("speed", "slow")]
     public Task Everything_comes_back_in_the_slice(Shape shape, Way way) => RunAsync(shape, way);
 
-    [Theory(SkipTestWithoutData = true)]
+    [Theory]
     [MemberData(nameof(Cells), false)]
     [Trait("speed", "long")]
     public Task Everything_comes_back_in_the_other_cells(Shape shape, Way way) => RunAsync(shape, way);
