@@ -68,6 +68,8 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         return wish != RecoveryTarget.Newest ? found : found with { Remarks = [.. found.Remarks, .. Later(clusters, line[0].Uuid, found)] };
     }
 
+    internal bool HasArchives => archives.Count > 0;
+
     /// <summary>The newest point that leaves out no replicaset, whatever lies after it.</summary>
     internal PointInTime FindNewestWithAllReplicasets()
     {

@@ -19,6 +19,7 @@ internal static class Commands
         root.Subcommands.Add(StatusCommand.Create());
         root.Subcommands.Add(ExpelCommand.Create());
         root.Subcommands.Add(RecoverCommand.Create());
+        root.Subcommands.Add(SettleCommand.Create());
         root.Subcommands.Add(ConfigCommand.Create());
         root.Subcommands.Add(InspectCommand.Create());
         root.Subcommands.Add(BackupCommand.Create());

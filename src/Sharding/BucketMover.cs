@@ -160,7 +160,8 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
             }
         }
 
-        return way is { } found ? (buckets, misplaced.SelectMany(one => Enumerable.Range(one.Range.First, one.Range.Count)), found.From, found.To) : null;
+        return way is { } found
+            ? (buckets, misplaced.SelectMany(one => Enumerable.Range(one.Range.First, one.Range.Count)), found.From, found.To) : null;
     }
 
     /// <summary>Ranges with the owner that they should have, and the other one that they have.</summary>
@@ -182,7 +183,8 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         }
     }
 
-    private async Task<TimeSpan> MoveAsync(SpreadTable table, List<int> buckets, IEnumerable<int> next, string from, string to, CancellationToken cancel)
+    private async Task<TimeSpan> MoveAsync(
+        SpreadTable table, List<int> buckets, IEnumerable<int> next, string from, string to, CancellationToken cancel)
     {
         long begun = time.GetTimestamp();
         string? obstacle = null;
@@ -231,7 +233,8 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
         }
     }
 
-    private bool IsLeftAlone(SpreadTable table, string to) => refused.TryGetValue((table.SpaceId, to), out (long At, string) last) && time.GetElapsedTime(last.At) < Pause;
+    private bool IsLeftAlone(SpreadTable table, string to) =>
+        refused.TryGetValue((table.SpaceId, to), out (long At, string) last) && time.GetElapsedTime(last.At) < Pause;
 
     private async ValueTask NoteAsync(IReadOnlyDictionary<string, TierBuckets> wanted, CancellationToken cancel)
     {

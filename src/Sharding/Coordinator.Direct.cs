@@ -31,6 +31,11 @@ public sealed partial class Coordinator
     public async Task ServePermitsAsync(Guid cluster, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
     {
         PermitHolder owner = PermitWire.ReadOpening(opening.Span, cluster);
+        if (environment.FateOf(owner.Replicaset) != ReplicasetFate.Member)
+        {
+            throw new PeerException(PeerFailure.Refused, $"replicaset {owner.Replicaset} was expelled");
+        }
+
         var served = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (permitStreams)
         {

@@ -167,7 +167,10 @@ public sealed partial class Coordinator
         },
         cancel);
 
-    private async Task<long> ChangeAsync(SpreadTable table, TableLockMode mode, Func<ShardedTransaction, Task<long>> change, CancellationToken cancel)
+    /// <summary>Runs one transaction that changes a table's map.</summary>
+    /// <param name="needsView">False: only the owners that the change writes to have to be there.</param>
+    internal async Task<long> ChangeAsync(
+        SpreadTable table, TableLockMode mode, Func<ShardedTransaction, Task<long>> change, CancellationToken cancel, bool needsView = true)
     {
         using Transaction home = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         using var move = new ShardedTransaction(this, home, IsolationLevel.ReadCommitted) { ChangesMap = true };
@@ -175,7 +178,7 @@ public sealed partial class Coordinator
         await LockAsync(home, table, mode, cancel).ConfigureAwait(false);
         if (table.Definition is { } known && !ReferenceEquals(Database.Schema.Space(table.SpaceId), known))
             throw new DbException(SqlStates.LockNotAvailable, "the table was changed in the meantime", hint: "it may be one now whose rows have to stay together");
-        await move.BeginStatementAsync([new ShardAccess(table, default, NeedsView: true)], readsHome: true, cancel).ConfigureAwait(false);
+        await move.BeginStatementAsync([new ShardAccess(table, default, needsView)], readsHome: true, cancel).ConfigureAwait(false);
         long moved = await change(move).ConfigureAwait(false);
         home.EndStatement();
         await Database.WaitDurableAsync(await move.CommitAsync().ConfigureAwait(false), CancellationToken.None).ConfigureAwait(false);
@@ -193,7 +196,8 @@ public sealed partial class Coordinator
         catch (TimeoutException)
         {
             // rolling back gives up the wait
-            throw new DbException(SqlStates.LockNotAvailable, "the table is being used by a transaction that takes long", hint: "pg_locks and pg_prepared_xacts show it");
+            throw new DbException(SqlStates.LockNotAvailable, "the table is being used by a transaction that takes long",
+                hint: "pg_locks and pg_prepared_xacts show it");
         }
     }
 }

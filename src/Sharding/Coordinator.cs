@@ -33,6 +33,9 @@ public sealed record CoordinatorEnvironment
     /// <summary>Returns the LSN up to which the home's log is archived, or null if it is not archived.</summary>
     public Func<long?> ArchivedLsn { get; init; } = () => null;
 
+    /// <summary>Tells what the catalog says of a replicaset.</summary>
+    public Func<string, ReplicasetFate> FateOf { get; init; } = _ => ReplicasetFate.Member;
+
     /// <summary>About a failover. All times of permits for direct statements are multiples of it, the same in all reigns; zero: none are given.</summary>
     public TimeSpan PermitTime { get; init; }
 
@@ -213,7 +216,8 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
         await Decisions.StopAsync().ConfigureAwait(false);
     }
 
-    internal Owner Owner(string name) => known.GetOrAdd(name, static (name, self) => new Owner(name, self.owners, self.Decisions, self.environment.Time, self.environment.OwnerPatience, self.life.Token), this);
+    internal Owner Owner(string name) =>
+        known.GetOrAdd(name, static (name, self) => new Owner(name, self.owners, self.Decisions, self.environment, self.life.Token), this);
 
     /// <summary>Waits in the gate: true when the task has ended, however; false when others have waited for long enough.</summary>
     internal async ValueTask<bool> EndsSoonAsync(Task task)

@@ -53,14 +53,9 @@ internal sealed class Decisions : IDecisions
         this.home = home;
         this.log = log;
         this.reign = reign;
-        using Transaction transaction = home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        using (IndexCursor rows = transaction.OpenCursor(SystemSpaces.Schema, 0, new KeyRange(SystemSpaces.SchemaKey(Prefix), true, SystemSpaces.SchemaKey("pico:decided;"), false), descending: false))
-        {
-            while (rows.MoveNext())
-                Add(Read(rows.Current));
-        }
+        StoredIn(home).ForEach(decision => Add(decision));
         if (known.Count > 0)
-            _ = ConfirmAsync([.. known.Values], transaction.ReadLsn);
+            _ = ConfirmAsync([.. known.Values], home.AppliedLsn);
     }
 
     /// <summary>Owners that may have parts of decided transactions which are not applied.</summary>
@@ -82,6 +77,9 @@ internal sealed class Decisions : IDecisions
                 return [.. known.Values];
         }
     }
+
+    /// <summary>The decisions that have a row, acknowledged or not, each with all its owners.</summary>
+    public static List<Decision> StoredIn(Database database) => SchemaRows.Read(database, Prefix).ConvertAll(row => Read(row));
 
     /// <summary>As the other, for a transaction that has a name.</summary>
     public Decision Begin(Guid id, IEnumerable<string> owners)
@@ -253,7 +251,8 @@ internal sealed class Decisions : IDecisions
             }
             try
             {
-                await home.WaitDurableAsync(await DeleteAsync(rows).ConfigureAwait(false), stopped.Token).ConfigureAwait(false);
+                await home.WaitDurableAsync(await SchemaRows.DeleteAsync(home, Prefix, rows).ConfigureAwait(false), stopped.Token)
+                    .ConfigureAwait(false);
             }
             catch (Exception failure) when (failure is DbException or OperationCanceledException)
             {
@@ -267,19 +266,5 @@ internal sealed class Decisions : IDecisions
                 }
             }
         }
-    }
-
-    private async Task<long> DeleteAsync(List<Guid> rows)
-    {
-        using Transaction transaction = home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
-        transaction.BeginStatement();
-        foreach (Guid id in rows)
-        {
-            // its own transaction may still hold the row for a moment
-            while (transaction.Delete(SystemSpaces.Schema, SystemSpaces.SchemaKey(Prefix + id.ToString("N"))) is { Outcome: WriteOutcome.MustWait, Wait: { } wait })
-                await wait.ConfigureAwait(false);
-        }
-        transaction.EndStatement();
-        return transaction.Commit();
     }
 }

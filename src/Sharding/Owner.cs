@@ -10,11 +10,11 @@ namespace Picodata.Sharding;
 /// acknowledged is seen by every later statement, though the owner had not answered.
 /// O2 Who needs a new branch at an owner that was lost a moment ago waits: mostly another member takes over in less time than a client needs to try again. Of one that stays away statements learn at once.
 /// </summary>
-/// <param name="patience">How long an owner may have been away for O2.</param>
-internal sealed class Owner(string name, IOwners owners, Decisions decisions, TimeProvider time, TimeSpan patience, CancellationToken life)
+internal sealed class Owner(string name, IOwners owners, Decisions decisions, CoordinatorEnvironment environment, CancellationToken life)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500), LookPause = TimeSpan.FromMilliseconds(20);
 
+    private readonly TimeProvider time = environment.Time;
     private readonly Lock gate = new();
     private readonly List<Task> applying = [];
     private readonly TaskCompletionSource shaken = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -43,6 +43,13 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Ti
     {
         while (true)
         {
+            if (environment.FateOf(name) == ReplicasetFate.Lost)
+            {
+                throw new DbException(
+                    SqlStates.ConnectionFailure, $"replicaset {name} is lost, and its buckets are not filled yet",
+                    hint: $"`picodata settle {name}` fills them from a backup, or gives them up");
+            }
+
             try
             {
                 Place place = await TryBeginAsync(isolation, cancel).ConfigureAwait(false);
@@ -60,7 +67,7 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Ti
     private bool IsExpectedBack()
     {
         long now = time.GetTimestamp(), since = Interlocked.CompareExchange(ref awaySince, now, 0);
-        return time.GetElapsedTime(since == 0 ? now : since, now) < patience;
+        return time.GetElapsedTime(since == 0 ? now : since, now) < environment.OwnerPatience;
     }
 
     private async ValueTask<Place> TryBeginAsync(IsolationLevel isolation, CancellationToken cancel)
@@ -207,6 +214,14 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Ti
                         isRestoring = false;
                         return;
                     }
+                }
+                catch (DbException) when (environment.FateOf(name) == ReplicasetFate.Settled)
+                {
+                    // it will never ask; a new replicaset of this name begins with a handshake
+                    decisions.Settled(name, long.MaxValue);
+                    lock (gate)
+                        isRestoring = false;
+                    return;
                 }
                 catch (DbException)
                 {

@@ -16,7 +16,7 @@ public sealed class PreparedBranches
     public PreparedBranches(Database database, TimeProvider? time = null)
     {
         Time = time ?? TimeProvider.System;
-        (Database, Buckets, Commits) = (database, new PreparedBuckets(database), new DirectCommits(Time));
+        (Database, Buckets, Commits) = (database, new PreparedBuckets(database, Time), new DirectCommits(Time));
         foreach (Guid id in OfTheHome())
         {
             holders.Add(id, database.LockPrepared(id));

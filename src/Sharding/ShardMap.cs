@@ -95,6 +95,9 @@ internal sealed class ShardMap
     /// <summary>Buckets of a replicaset.</summary>
     public int CountOf(string owner) => Array.IndexOf(owners, owner) is var place and >= 0 ? ownerOf.Count(of => of == place) : 0;
 
+    /// <summary>The same as a list, in order.</summary>
+    public IReadOnlyList<int> BucketsOf(string owner) => [.. Enumerable.Range(1, BucketCount).Where(bucket => OwnerOf(bucket) == owner)];
+
     /// <summary>True when both have each bucket at the same replicaset.</summary>
     public bool IsLike(ShardMap other) =>
         ReferenceEquals(this, other) || (ownerOf.Length == other.ownerOf.Length && owners.AsSpan().SequenceEqual(other.owners) && ownerOf.AsSpan().SequenceEqual(other.ownerOf));
@@ -102,7 +105,8 @@ internal sealed class ShardMap
     /// <summary>The map after some buckets were moved.</summary>
     public ShardMap With(IReadOnlyCollection<int> buckets, string owner) => With([.. buckets.Select(bucket => (bucket, owner))]);
 
-    private ShardMap With(IReadOnlyCollection<(int Bucket, string Owner)> buckets)
+    /// <summary>The map after each of some buckets has got a new owner.</summary>
+    public ShardMap With(IReadOnlyCollection<(int Bucket, string Owner)> buckets)
     {
         string[] now = new string[ownerOf.Length];
         for (int i = 0; i < now.Length; i++)

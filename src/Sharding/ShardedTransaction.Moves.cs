@@ -86,6 +86,42 @@ internal sealed partial class ShardedTransaction
         return moved;
     }
 
+    /// <inheritdoc cref="Settlement.FillAsync"/>
+    public async Task<long> FillAsync(
+        SpreadTable table, string lost, IReadOnlyDictionary<int, string> targets, IReadOnlyList<ReadOnlyMemory<byte>> pages)
+    {
+        coordinator.KeysOf(table.SpaceId)?.End(); // the mover does not know these rows
+        ShardMap map = coordinator.Maps.Newest(home, table);
+        long filled = 0;
+        foreach (ReadOnlyMemory<byte> page in pages)
+        {
+            var shares = new Dictionary<string, MsgPackWriter>();
+            foreach (Range row in RowsOf(page.Span))
+            {
+                int bucket = BucketHash.Of(page.Span[row], table.KeyFields, table.BucketCount);
+                string target = targets.GetValueOrDefault(bucket)
+                    ?? throw new DbException(SqlStates.InvalidParameterValue, $"a row is of bucket {bucket}, which is not being filled");
+                if (map.OwnerOf(bucket) == lost)
+                {
+                    (shares.GetValueOrDefault(target) ?? (shares[target] = new MsgPackWriter())).WriteRaw(page.Span[row]);
+                    filled++;
+                }
+            }
+
+            foreach ((string target, MsgPackWriter rows) in shares)
+            {
+                await PutAsync(table, target, rows.WrittenMemory).ConfigureAwait(false);
+            }
+        }
+
+        if (targets.Where(pair => map.OwnerOf(pair.Key) == lost).Select(pair => (pair.Key, pair.Value)).ToList() is { Count: > 0 } given)
+        {
+            WriteMap(table, map.With(given));
+        }
+
+        return filled;
+    }
+
     /// <summary>Writes a table's map.</summary>
     public void WriteMap(SpreadTable table, ShardMap map)
     {

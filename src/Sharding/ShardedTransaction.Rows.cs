@@ -286,7 +286,8 @@ internal sealed partial class ShardedTransaction
         {
             place.CountWrites(1);
             unheard.Add((table, asked));
-            return unheard.Count >= coordinator.MostUnheardWrites && Settle() is { } wait ? new WriteResult(WriteOutcome.MustWait, Wait: wait) : default;
+            return unheard.Count >= coordinator.MostUnheardWrites && Settle() is { } wait
+                ? new WriteResult(WriteOutcome.MustWait, Wait: wait) : default;
         }
         BranchAnswer answer = Wait(asked);
         if (answer.Outcome == WriteOutcome.Done)

@@ -20,6 +20,13 @@ public sealed partial class Database
         return PreparedRecord.ReadNote(view, transaction);
     }
 
+    /// <summary>The spaces that a prepared transaction writes.</summary>
+    public IReadOnlyList<uint> TablesOfPrepared(Guid transaction)
+    {
+        using ReadView view = Engine.OpenReadView();
+        return [.. PreparedRecord.Read(view, transaction).Writes.Select(write => write.SpaceId).Distinct()];
+    }
+
     /// <summary>Locks again what a prepared transaction has written, after a restart or on a new primary, before anybody else can write there. Disposing of the result frees it.</summary>
     public Transaction LockPrepared(Guid transaction)
     {
@@ -37,7 +44,8 @@ public sealed partial class Database
     /// is one behind that end.
     /// </summary>
     /// <param name="commits">Applies its writes.</param>
-    public long EndPrepared(Guid transaction, bool commits)
+    /// <param name="trace">A row of <c>_schema</c> that the same commit writes; empty for none.</param>
+    public long EndPrepared(Guid transaction, bool commits, ReadOnlyMemory<byte> trace = default)
     {
         lock (Engine.Gate)
         {
@@ -48,6 +56,8 @@ public sealed partial class Database
                 return Engine.AppliedLsn;
             if (commits)
                 end.InsertRange(0, writes);
+            if (!trace.IsEmpty)
+                end.Add(new RecoveredRow(RecoveredOperation.Replace, SystemSpaces.Schema, trace));
             try
             {
                 return Engine.CommitForeign(CollectionsMarshal.AsSpan(end));

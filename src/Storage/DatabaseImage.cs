@@ -48,6 +48,9 @@ public sealed class DatabaseImage : IDisposable
     /// <summary>Bytes of the rows that were read. Any thread.</summary>
     public long PassedBytes => Volatile.Read(ref passedBytes);
 
+    /// <summary>The definitions at its commit.</summary>
+    public DatabaseSchema Schema => view.Catalog.Schema;
+
     /// <summary>Space of the current row.</summary>
     public uint SpaceId { get; private set; }
 

@@ -22,6 +22,9 @@ public sealed class LostPart : IDisposable
     /// <summary>The time of the newest commit in the part.</summary>
     public DateTimeOffset Time => part.Time > Point.Time ? part.Time.Value : Point.Time;
 
+    /// <summary>An archive has a log of the replicaset.</summary>
+    public bool HasLog { get; private set; }
+
     /// <summary>What could not be read of its archive.</summary>
     public IReadOnlyList<string> Remarks { get; private set; } = [];
 
@@ -31,25 +34,28 @@ public sealed class LostPart : IDisposable
     /// <summary>The transactions that are still prepared at the end of its archive.</summary>
     public IReadOnlyList<Guid> Prepared => part.Rows.Prepared();
 
-    /// <summary>Throws <see cref="BackupException"/> if the backup was made by a version that did not write parts.</summary>
+    /// <summary>A backup of a version that wrote no parts gives an empty one: all its rows are in <see cref="LoadCluster"/>.</summary>
     /// <param name="search">Names the backups, the archives, the keys and the cluster.</param>
     public static LostPart Open(
         IFileSystem files, PointInTimeSearch search, Guid replicaset, Action<string, long, long> progress, CancellationToken cancel)
     {
         PointInTime point = search.FindNewestWithAllReplicasets();
-        if (point.Manifest.IsMerged)
-        {
-            throw new BackupException(
-                $"{point.Backup} was made by version {point.Manifest.Version}, and has no part for each replicaset: "
-                + "restore it into a new cluster, or single tables from it");
-        }
-
         var context = new ReplayContext(new UnsealedFiles(files, search.Keys), progress, cancel) { Decided = [] };
         BackupChain chain = BackupChain.Read(files, point.Backup, search.Keys);
         var lost = new LostPart(context, chain, point, PartRows.Load(context, chain, replicaset));
         try
         {
-            lost.Follow(search.ArchiveOfPart(point.Cluster, replicaset));
+            if (!point.Manifest.IsMerged)
+            {
+                lost.Follow(search.ArchiveOfPart(point.Cluster, replicaset));
+            }
+
+            if (search.HasArchives && !lost.HasLog)
+            {
+                lost.Remarks =
+                    [.. lost.Remarks, $"all its commits after the backup: no archive has a log of {replicaset:D} that continues it"];
+            }
+
             return lost;
         }
         catch
@@ -77,8 +83,10 @@ public sealed class LostPart : IDisposable
     {
         context.Decided!.UnionWith(SchemaKeys.Decisions(part.Rows));
         part.Follow(archive, null);
-        string[] gap = archive.End > part.Place.Lsn
-            ? [$"the archive goes on up to LSN {archive.End}, but lacks what follows LSN {part.Place.Lsn}"]
+        HasLog = archive.ArchivedEnd is not null;
+        long end = Math.Max(archive.End, archive.NotedEnd);
+        string[] gap = end > part.Place.Lsn
+            ? [$"the archive went on up to LSN {end}, but lacks what follows LSN {part.Place.Lsn}"]
             : [];
         Remarks = [.. archive.DamageBehind(part.Place), .. gap];
     }

@@ -40,6 +40,29 @@ public static class BucketAssignment
         return missing.Values.All(count => count == 0) ? null : Merge(Move(rows, missing));
     }
 
+    /// <summary>
+    /// Gives the buckets of a lost replicaset to those that have less than their share, and moves no others: the rebalancer may be off.
+    /// When nobody can own them they go to the home, or in another tier stay without an owner.
+    /// </summary>
+    internal static ProposalBuilder Bequeath(ProposalBuilder rows, ClusterModel model, ReplicasetRow lost)
+    {
+        ReplicasetRow[] heirs =
+            [.. model.Replicasets.Values.Where(row => row.Tier == lost.Tier && row.Name != lost.Name && CanOwn(model, row))];
+        heirs = heirs.Length == 0 && lost.Tier == model.HomeTier ? [model.Replicasets[model.DataReplicaset!] with { Weight = 1 }] : heirs;
+        BucketRow[] present = [.. model.Buckets.Where(row => row.Tier == lost.Tier)];
+        if (heirs.Length == 0 || !present.Any(row => row.Owner == lost.Name))
+            return rows;
+
+        SortedDictionary<string, long> missing = Shares(heirs, present, model.Tiers[lost.Tier].BucketCount);
+        foreach (BucketRow row in present)
+        {
+            long left = missing.GetValueOrDefault(row.Owner) - row.Count;
+            missing[row.Owner] = row.Owner == lost.Name ? left : Math.Max(0, left);
+        }
+
+        return Assign(rows, model, lost.Tier, Merge(Move(present, missing)));
+    }
+
     /// <summary>True when buckets are whose they cannot stay: an owner was expelled, or is of another tier.</summary>
     public static bool IsAstray(ClusterModel model, TierRow tier) => model.Buckets.Any(row => row.Tier == tier.Name && !IsOf(model, tier.Name, row.Owner));
 
@@ -68,13 +91,19 @@ public static class BucketAssignment
     public static ProposalBuilder Propose(ProposalBuilder rows, ClusterModel model, TierRow tier)
     {
         ImmutableArray<BucketRow> wanted = Decide(model, tier) ?? throw new InvalidOperationException($"the buckets of tier {tier.Name} are where they should be");
-        foreach (string owner in wanted.Except(model.Buckets).Select(row => row.Owner).Where(owner => owner != model.DataReplicaset && model.HasTables(tier.Name)).Distinct(StringComparer.Ordinal))
+        return Assign(rows, model, tier.Name, wanted);
+    }
+
+    private static ProposalBuilder Assign(ProposalBuilder rows, ClusterModel model, string tier, ImmutableArray<BucketRow> wanted)
+    {
+        foreach (string owner in wanted.Except(model.Buckets).Select(row => row.Owner)
+            .Where(owner => owner != model.DataReplicaset && model.HasTables(tier)).Distinct(StringComparer.Ordinal))
         {
             // written also when it is there: whoever is about to take it away has to look again
             rows.PutProperty(ClusterModel.RowsKey(owner), 1);
         }
 
-        return Replace(rows, model, tier.Name, wanted).Expect(CatalogTables.Property, ClusterModel.TopologyVersion);
+        return Replace(rows, model, tier, wanted).Expect(CatalogTables.Property, ClusterModel.TopologyVersion);
     }
 
     /// <summary>Takes down what the home's primary has found: empty when it is known already.</summary>
@@ -147,7 +176,7 @@ public static class BucketAssignment
         return merged.ToImmutable();
     }
 
-    private static BucketRow Arrive(BucketRow row) => row with { State = Active, CurrentReplicaset = row.Owner, TargetReplicaset = null };
+    internal static BucketRow Arrive(BucketRow row) => row with { State = Active, CurrentReplicaset = row.Owner, TargetReplicaset = null };
 
     /// <summary>Cuts a row that is on its way where buckets of it have arrived.</summary>
     private static IEnumerable<BucketRow> Arrive(BucketRow row, IEnumerable<(long First, long Last, string Owner)> arrived)

@@ -71,7 +71,9 @@ public static class ExpelRules
 
     private static string WhatFirst(ClusterModel model, string replicaset) =>
         replicaset == model.DataReplicaset ? $"it holds the schema, and all rows that are not spread; let another instance join '{replicaset}' first"
-        : $"it holds rows of sharded tables; let another instance join it, or have its rows moved first: UPDATE _pico_replicaset SET weight = 0 WHERE name = '{replicaset}'"
+        : $"it holds rows of sharded tables. If it is lost for good, {LostReplicaset.Advice(replicaset)}.\n"
+            + "While it runs, let another instance join it, or have its rows moved first: "
+            + $"UPDATE _pico_replicaset SET weight = 0 WHERE name = '{replicaset}'"
             + (model.Rebalances ? "" : $"; ALTER SYSTEM SET {ClusterModel.RebalancerKey} = true") + "; `picodata status` tells when they are gone";
 }
 

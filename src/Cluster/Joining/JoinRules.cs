@@ -115,6 +115,12 @@ public static class JoinRules
             return (request.InstanceName is { } own ? Placement.NamedBy(model, tier.Name, own) : null) ?? Placement.Choose(model, tier, request.FailureDomain);
         }
 
+        if (LostReplicaset.IsLost(model, name))
+        {
+            throw Refused(
+                $"replicaset '{name}' is lost and not settled yet: choose another name, or finish `picodata settle {name}` first");
+        }
+
         if (!model.Replicasets.TryGetValue(name, out ReplicasetRow? row) || row.State == ReplicasetState.Expelled)
         {
             return null;

@@ -53,9 +53,10 @@ public static class Placement
             : null;
     }
 
-    /// <summary>First free name of a replicaset; names of expelled ones are free again.</summary>
+    /// <summary>First free name of a replicaset; names of expelled ones are free again, those of lost ones when they are settled.</summary>
     public static string FreeReplicasetName(ClusterModel model, string tier) =>
-        FirstFree(tier, name => model.Replicasets.TryGetValue(name, out ReplicasetRow? row) && row.State != ReplicasetState.Expelled);
+        FirstFree(tier, name => model.Replicasets.TryGetValue(name, out ReplicasetRow? row)
+            && (row.State != ReplicasetState.Expelled || LostReplicaset.IsLost(model, name)));
 
     /// <summary>First free name of an instance; names of expelled ones are free again.</summary>
     public static string FreeInstanceName(ClusterModel model, string replicaset) =>

@@ -90,7 +90,7 @@ public static class RescueRules
                 throw JoinRules.Refused($"{missing}: a cluster that begins with it alone lacks them. If they are lost, or can be done without, name the cluster that is given up: --rescue={model.ClusterUuid:D}");
             }
 
-            warnings.Add($"{missing}: statements that need them fail");
+            warnings.Add($"{missing}: statements that need them fail until `picodata settle` has filled or given up their buckets");
         }
 
         model.Reigns.TryGetValue(self.ReplicasetName, out ReignRow? reign);

@@ -172,7 +172,8 @@ public sealed class RecoveryPlan
     {
         IEnumerable<string> holders = model!.MembersOf(lost).Select(row => $"{row.Name} ({model.AddressOf(row)})");
         return $"nobody that answers holds the rows of {lost}, which sharded tables have there; they are with {string.Join(", ", holders)}.\n Start one of these: then there is a plan with all rows.\n"
-            + $" If they are lost for good: `picodata run --rescue={Cluster:D}` in the directory of {home.Name} begins a cluster with the rows of {model.DataReplicaset} alone.";
+            + $" If they are lost for good: `picodata run --rescue={Cluster:D}` in the directory of {home.Name} "
+            + $"begins a cluster with the rows of {model.DataReplicaset} alone.\n Then {LostReplicaset.Advice(lost)}.";
     }
 
     private IEnumerable<InstanceRow> Lost(ClusterModel known) => known.Instances.Values.Where(row => !row.IsExpelled && Present.All(voice => voice.Sight!.Uuid != row.Uuid));

@@ -70,12 +70,17 @@ public sealed class ReplicasetRecovery
                 ? string.Create(
                     CultureInfo.InvariantCulture,
                     $"\n MAY BE MISSING: what {reign.Replicaset} has acknowledged behind LSN {position.Lsn} ({RecoveryPlan.When(sight.NewestCommit, now)}), also of transactions that others have whole\n STEP: {sight.Name} goes on as its primary, with the rows that it has; who comes back with more gives that up\n")
+                : reign.Replicaset != model.DataReplicaset
+                ? "\n None of them answers with rows. Start one of them, or put a copy of its directory back in its place and start that.\n"
+                    + $" If it is lost for good, {WayOut(reign.Replicaset)}.\n"
                 : "\n NOTHING CAN BE DONE HERE: none of them answers with rows. Start one of them, or put a copy of its directory back in its place and start that.\n"
                     + " Without a copy, stop this cluster and begin a new one from a backup (`picodata restore`).\n");
         }
 
         return text.Append("\n If a machine or directory with the newest rows can be had back, have it back instead: then nothing is missing.\n").ToString();
     }
+
+    private string WayOut(string replicaset) => LostReplicaset.WhyNot(model, replicaset) ?? LostReplicaset.Advice(replicaset);
 
     private RecoveryVoice? Voice(string name) => Array.Find(voices, voice => voice.Sight?.Name == name && voice.Sight.Model.ClusterUuid == model.ClusterUuid);
 

@@ -47,6 +47,12 @@ public static class ClusterStatus
             AppendReplicaset(text, model, replicaset, sights);
         }
 
+        foreach (string lost in model.Replicasets.Values.Select(row => row.Name).Where(name => LostReplicaset.IsLost(model, name)))
+        {
+            text.Append(
+                CultureInfo.InvariantCulture, $" {lost}: LOST, its buckets refuse reads and writes\n   {LostReplicaset.Advice(lost)}\n");
+        }
+
         foreach ((_, string advice) in PartnerAdvice.For(model))
         {
             text.Append(CultureInfo.InvariantCulture, $" note: {advice}\n");
@@ -151,6 +157,10 @@ public static class ClusterStatus
             text.Append("   nobody here has all that was acknowledged: ");
             text.Append(away.Length > 0 ? $"start {string.Join(" or ", away)} again; if that is lost for good" : $"{string.Join(", ", reign.InSync)} was put back from an older copy; if there is no newer one");
             text.Append(", `picodata recover --plan` tells what would be missing\n");
+            if (LostReplicaset.WhyNot(model, replicaset.Name) is null)
+            {
+                text.Append(CultureInfo.InvariantCulture, $"   if no copy is left, {LostReplicaset.Advice(replicaset.Name)}\n");
+            }
         }
 
         if (reign.InSync.Count < options.MinInSync)

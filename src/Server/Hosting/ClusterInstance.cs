@@ -355,6 +355,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.AddService(ExchangeService.Service, spread.ExchangeService().ServeAsync);
         services.AddService(DirectFrames.Service, new DirectService(Direct).ServeAsync);
         services.Add(GlobalRows.CurrentProcedure, global.AnswerCurrentAsync);
+        new SettleDesk(here, member, sql, new LostMembers(here, member, new PeerLooks(here)), news).Serve();
         backups.Serve();
         Page.Serve();
         sessions.OpenDoors();

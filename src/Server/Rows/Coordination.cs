@@ -10,11 +10,14 @@ namespace Picodata.Server;
 internal sealed class Coordination(Database database, Owners owners, Coordinator coordinator, BucketPlan plan, TimeProvider time, ILogger log) : IAsyncDisposable, IMovableRows
 {
     private readonly CancellationTokenSource ending = new();
+    private readonly ReignWork work = new();
     private SqlEngine? engine;
     private BucketMover? mover;
     private Task moving = Task.CompletedTask, marking = Task.CompletedTask;
 
     public Coordinator Coordinator => coordinator;
+
+    public required Settlement Settlement { get; init; }
 
     /// <inheritdoc cref="BucketMover.Obstacles"/>
     public IReadOnlyList<string> Obstacles => mover?.Obstacles ?? [];
@@ -28,6 +31,19 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
     public Task<MovedBuckets> MoveAsync(SpreadTable table, IReadOnlyCollection<int> buckets, IEnumerable<int> next, string target, CancellationToken cancel) => coordinator.MoveAsync(table, buckets, next, target, cancel);
 
     public void EndMoves() => coordinator.EndMoves();
+
+    public TableShape? ShapeOf(SpreadTable table)
+    {
+        using DatabaseImage image = database.OpenImage();
+        return TableShape.Of(image, table.SpaceId);
+    }
+
+    /// <summary>Runs work for a caller that is no session. The end of the reign cancels it, and waits for it.</summary>
+    public Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> call, CancellationToken cancel) => work.RunAsync(async () =>
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, work.Life);
+        return await call(either.Token);
+    });
 
     /// <summary>Where rows may be, as is acknowledged.</summary>
     public async ValueTask<Holdings> LookAsync(CancellationToken cancel)
@@ -49,6 +65,7 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
     {
         await ending.CancelAsync();
         await Task.WhenAll(moving, marking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await work.EndAsync();
         await coordinator.DisposeAsync();
         await owners.DisposeAsync();
         ending.Dispose();

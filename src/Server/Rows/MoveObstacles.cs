@@ -40,6 +40,7 @@ internal sealed class MoveObstacles(InstanceContext here, Membership member, Sql
     {
         IReadOnlyList<string> all = (sql.Beside as Coordination)?.Obstacles ?? [];
         string more = all.Count > MostShown ? $" and {all.Count - MostShown} more\n" : "";
-        return all.Count == 0 ? "" : $"\n BUCKETS THAT CANNOT MOVE\n\n{string.Concat(all.Take(MostShown).Select(line => $" {line}\n"))}{more}";
+        return all.Count == 0
+            ? "" : $"\n BUCKETS THAT CANNOT MOVE\n\n{string.Concat(all.Take(MostShown).Select(line => $" {line}\n"))}{more}";
     }
 }

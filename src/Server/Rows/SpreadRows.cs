@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Sharding;
 using Picodata.Sql;
@@ -25,6 +26,9 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
 
     /// <summary>Returns the LSN up to which this instance has archived its log, or null.</summary>
     public required Func<long?> ArchivedLsn { get; init; }
+
+    /// <summary>The last catalog in which all members ran 0.3.0 or later. Each wide block asks.</summary>
+    private volatile ClusterModel? current;
 
     private BranchService Branches => branches
         ?? throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} does not serve the rows of {member.Self.ReplicasetName} yet; `picodata status` tells what it waits for");
@@ -60,14 +64,17 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
             Log = words,
             OwnerPatience = FailoverPatience + (member.Timings.RoundTrip * 20),
             AreMembersCurrent = () => MemberVersions.AreCurrent(member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion)),
-            KnowsParts = () => MemberVersions.AreAtLeast(MemberVersions.WithClusterRestores, member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion)),
+            KnowsParts = KnowClusterRestores,
             AbsentAfter = FailoverPatience + (member.Timings.RoundTrip * 20),
             ArchivedLsn = ArchivedLsn,
+            FateOf = FateOf,
             PermitTime = PermitTime,
             HoldTime = TimeSpan.FromMilliseconds(20) + (member.Timings.RoundTrip * 2),
             Tiers = plan,
         };
-        return coordination = new Coordination(database, owners, new Coordinator(database, home, owners, environment), plan, here.Time, words);
+        var coordinator = new Coordinator(database, home, owners, environment);
+        var settlement = new Settlement(coordinator, new WaitingParts(here, member).Calls, () => member.Model.OtherHolders);
+        return coordination = new Coordination(database, owners, coordinator, plan, here.Time, words) { Settlement = settlement };
     }
 
     /// <summary>As the primary of another replicaset: its rows of spread tables, for the home's primary.</summary>
@@ -84,6 +91,8 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         Permit = new PermitOptions(member.Self.ReplicasetName, here.Network, member.HomePrimaryAddress, PermitTime)
         {
             AddressOf = replicaset => member.PrimaryAddress(_ => replicaset),
+            FateOf = FateOf,
+            NotesHavePlaces = KnowClusterRestores,
             Term = path.Node.PrimaryTerm,
         },
     };
@@ -124,6 +133,26 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
 
     /// <summary>As the primary of another replicaset than the home: a call of another such primary about a block that writes at both.</summary>
     public ValueTask<ReadOnlyMemory<byte>> AnswerPartAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel) => Branches.AnswerPartAsync(arguments);
+
+    private ReplicasetFate FateOf(string replicaset)
+    {
+        ClusterModel model = member.Model;
+        return !LostReplicaset.IsExpelled(model, replicaset) ? ReplicasetFate.Member
+            : LostReplicaset.IsLost(model, replicaset) ? ReplicasetFate.Lost
+            : ReplicasetFate.Settled;
+    }
+
+    private bool KnowClusterRestores()
+    {
+        ClusterModel model = member.Model;
+        if (model != current && MemberVersions.AreAtLeast(
+            MemberVersions.WithClusterRestores, model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion)))
+        {
+            current = model;
+        }
+
+        return model == current;
+    }
 
     /// <summary>Completes when the global rows are here as the home had them at an LSN: a definition that a session there goes by already may still be on its way into the home's in-sync set.</summary>
     private async ValueTask WaitDefinitionsAsync(long lsn, CancellationToken cancel)

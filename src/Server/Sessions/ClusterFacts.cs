@@ -68,6 +68,9 @@ internal sealed class ClusterFacts(InstanceContext here, Membership membership, 
         }
     }
 
+    public IReadOnlyList<PartInDoubt> InDoubt(CancellationToken cancel) =>
+        new WaitingParts(here, membership).ListAsync(cancel).GetAwaiter().GetResult();
+
     /// <summary>What this instance answers to others.</summary>
     public ReadOnlyMemory<byte> Answer()
     {

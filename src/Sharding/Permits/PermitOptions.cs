@@ -12,6 +12,12 @@ public sealed record PermitOptions(string Replicaset, IPeerNetwork Network, Func
     /// <summary>Gives the iproto address of a replicaset's primary; null when it has none.</summary>
     public required Func<string, string?> AddressOf { get; init; }
 
+    /// <summary>Tells what the catalog says of a replicaset.</summary>
+    public Func<string, ReplicasetFate> FateOf { get; init; } = _ => ReplicasetFate.Member;
+
+    /// <summary>False while a member runs a version before 0.3.0, which cannot read the places in a <see cref="PartNote"/>.</summary>
+    public Func<bool> NotesHavePlaces { get; init; } = () => true;
+
     /// <summary>Of the owner, when this primary began.</summary>
     public required long Term { get; init; }
 }

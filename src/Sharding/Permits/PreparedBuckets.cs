@@ -9,7 +9,7 @@ namespace Picodata.Sharding;
 /// The buckets that an owner's prepared transactions write. Another place may show its part of one already, so direct statements keep away from them.
 /// Thread-safe.
 /// </summary>
-internal sealed class PreparedBuckets(Database database)
+internal sealed class PreparedBuckets(Database database, TimeProvider time)
 {
     /// <summary>A transaction with more writes counts as writing everything.</summary>
     private const int MostWrites = 256;
@@ -44,7 +44,7 @@ internal sealed class PreparedBuckets(Database database)
     {
         lock (gate)
         {
-            Entry added = now.Last.Next = new Entry(buckets);
+            Entry added = now.Last.Next = new Entry(buckets) { PreparedAt = time.GetTimestamp() };
             now = new Look(added, now.Open.SetItem(id, added));
             return added;
         }
@@ -90,6 +90,9 @@ internal sealed class PreparedBuckets(Database database)
     public sealed class Entry(HashSet<(uint SpaceId, int Bucket)>? buckets)
     {
         private volatile Entry? next;
+
+        /// <summary>A timestamp. For a transaction of an earlier reign, it is the beginning of this one.</summary>
+        public long PreparedAt { get; init; }
 
         public TaskCompletionSource Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 

@@ -42,7 +42,7 @@ internal sealed class Decider
         long? number = null;
         try
         {
-            bool[] answers = await Task.WhenAll(others.Select(part => wire.TellAsync(part.Owner, PartCall.Prepare, block.Id, part.Statements))).ConfigureAwait(false);
+            bool[] answers = await wire.PrepareAsync(block.Id, others).ConfigureAwait(false);
 #if PLANTED_BUGS
             answers = PlantedBugs.DecidesUnprepared ? [] : answers;
 #endif
@@ -181,6 +181,11 @@ internal sealed class Decider
                 break;
             }
 #endif
+
+            if (wire.FateOf(owner) == ReplicasetFate.Settled)
+            {
+                break;
+            }
 
             // an owner that comes back asks by itself
             await prepared.Time.WaitAsync(wire.Pause * Math.Min(tries, MostPauses), work.Life).ConfigureAwait(false);

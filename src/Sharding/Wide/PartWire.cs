@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql;
 using Picodata.Storage.Files;
 
 namespace Picodata.Sharding;
@@ -6,7 +7,9 @@ namespace Picodata.Sharding;
 /// <summary>Kinds of calls of <see cref="PartWire"/>, with their further arguments. The first three go from the decider to a part, and are answered with true or false.</summary>
 internal enum PartCall
 {
-    /// <summary>The block's UUID, the part's statements, the decider. True when the part is prepared and acknowledged.</summary>
+    /// <summary>
+    /// The block's UUID, the part's statements, the decider, since 0.3.0 the places. True when the part is prepared and acknowledged.
+    /// </summary>
     Prepare = 1,
 
     /// <summary>The block's UUID. Answered when the part is applied and acknowledged, also for a second time.</summary>
@@ -20,6 +23,16 @@ internal enum PartCall
     /// The answer has for each block true when it is committed, false when it never will be, and nil while it is open.
     /// </summary>
     Ask = 4,
+
+    /// <summary>
+    /// From the home, since 0.3.0: a replicaset that the owner must know to be expelled, or "". Gives <see cref="OwnerDoubts"/>.
+    /// </summary>
+    Doubts = 5,
+
+    /// <summary>
+    /// From the home, since 0.3.0: the UUID of a block whose decider is lost, and true to commit it. Answered as COMMIT is.
+    /// </summary>
+    Settle = 6,
 }
 
 /// <summary>
@@ -42,21 +55,33 @@ internal sealed class PartWire(PermitOptions options, TimeProvider time, Cancell
     /// <summary>An owner that is away for longer is not waited for: a failover takes less.</summary>
     public TimeSpan Patience => options.PermitTime * 3;
 
+    /// <inheritdoc cref="PermitOptions.FateOf"/>
+    public ReplicasetFate FateOf(string replicaset) => options.FateOf(replicaset);
+
     /// <summary>A name that no other hold has.</summary>
     public string NameHold() => $"{options.Replicaset} {options.Term} {Interlocked.Increment(ref lastHold)}";
 
     /// <summary>False also when there is no answer.</summary>
-    public async Task<bool> TellAsync(string owner, PartCall call, Guid block, int statements = 0)
+    public Task<bool> TellAsync(string owner, PartCall call, Guid block)
     {
-        MsgPackWriter arguments = Begin(call, call == PartCall.Prepare ? 3 : 1);
+        MsgPackWriter arguments = Begin(call, 1);
         arguments.WriteBinary(block.ToByteArray());
-        if (call == PartCall.Prepare)
-        {
-            arguments.WriteInt64(statements);
-            arguments.WriteString(options.Replicaset);
-        }
+        return TellAsync(owner, arguments);
+    }
 
-        return await CallAsync(owner, arguments).ConfigureAwait(false) is { } answer && new MsgPackReader(answer.Span).ReadBoolean();
+    /// <summary>Has all parts but the decider's prepared. False for each that has not answered.</summary>
+    public Task<bool[]> PrepareAsync(Guid block, IReadOnlyList<BlockPart> parts)
+    {
+        string[] places = options.NotesHavePlaces() ? [.. parts.Select(part => part.Owner)] : [];
+        return Task.WhenAll(parts.Select(part =>
+        {
+            MsgPackWriter arguments = Begin(PartCall.Prepare, 4);
+            arguments.WriteBinary(block.ToByteArray());
+            arguments.WriteInt64(part.Statements);
+            arguments.WriteString(options.Replicaset);
+            arguments.WriteTexts(places);
+            return TellAsync(part.Owner, arguments);
+        }));
     }
 
     /// <summary>The outcomes, in the order of the blocks; null when there is no answer.</summary>
@@ -102,6 +127,15 @@ internal sealed class PartWire(PermitOptions options, TimeProvider time, Cancell
         return answer.WrittenMemory;
     }
 
+    /// <summary>Begins the arguments of a call that has so many further ones.</summary>
+    public static MsgPackWriter Begin(PartCall call, int further)
+    {
+        var arguments = new MsgPackWriter(64);
+        arguments.WriteArrayHead(1 + further);
+        arguments.WriteInt64((long)call);
+        return arguments;
+    }
+
     private static bool?[] Outcomes(MsgPackReader answer)
     {
         bool?[] outcomes = new bool?[answer.ReadArrayHead()];
@@ -113,13 +147,8 @@ internal sealed class PartWire(PermitOptions options, TimeProvider time, Cancell
         return outcomes;
     }
 
-    private static MsgPackWriter Begin(PartCall call, int further)
-    {
-        var arguments = new MsgPackWriter(64);
-        arguments.WriteArrayHead(1 + further);
-        arguments.WriteInt64((long)call);
-        return arguments;
-    }
+    private async Task<bool> TellAsync(string owner, MsgPackWriter arguments) =>
+        await CallAsync(owner, arguments).ConfigureAwait(false) is { } answer && new MsgPackReader(answer.Span).ReadBoolean();
 
     private async ValueTask<ReadOnlyMemory<byte>?> CallAsync(string owner, MsgPackWriter arguments)
     {

@@ -86,7 +86,7 @@ internal sealed partial class PreparedParts
                 SqlStates.ConnectionFailure,
                 $"replicaset {part.Decider} cannot be reached",
                 $"it alone knows whether a transaction was committed that has written these rows of {wire.Replicaset}",
-                "run the transaction again when it has a primary");
+                $"run the transaction again when it has a primary; if it is lost for good, see `picodata settle {part.Decider}`");
         }
 
         await part.Buckets.Ended.Task.WaitAsync(wire.Pause, prepared.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -178,7 +178,7 @@ internal sealed partial class PreparedParts
         if (Database.NoteOfPrepared(part.Id) is null)
         {
             // it has nothing to commit, only locks
-            Undo(part.Id, keepsBlock: false);
+            Undo(part.Id, keepsBlock: false, isSettled: true);
         }
         else if (!part.IsReported)
         {

@@ -3,7 +3,7 @@ using Picodata.Core;
 namespace Picodata.Sharding;
 
 /// <summary>Work that uses the database of one reign, which may be closed when that has ended. Thread-safe.</summary>
-internal sealed class ReignWork
+public sealed class ReignWork
 {
     private readonly Lock gate = new();
     private readonly CancellationTokenSource life = new();

@@ -11,10 +11,12 @@ namespace Picodata.Sharding;
 internal sealed class WideBlocks : IAsyncDisposable
 {
     private readonly ReignWork work = new();
+    private readonly PreparedBranches prepared;
+    private readonly PartWire wire;
 
     public WideBlocks(PreparedBranches prepared, PermitOptions options, ILogger log)
     {
-        var wire = new PartWire(options, prepared.Time, work.Life);
+        (this.prepared, wire) = (prepared, new PartWire(options, prepared.Time, work.Life));
         (Decider, Parts) = (new Decider(prepared, wire, work, log), new PreparedParts(prepared, wire, work, log));
     }
 
@@ -63,11 +65,33 @@ internal sealed class WideBlocks : IAsyncDisposable
         var call = (PartCall)arguments.ReadInt64();
         return call switch
         {
-            PartCall.Prepare => AnswerOf(Parts.PrepareAsync(new Guid(arguments.ReadBinary()), (int)arguments.ReadInt64(), arguments.ReadString())),
+            PartCall.Prepare => AnswerOf(Parts.PrepareAsync(
+                new Guid(arguments.ReadBinary()), (int)arguments.ReadInt64(), arguments.ReadString(),
+                arguments.AtEnd ? [] : arguments.ReadTexts())),
             PartCall.Commit => AnswerOf(Parts.CommitAsync(new Guid(arguments.ReadBinary()))),
             PartCall.BackOut => AnswerOf(Task.FromResult(Parts.Undo(new Guid(arguments.ReadBinary()), keepsBlock: true))),
             PartCall.Ask => AnswerOf(Decider.AnswerAsync(arguments.ReadString(), TimeSpan.FromMicroseconds(arguments.ReadInt64()), BlocksIn(ref arguments))),
+            PartCall.Doubts => TellDoubtsAsync(arguments.ReadString()),
+            PartCall.Settle => AnswerOf(Parts.SettleAsync(new Guid(arguments.ReadBinary()), arguments.ReadBoolean())),
             _ => throw new PeerException(PeerFailure.Refused, $"call {call} of {PartWire.Procedure} is not known here"),
         };
+    }
+
+    private async Task<ReadOnlyMemory<byte>> TellDoubtsAsync(string expelled)
+    {
+        if (expelled.Length > 0 && wire.FateOf(expelled) == ReplicasetFate.Member)
+        {
+            throw new PeerException(PeerFailure.Refused, $"it has not heard yet that {expelled} is expelled");
+        }
+
+        OwnerDoubts doubts;
+        lock (prepared.Commits.Turn)
+        {
+            doubts = OwnerDoubts.Of(wire.Replicaset, prepared);
+        }
+
+        // this waits for the lease too: a primary that may have been deposed does not know all parts
+        await prepared.Database.WaitDurableAsync(prepared.Database.AppliedLsn, work.Life).ConfigureAwait(false);
+        return doubts.Encode();
     }
 }

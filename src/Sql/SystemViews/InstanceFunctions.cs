@@ -31,6 +31,9 @@ public interface IClusterFacts
 
     /// <summary>A JSON object, as the member sees itself. Blocks while it is asked; one that does not answer is <c>broken</c>.</summary>
     string Health(MemberEntry member, CancellationToken cancel);
+
+    /// <summary>The prepared parts at all replicasets that answer. Blocks while they are asked.</summary>
+    IReadOnlyList<PartInDoubt> InDoubt(CancellationToken cancel);
 }
 
 /// <summary>Picodata's system functions. Those about a member take its UUID as text, and give NULL for an unknown one.</summary>

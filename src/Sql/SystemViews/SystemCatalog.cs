@@ -46,6 +46,7 @@ public static class SystemCatalog
         ConvenienceRows.AddTo(rows);
         RecoveryRows.AddTo(rows);
         MonitoringRows.AddTo(rows);
+        InDoubtRows.AddTo(rows);
         PolicyRows.AddTo(rows);
         InformationSchemaRows.AddTo(rows);
         InformationSchemaConstraints.AddTo(rows);
@@ -56,6 +57,7 @@ public static class SystemCatalog
         Add("pg_catalog", PgCatalogShapes.Text, "", rows, relations);
         Add("pg_catalog", RecoveryRows.Shape, "", rows, relations);
         Add("pg_catalog", MonitoringRows.Shape, "", rows, relations);
+        Add("pg_catalog", InDoubtRows.Shape, "", rows, relations);
         Add("information_schema", InformationSchemaShapes.Text, "information_schema.", rows, relations);
         return relations;
     }

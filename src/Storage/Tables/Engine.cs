@@ -317,7 +317,8 @@ internal sealed partial class Engine : IDisposable
         {
             throw new DbException(
                 SqlStates.OutOfMemory,
-                $"out of memory: rows and indexes use {Arena.UsedBytes} bytes of {limit}{(Replicaset is null ? "" : $" at replicaset {Replicaset}")}",
+                $"out of memory: rows and indexes use {Arena.UsedBytes} bytes of {limit}"
+                    + (Replicaset is null ? "" : $" at replicaset {Replicaset}"),
                 hint: isSystem ? "delete rows, or raise memtx_memory; for system tables --memtx-system-memory" : "delete rows, or raise memtx_memory");
         }
     }

@@ -11,7 +11,8 @@ namespace Picodata.Storage;
 /// X2 The rows and unique keys that are written stay locked by a <see cref="Transaction"/> that has nothing left but its locks, until the end is acknowledged. It is made anew from the record when it is gone.
 /// X3 The writes are applied and the record is deleted by one commit. So it can be taken back, and be done again.
 /// X4 When the home's log drops or empties a table, writes to it go from all records in the same commit: they are older.
-/// X5 A record may have a note, the row <c>["pico:prepared:TRANSACTION:note", bytes]</c>. It comes and goes with the others, and its bytes are the caller's.
+/// X5 A record may have a note, the row <c>["pico:prepared:TRANSACTION:note", bytes]</c>.
+/// It stays until the record ends, also without any write. Its bytes are the caller's.
 /// </summary>
 internal static class PreparedRecord
 {
@@ -103,7 +104,7 @@ internal static class PreparedRecord
                 Add(left, row.SpaceId, row.Operation == RecoveredOperation.Delete, row.Operation == RecoveredOperation.Delete ? row.Key.Span : row.Tuple.Span);
             changes.AddRange(end);
             changes.AddRange(Rows(transaction, left.WrittenSpan, maxTupleSize));
-            if (left.Length > 0 && ReadNote(view, transaction) is { } note)
+            if (ReadNote(view, transaction) is { } note)
                 changes.Add(Note(transaction, note));
         }
         return changes;

@@ -27,11 +27,12 @@ public sealed unsafe partial class Transaction
 
     /// <summary>As <see cref="Prepare"/>, but the transaction stays as it is, also when this throws. It can go on when its record was ended without a commit.</summary>
     /// <param name="note">Kept with the record (<see cref="Database.NoteOfPrepared"/>); empty for none.</param>
-    public long Promise(Guid id, ReadOnlySpan<byte> note)
+    /// <param name="always">A transaction without writes gets a record too: its note alone.</param>
+    public long Promise(Guid id, ReadOnlySpan<byte> note, bool always = false)
     {
         CheckNotOver();
         FinishStatement();
-        if (journal.Count == 0)
+        if (journal.Count == 0 && !always)
         {
             return 0;
         }
@@ -45,10 +46,15 @@ public sealed unsafe partial class Transaction
 
         lock (engine.Gate)
         {
-            CheckStillValid();
+            if (journal.Count > 0)
+            {
+                CheckStillValid();
+            }
+
             if (addsRows)
             {
-                // the record stands for users' rows; one of deletions alone is shorter than what it frees, and must pass when memory is full
+                // the record stands for users' rows;
+                // one of deletions alone is shorter than what it frees, and must pass when memory is full
                 record.ForEach(row => engine.CheckRoom(SystemSpaces.FirstUserSpace, row.Tuple.Length));
             }
 

@@ -165,7 +165,8 @@ public sealed class BucketAssignmentTests
         Assert.Contains("default_3: 0 of 3000, weight 1; it holds no rows: its instances may be expelled\n", Status(), StringComparison.Ordinal);
         Assert.Contains(" instance default_2_1: no: the last in-sync copy of default_2 would go", Status(), StringComparison.Ordinal);
         builder.Apply(BucketAssignment.Replace(
-            new ProposalBuilder(builder.Model), builder.Model, "default", [new BucketRow("default", 1, 3000, "active", "default_2", null)]));
+            new ProposalBuilder(builder.Model), builder.Model, "default",
+            [new BucketRow("default", 1, 3000, "active", "default_2", null)]));
         Assert.Contains("default_1: 0 of 3000, weight 1; it is the home, and keeps", Status(), StringComparison.Ordinal);
         string Status() => ClusterStatus.Full(builder.Model, ImmutableDictionary<string, InstanceSight>.Empty, ["host:3301"]);
     }

@@ -103,7 +103,7 @@ public sealed class RecoveryPlanTests
 
         ReplicasetRecovery hopeless = ReplicasetRecovery.Make([Hearing(leader, "default_1_1")])!;
         Assert.Empty(hopeless.Chosen);
-        Assert.Contains("NOTHING CAN BE DONE", hopeless.Text(Now));
+        Assert.Contains("default_2 holds no rows; `picodata expel`", hopeless.Text(Now));
 
         ReignRow reign = builder.Model.Reigns["default_2"];
         builder.Apply(ReplicasetRecovery.Propose(builder.Model, builder.Model.Instances["default_2_2"], 480));

@@ -115,13 +115,14 @@ internal sealed class PermitDoor(Picodata.Sharding.Coordinator coordinator) : IP
 /// <summary>Finds the network of a place by its name in front of the address.</summary>
 internal sealed class WaysToPlaces(IReadOnlyDictionary<string, IBankPlace> places, string home) : IPeerNetwork
 {
-    public string? AddressOf(string place) => $"{place}/{places[place].Address}";
+    public string? AddressOf(string place) => places.GetValueOrDefault(place) is { } there ? $"{place}/{there.Address}" : null;
 
     public ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => throw new NotSupportedException();
 
     public ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel)
     {
         string[] parts = address.Split('/');
-        return places[parts[0]].From(home).OpenAsync(parts[1], service, opening, cancel);
+        IBankPlace place = places.GetValueOrDefault(parts[0]) ?? throw new PeerException(PeerFailure.Unreachable, $"{parts[0]} is gone");
+        return place.From(home).OpenAsync(parts[1], service, opening, cancel);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
 using Picodata.Sharding;
@@ -18,10 +19,15 @@ internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpa
 
     /// <summary>For its next reign.</summary>
     public PermitOptions From(MemoryNetwork network, string owner) =>
-        new(Replicaset, new Ways(network.From(owner), Calls, Replicaset), Address, PermitTime) { AddressOf = name => name, Term = ++term };
+        new(Replicaset, new Ways(network.From(owner), Calls, Replicaset), Address, PermitTime)
+        {
+            AddressOf = name => name,
+            FateOf = Calls.FateOf,
+            Term = ++term,
+        };
 
     /// <summary>Streams lead to the home, calls to other owners by their names.</summary>
-    private sealed class Ways(IPeerNetwork toHome, OwnerCalls calls, string from) : IPeerNetwork
+    public sealed class Ways(IPeerNetwork toHome, OwnerCalls calls, string from) : IPeerNetwork
     {
         public ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
             calls.CallAsync(from, address, arguments.ToArray(), cancel);
@@ -36,11 +42,21 @@ internal sealed class OwnerCalls(IReadOnlyDictionary<string, IBankPlace> places)
     /// <summary>Awaited before a call arrives, and again before its answer does. False loses it.</summary>
     public Func<OwnerCall, Task<bool>> Passes { get; set; } = _ => Task.FromResult(true);
 
+    /// <summary>Stands for the catalog: the replicasets that are no members any more.</summary>
+    public ConcurrentDictionary<string, ReplicasetFate> Fates { get; } = new();
+
+    public ReplicasetFate FateOf(string replicaset) => Fates.GetValueOrDefault(replicaset);
+
+    /// <summary>The home's calls of owners, by their names.</summary>
+    public DoubtCalls FromHome() => new(new HomeWay.Ways(null!, this, "home"), name => name, TimeProvider.System);
+
     public async ValueTask<ReadOnlyMemory<byte>> CallAsync(string from, string to, byte[] arguments, CancellationToken cancel)
     {
         var call = new OwnerCall(from, to, KindOf(arguments), IsAnswer: false);
         await PassAsync(call);
-        ReadOnlyMemory<byte> answer = await places[to].Network.From(from).CallAsync(places[to].Address, BranchService.PartProcedure, arguments, cancel);
+        IBankPlace place = places.GetValueOrDefault(to) ?? throw new PeerException(PeerFailure.Unreachable, $"{to} is gone");
+        ReadOnlyMemory<byte> answer = await place.Network.From(from)
+            .CallAsync(place.Address, BranchService.PartProcedure, arguments, cancel);
         await PassAsync(call with { IsAnswer = true });
         return answer;
     }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Picodata.Sharding;
 using Picodata.Storage;
 using Xunit;
 
@@ -39,8 +40,10 @@ internal static class Leftovers
         counts =
         [
             .. counts,
-            (tables.Count(id => database.Schema.Space(id) is not null && !probe.TryLockTable(id, TableLockMode.Exclusive)), "locked tables"),
+            (tables.Count(id => database.Schema.Space(id) is not null && !probe.TryLockTable(id, TableLockMode.Exclusive)),
+                "locked tables"),
             (database.PreparedTransactions().Count, "prepared parts"),
+            (AppliedParts.StoredIn(database).Count, "traces of applied parts"),
             (DecisionRows.AreIn(database) ? 1 : 0, "or more decisions"),
         ];
         return counts.Where(left => left.Count > 0).Select(left => $"{left.Count} {left.What}");

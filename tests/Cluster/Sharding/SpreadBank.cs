@@ -287,7 +287,8 @@ internal sealed class SpreadBank : IAsyncDisposable
         }
         Assert.True(expected.SequenceEqual(rows.Values.Take(Accounts)), $"{when}: balances {string.Join(' ', rows.Values.Take(Accounts))}, by the transfers {string.Join(' ', expected)}");
         Assert.True(some.All(rows.ContainsKey), $"{when}: acknowledged and lost: {string.Join(' ', some.Except(rows.Keys))}");
-        Assert.False(bulks.Exists(ids => ids.Any(rows.ContainsKey) && !ids.All(rows.ContainsKey)), $"{when}: a part of a bulk insert is there");
+        Assert.False(
+            bulks.Exists(ids => ids.Any(rows.ContainsKey) && !ids.All(rows.ContainsKey)), $"{when}: a part of a bulk insert is there");
         Assert.False(refused.Overlaps(rows.Keys), $"{when}: told as failed, and there: {string.Join(' ', refused.Intersect(rows.Keys))}");
     }
 
@@ -317,6 +318,7 @@ internal sealed class SpreadBank : IAsyncDisposable
             PermitTime = PermitTime,
             KnowsParts = () => KnowsParts,
             AbsentAfter = AbsentAfter,
+            FateOf = Calls.FateOf,
             MostUnheardWrites = 3,
             HoldTime = TimeSpan.FromMilliseconds(random.Next(2) == 0 ? 0.1 : 20), // the first runs out in most cases
         });

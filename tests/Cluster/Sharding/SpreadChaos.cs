@@ -31,7 +31,8 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         await Leftovers.CheckAsync(bank, $"seed {seed}");
         await bank.DisposeAsync(); // not behind a failure: somebody may be at work there still, and would read memory that is freed
         int acknowledged = bank.Acknowledged + lists.History.Transactions.Count(transaction => transaction.End == TransactionEnd.Committed);
-        return new ChaosCounts(acknowledged, bank.DirectStatements, lists.Blocks.Direct, bank.WideBlocks, lists.Blocks.Adopted, chaos.moves, cuts.Restored,
+        return new ChaosCounts(
+            acknowledged, bank.DirectStatements, lists.Blocks.Direct, bank.WideBlocks, lists.Blocks.Adopted, chaos.moves, cuts.Restored,
             chaos.bulk.Committed, cuts.Points, schema.Changes);
     }
 
@@ -107,7 +108,8 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
 /// <summary>What runs of <see cref="SpreadChaos"/> have done.</summary>
 /// <param name="Transactions">Acknowledged ones; the direct statements and blocks are among them.</param>
 /// <param name="Backups">Restored ones.</param>
-internal readonly record struct ChaosCounts(int Transactions, int DirectStatements, int DirectBlocks, int WideBlocks, int AdoptedBlocks, int Moves, int Backups,
+internal readonly record struct ChaosCounts(
+    int Transactions, int DirectStatements, int DirectBlocks, int WideBlocks, int AdoptedBlocks, int Moves, int Backups,
     int BulkTransactions, int PointsInTime, int DefinitionChanges)
 {
     public static ChaosCounts operator +(ChaosCounts a, ChaosCounts b) => new(

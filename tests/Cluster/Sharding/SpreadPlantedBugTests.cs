@@ -28,6 +28,8 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.LeavesLapsedPartOpen)] = new WideBlockTests().A_block_is_not_decided_behind_a_view_that_its_permit_has_not_kept_away,
         [nameof(PlantedBugs.DecidesWhileHeld)] = new WideBlockTests().A_view_that_lacks_a_block_keeps_it_open_or_knows_that_it_has_not,
         [nameof(PlantedBugs.TrustsOldDeciderHold)] = new WideBlockTests().A_view_that_lacks_a_block_keeps_it_open_or_knows_that_it_has_not,
+        [nameof(PlantedBugs.LeavesNoTrace)] =
+            new SettlementTests().A_part_that_another_place_has_applied_is_committed_and_cannot_be_rolled_back,
         [nameof(PlantedBugs.HidesWaiters)] = new DirectBlockTests().A_circle_that_began_at_the_owner_is_found_at_home,
     };
 

@@ -74,6 +74,14 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
         await OpenAsync();
     }
 
+    /// <summary>The power goes for good. Gives what the disk has kept, as a database that serves nobody.</summary>
+    public async Task<Database> LoseForGoodAsync()
+    {
+        await CloseAsync();
+        var storage = new StorageEnvironment(Disk.AfterPowerLoss(Survival.Nothing, 1));
+        return await Database.OpenAsync(new StorageOptions { Directory = "/data" }, storage, CancellationToken.None);
+    }
+
     public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => service!.AnswerPartAsync(arguments);
 
     public Task ServeAsync(string asked, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)

@@ -83,6 +83,9 @@ internal static class PlantedBugs
     /// <summary>A batch of new rows that has failed is written again, and meets its own rows.</summary>
     public static bool RepeatsFailedBatch { get; set; }
 
+    /// <summary>An applied part leaves no trace, so a settlement takes it for one that was never prepared.</summary>
+    public static bool LeavesNoTrace { get; set; }
+
     /// <summary>A decider commits although a part is not prepared.</summary>
     public static bool DecidesUnprepared { get; set; }
 

@@ -19,7 +19,8 @@ internal static class PlantedLocks
         {
             uint spaceId = reader.ReadUInt32();
             reader.Skip();
-            foreach (ITuple held in ((IEnumerable)Read(home, "HeldTables")).Cast<ITuple>().Where(held => Read(held[0]!, "Id").Equals(spaceId)))
+            foreach (ITuple held in ((IEnumerable)Read(home, "HeldTables")).Cast<ITuple>()
+                .Where(held => Read(held[0]!, "Id").Equals(spaceId)))
             {
                 object table = Read(held[0]!, "Lock");
                 table.GetType().GetMethod("Add", Any)!.Invoke(table, [TableLockMode.Write]);

@@ -101,7 +101,8 @@ public sealed class BucketMoverTests
         Assert.Empty(world.Noted);
         Assert.InRange(world.Refusals, 1, 10);
         Assert.NotEmpty(mover.Obstacles);
-        Assert.All(mover.Obstacles, why => Assert.Matches("^buckets of table 1000 cannot move from a to [bc]: somebody writes for long$", why));
+        Assert.All(
+            mover.Obstacles, why => Assert.Matches("^buckets of table 1000 cannot move from a to [bc]: somebody writes for long$", why));
     }
 
     /// <summary>Tables, maps and moves in memory, and the cluster's word about them.</summary>

@@ -9,7 +9,8 @@ namespace Picodata.Unit.Sql.Spread;
 public sealed class BulkInsertTests
 {
     /// <summary>More rows than a batch has, and more bytes.</summary>
-    public static TheoryData<string> Sources => ["g, 'x' from generate_series(1, 3000) g", "g, repeat('x', 16000) from generate_series(1, 200) g"];
+    public static TheoryData<string> Sources =>
+        ["g, 'x' from generate_series(1, 3000) g", "g, repeat('x', 16000) from generate_series(1, 200) g"];
 
     [Theory]
     [MemberData(nameof(Sources))]

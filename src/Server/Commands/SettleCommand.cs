@@ -1,0 +1,127 @@
+using System.CommandLine;
+using Picodata.Backup;
+using Picodata.Core;
+
+namespace Picodata.Server;
+
+/// <summary><c>picodata settle REPLICASET</c>: goes on without a replicaset that is lost for good (docs/lost-replicaset.md).</summary>
+internal static class SettleCommand
+{
+    private static readonly Argument<string> Replicaset = new("REPLICASET") { Description = "Its name, as `picodata status` shows it" };
+
+    private static readonly Option<string?> Backup = new("--path", "-p")
+    {
+        HelpName = "BACKUPS",
+        Description = "Fill its buckets from this backup, or from the newest one in this directory or at s3://BUCKET/PREFIX",
+    };
+
+    private static readonly Option<string[]> Archive = new("--archive")
+    {
+        HelpName = "DIR",
+        Description = "Archive of the log (archive_dir), for the commits after the backup; several where instances had one each",
+    };
+
+    private static readonly Option<bool> Less = new("--incomplete")
+    {
+        Description = "Use a damaged archive as far as it can be read, and end with exit code 3",
+    };
+
+    private static readonly Option<bool> GiveUp = new("--give-up")
+    {
+        Description = "Give its rows up: its buckets go on empty. With --path, only in tables that cannot be filled",
+    };
+
+    private static readonly Option<Guid[]> Rollback = new("--rollback")
+    {
+        HelpName = "ID",
+        Description = "Roll back a transaction that the plan only presumes to be committed; may be given several times",
+    };
+
+    private static readonly Option<bool> Plan = new("--plan")
+    {
+        Description = "Show what is lost and what would be done; change nothing (this is what happens without --execute)",
+    };
+
+    private static readonly Option<bool> Execute = new("--execute")
+    {
+        Description = "Do it. This expels the replicaset for ever. If it is interrupted, run it again",
+    };
+
+    public static Command Create()
+    {
+        var command = new Command(
+            "settle", "A replicaset is lost for good: end its transactions, and fill its buckets from a backup or give them up");
+        command.Arguments.Add(Replicaset);
+        foreach (Option option in new Option[] { Backup, Archive, Less, GiveUp, Rollback, Plan, Execute })
+        {
+            command.Options.Add(option);
+        }
+
+        BackupKeyOptions.AddTo(command);
+        BucketOptions.AddTo(command);
+        var peer = new PeerOptions(command, "--service-password-file", "PICODATA_SERVICE_PASSWORD_FILE", 60);
+        command.SetAction((parsed, cancel) => RunAsync(parsed, peer, cancel));
+        return command;
+    }
+
+    private static async Task<int> RunAsync(ParseResult parsed, PeerOptions peer, CancellationToken cancel)
+    {
+        if (parsed.GetValue(Plan) && parsed.GetValue(Execute))
+        {
+            throw new ConfigException("--plan changes nothing and --execute does: give one of them");
+        }
+
+        if (parsed.GetValue(Backup) is null && (parsed.GetValue(Archive) is { Length: > 0 } || parsed.GetValue(Less)))
+        {
+            throw new ConfigException("--archive and --incomplete need the backup that the archive continues: --path BACKUPS");
+        }
+
+        using var stop = new StopSignal(cancel);
+        using var progress = new RecoveryProgress(Console.Error, !Console.IsErrorRedirected);
+        string name = parsed.GetValue(Replicaset)!;
+        var wish =
+            new SettleWish(name, parsed.GetValue(Rollback) ?? [], parsed.GetValue(GiveUp), parsed.GetValue(Less), parsed.GetValue(Execute));
+        Func<SettleState, LostPart>? open = parsed.GetValue(Backup) is null ? null : state => Open(parsed, state, progress, stop.Token);
+        var run = new SettleRun(wish, new SettleCalls(peer.Reach(parsed), name, stop.Token), open, Console.Out, progress);
+        try
+        {
+            return await run.RunAsync();
+        }
+        catch (PeerException failed) when (run.HasBegun)
+        {
+            throw new ConfigException($"{failed.Message}\nWhat was done stays: run the command again, and it goes on");
+        }
+        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
+        {
+            throw new InterruptedException(run.HasBegun ? "run the command again, and it goes on" : "nothing was changed");
+        }
+    }
+
+    /// <summary>Only backups of the cluster that had the replicaset will do.</summary>
+    private static LostPart Open(ParseResult parsed, SettleState state, RecoveryProgress progress, CancellationToken cancel)
+    {
+        IFileSystem files = BucketOptions.Files(parsed, cancel);
+        string path = BackupPath.Full(parsed.GetValue(Backup)!);
+        string[] archives = [.. (parsed.GetValue(Archive) ?? []).Select(BackupPath.Full)];
+        Guid[] known = BackupSource.KindOf(files, path) switch
+        {
+            BackupSourceKind.Backup => [BackupManifest.Read(files, path).ClusterUuid],
+            BackupSourceKind.Shelf => [.. ShelfClusters.Read(files, path, archives).All.Select(cluster => cluster.Uuid)],
+            BackupSourceKind.Copy => throw new ConfigException(
+                $"{path} is a copy of an instance's directory: start it in place of the lost one, then see `picodata recover --plan`"),
+            _ => throw new ConfigException(BackupSource.WhyNothing(files, path)),
+        };
+        Guid meant = state.Clusters.FirstOrDefault(known.Contains);
+        if (meant == Guid.Empty)
+        {
+            throw new ConfigException($"{path} has no backup of cluster {state.Clusters[0]:D}; `picodata backup list` shows what it has");
+        }
+
+        var search = new PointInTimeSearch(files, path, archives, progress.Report, cancel)
+        {
+            Keys = BackupKeyOptions.Read(parsed),
+            Whose = new ClusterWish($"{meant:D}"),
+        };
+        return LostPart.Open(files, search, state.Uuid, progress.Report, cancel);
+    }
+}

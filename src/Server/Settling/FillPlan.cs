@@ -1,0 +1,107 @@
+using Picodata.Backup;
+using Picodata.Sharding;
+using Picodata.Storage;
+
+namespace Picodata.Server;
+
+/// <summary>Some lost buckets of one table, and where their rows come from.</summary>
+/// <param name="IsEarlier">From the whole cluster at an earlier point in time, not from the end of the replicaset's own archive.</param>
+/// <param name="Obstacle">Why the rows do not fit the table any more; null when they do.</param>
+internal sealed record FillShare(LostTable Table, HashSet<int> Buckets, long Rows, bool IsEarlier, string? Obstacle);
+
+/// <summary>
+/// Finds the rows of each lost bucket in backup and archive (docs/internals/settling.md, "Which rows"). Used by one thread.
+/// </summary>
+internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposable
+{
+    private ReplayedRows? definitions;
+    private ReplayedRows? cluster;
+
+    /// <summary>The home's maps and definitions at the earlier point.</summary>
+    private ReplayedRows Definitions => definitions ??= part.LoadCluster(withRows: false);
+
+    /// <summary>All rows at that point. It is loaded only when a bucket needs it.</summary>
+    private ReplayedRows Cluster => cluster ??= part.LoadCluster(withRows: true);
+
+    /// <summary>False when the name meant another replicaset at that point, or none.</summary>
+    private bool IsAtPoint =>
+        part.Point.Parts?.Any(other => other.Uuid == uuid) ?? part.Point.Manifest.Parts.Any(other => other.Uuid == uuid);
+
+    /// <summary>Each bucket of each table is in exactly one share.</summary>
+    public List<FillShare> Divide(IReadOnlyList<LostTable> tables) =>
+        [.. tables.SelectMany(Divide).Where(share => share.Buckets.Count > 0)];
+
+    /// <summary>Copies of a share's stored rows, by their buckets.</summary>
+    public Dictionary<int, List<byte[]>> RowsOf(FillShare share)
+    {
+        Dictionary<int, List<byte[]>> rows = [];
+        if (share.Rows == 0)
+        {
+            return rows;
+        }
+
+        using DatabaseImage image = share.IsEarlier ? Cluster.OpenImage() : part.OpenImage();
+        using IndexCursor cursor = image.OpenCursor(share.Table.SpaceId, KeyRange.All);
+        while (cursor.MoveNext())
+        {
+            if (share.Table.BucketOf(cursor.Current) is var bucket && share.Buckets.Contains(bucket))
+            {
+                (rows.GetValueOrDefault(bucket) ?? (rows[bucket] = [])).Add(cursor.Current.ToArray());
+            }
+        }
+
+        return rows;
+    }
+
+    public void Dispose()
+    {
+        definitions?.Dispose();
+        cluster?.Dispose();
+    }
+
+    /// <summary>The rows of a table in each of its lost buckets that has any, and why they do not fit.</summary>
+    private static (Dictionary<int, long> Rows, string? Change) Count(DatabaseImage image, LostTable table)
+    {
+        Dictionary<int, long> rows = [];
+        if (TableShape.Of(image, table.SpaceId) is not { } earlier)
+        {
+            return (rows, null);
+        }
+
+        // the fields of another primary key may be missing in these rows
+        string? change = table.Shape.ChangeSince(earlier);
+        bool hasKey = table.Shape.Key.SequenceEqual(earlier.Key);
+        using IndexCursor cursor = image.OpenCursor(table.SpaceId, KeyRange.All);
+        while (hasKey && cursor.MoveNext())
+        {
+            int bucket = table.BucketOf(cursor.Current);
+            rows[bucket] = rows.GetValueOrDefault(bucket) + 1;
+        }
+
+        return (hasKey ? rows : table.Buckets.ToDictionary(bucket => bucket, _ => 0L), change);
+    }
+
+    private static FillShare Share(
+        LostTable table, IEnumerable<int> buckets, (Dictionary<int, long> Rows, string? Change) found, bool isEarlier)
+    {
+        HashSet<int> own = [.. buckets];
+        string? obstacle = own.Any(found.Rows.ContainsKey) ? found.Change : null;
+        return new FillShare(table, own, own.Sum(bucket => found.Rows.GetValueOrDefault(bucket)), isEarlier, obstacle);
+    }
+
+    private IEnumerable<FillShare> Divide(LostTable table)
+    {
+        using DatabaseImage end = part.OpenImage(), home = Definitions.OpenImage();
+        (Dictionary<int, long> Rows, string? Change) found = Count(end, table);
+        HashSet<int> own = [.. found.Rows.Keys, .. IsAtPoint ? Settlement.BucketsIn(home, table.SpaceId, name) : []];
+        int[] others = home.Schema.Space(table.SpaceId) is null ? [] : [.. table.Buckets.Except(own)];
+        FillShare first = Share(table, table.Buckets.Except(others), found, isEarlier: false);
+        if (others.Length == 0)
+        {
+            return [first];
+        }
+
+        using DatabaseImage all = Cluster.OpenImage();
+        return [first, Share(table, others, Count(all, table), isEarlier: true)];
+    }
+}

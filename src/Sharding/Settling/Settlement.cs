@@ -1,0 +1,99 @@
+using Picodata.Core;
+using Picodata.Sql;
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>
+/// The home's part in settling a lost replicaset (docs/internals/settling.md), for one reign. Every step can be repeated. Thread-safe.
+///
+/// E1 Outcomes are decided only when every surviving replicaset has answered, and knows that the lost one is expelled.
+/// E2 They are acknowledged in the home's log before any part is ended.
+/// E3 A bucket gets its rows and its new owner in one transaction. Until then its map names the lost replicaset, so it is never empty.
+/// </summary>
+/// <param name="survivors">Gives the replicasets that may have rows, except the home and expelled ones.</param>
+public sealed class Settlement(Coordinator coordinator, DoubtCalls calls, Func<IEnumerable<string>> survivors)
+{
+    private readonly SemaphoreSlim deciding = new(1);
+
+    /// <summary>The transactions that any settlement has committed.</summary>
+    public IReadOnlyList<Guid> Committed =>
+        [.. SettlementRecord.ReadAll(coordinator.Database).Where(one => one.Value).Select(one => one.Key)];
+
+    /// <summary>The buckets of a table that a replicaset had, by the maps in an image of the home.</summary>
+    public static IReadOnlyList<int> BucketsIn(DatabaseImage home, uint spaceId, string replicaset)
+    {
+        byte[] key = ShardMap.KeyOf(spaceId);
+        using IndexCursor map = home.OpenCursor(SystemSpaces.Schema, new KeyRange(key, true, key, true));
+        return map.MoveNext() ? ShardMap.Read(map.Current, home: "").BucketsOf(replicaset) : [];
+    }
+
+    /// <summary>True while any map names the replicaset.</summary>
+    public bool HasBuckets(string replicaset) => Coordinator.OwnersIn(coordinator.Database, coordinator.Home).Contains(replicaset);
+
+    /// <summary>The buckets of a table that its map gives to a replicaset.</summary>
+    public IReadOnlyList<int> BucketsAt(SpreadTable table, string replicaset)
+    {
+        using Transaction transaction = coordinator.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
+        return coordinator.Maps.Seen(transaction, table).BucketsOf(replicaset);
+    }
+
+    /// <summary>What <see cref="EndTransactionsAsync"/> would decide now, and the errors of survivors that do not answer.</summary>
+    public async Task<(IReadOnlyList<SettledTransaction> Outcomes, IReadOnlyList<DbException> Silent)> PlanAsync(
+        SettlementOrder order, CancellationToken cancel)
+    {
+        (List<OwnerDoubts> heard, List<DbException> silent) = await AskAsync(order.Replicaset, "", cancel).ConfigureAwait(false);
+        return (SettlementRules.Decide(order, heard, SettlementRecord.ReadAll(coordinator.Database)), silent);
+    }
+
+    /// <summary>Decides and ends the transactions of a replicaset that is expelled. 08006 while a survivor does not answer.</summary>
+    /// <param name="uuid">Of that replicaset.</param>
+    public async Task<IReadOnlyList<SettledTransaction>> EndTransactionsAsync(SettlementOrder order, Guid uuid, CancellationToken cancel)
+    {
+        await deciding.WaitAsync(cancel).ConfigureAwait(false);
+        try
+        {
+            // an instance that is only cut off may still have branches, and a permit
+            Owner lost = coordinator.Owner(order.Replicaset);
+            lost.Doubt(lost.Epoch);
+            (await coordinator.RecallPermitsAsync().ConfigureAwait(false)).Dispose();
+
+            (List<OwnerDoubts> heard, List<DbException> silent) =
+                await AskAsync(order.Replicaset, order.Replicaset, cancel).ConfigureAwait(false);
+            List<SettledTransaction> all = silent.Count == 0
+                ? SettlementRules.Decide(order, heard, SettlementRecord.ReadAll(coordinator.Database))
+                : throw silent[0];
+            Dictionary<Guid, bool> outcomes = all.ToDictionary(one => one.Id, one => one.IsCommitted);
+            await SettlementRecord.WriteAsync(coordinator.Database, uuid, order.Replicaset, outcomes).ConfigureAwait(false);
+            IEnumerable<Task> ends =
+                all.SelectMany(one => one.WaitsAt.Select(place => calls.EndAsync(place, one.Id, one.IsCommitted, cancel)));
+            await Task.WhenAll(ends).ConfigureAwait(false);
+            return all;
+        }
+        finally
+        {
+            deciding.Release();
+        }
+    }
+
+    /// <summary>
+    /// Gives buckets of a lost replicaset to other ones, with these rows (E3). Buckets that it has no more are left out, with their rows.
+    /// 55P03 when the table is being written by a long transaction.
+    /// </summary>
+    /// <param name="targets">The new owner of each bucket.</param>
+    /// <param name="pages">Each has stored tuples, one after the other. Together they are all rows of these buckets.</param>
+    public Task FillAsync(
+        SpreadTable table, string lost, IReadOnlyDictionary<int, string> targets, IReadOnlyList<ReadOnlyMemory<byte>> pages,
+        CancellationToken cancel) =>
+        coordinator.ChangeAsync(
+            table, TableLockMode.ShareWrite, fill => fill.FillAsync(table, lost, targets, pages), cancel, needsView: false);
+
+    private async Task<(List<OwnerDoubts> Heard, List<DbException> Silent)> AskAsync(string lost, string expelled, CancellationToken cancel)
+    {
+        (List<OwnerDoubts> heard, List<DbException> silent) =
+            await calls.AskAsync(survivors().Where(name => name != lost), expelled, cancel).ConfigureAwait(false);
+        heard.Add(OwnerDoubts.OfHome(coordinator.Home, coordinator.Database));
+        await coordinator.Database.WaitDurableAsync(coordinator.Database.AppliedLsn, cancel).ConfigureAwait(false);
+        return (heard, silent);
+    }
+}

@@ -1,0 +1,85 @@
+using Picodata.Sql;
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sharding;
+
+/// <summary>
+/// What decides whether stored rows of an earlier time are still rows of a table. Names of the table and its columns do not.
+/// </summary>
+/// <param name="Types">For each field, how its values are stored; empty for a dropped column, whose values are never read.</param>
+/// <param name="Computed">The fields that would have got a value in each row when they were added.</param>
+/// <param name="Key">The fields of the primary key.</param>
+/// <param name="Truncations">How often the table was truncated.</param>
+public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> Computed, IReadOnlyList<int> Key, long Truncations)
+{
+    /// <summary>Null when the image has no such table.</summary>
+    public static TableShape? Of(DatabaseImage image, uint spaceId)
+    {
+        if (image.Schema.Space(spaceId) is not { Primary: { } primary } space)
+        {
+            return null;
+        }
+
+        (string Type, bool IsComputed)[] fields = [.. space.Format.Select(Describe)];
+        return new TableShape(
+            [.. fields.Select(field => field.Type)], [.. Enumerable.Range(0, fields.Length).Where(at => fields[at].IsComputed)],
+            [.. primary.Parts.Select(part => part.Field)], TruncationsOf(image, spaceId));
+    }
+
+    public static TableShape Read(ref MsgPackReader reader)
+    {
+        reader.ReadArrayHead();
+        return new TableShape(reader.ReadTexts(), reader.ReadNumbers(), reader.ReadNumbers(), reader.ReadInt64());
+    }
+
+    public void Write(MsgPackWriter writer)
+    {
+        writer.WriteArrayHead(4);
+        writer.WriteTexts(Types);
+        writer.WriteNumbers(Computed);
+        writer.WriteNumbers(Key);
+        writer.WriteInt64(Truncations);
+    }
+
+    /// <summary>What has happened to the table that makes rows of an earlier shape unfit; null when they fit.</summary>
+    public string? ChangeSince(TableShape earlier) =>
+        Truncations != earlier.Truncations ? "it was truncated"
+        : !Key.SequenceEqual(earlier.Key) ? "its primary key was changed"
+        : Types.Zip(earlier.Types).Any(field => field.First.Length > 0 && field.First != field.Second) ? "the type of a column was changed"
+        : Computed.Any(field => field >= earlier.Types.Count) ? "it got a column with a default or a computed value"
+        : null;
+
+    private static (string Type, bool IsComputed) Describe(FieldDef field)
+    {
+        (string type, bool isComputed) = ($"{field.Type}", !field.IsNullable);
+        var reader = new MsgPackReader(field.Extra.Span);
+        for (int count = field.Extra.IsEmpty ? 0 : reader.ReadMapHead(); count > 0; count--)
+        {
+            string key = reader.ReadString();
+            ReadOnlySpan<byte> value = reader.ReadRaw();
+            type += key is "pg_type" or "pg_typmod" ? $" {Convert.ToHexString(value)}" : "";
+            isComputed |= key is "default_expr" or "generated_expr" or "identity";
+        }
+
+        return (field.Name.StartsWith(ColumnDef.DroppedPrefix, StringComparison.Ordinal) ? "" : type, isComputed);
+    }
+
+    private static long TruncationsOf(DatabaseImage image, uint spaceId)
+    {
+        var key = new MsgPackWriter(16);
+        key.WriteArrayHead(1);
+        key.WriteUInt64(spaceId);
+        var range = new KeyRange(key.WrittenMemory, true, key.WrittenMemory, true);
+        using IndexCursor rows = image.OpenCursor(SystemSpaces.Truncate, range);
+        if (!rows.MoveNext())
+        {
+            return 0;
+        }
+
+        var reader = new MsgPackReader(rows.Current);
+        reader.ReadArrayHead();
+        reader.Skip();
+        return reader.ReadInt64();
+    }
+}

@@ -1,0 +1,80 @@
+using Picodata.ClusterUnit.Simulation;
+using Picodata.Sharding;
+using Xunit;
+
+namespace Picodata.ClusterUnit.Sharding;
+
+/// <summary>
+/// A place is lost for good while clients work and calls are lost. What the survivors conclude without its archive must be true.
+/// With an archive that lacks nothing, no transaction may be lost or half done.
+/// </summary>
+[Collection(nameof(Picodata.ClusterUnit.Replication))]
+public sealed class SettlementChaosTests
+{
+    private const int CallsForOneLost = 6, Payers = 6;
+
+    [Fact]
+    public async Task Transactions_stay_whole_when_a_place_is_settled() => await RunAsync(seed: 1);
+
+    [Fact]
+    [Trait("speed", "long")]
+    public async Task So_they_do_under_many_seeds()
+    {
+        int first = SimulationTests.Number("PICODATA_FIRST_SEED", 1), count = SimulationTests.Number("PICODATA_SEEDS", 500);
+        var reasons = new List<SettlementReason>();
+        await Parallel.ForEachAsync(Enumerable.Range(first, count), new ParallelOptions { MaxDegreeOfParallelism = 3 }, async (seed, _) =>
+        {
+            IReadOnlyList<SettledTransaction> outcomes = await RunAsync(seed);
+            lock (reasons)
+            {
+                reasons.AddRange(outcomes.Select(one => one.Reason));
+            }
+        });
+
+        Console.WriteLine($"{count} seeds: {string.Join(", ", reasons.CountBy(reason => reason))}");
+        Assert.NotEmpty(reasons);
+    }
+
+    private static async Task<IReadOnlyList<SettledTransaction>> RunAsync(int seed)
+    {
+        string when = $"seed {seed}";
+        SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated: false, hasNorth: true);
+        var lists = new SpreadLists(bank);
+        LostPlace lost = await LoseUnderClientsAsync(bank, lists, seed);
+        lost.Expel();
+
+        IReadOnlyList<SettledTransaction> planned = await lost.PlanAsync();
+        Assert.All(
+            planned.Where(one => one.Reason is SettlementReason.Applied or SettlementReason.Unprepared),
+            one => Assert.True(one.IsCommitted == lost.Decided.Contains(one.Id), $"{when}: {one}"));
+        await lost.EndTransactionsAsync(
+            lost.Decided, [.. planned.Where(one => one.Reason == SettlementReason.Presumed).Select(one => one.Id).Except(lost.Decided)]);
+        await lost.FillAsync();
+
+        await bank.CheckAsync(when);
+        await lists.CheckAsync(when);
+        await Leftovers.CheckAsync(bank, when);
+        await lost.DisposeAsync();
+        await bank.DisposeAsync();
+        return planned;
+    }
+
+    private static async Task<LostPlace> LoseUnderClientsAsync(SpreadBank bank, SpreadLists lists, int seed)
+    {
+        var chance = new Random(seed);
+        bank.Calls.Passes = call => Task.FromResult(call.Kind != PartCall.Ask && Random.Shared.Next(CallsForOneLost) != 0);
+        using var end = new CancellationTokenSource();
+        Task[] clients =
+        [
+            Task.Run(() => bank.TransferAsync(seed, end.Token, end.Token)),
+            Task.Run(() => lists.WorkInBlocksAsync(seed, end.Token, end.Token)),
+            .. Enumerable.Range(0, Payers).Select(i => Task.Run(() => bank.TransferDirectlyAsync((seed * Payers) + i, end.Token))),
+        ];
+        await Task.Delay(chance.Next(10, 50));
+        LostPlace lost = await LostPlace.LoseAsync(bank, chance.GetItems([.. bank.Places.Keys], 1)[0]);
+        bank.Calls.Passes = _ => Task.FromResult(true);
+        await end.CancelAsync();
+        await Task.WhenAll(clients).WaitAsync(TimeSpan.FromSeconds(60));
+        return lost;
+    }
+}
