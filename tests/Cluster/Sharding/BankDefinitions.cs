@@ -45,6 +45,8 @@ internal sealed class BankDefinitions
     /// <summary>Waits for a version, and applies the newest one to a place.</summary>
     public async ValueTask BringAsync(Database place, long wanted, CancellationToken cancel)
     {
+        // a permit names an LSN of the home instead, which is above all versions so far
+        wanted = Math.Min(wanted, Version);
         while (TryBring(place, wanted) is { } next)
         {
             try
