@@ -26,6 +26,7 @@ internal sealed class MatrixCluster : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly List<InstanceProcess> nodes = [];
+    private readonly string[] homeArguments = [];
 
     /// <param name="directory">Gets one directory for each instance.</param>
     /// <param name="arguments">More arguments of <c>picodata run</c> for all instances.</param>
@@ -46,6 +47,7 @@ internal sealed class MatrixCluster : IDisposable
             string name = $"i{nodes.Count + 1}";
             string[] peer = nodes.Count == 0 ? [] : ["--peer", Home.IprotoAddress];
             string[] own = ["--config", config, "--instance-name", name, "--tier", tier];
+            homeArguments = nodes.Count == 0 ? [.. own, .. arguments] : homeArguments;
             nodes.Add(InstanceProcess.Planned(Path.Combine(directory, name), [.. own, .. peer, .. arguments]));
         }
     }
@@ -78,6 +80,15 @@ internal sealed class MatrixCluster : IDisposable
             await Home.ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
             await UntilAsync("every replicaset has buckets", async () => (long?)await Home.ScalarAsync(Owners) == nodes.Count);
         }
+    }
+
+    /// <summary>Starts the home again as a cluster of its own, which has lost all other replicasets.</summary>
+    public async Task RescueHomeAsync()
+    {
+        var uuid = (string)(await Home.ScalarAsync("SELECT value::text FROM _pico_property WHERE key = 'cluster_uuid'"))!;
+        Kill();
+        Home.Reconfigure([.. homeArguments, $"--rescue={uuid.Trim('"')}"]);
+        await Home.StartAgainAsync();
     }
 
     /// <summary>Connects as admin to the samples' database.</summary>

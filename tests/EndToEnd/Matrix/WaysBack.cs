@@ -183,7 +183,13 @@ internal sealed partial class WaysBack : IDisposable
             return await ReplaceAsync(FromArchive);
         }
 
-        Source.Nodes[^1].Kill();
+        // one of two voters is no majority
+        await (Source.Shape == Shape.Spread ? Source.RescueHomeAsync() : Task.CompletedTask);
+        if (!Source.Nodes[^1].HasExited)
+        {
+            Source.Nodes[^1].Kill();
+        }
+
         Directory.Delete(Source.Nodes[^1].Directory, recursive: true);
         await Peer.PicodataAsync(
             0, "settle", Source.LastReplicaset, "--peer", Source.Home.IprotoAddress, "--path", Shelf, "--archive", Archive, "--execute");
