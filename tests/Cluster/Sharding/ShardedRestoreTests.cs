@@ -212,6 +212,23 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_lost_replicaset_is_filled_from_the_merged_rows_of_an_older_version()
+    {
+        bank.KnowsParts = false;
+        await BackUpAsync();
+        Guid west = bank.Places["west"].Database.ReplicasetUuid;
+
+        using LostPart lost = LostPart.Open(Backups.Disk, Backups.Search(hasArchive: false), west, (_, _, _) => { }, Never);
+
+        using ReplayedRows definitions = lost.LoadCluster(withRows: false), cluster = lost.LoadCluster(withRows: true);
+        using DatabaseImage own = lost.OpenImage(), home = definitions.OpenImage(), all = cluster.OpenImage();
+        Assert.Empty(lost.Remarks);
+        Assert.Null(TableShape.Of(own, Table.SpaceId));
+        Assert.NotNull(TableShape.Of(home, Table.SpaceId));
+        Assert.Equal(RowsNow(), BankBackups.Pairs(BankBackups.Read(all)(Table.SpaceId)));
+    }
+
+    [Fact]
     public async Task A_partial_backup_has_the_rows_of_the_others_and_says_whose_it_lacks()
     {
         BackupManifest whole = await BackUpAsync();

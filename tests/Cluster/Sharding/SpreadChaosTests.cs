@@ -45,5 +45,8 @@ public sealed class SpreadChaosTests
                     Console.WriteLine($"{done} of {count} seeds from {first} on in {clock.Elapsed.TotalSeconds:F0} s: {all}");
             }
         });
+
+        // a run without some kind of client would pass, and prove nothing about it
+        Assert.DoesNotContain(0, (int[])[all.DirectStatements, all.WideBlocks, all.AdoptedBlocks, all.BulkTransactions]);
     }
 }
