@@ -99,7 +99,8 @@ internal sealed partial class WaysBack : IDisposable
 
     private async Task RecoverAsync()
     {
-        string[] recover = ["recover", "--peer", replacement.Home.IprotoAddress];
+        // the copies have new addresses, which their catalog does not know
+        string[] recover = ["recover", "--peer", string.Join(',', replacement.Nodes.Select(node => node.IprotoAddress))];
         string plan = "";
         await replacement.UntilAsync("all copies wait for the recovery", () => Task.FromResult(
             replacement.Nodes.All(node => node.LogLines().Any(line => line.Contains("picodata recover", StringComparison.Ordinal)))));
