@@ -87,6 +87,9 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
     public IReadOnlyList<string> Obstacles =>
         [.. refused.Values.Where(one => time.GetElapsedTime(one.At) < ObstacleLife).Select(one => one.Why).Order(StringComparer.Ordinal)];
 
+    /// <summary>For a caller that has removed a cause. An obstacle that stays is noted again at the next try.</summary>
+    public void ForgetObstacles() => refused.Clear();
+
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {

@@ -22,6 +22,9 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
     /// <inheritdoc cref="BucketMover.Obstacles"/>
     public IReadOnlyList<string> Obstacles => mover?.Obstacles ?? [];
 
+    /// <inheritdoc cref="BucketMover.ForgetObstacles"/>
+    public void ForgetObstacles() => mover?.ForgetObstacles();
+
     public IReadOnlyList<SpreadTable> Tables => engine!.SpreadTables;
 
     public IReadOnlyList<(int Last, string Owner)> RangesOf(SpreadTable table) => coordinator.RangesOf(table);

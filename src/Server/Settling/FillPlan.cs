@@ -92,6 +92,12 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
     private IEnumerable<FillShare> Divide(LostTable table)
     {
         using DatabaseImage end = part.OpenImage(), home = Definitions.OpenImage();
+        if (end.Definition(table.SpaceId) is null && home.Definition(table.SpaceId) is null)
+        {
+            const string Newer = "it was created or restored after the time that the source reaches";
+            return [new FillShare(table, [.. table.Buckets], 0, false, Newer)];
+        }
+
         (Dictionary<int, long> Rows, string? Change) found = Count(end, table);
         HashSet<int> own = [.. found.Rows.Keys, .. IsAtPoint ? Settlement.BucketsIn(home, table.SpaceId, name) : []];
         int[] others = home.Schema.Space(table.SpaceId) is null ? [] : [.. table.Buckets.Except(own)];

@@ -180,6 +180,7 @@ internal sealed class SettleDesk(InstanceContext here, Membership member, SqlInR
         // once the catalog says so, deciders forget it and its name is free
         await reign.Settlement.EndTransactionsAsync(order, state.Uuid, cancel);
         await lost.FinishAsync(name, cancel);
+        reign.ForgetObstacles();
         here.Log.LogInformation("replicaset {Name} is settled", name);
         return state;
     }

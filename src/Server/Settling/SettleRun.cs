@@ -34,7 +34,7 @@ internal sealed class SettleRun(
         if (!wish.Executes)
         {
             output.WriteLine($"\n Nothing was changed. {WhatIsMissing(state, isDamaged) ?? "To do this, add --execute"}.");
-            return isDamaged || (part is not null && !shares.TrueForAll(IsOpened)) ? RestoreCommand.Incomplete : 0;
+            return isDamaged || !shares.TrueForAll(IsOpened) ? RestoreCommand.Incomplete : 0;
         }
 
         if (WhatIsMissing(state, isDamaged) is { } missing)
@@ -74,6 +74,7 @@ internal sealed class SettleRun(
             Section("SOURCE",
             [
                 $"{reach} {time}: later commits of {name} are lost",
+                .. part.HasLog ? [] : new[] { "if the cluster has an archive, name it with --archive: it has these commits" },
                 .. part.Point.Remarks.Select(remark => $"done without this: {remark}"),
                 .. part.Remarks.Select(remark => $"LEFT OUT: {remark}"),
             ]);
@@ -119,7 +120,8 @@ internal sealed class SettleRun(
         }
 
         await calls.AskAsync(SettleStep.Finish, order);
-        output.WriteLine($"\n DONE: {name} is settled. Make a BACKUP now.");
+        string next = opened.Count == 0 ? "No buckets waited for it, so this run has filled nothing" : "Make a BACKUP now";
+        output.WriteLine($"\n DONE: {name} is settled. {next}.");
         return true;
     }
 

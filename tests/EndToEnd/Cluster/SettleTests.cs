@@ -45,7 +45,7 @@ public sealed class SettleTests : IDisposable
         await UntilSaysAsync(Home, $"picodata settle {Lost}", "status");
         await UntilSaysAsync(Home, $"picodata settle {Lost}", "recover", "--plan");
         await UntilSaysAsync(Home, $"picodata settle {Lost}", "expel", await UuidAsync(Home, $"{Lost}_1"), "--force");
-        string plan = await SettleAsync(0, $"{waiting} waits at default_2 (t): commit; PRESUMED", Lost, "--plan");
+        string plan = await SettleAsync(3, $"{waiting} waits at default_2 (t): commit; PRESUMED", Lost, "--plan");
         Assert.Contains("t: 1000 of 3000 buckets", plan, StringComparison.Ordinal);
         await SettleAsync(1, "nothing was done", Lost, "--execute");
         await SettleAsync(1, "does not wait for", Lost, "--give-up", "--rollback", $"{Guid.NewGuid()}", "--execute");
@@ -57,7 +57,7 @@ public sealed class SettleTests : IDisposable
         Assert.Equal(300L - lost.Length, await Home.ScalarAsync("SELECT count(*) FROM t"));
         await Home.ScalarAsync($"INSERT INTO t VALUES ({lost[0]}, 0); UPDATE t SET n = n + 1");
         await Home.ScalarAsync("BACKUP");
-        await SettleAsync(0, "DONE", Lost, "--execute");
+        await SettleAsync(0, "this run has filled nothing", Lost, "--execute");
         await cluster.StartAsync("again", [.. Places, "--replicaset-name", Lost]);
         await SpreadAsync(3);
         Assert.Equal(301L - lost.Length, await Home.ScalarAsync("SELECT count(*) FROM t"));
@@ -81,8 +81,11 @@ public sealed class SettleTests : IDisposable
         await SettleAsync(1, "need the backup", Lost, "--archive", cluster.Sub("archive"));
         await SettleAsync(1, "add --incomplete", Lost, "--path", cluster.Sub("backups"), "--archive", cluster.Sub("typo"), "--execute");
 
+        const string Newer = "later: 1000 of 3000 buckets stay CLOSED: it was created or restored after";
+        await SettleAsync(3, Newer, Lost, "--path", cluster.Sub("backups"));
         await SettleAsync(0, "and the archive reach", [Lost, .. Sources]);
         await SettleAsync(0, "DONE", [Lost, .. Sources, "--execute"]);
+        Assert.DoesNotContain("not filled yet", (await CommandAsync(Home, "status")).Item2, StringComparison.Ordinal);
 
         const string Expected = "SELECT g, g + 1 FROM generate_series(1, 300) g WHERE g % 7 <> 0";
         Assert.Equal([$"{kept[0]}|-1"], await RowsAsync(Home, $"SELECT id, n FROM t EXCEPT {Expected}"));
