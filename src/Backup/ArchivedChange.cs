@@ -18,7 +18,8 @@ public sealed record ArchivedChange(
     /// <summary>The replicasets other than the home at which it wrote.</summary>
     public IReadOnlyList<string> Replicasets { get; init; } = [];
 
-    public string Text => (string.Join(", ", [.. Definitions, .. Tables.Select(table => table.ToString())]) is { Length: > 0 } text ? text : "system tables")
+    public string Text =>
+        (string.Join(", ", [.. Definitions, .. Tables.Select(table => table.ToString())]) is { Length: > 0 } text ? text : "system tables")
         + (Replicasets.Count > 0 ? $" (with rows at {string.Join(", ", Replicasets)})" : "");
 
     /// <summary>The id that its pieces share, if it wrote at several replicasets.</summary>

@@ -54,7 +54,12 @@ internal sealed class LogWalk(
         DateTimeOffset until = target == RecoveryTarget.Newest ? DateTimeOffset.MaxValue
             : target.Time ?? (target.IsExclusive && excluded is { } first ? first.AddTicks(-1) : home.Time);
         using var logs = new PartLogs(files, start.Manifest, openPart, cancel);
-        return new MarkChoice(files, home, marks, logs, cancel) { Target = target, Until = until, NeedsAllReplicasets = needsAllReplicasets }
-            .Choose();
+        var choice = new MarkChoice(files, home, marks, logs, cancel)
+        {
+            Target = target,
+            Until = until,
+            NeedsAllReplicasets = needsAllReplicasets,
+        };
+        return choice.Choose();
     }
 }

@@ -20,7 +20,8 @@ internal sealed record ReplayContext(IFileSystem Files, Action<string, long, lon
     public Action<long, long> Report(string step) => (done, total) => Progress(step, done, total);
 
     /// <summary>Applies a log to rows, and returns the position and time that it reaches.</summary>
-    /// <param name="end">Null for the end of the archive. Otherwise <see cref="CorruptionException"/> if the log does not lead there.</param>
+    /// <param name="end">Null for the end of the archive. Otherwise <see cref="CorruptionException"/> if the log does not lead
+    /// there.</param>
     public (LogPlace Place, DateTimeOffset? Time) Replay(ReplayedRows rows, ArchiveIndex archive, LogPlace start, LogPlace? end)
     {
         Func<uint, ReadOnlyMemory<byte>, bool> includes = Includes;
@@ -37,7 +38,8 @@ internal sealed record ReplayContext(IFileSystem Files, Action<string, long, lon
         {
             string advice = string.Join("; ", archive.Damage.DefaultIfEmpty("run the command again, or use an older backup"));
             throw new CorruptionException(
-                DamageKinds.LsnStep, $"the log of {archive.Cluster:D}", -1, $"logs that lead to {wanted}", $"the end at {cursor.Place}", advice);
+                DamageKinds.LsnStep, $"the log of {archive.Cluster:D}", -1, $"logs that lead to {wanted}", $"the end at {cursor.Place}",
+                advice);
         }
 
         return (cursor.Place, cursor.Time);

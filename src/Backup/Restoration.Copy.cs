@@ -65,46 +65,18 @@ public sealed partial class Restoration
     /// <summary>Whose directory it was, by the catalog that is applied in it. Refuses it when tables have rows elsewhere.</summary>
     private static RestoredCopy Describe(Database database)
     {
-        var names = new List<string>();
-        (string name, string replicaset) = ("", "");
-        foreach ((uint space, ReadOnlyMemory<byte> tuple) in database.LocalRows().Where(row => row.SpaceId == SystemSpaces.PicoInstance))
-        {
-            // [name, uuid, raft_id, replicaset_name, ...]
-            var row = new MsgPackReader(tuple.Span);
-            row.ReadArrayHead();
-            names.Add(row.ReadString());
-            bool isOwn = Guid.TryParse(row.ReadString(), out Guid uuid) && uuid == database.InstanceUuid;
-            row.Skip();
-            (name, replicaset) = isOwn ? (names[^1], row.ReadString()) : (name, replicaset);
-        }
-        if (replicaset.Length > 0 && HomeOf(database) is { } home && home != replicaset)
+        using DatabaseImage image = database.OpenImage();
+        (string name, string replicaset, string? home, IReadOnlyList<string> others) = DirectoryOwner.Read(image, database.InstanceUuid);
+        if (replicaset.Length > 0 && home is not null && home != replicaset)
         {
             throw new BackupException($"this copy of {name} lacks the rows of {home}, for {name} is a member of {replicaset}: restore a backup, or a copy of a member of {home} if no table is spread");
         }
 
-        using DatabaseImage image = database.OpenImage();
         while (image.MoveNext() && image.SpaceId <= SystemSpaces.Schema)
         {
             if (SchemaKeys.SpreadsBeyond(replicaset, image.SpaceId, image.Tuple))
                 throw new BackupException($"tables have rows in other replicasets than {replicaset}, which this copy of {name} lacks: restore a backup");
         }
-        return new RestoredCopy(0, database.LogLsn, database.NewestSharedTime(), name, [.. names.Where(other => other != name)]);
-    }
-
-    /// <summary>The replicaset that has all rows but those of spread tables; null when the instance belonged to no cluster.</summary>
-    private static string? HomeOf(Database database)
-    {
-        foreach ((_, ReadOnlyMemory<byte> tuple) in database.LocalRows().Where(row => row.SpaceId == SystemSpaces.PicoProperty))
-        {
-            // [key, value]
-            var row = new MsgPackReader(tuple.Span);
-            row.ReadArrayHead();
-            if (row.ReadString() == "data_replicaset")
-            {
-                return row.ReadString();
-            }
-        }
-
-        return null;
+        return new RestoredCopy(0, database.LogLsn, database.NewestSharedTime(), name, others);
     }
 }

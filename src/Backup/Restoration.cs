@@ -92,6 +92,16 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
         return tables.Sum(table => table.Rows);
     }
 
+    /// <summary>Lays down what is left of a cluster without its home. Returns the number of its rows.</summary>
+    public async Task<long> RunAsync(RestoreOrder order, Salvage salvage, CancellationToken cancel)
+    {
+        Files.CreateDirectory(order.Directory);
+        IReadOnlyList<BackedTable> tables = LayDown(order with { Cluster = salvage.Point.Cluster }, salvage.Rows, salvage.Lsn, cancel);
+        salvage.Dispose();
+        await CompareAsync(order.Directory, tables, salvage.Point.Manifest.Omitted?.Cookie == true, cancel).ConfigureAwait(false);
+        return tables.Sum(table => table.Rows);
+    }
+
     private ReplayContext Replays(CancellationToken cancel) => new(Source, progress, cancel);
 
     private static void Compare(string what, IEnumerable<BackedTable> wanted, IEnumerable<BackedTable> found)

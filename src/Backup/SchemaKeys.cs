@@ -86,6 +86,44 @@ internal static class SchemaKeys
         return changes;
     }
 
+    /// <summary>True for a transaction that changes no row of a table, and neither prepares nor decides such a change.</summary>
+    public static bool IsIdle(in LogTransaction transaction)
+    {
+        foreach (ref readonly LogRow row in transaction.Rows)
+        {
+            RowBody body = row.Body;
+            if (row.Header.Type == RequestType.Nop || row.Header.ReplicaId == 0 || body.SpaceId == SystemSpaces.Cluster)
+                continue;
+            if (body.SpaceId != SystemSpaces.Schema)
+                return false;
+            ReadOnlySpan<byte> tupleOrKey = transaction.Block.Bytes(body.Tuple.Exists ? body.Tuple : body.Key), key = KeyOf(tupleOrKey);
+            bool isPromise = body.Tuple.Exists && SharedTransaction(body.SpaceId, tupleOrKey) is not null;
+            if (isPromise || !(IsBookkeeping(key) || key.SequenceEqual("pico:home"u8)))
+                return false;
+        }
+        return true;
+    }
+
+    /// <summary>Adds the shared transaction that this one decides, or whose prepared writes it applies.</summary>
+    public static void AddCommitted(in LogTransaction transaction, HashSet<Guid> committed)
+    {
+        bool? changesRows = null;
+        foreach (ref readonly LogRow row in transaction.Rows)
+        {
+            RowBody body = row.Body;
+            if (row.Header.Type == RequestType.Nop || body.SpaceId != SystemSpaces.Schema)
+                continue;
+            ReadOnlySpan<byte> tupleOrKey = transaction.Block.Bytes(body.Tuple.Exists ? body.Tuple : body.Key);
+            if (Decision(body.SpaceId, tupleOrKey) is { } decided)
+                committed.Add(decided);
+            else if (!body.Tuple.Exists && SharedTransaction(body.SpaceId, tupleOrKey) is { } ended && (changesRows ??= ChangesRows(transaction)))
+                committed.Add(ended);
+        }
+    }
+
+    /// <summary>True for a row that a replicaset keeps for itself. Other replicasets do not follow it.</summary>
+    public static bool IsOwn(ReadOnlySpan<byte> tuple) => KeyOf(tuple).StartsWith("pico:"u8);
+
     private static bool IsBookkeeping(ReadOnlySpan<byte> key)
     {
         foreach (byte[] prefix in Bookkeeping)

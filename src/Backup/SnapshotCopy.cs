@@ -26,7 +26,8 @@ internal sealed class SnapshotCopy(Func<Guid> newUuid, DateTimeOffset moment, Co
             SyncEvery = SyncEvery,
             MaySpread = () => pace?.MaySpread != false,
         };
-        using var writer = new SnapWriter(file, new LogHeader(LogFileKind.Snap, instance, VClock.Empty.With(1, image.Clock.Signature)), options);
+        using var writer =
+            new SnapWriter(file, new LogHeader(LogFileKind.Snap, instance, VClock.Empty.With(1, image.Clock.Signature)), options);
         while (image.MoveNext())
         {
             cancel.ThrowIfCancellationRequested();

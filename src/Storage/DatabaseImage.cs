@@ -63,6 +63,20 @@ public sealed class DatabaseImage : IDisposable
     /// <summary>The order of a space's primary key; null if there is no such space.</summary>
     public IndexOrder? OrderOf(uint spaceId) => view.Catalog.Find(spaceId)?.Primary is { } primary ? new IndexOrder(primary.Key) : null;
 
+    /// <summary>Null if there is no such space.</summary>
+    public SpaceDef? Definition(uint spaceId) => view.Catalog.Find(spaceId)?.Def;
+
+    /// <summary>The users' tables of which each replicaset has its own rows.</summary>
+    public IReadOnlyList<SpaceDef> ShardedSpaces()
+    {
+        var rows = new GlobalRows(view);
+        return [.. view.Spaces.Where(space => space is { IsSystem: false, IsLocal: false, IsTemporary: false, IsView: false, Primary: not null }
+            && !rows.MayInclude(space.Id))];
+    }
+
+    /// <summary>How far the global rows have followed the home; null at the home itself.</summary>
+    public GlobalPosition? HomePosition() => GlobalCopy.Read(view);
+
     /// <summary>From now on <see cref="MoveNext"/> passes over the spaces that are not wanted.</summary>
     public void Restrict(Func<uint, bool> isWanted) => wanted = isWanted;
 

@@ -67,7 +67,8 @@ public sealed class ClusterChanges(IFileSystem files, ArchivedChanges home, IRea
     }
 
     private IEnumerable<ArchivedChange> UpTo(ClusterMark mark) =>
-        Join([.. Take(change => change.LastLsn <= mark.Home.Lsn), .. mark.Parts.SelectMany(part => Read(Open(part), part.Place.Lsn, mark.Home.Lsn))]);
+        Join([.. Take(change => change.LastLsn <= mark.Home.Lsn),
+            .. mark.Parts.SelectMany(part => Read(Open(part), part.Place.Lsn, mark.Home.Lsn))]);
 
     private List<ArchivedChange> Take(Func<ArchivedChange, bool> isDue)
     {
@@ -85,7 +86,8 @@ public sealed class ClusterChanges(IFileSystem files, ArchivedChanges home, IRea
         var found = new List<ArchivedChange>();
         while (part.Cursor.Place.Lsn < upTo && part.Cursor.MoveNext(out LogTransaction transaction))
         {
-            if (SchemaKeys.ChangesRows(transaction) && home.DescribeRows(transaction, homeLsn, part.Cursor.Time!.Value) is { Tables.Count: > 0 } change)
+            if (SchemaKeys.ChangesRows(transaction) && home.DescribeRows(transaction, homeLsn, part.Cursor.Time!.Value)
+                is { Tables.Count: > 0 } change)
             {
                 found.Add(change with { Replicasets = [part.Name] });
             }
@@ -113,7 +115,8 @@ public sealed class ClusterChanges(IFileSystem files, ArchivedChanges home, IRea
         public long Marked { get; set; }
 
         public IEnumerable<string> Findings() => Cursor.Place.Lsn < Marked
-            ? [.. Archive.Damage, $"the transactions of replicaset {Name} after its LSN {Cursor.Place.Lsn}: they are in none of these archives"]
+            ? [.. Archive.Damage,
+                $"the transactions of replicaset {Name} after its LSN {Cursor.Place.Lsn}: they are in none of these archives"]
             : Archive.Damage;
     }
 }

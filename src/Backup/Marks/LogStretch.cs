@@ -31,7 +31,8 @@ internal sealed class LogStretch
     /// <param name="upTo">No transaction after this LSN is read.</param>
     /// <param name="isLater">Says by LSN and time whether a transaction comes after the target.</param>
     public static LogStretch Read(
-        IFileSystem files, ArchiveIndex archive, LogPlace start, long upTo, Func<long, DateTimeOffset, bool> isLater, CancellationToken cancel)
+        IFileSystem files, ArchiveIndex archive, LogPlace start, long upTo, Func<long, DateTimeOffset, bool> isLater,
+        CancellationToken cancel)
     {
         var stretch = new LogStretch { LastWanted = start };
         using var cursor = new ArchiveCursor(files, archive, start);

@@ -65,7 +65,8 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
     {
         string reason = logs.ArchiveOf(part.Uuid).Logs.Count == 0
             ? $"there is no archive of replicaset {part.Replicaset}. If its members have their own archive_dir, add --archive for each"
-            : $"the archive of replicaset {part.Replicaset} ends or has a gap at LSN {logs.Reached(part.Uuid).Lsn}, before {part.Place.Lsn}";
+            : $"the archive of replicaset {part.Replicaset} ends or has a gap at LSN {logs.Reached(part.Uuid).Lsn}, before "
+                + $"{part.Place.Lsn}";
         return $"what was committed between {RecoveryTarget.Format(reached.Time)} and {RecoveryTarget.Format(wanted.Time)}: {reason}";
     }
 
@@ -120,7 +121,11 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
         }
 
         return busy is [var only] && own.Wanted + own.Later == 0
-            ? point with { Time = time, Parts = [.. point.Parts!.Select((part, i) => i == only ? part with { Place = others[i].LastWanted } : part)] }
+            ? point with
+            {
+                Time = time,
+                Parts = [.. point.Parts!.Select((part, i) => i == only ? part with { Place = others[i].LastWanted } : part)],
+            }
             : null;
     }
 
@@ -161,7 +166,8 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
         }
         else
         {
-            leftOut.Add($"{what}: no mark {(IsNewest ? "follows them" : $"before {Target} has them")}, so they may be parts of transactions{later}");
+            leftOut.Add($"{what}: no mark {(IsNewest ? "follows them" : $"before {Target} has them")}, so they may be parts of "
+                + $"transactions{later}");
         }
     }
 
@@ -176,12 +182,16 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
         ],
     };
 
-    /// <summary>The position of a replicaset that a mark leaves out. It is exact if the replicaset changed nothing while it was away.</summary>
+    /// <summary>
+    /// The position of a replicaset that a mark leaves out. It is exact if the replicaset changed nothing while it was away.
+    /// </summary>
     private PartPoint? Estimate(string replicaset, ClusterMark mark)
     {
         MarkedPart? Named(ClusterMark other) => other.Parts.FirstOrDefault(part => part.Replicaset == replicaset);
-        ClusterMark? complete = trail.Within.TakeWhile(other => !ReferenceEquals(other, mark)).LastOrDefault(other => Named(other) is not null);
-        MarkedPart? back = trail.Within.Concat(trail.Beyond).Where(other => other.Home.Lsn > mark.Home.Lsn).Select(Named).OfType<MarkedPart>()
+        ClusterMark? complete =
+            trail.Within.TakeWhile(other => !ReferenceEquals(other, mark)).LastOrDefault(other => Named(other) is not null);
+        MarkedPart? back =
+            trail.Within.Concat(trail.Beyond).Where(other => other.Home.Lsn > mark.Home.Lsn).Select(Named).OfType<MarkedPart>()
             .FirstOrDefault();
         if ((complete is null ? back : Named(complete)) is not { } known)
         {
@@ -199,8 +209,9 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
         }
 
         leftOut.Add(
-            $"the newest commits of replicaset {replicaset}, which could not be reached at {RecoveryTarget.Format(mark.Time)}: its rows are "
-            + $"those of LSN {log.LastWanted.Lsn}, and transactions that it shared with others around then may be there in part"
+            $"the newest commits of replicaset {replicaset}, which could not be reached at {RecoveryTarget.Format(mark.Time)}: "
+            + $"its rows are those of LSN {log.LastWanted.Lsn}, "
+            + "and transactions that it shared with others around then may be there in part"
             + (complete is null ? "" : $". The last mark with that replicaset is at {RecoveryTarget.Format(complete.Time)}"));
         return new PartPoint(replicaset, known.Uuid, archive, log.LastWanted) { IsUnmarked = true };
     }

@@ -25,7 +25,9 @@ internal sealed class MarkTrail
     /// <summary>False while the home's log has all changes: then each of its positions is a consistent point.</summary>
     public bool IsSharded => within.Count > 0;
 
-    /// <summary>The points up to the target, oldest first. The first is the backup's cut, or the last position before rows left the home.</summary>
+    /// <summary>
+    /// The points up to the target, oldest first. The first is the backup's cut, or the last position before rows left the home.
+    /// </summary>
     public IReadOnlyList<ClusterMark> Within => within;
 
     /// <summary>The marks after the target, up to the first that leaves out no replicaset.</summary>

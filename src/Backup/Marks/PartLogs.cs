@@ -5,7 +5,8 @@ namespace Picodata.Backup;
 
 /// <summary>Reads the logs of the replicasets forward from a backup, to find out which marks they reach. Used by one thread.</summary>
 /// <param name="open">Returns the archive of a replicaset.</param>
-internal sealed class PartLogs(IFileSystem files, BackupManifest backup, Func<Guid, ArchiveIndex> open, CancellationToken cancel) : IDisposable
+internal sealed class PartLogs(
+    IFileSystem files, BackupManifest backup, Func<Guid, ArchiveIndex> open, CancellationToken cancel) : IDisposable
 {
     private readonly Dictionary<Guid, (ArchiveIndex Archive, ArchiveCursor Cursor)> logs = [];
 

@@ -2,7 +2,9 @@ using Picodata.Storage;
 
 namespace Picodata.Backup;
 
-/// <summary>Says which points in time one backup leads to, up to the next backup. It goes by headers and by <see cref="MarkNotes"/>.</summary>
+/// <summary>
+/// Says which points in time one backup leads to, up to the next backup. It goes by headers and by <see cref="MarkNotes"/>.
+/// </summary>
 /// <param name="openPart">Returns the archive of a replicaset other than the home.</param>
 internal sealed class WindowSegments(ArchiveIndex home, Func<Guid, ArchiveIndex> openPart)
 {
@@ -61,7 +63,8 @@ internal sealed class WindowSegments(ArchiveIndex home, Func<Guid, ArchiveIndex>
 
     private string? Obstacle(BackupManifest backup, ClusterMark mark) =>
         mark.Absent.Count > 0 ? $"GAP: replicaset {string.Join(", ", mark.Absent)} could not be reached; --incomplete restores the others"
-        : mark.Parts.FirstOrDefault(part => ReachOf(part.Uuid, backup.PartOf(part.Uuid)?.Place ?? default).To < part.Place.Lsn) is { } lacking
+        : mark.Parts.FirstOrDefault(
+            part => ReachOf(part.Uuid, backup.PartOf(part.Uuid)?.Place ?? default).To < part.Place.Lsn) is { } lacking
         ? $"GAP: the archive of replicaset {lacking.Replicaset} is not here, or lacks a part of this"
         : null;
 

@@ -68,7 +68,9 @@ public sealed class LostPart : IDisposable
     /// <summary>Applies the prepared transactions that were committed.</summary>
     public void Commit(Func<Guid, bool> wasCommitted) => part.Rows.CommitPrepared(wasCommitted, _ => true);
 
-    /// <summary>The replicaset's definitions and rows. It has only some rows of global tables. Dispose of it before the next call.</summary>
+    /// <summary>
+    /// The replicaset's definitions and rows. It has only some rows of global tables. Dispose of it before the next call.
+    /// </summary>
     public DatabaseImage OpenImage() => part.Rows.OpenImage();
 
     /// <summary>The home's rows at <see cref="Point"/>, with its maps and definitions. The caller disposes of them.</summary>

@@ -22,7 +22,9 @@ internal sealed class PartRows : IDisposable
     /// <summary>The time of the last transaction that <see cref="Follow"/> has applied.</summary>
     public DateTimeOffset? Time { get; private set; }
 
-    /// <summary>Loads the replicaset's rows at the cut of the chain's last backup, and compares them with the part's fingerprints.</summary>
+    /// <summary>
+    /// Loads the replicaset's rows at the cut of the chain's last backup, and compares them with the part's fingerprints.
+    /// </summary>
     public static PartRows Load(ReplayContext context, BackupChain chain, Guid replicaset)
     {
         var part = new PartRows(context);

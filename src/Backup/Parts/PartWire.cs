@@ -10,7 +10,8 @@ namespace Picodata.Backup;
 /// <param name="DataKey">Null or empty if the backup is not encrypted.</param>
 /// <param name="IsIncremental">The next backup is likely to need the log after this one.</param>
 internal sealed record PartOrder(
-    string Directory, byte[] Mark, DateTimeOffset Moment, IReadOnlyList<uint> TableIds, LogPlace? Since, byte[]? DataKey, bool IsIncremental);
+    string Directory, byte[] Mark, DateTimeOffset Moment, IReadOnlyList<uint> TableIds, LogPlace? Since, byte[]? DataKey,
+    bool IsIncremental);
 
 /// <summary>What a replicaset has written. Sent as JSON.</summary>
 /// <param name="WhyFull">Why the part is a snapshot although the order named a parent.</param>

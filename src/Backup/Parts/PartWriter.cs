@@ -43,7 +43,8 @@ public sealed class PartWriter
         isShared = FindsMark();
         image.Restrict(space => space < SystemSpaces.FirstUserSpace || tables.Contains(space));
         CommitPace pace = database.PaceWork(cancel);
-        List<BackedFile> written = WriteLog(cancel, out string? whyFull) is { } logs ? Count(logs, pace, cancel) : [WriteSnapshot(newUuid, pace, cancel)];
+        List<BackedFile> written =
+            WriteLog(cancel, out string? whyFull) is { } logs ? Count(logs, pace, cancel) : [WriteSnapshot(newUuid, pace, cancel)];
         BackedTable[] counted = [.. census.Tables()];
         using (var list = new BackupFile(Create(BackedPart.TablesName), seal))
         {

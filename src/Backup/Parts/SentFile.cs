@@ -3,7 +3,9 @@ using Picodata.Core;
 
 namespace Picodata.Backup;
 
-/// <summary>A file of a part that the home writes, because the replicaset cannot reach the backup's directory. Written from start to end.</summary>
+/// <summary>
+/// A file of a part that the home writes, because the replicaset cannot reach the backup's directory. Written from start to end.
+/// </summary>
 internal sealed class SentFile : IFile
 {
     private const int PieceBytes = 1 << 20;

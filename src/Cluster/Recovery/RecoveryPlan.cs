@@ -78,6 +78,9 @@ public sealed class RecoveryPlan
     /// <summary>Others that answer: they join the new cluster as new members.</summary>
     public IEnumerable<RecoveryVoice> Followers => Present.Where(voice => voice != Chosen && !ComeAlong.Contains(voice));
 
+    /// <summary>An instance that goes on with its rows although it may lack acknowledged commits; null if there is none.</summary>
+    public string? Lagging => Kept.Prepend(Chosen).Select(voice => voice?.Sight).OfType<RecoverySight>().FirstOrDefault(Lags)?.Name;
+
     /// <summary>Why nothing is to be done here, and what is instead.</summary>
     public string? Obstacle { get; }
 
@@ -89,8 +92,9 @@ public sealed class RecoveryPlan
     public static RecoveryPlan Make(IEnumerable<RecoveryVoice> voices) => new([.. voices]);
 
     /// <summary>The plan for the person who has to decide, without how to order it.</summary>
-    public string Text(DateTimeOffset now)
+    public string Text(DateTimeOffset now, RewindPlan? rewind = null)
     {
+        rewind ??= RewindPlan.None;
         var text = new StringBuilder();
         if (model is null)
         {
@@ -117,13 +121,14 @@ public sealed class RecoveryPlan
             text.Append(CultureInfo.InvariantCulture, $" {(Kept.IsEmpty ? "" : $"of {ReplicasetOf(model, holder)}: ")}{Missing(model, holder, now)}\n");
         }
 
+        text.Append(rewind.Text(now));
         string[] lost = [.. Lost(model).Select(row => row.Name)];
-        text.Append(CultureInfo.InvariantCulture, $"\n STEPS\n 1. {sight.Name} ({Chosen.Address}) begins a new cluster with its rows, up to LSN {sight.Position!.Value.Lsn} of term {sight.Position.Value.Term}\n");
+        text.Append(CultureInfo.InvariantCulture, $"\n STEPS\n 1. {sight.Name} ({Chosen.Address}) begins a new cluster with its rows, up to LSN {rewind.EndOf(Chosen).Lsn} of term {rewind.EndOf(Chosen).Term}\n");
         string[] followers = [.. Followers.Select(voice => voice.Sight!.Name)];
         int step = 2;
         foreach (RecoveryVoice voice in Kept)
         {
-            text.Append(CultureInfo.InvariantCulture, $" {step++}. {voice.Sight!.Name} ({voice.Address}) goes over to it, with its rows of sharded tables, up to LSN {voice.Sight.Position!.Value.Lsn} of term {voice.Sight.Position.Value.Term}\n");
+            text.Append(CultureInfo.InvariantCulture, $" {step++}. {voice.Sight!.Name} ({voice.Address}) goes over to it, with its rows of sharded tables, up to LSN {rewind.EndOf(voice).Lsn} of term {rewind.EndOf(voice).Term}\n");
         }
 
         if (Replicas.Length > 0)
@@ -157,6 +162,10 @@ public sealed class RecoveryPlan
         : VotesPresent() >= Majority ? "a majority answers: it finds a leader by itself, mostly within seconds. Ask again; if it does not, the instances' logs say why."
         : null;
 
+    private bool Lags(RecoverySight sight) =>
+        ReplicasetOf(model!, sight) is { } replicaset && model!.ReignOf(replicaset) is { } reign && reign.Primary != sight.Name
+        && (!reign.InSync.Contains(sight.Name) || model.OptionsOf(model.Replicasets[replicaset].Tier).IsAsync);
+
     private RecoveryVoice? Best(string? replicaset) =>
         Present.Where(voice => voice.Sight is { Position: not null } sight && ReplicasetOf(model!, sight) == replicaset).MaxBy(voice => voice.Sight!.Position);
 
@@ -165,7 +174,8 @@ public sealed class RecoveryPlan
     private string Rowless()
     {
         IEnumerable<string> holders = model!.MembersOf(model.DataReplicaset ?? "").Select(row => $"{row.Name} ({model.AddressOf(row)})");
-        return $"nobody that answers holds the rows; they are with {string.Join(", ", holders)}.\n Start one of these, or a copy of its directory (`picodata run --rescue`).\n Without a copy, begin a new cluster from a backup (`picodata restore`).";
+        return $"nobody that answers holds the rows; they are with {string.Join(", ", holders)}.\n Start one of these, or a copy of its directory (`picodata run --rescue`).\n Without a copy, begin a new cluster from a backup (`picodata restore`)."
+            + (model.OtherHolders.Any() ? "\n With --with-directory it keeps the newest rows of the other replicasets." : "");
     }
 
     private string Incomplete(RecoverySight home, string lost)

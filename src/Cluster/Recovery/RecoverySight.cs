@@ -8,7 +8,7 @@ namespace Picodata.Cluster;
 /// <summary>
 /// What a living instance tells an operator whose cluster has lost its majority. Answer of <c>.proc_recovery_sight</c>: array of name s, uuid s, catalog (bin, see
 /// <see cref="CatalogSnapshot"/>), voters [s], majority b, term u, LSN u (both nil: no open data), newest commit in milliseconds since 1970 u or nil, vote b, rows are old b, heard [s],
-/// directory (bin), boot of the clean stop u or nil. 8ec39f3 does not tell the last two.
+/// directory (bin), boot of the clean stop u or nil, leads b, shares rows b. 8ec39f3 ends with heard, 114953f with leads.
 /// </summary>
 /// <param name="Image">The catalog as it knows it.</param>
 /// <param name="Voters">iproto addresses of the Raft voters, as it knows them.</param>
@@ -46,10 +46,15 @@ public sealed record RecoverySight(
     /// <summary>It is the leader and hears somebody, with whole rows or not. Version 0.1.0 tells it by <see cref="Heard"/> alone.</summary>
     public bool Leads { get => field || !Heard.IsEmpty; init; }
 
+    /// <summary>
+    /// At the home: its maps give buckets to other replicasets. Elsewhere: it has rows of sharded tables. Null before version 0.3.0.
+    /// </summary>
+    public bool? SharesRows { get; init; }
+
     public byte[] Encode()
     {
         var writer = new MsgPackWriter();
-        writer.WriteArrayHead(14);
+        writer.WriteArrayHead(15);
         writer.WriteString(Name);
         writer.WriteString(Uuid.ToString("D"));
         writer.WriteBinary(CatalogSnapshot.Encode(Image, []));
@@ -64,6 +69,7 @@ public sealed record RecoverySight(
         writer.WriteBinary(Place.ToByteArray());
         Write(writer, StoppedInBoot);
         writer.WriteBoolean(Leads);
+        writer.WriteBoolean(SharesRows != false);
         return writer.ToArray();
     }
 
@@ -87,6 +93,7 @@ public sealed record RecoverySight(
             Place = parts > 11 ? CatalogCommand.ReadId(ref reader) : Guid.Empty,
             StoppedInBoot = parts > 12 ? Read(ref reader) : null,
             Leads = parts > 13 && reader.ReadBoolean(),
+            SharesRows = parts > 14 ? reader.ReadBoolean() : null,
         };
     }
 

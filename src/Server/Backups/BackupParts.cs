@@ -49,7 +49,8 @@ internal sealed class BackupParts(ClusterCut cut, ClusterMark positions)
     public IReadOnlyList<PartSource> Sources(Action<string> remark) =>
     [
         .. positions.Parts.Select((part, i) =>
-            new PartSource(part, cut.TablesOf(part.Replicaset), (order, receive, stop) => cut.MakePartAsync(part.Replicaset, order, receive, stop))
+            new PartSource(
+                part, cut.TablesOf(part.Replicaset), (order, receive, stop) => cut.MakePartAsync(part.Replicaset, order, receive, stop))
             {
                 Progress = (done, total) => progress[i] = (done, total),
                 IsFull = reason => remark($"the part of replicaset {part.Replicaset} holds all its rows: {reason}"),

@@ -41,7 +41,8 @@ internal sealed class MarkReport(InstanceContext here, SqlInRole sql)
         }
 
         string note = $"in no restorable mark yet, for {Exposure.TotalSeconds:F1} s{(state.Problem is null ? "" : $": {state.Problem}")}";
-        return new RecoverySpan(Exposure > Alarm ? "gap" : "pending", state.Restorable?.Home.Lsn + 1, null, since, here.Time.GetUtcNow(), null, note);
+        return new RecoverySpan(
+            Exposure > Alarm ? "gap" : "pending", state.Restorable?.Home.Lsn + 1, null, since, here.Time.GetUtcNow(), null, note);
     }
 
     /// <summary>Logs the beginning and the end of each fault.</summary>

@@ -34,7 +34,8 @@ internal sealed class SharedArchive
         {
             for (TimeSpan pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
             {
-                IEnumerable<string> versions = member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion);
+                IEnumerable<string> versions =
+                    member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion);
                 if (MemberVersions.AreAtLeast(MemberVersions.WithClusterRestores, versions)
                     && await offer.AskAsync(cancel) is { Length: > 0 } directory
                     && await Task.Run(() => Sees(directory), cancel).WaitAsync(cancel))

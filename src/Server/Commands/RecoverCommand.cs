@@ -18,8 +18,14 @@ internal static class RecoverCommand
         var plan = new Option<bool>("--plan") { Description = "Show the plan and change nothing (this is what happens without --execute)" };
         var execute = new Option<string?>("--execute") { HelpName = "PLAN", Arity = ArgumentArity.ZeroOrOne, Description = "Carry the plan out: its name confirms it; without one it is asked for on the terminal" };
         var directory = new Option<string?>("--instance-dir") { HelpName = "PATH", Description = "Directory of an instance: tells the cluster's addresses and the password" };
+        var keep = new Option<bool>(RewindPlan.KeepFlag)
+        {
+            Description = "Copies of a sharded cluster's directories keep their commits after the last mark that all reach; "
+                + "transactions may then be there in part",
+        };
         command.Options.Add(plan);
         command.Options.Add(execute);
+        command.Options.Add(keep);
         command.Options.Add(directory);
         var peer = new PeerOptions(command, "--service-password-file", "PICODATA_SERVICE_PASSWORD_FILE", 5) { Directory = directory };
         command.SetAction(async (parsed, cancel) =>
@@ -42,7 +48,9 @@ internal static class RecoverCommand
                 WarnOfCut(voices);
             }
 
-            Console.Out.Write(found.Text(DateTimeOffset.Now));
+            var rewinding = new RecoverRewind(reach, found, cancel);
+            RewindPlan rewind = await rewinding.PlanAsync(parsed.GetValue(keep));
+            Console.Out.Write(found.Text(DateTimeOffset.Now, rewind));
             if (found.Chosen is not { } chosen)
             {
                 return 1;
@@ -50,6 +58,7 @@ internal static class RecoverCommand
 
             if (IsOrdered(chosen.Address, found.Id))
             {
+                await rewinding.RunAsync(rewind);
                 await CarryOutAsync(reach, found, chosen, cancel);
             }
 
@@ -59,7 +68,8 @@ internal static class RecoverCommand
             {
                 if (parsed.GetResult(execute) is null)
                 {
-                    Console.Out.WriteLine($"\n To do this: picodata recover --peer {address} --execute {id}");
+                    string flag = parsed.GetValue(keep) ? $" {RewindPlan.KeepFlag}" : "";
+                    Console.Out.WriteLine($"\n To do this: picodata recover --peer {address} --execute {id}{flag}");
                     return false;
                 }
 
@@ -96,7 +106,7 @@ internal static class RecoverCommand
         return [.. RecoveryVoice.OfEach(voices)];
     }
 
-    private static async Task<RecoveryVoice> AskAsync(PeerReach reach, string address, CancellationToken cancel)
+    public static async Task<RecoveryVoice> AskAsync(PeerReach reach, string address, CancellationToken cancel)
     {
         try
         {
@@ -180,7 +190,7 @@ internal static class RecoverCommand
             Console.Out.WriteLine($"\n The new cluster counts on {string.Join(", ", late)}: start them again as always (`picodata run`, in their directories, with --peer {chosen.Address}), and they go over to it with their rows.");
         }
 
-        Console.Out.WriteLine($"\n DONE. See it: picodata status --peer {chosen.Address}\n Then start new instances in place of the lost ones, in empty directories, with --peer {chosen.Address}");
+        Console.Out.WriteLine($"\n DONE. See it: picodata status --peer {chosen.Address}\n If instances were lost, start new ones in their place, in empty directories, with --peer {chosen.Address}");
     }
 
     /// <summary>

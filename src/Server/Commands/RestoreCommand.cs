@@ -75,10 +75,18 @@ internal static class RestoreCommand
         {
             Joins = parsed.GetValue(Join) ? true : parsed.GetValue(First) ? false : null,
             LeavesRows = parsed.GetValue(RowsLater),
+            Directories = [.. (parsed.GetValue(WithDirectory) ?? []).Select(Path.GetFullPath)],
             Cluster = parsed.GetValue(ClusterOption.One),
             AcceptsLess = parsed.GetValue(Less),
             Self = config is null ? null : (config.ClusterName, ConfiguredMember.Of(config)),
         };
+        if (wish.Directories.Count > 0 && FirstGiven(parsed, [.. OfMoments, Plan, RowsLater, Join]) is { } other)
+        {
+            throw new ConfigException(
+                $"--with-directory takes the newest rows that are left, and does not go with {other.Name}. "
+                + "Without --incomplete it shows what it would restore");
+        }
+
         if (wish.LeavesRows && (wish.Moment is not null || parsed.GetValue(Plan) || BackupSource.KindOf(files, wish.Source) == BackupSourceKind.Copy))
         {
             throw new ConfigException("--rows-later takes a full backup as it is: without --plan, an archive or a moment, and no copy of a directory");

@@ -51,7 +51,7 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
         if (parsed.GetValue(Undrop) && (FirstGiven(parsed, OfMoments) is not null || FirstGiven(parsed, [Archive]) is null))
         {
             throw new ConfigException(
-                "--undrop finds the point in time in the archive: say it with --archive, and without a point in time");
+                "--undrop needs --archive, where it finds the DROP. It takes no point in time");
         }
 
         (string[] objects, string[] names) = (parsed.GetValue(option)!, parsed.GetValue(As) ?? []);

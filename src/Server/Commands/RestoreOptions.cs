@@ -60,6 +60,13 @@ internal static class RestoreOptions
             + "brings when all replicasets have joined",
     };
 
+    public static readonly Option<string[]> WithDirectory = new("--with-directory")
+    {
+        HelpName = "DIR",
+        Description = "The home replicaset is lost: take the rows of another replicaset from its directory instead of the backup; "
+            + "once for each replicaset. Needs --incomplete",
+    };
+
     public static readonly Option<string[]> Archive = new("--archive")
     {
         HelpName = "DIR",
@@ -88,7 +95,8 @@ internal static class RestoreOptions
     public static readonly Option<long?> BeforeTransaction = new("--before-transaction")
     {
         HelpName = "LSN",
-        Description = "The moment before a mistake; `picodata backup log` finds it",
+        Description = "The moment before a mistake; `picodata backup log` finds it, and its range FIRST-LAST may be given as it is",
+        CustomParser = FirstLsn,
     };
 
     public static readonly Option<bool> Plan = new("--plan")
@@ -136,7 +144,7 @@ internal static class RestoreOptions
     };
 
     /// <summary>Those of a restore into a directory.</summary>
-    public static readonly Option[] OfDirectories = [InstanceDir, ConfigFile, Replace, Undo, Join, First, RowsLater];
+    public static readonly Option[] OfDirectories = [InstanceDir, ConfigFile, Replace, Undo, Join, First, RowsLater, WithDirectory];
 
     /// <summary>Those that name a point in time.</summary>
     public static readonly Option[] OfMoments = [ToTime, ToLsn, ToName, BeforeTransaction];
@@ -150,6 +158,19 @@ internal static class RestoreOptions
     /// <summary>The first of these options that the command line has; null when it has none.</summary>
     public static Option? FirstGiven(ParseResult parsed, Option[] options) =>
         Array.Find(options, option => parsed.GetResult(option) is { Implicit: false });
+
+    /// <summary>Takes an LSN, or the range of a transaction as <c>backup log</c> prints it.</summary>
+    private static long? FirstLsn(System.CommandLine.Parsing.ArgumentResult given)
+    {
+        string text = given.Tokens[0].Value;
+        if (text.Split('-') is { Length: <= 2 } range && Array.TrueForAll(range, number => long.TryParse(number, out _)))
+        {
+            return long.Parse(range[0], System.Globalization.CultureInfo.InvariantCulture);
+        }
+
+        given.AddError($"--before-transaction: '{text}' is no LSN; give a number or a range from `picodata backup log`");
+        return null;
+    }
 
     /// <summary>A moment as people write it.</summary>
     public static DateTimeOffset Time(string text) =>

@@ -101,6 +101,9 @@ internal sealed record RecoveryChoice(bool Force, bool ToGap)
     /// <summary>iproto address at which the cluster has begun anew, for an instance that goes over with its rows. Its old catalog may not know that address.</summary>
     public string? Successor { get; init; }
 
+    /// <summary>The order to take the rows back to a mark before anything else, or null.</summary>
+    public RewindChoice? Rewind { get; init; }
+
     /// <summary>The process has run at its addresses already. A copy that was let in at new ones keeps them when it begins anew.</summary>
     public bool KeepsAddresses { get; init; }
 }

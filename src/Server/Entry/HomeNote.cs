@@ -4,7 +4,9 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Server;
 
-/// <summary>A text that only the home's primary knows, as a paragraph of <c>picodata status</c>. It is empty if that instance is silent.</summary>
+/// <summary>
+/// A text that only the home's primary knows, as a paragraph of <c>picodata status</c>. It is empty if that instance is silent.
+/// </summary>
 /// <param name="procedure">Has no arguments, and answers with the text.</param>
 /// <param name="describe">Returns the text on the home's primary. It may be empty.</param>
 internal sealed class HomeNote(InstanceContext here, Membership member, string procedure, Func<CancellationToken, Task<string>> describe)

@@ -24,6 +24,11 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
             here.Files.PendingUuid();
         }
 
+        if (here.Files.Rewind is { } rewind)
+        {
+            await RewindDesk.RewindAsync(here, await here.Files.OpenDatabaseAsync(null, null, stop), rewind, stop);
+        }
+
         return here.Files.HasData && !here.Files.HasPendingUuid ? await here.Files.OpenDatabaseAsync(null, null, stop) : null;
     }
 

@@ -133,7 +133,7 @@ internal sealed class NewBeginning(InstanceContext here, Membership member, Peer
                 throw new ConfigException(EntryRules.CopyOfRunning(here.Files.Directory, model, self, twin));
             }
 
-            here.Log.LogWarning("this start waits for the other members of the cluster; if they are lost for good, stop it and start it with --rescue");
+            here.Log.LogWarning("this start waits for the other members of the cluster; if they are copies too, see `picodata recover --plan`; if they are lost for good, stop it and start it with --rescue");
         }
 
         return null;

@@ -33,6 +33,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
             Leads = member.Catalog.LeaderAddress == here.Config.IprotoAdvertise && member.Desk.Look().Any(seen => seen.Value.IsHeard),
             Place = member.Directory.Place,
             StoppedInBoot = path is null ? rows.OldRows?.StoppedInBoot : null,
+            SharesRows = path is null ? rows.OldRows?.SharesRows : rows.SharesRows(path.Database),
         };
     }
 
@@ -56,22 +57,14 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
     {
         RecoveryOrder order = RecoveryOrder.Decode(arguments.Span);
         ClusterModel model = member.Model;
-        if (order.Cluster != model.ClusterUuid)
-        {
-            throw new PeerException(PeerFailure.Refused, $"instance {member.Self.Name} belongs to cluster {model.ClusterUuid:D}, not to {order.Cluster:D}");
-        }
-
         if (order.RowsAlone)
         {
+            RequireCluster(order.Cluster);
             await GoOnWithRowsAsync(cancel);
             return new byte[] { 0xc0 };
         }
 
-        if (await HasMajorityAsync(cancel))
-        {
-            throw new PeerException(PeerFailure.Refused, $"the cluster lives: instance {member.Self.Name} has just spoken with a majority of its voters");
-        }
-
+        await RequireLostAsync(order.Cluster, cancel);
         if (order.Follow is null)
         {
             // what the start would refuse is refused here, where the instance goes on
@@ -99,6 +92,24 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
             Rescue = order.Follow is null ? new RescueOrder(order.Cluster, IsChecked: true) { Kept = order.Kept, Places = order.Places } : null,
         });
         return new byte[] { 0xc0 };
+    }
+
+    /// <summary>Refuses an order for another cluster, or for one that lives.</summary>
+    public async Task RequireLostAsync(Guid cluster, CancellationToken cancel)
+    {
+        RequireCluster(cluster);
+        if (await HasMajorityAsync(cancel))
+        {
+            throw new PeerException(PeerFailure.Refused, $"the cluster lives: instance {member.Self.Name} has just spoken with a majority of its voters");
+        }
+    }
+
+    private void RequireCluster(Guid cluster)
+    {
+        if (cluster != member.Model.ClusterUuid)
+        {
+            throw new PeerException(PeerFailure.Refused, $"instance {member.Self.Name} belongs to cluster {member.Model.ClusterUuid:D}, not to {cluster:D}");
+        }
     }
 
     /// <summary>The catalog says first that this instance goes on alone; then its rows are taken for all that there is, and the process begins with them.</summary>

@@ -111,8 +111,8 @@ internal sealed class ClusterInstance : IAsyncDisposable
             JudgeAtHome = logins.JudgeAsync,
         }, coordinator));
         var peers = new PeerLooks(here);
-        var obstacles = new MoveObstacles(here, member, sql);
-        here.Services.Add(MoveObstacles.Procedure, (_, _) => obstacles.AnswerAsync());
+        var obstacles = new HomeNote(here, member, MoveObstacles.Procedure, _ => Task.FromResult(MoveObstacles.Describe(sql)));
+        obstacles.Serve();
         status = new StatusDesk(here, member, peers) { Note = async cancel => await obstacles.AskAsync(cancel) + await backups.AskNotesAsync(cancel) + sql.DescribeOldPasswords() };
         Gauges = new InstanceGauges(here, member, rows, status, backups);
         Page = new ClusterPage(here, member, rows, new InstanceSql(sql, Sessions, logins), backups, new InstanceKnowledge(status, facts));
@@ -346,6 +346,10 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.Add(ClusterFacts.Procedure, (_, _) => ValueTask.FromResult(facts.Answer()));
         services.Add(RecoverySight.Procedure, recovery.TellSightAsync);
         services.Add(RecoveryOrder.Procedure, recovery.TakeOrderAsync);
+        var rewinds = new RewindDesk(here, member, rows, recovery, news);
+        services.Add(MarkQuestion.Procedure, rewinds.TellMarkAsync);
+        services.Add(RewindOrder.CostProcedure, rewinds.TellCostAsync);
+        services.Add(RewindOrder.Procedure, rewinds.TakeOrderAsync);
         services.AddService(HeartbeatDesk.Service, member.Desk.ServeAsync);
         services.AddService(DataPath.Service, rows.ServeAsync);
         services.AddService(GlobalFollower.Service, global.ServeAsync);

@@ -44,6 +44,9 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
     /// <inheritdoc cref="RecoveryChoice.Successor"/>
     public string? Successor => recovery.Successor;
 
+    /// <inheritdoc cref="RecoveryChoice.Rewind"/>
+    public RewindChoice? Rewind => recovery.Rewind;
+
     /// <inheritdoc cref="RecoveryChoice.KeepsAddresses"/>
     public bool KeepsAddresses => recovery.KeepsAddresses;
 

@@ -16,6 +16,9 @@ internal sealed record RestoreWish(string Source, IReadOnlyList<string> Archives
     /// <summary>The instance joins the restored cluster, or begins it; null: <see cref="RestoreRole"/> decides.</summary>
     public bool? Joins { get; init; }
 
+    /// <summary>Directories of the replicasets that have survived the home (<see cref="LostHomeRestore"/>).</summary>
+    public IReadOnlyList<string> Directories { get; init; } = [];
+
     /// <summary>The rows of sharded tables come later (<see cref="LaterRows"/>).</summary>
     public bool LeavesRows { get; init; }
 
@@ -62,11 +65,13 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
     private StorageEnvironment Environment => new(files) { Time = Time };
 
     /// <summary>Finds the moment; with <paramref name="verifies"/> every byte that leads there was read then.</summary>
-    public PointInTime Find(bool verifies) => new PointInTimeSearch(files, wish.Source, wish.Archives, progress, stop)
+    public PointInTime Find(bool verifies) => Search(verifies).Find(wish.Moment);
+
+    private PointInTimeSearch Search(bool verifies) => new(files, wish.Source, wish.Archives, progress, stop)
     {
         Keys = wish.Keys, Verifies = verifies, AcceptsLess = wish.AcceptsLess, Time = Time,
         Whose = new ClusterWish(wish.Cluster, former.ClusterUuid == Guid.Empty ? null : former.ClusterUuid, wish.Self?.ClusterName),
-    }.Find(wish.Moment);
+    };
 
     /// <summary>Throws <see cref="BackupException"/> when it cannot be done; then nothing has happened.</summary>
     public async Task<DirectoryOutcome> RunAsync(bool replaces)
@@ -85,7 +90,9 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
         bool isKept = InstanceData.IsIn(files, directory);
         using RestorePlace place = RestorePlace.Open(files, directory, wish.Source, replaces, InstanceFiles.Identity);
         long? formerLsn = RestorePlace.LastLsn(files, directory);
-        DirectoryOutcome done = kind == BackupSourceKind.Copy ? await RestoreCopyAsync(place)
+        DirectoryOutcome done = wish.Directories.Count > 0
+            ? await new LostHomeRestore(files, wish, Restoration(), progress).RunAsync(Search(verifies: true), place.Path, directory, stop)
+            : kind == BackupSourceKind.Copy ? await RestoreCopyAsync(place)
             : kind == BackupSourceKind.Shelf || wish.Moment is not null || ReadManifest() is { IsPartial: true } ? await RestoreMomentAsync(place)
             : await RestoreBackupAsync(place);
         if (kind == BackupSourceKind.Copy && !done.Joins)
@@ -268,7 +275,8 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
     private static DirectoryOutcome Begin(string text, long lsn, DateTimeOffset? time, IEnumerable<string> instances, string self)
     {
         string[] others = [.. instances.Where(name => name != self)];
-        string more = others.Length == 0 ? "" : $"\nThe cluster had other instances: restore on their machines with the same command, and --join where neither data of theirs nor a configuration with peers are left ({string.Join(", ", others)})";
+        string more = others.Length == 0 ? "" : $"\nThe cluster had other instances at the backup: {string.Join(", ", others)}. "
+            + "To reuse their machines, run the same restore there. Add --join on a machine that has neither its old data nor peers in its configuration";
         return new DirectoryOutcome(
             false, false, text + more, [("role", "begins"), ("last_lsn", lsn.ToString(CultureInfo.InvariantCulture)), ("moment", time is { } known ? RecoveryTarget.Format(known) : "")], [])
         {

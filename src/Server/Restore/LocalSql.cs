@@ -8,8 +8,8 @@ namespace Picodata.Server;
 /// <summary>A SQL engine in this process over a database that no instance runs on, and a session of admin there. Owns the database.</summary>
 internal sealed class LocalSql : IAsyncDisposable
 {
+    private readonly List<(PgClient Client, Task Served)> sessions = [];
     private SqlEngine? engine;
-    private Task serving = Task.CompletedTask;
 
     private LocalSql(Database database) => Database = database;
 
@@ -24,10 +24,7 @@ internal sealed class LocalSql : IAsyncDisposable
         {
             var about = new SqlEngineOptions { InstanceUuid = database.InstanceUuid, ReplicasetUuid = database.ReplicasetUuid, ClusterUuid = database.ReplicasetUuid, IsOffline = true };
             sql.engine = await SqlEngine.OpenAsync(database, about, TimeProvider.System, new Random(), NullLogger.Instance, cancel);
-            var options = new PgWireOptions { TrustedUser = "admin" };
-            var stream = new LocalStream(new PgConnectionService(sql.engine, options, TimeProvider.System, NullLogger.Instance));
-            sql.serving = stream.Served;
-            sql.Session = await PgClient.BeginAsync(stream, cancel, PgClient.FirstDatabase);
+            sql.Session = await sql.ConnectAsync(PgClient.FirstDatabase, cancel);
             return sql;
         }
         catch
@@ -37,10 +34,24 @@ internal sealed class LocalSql : IAsyncDisposable
         }
     }
 
+    /// <summary>A further session of admin. It ends when this is disposed of.</summary>
+    public async Task<PgClient> ConnectAsync(string database, CancellationToken cancel)
+    {
+        var options = new PgWireOptions { TrustedUser = "admin" };
+        var stream = new LocalStream(new PgConnectionService(engine!, options, TimeProvider.System, NullLogger.Instance));
+        PgClient client = await PgClient.BeginAsync(stream, cancel, database);
+        sessions.Add((client, stream.Served));
+        return client;
+    }
+
     public async ValueTask DisposeAsync()
     {
-        Session?.Dispose();
-        await serving;
+        foreach ((PgClient client, Task served) in sessions)
+        {
+            client.Dispose();
+            await served;
+        }
+
         if (engine is not null)
         {
             await engine.DisposeAsync();

@@ -48,4 +48,14 @@ internal sealed class LeaseGate(LeaseClock lease, Func<IReplicationNode?> node, 
 /// <param name="Position">Where they end.</param>
 /// <param name="Newest">When the newest of them was written; null when their log does not tell.</param>
 /// <param name="StoppedInBoot">They are whole as they were when the instance was stopped cleanly in this boot; null: nothing says so.</param>
-internal sealed record DistrustedRows(ReplicaPosition Position, DateTimeOffset? Newest, long? StoppedInBoot);
+internal sealed record DistrustedRows(ReplicaPosition Position, DateTimeOffset? Newest, long? StoppedInBoot)
+{
+    /// <inheritdoc cref="Database.LogComponent"/>
+    public int Component { get; init; }
+
+    /// <inheritdoc cref="Database.LastMark"/>
+    public ClusterMark? LastMark { get; init; }
+
+    /// <inheritdoc cref="Cluster.RecoverySight.SharesRows"/>
+    public bool SharesRows { get; init; }
+}

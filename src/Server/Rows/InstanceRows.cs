@@ -238,10 +238,28 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
         ReplicaPosition position = End(database);
         LastPosition? last = LastPosition.Read(here.Files.Disk, here.Files.Directory);
         bool isWhole = last is { IsStopped: true } && last.Instance == database.InstanceUuid && last.End == position;
-        OldRows = new DistrustedRows(position, await Task.Run(database.NewestSharedTime, stop), isWhole ? last!.Boots : null);
+        OldRows = new DistrustedRows(position, await Task.Run(database.NewestSharedTime, stop), isWhole ? last!.Boots : null)
+        {
+            Component = database.LogComponent,
+            LastMark = database.LastMark(),
+            SharesRows = SharesRows(database),
+        };
         // the next start finds a directory of its own, and what this one has found out
         new LastPosition(database.InstanceUuid, isWhole ? last!.Boots : member.Boots, position, isWhole).Write(here.Files.Disk, here.Files.Directory, isDurable: true);
         distrusted = await CloseForCopyAsync(database);
+    }
+
+    /// <inheritdoc cref="RecoverySight.SharesRows"/>
+    public bool SharesRows(Database database)
+    {
+        if (member.IsHome)
+        {
+            return Sharding.Coordinator.OwnersIn(database, member.Self.ReplicasetName).Count > 0;
+        }
+
+        using DatabaseImage image = database.OpenImage();
+        image.Restrict(image.ShardedSpaces().Select(space => space.Id).ToHashSet().Contains);
+        return image.MoveNext();
     }
 
     /// <summary>Closes the database at a clean stop, and notes in the directory how far it was.</summary>

@@ -100,7 +100,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     /// <summary>Before a primary stops without a successor: gives its last commits a moment to get into a mark.</summary>
     public async Task WaitForLastMarkAsync()
     {
-        if (here.Config.ArchiveDir is null || member.HasSuccessor)
+        if (member.HasSuccessor)
         {
             return;
         }

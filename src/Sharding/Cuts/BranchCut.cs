@@ -5,7 +5,9 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Sharding;
 
-/// <summary>Writes a replicaset's part of a backup. Runs on a thread of its own, and reports failures as <see cref="DbException"/>.</summary>
+/// <summary>
+/// Writes a replicaset's part of a backup. Runs on a thread of its own, and reports failures as <see cref="DbException"/>.
+/// </summary>
 /// <param name="order">What the home has asked for.</param>
 /// <param name="send">Sends a message, which is not empty, to the home. It blocks while the home is slower.</param>
 public delegate void PartMaker(DatabaseImage image, ReadOnlyMemory<byte> order, Action<byte[]> send, CancellationToken cancel);
@@ -48,7 +50,9 @@ public readonly record struct CutPosition(Guid Replicaset, LogPlace Place)
 /// <param name="ArchivedLsn">Null if the log is not archived.</param>
 public readonly record struct LogProgress(long Activity, long? ArchivedLsn);
 
-/// <summary>One replicaset's side of a cut: its image, and the part of a backup that is written from it. Calls come one at a time.</summary>
+/// <summary>
+/// One replicaset's side of a cut: its image, and the part of a backup that is written from it. Calls come one at a time.
+/// </summary>
 internal sealed class BranchCut(Database database, PartOptions options) : IAsyncDisposable
 {
     private const int MessagesAhead = 4;
@@ -99,7 +103,8 @@ internal sealed class BranchCut(Database database, PartOptions options) : IAsync
 
     private Channel<byte[]> Begin(byte[] order)
     {
-        PartMaker make = options.Maker ?? throw new DbException(SqlStates.CannotConnectNow, "the instance cannot write a part of a backup yet");
+        PartMaker make = options.Maker
+            ?? throw new DbException(SqlStates.CannotConnectNow, "the instance cannot write a part of a backup yet");
         var channel = Channel.CreateBounded<byte[]>(MessagesAhead);
         making = Task.Factory.StartNew(Make, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
         return channel;
@@ -108,7 +113,8 @@ internal sealed class BranchCut(Database database, PartOptions options) : IAsync
         {
             try
             {
-                make(image, order, message => channel.Writer.WriteAsync(message, ending.Token).AsTask().GetAwaiter().GetResult(), ending.Token);
+                make(image, order, message => channel.Writer.WriteAsync(message, ending.Token).AsTask().GetAwaiter().GetResult(),
+                    ending.Token);
             }
             finally
             {

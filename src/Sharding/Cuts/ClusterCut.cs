@@ -39,7 +39,9 @@ public sealed class ClusterCut : IDisposable
     /// <summary>The tables of which a replicaset has buckets.</summary>
     public IReadOnlyList<uint> TablesOf(string replicaset) => [.. tables.Value[replicaset]];
 
-    /// <summary>Waits until no failover can undo a commit in any image, and returns the positions. 08006 if a replicaset was lost.</summary>
+    /// <summary>
+    /// Waits until no failover can undo a commit in any image, and returns the positions. 08006 if a replicaset was lost.
+    /// </summary>
     public async Task<ClusterMark> ConfirmAsync()
     {
         KeyValuePair<string, Place>[] asked = HasParts ? [.. places.OrderBy(place => place.Key, StringComparer.Ordinal)] : [];
@@ -52,13 +54,17 @@ public sealed class ClusterCut : IDisposable
         return new ClusterMark(Time, LogPlace.In(home.Reigns(), Image.Lsn), await parts.ConfigureAwait(false), Absent);
     }
 
-    /// <summary>Has a replicaset write its image as a part of a backup, and passes on the messages of its <see cref="PartMaker"/>.</summary>
-    public async Task MakePartAsync(string replicaset, ReadOnlyMemory<byte> order, Action<ReadOnlyMemory<byte>> receive, CancellationToken stop)
+    /// <summary>
+    /// Has a replicaset write its image as a part of a backup, and passes on the messages of its <see cref="PartMaker"/>.
+    /// </summary>
+    public async Task MakePartAsync(
+        string replicaset, ReadOnlyMemory<byte> order, Action<ReadOnlyMemory<byte>> receive, CancellationToken stop)
     {
         for (ReadOnlyMemory<byte> request = order; ; request = default)
         {
             ReadOnlyMemory<byte> sent = request;
-            ReadOnlyMemory<byte> message = await places[replicaset].AskAsync(branch => branch.MakePartAsync(sent, stop)).ConfigureAwait(false);
+            ReadOnlyMemory<byte> message =
+                await places[replicaset].AskAsync(branch => branch.MakePartAsync(sent, stop)).ConfigureAwait(false);
             if (message.IsEmpty)
             {
                 return;

@@ -113,7 +113,8 @@ public sealed class Marker
         IReadOnlyCollection<string> owners = coordinator.OwnersNow();
         if (owners.Count > 0 && !coordinator.KnowsParts)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, "an instance runs a version before 0.3.0, which does not archive sharded rows");
+            throw new DbException(
+                SqlStates.FeatureNotSupported, "an instance runs a version before 0.3.0, which does not archive sharded rows");
         }
 
         bool isAtHome = owners.Count == 0 && (!coordinator.KnowsParts || (last?.IsSharded() != true && mapChanges == markedMapChanges));

@@ -5,7 +5,7 @@ using static Picodata.Sql.SystemViews.FunctionRegistration;
 namespace Picodata.Sql.SystemViews;
 
 /// <summary>A piece of the cluster's past, or what is not archived yet: a row of <c>_pico_recovery_window</c>.</summary>
-/// <param name="State">reachable: every moment of it can be restored. gap: none. pending: committed, and not archived yet. spread: see the note.</param>
+/// <param name="State">reachable: every moment of it can be restored. gap: none. pending: committed, and not archived yet. spread: only from 0.2.0, which has no points in time of sharded clusters.</param>
 /// <param name="Backup">Name of the backup that it begins with.</param>
 public sealed record RecoverySpan(string State, long? FromLsn, long? ToLsn, DateTimeOffset? From, DateTimeOffset? To, string? Backup, string? Note);
 

@@ -46,6 +46,9 @@ public sealed class ReplayedRows : IDisposable
         ReadOnlyMemory<byte> Slice(PayloadSlice slice) => slice.Exists ? block.Memory(slice) : default;
     }
 
+    /// <summary>Inserts a row, or replaces the one with its primary key.</summary>
+    public void Replace(uint spaceId, byte[] tuple) => Apply([new RecoveredRow(RecoveredOperation.Replace, spaceId, tuple)]);
+
     /// <summary>In the place of a snapshot: the rows that a new replicaset has at LSN 0.</summary>
     public void Bootstrap() => Recovery.Bootstrap.Load(engine, Guid.Empty, Guid.Empty);
 

@@ -1,0 +1,63 @@
+using System.Globalization;
+using System.Text;
+using Picodata.Replication;
+
+namespace Picodata.Cluster;
+
+/// <summary>One instance whose rows go back to the mark.</summary>
+/// <param name="Commits">How many of its commits are dropped.</param>
+public sealed record RewindStep(RecoveryVoice Holder, string Replicaset, ReplicaPosition Position, long Commits);
+
+/// <summary>How a <see cref="RecoveryPlan"/> brings the replicasets of a sharded cluster to one point in time. Pure.</summary>
+/// <param name="Order">Names the last mark that all reach; null if they are not taken back.</param>
+/// <param name="Steps">Empty if the rows are those of the mark already.</param>
+public sealed record RewindPlan(RewindOrder? Order, IReadOnlyList<RewindStep> Steps)
+{
+    /// <summary>The flag that keeps the newer commits.</summary>
+    public const string KeepFlag = "--keep-partial";
+
+    /// <summary>For rows that are of one point in time.</summary>
+    public static readonly RewindPlan None = new(null, []);
+
+    /// <summary>Why the rows stay as they are, although they may be of different points in time.</summary>
+    public string? Obstacle { get; init; }
+
+    public static RewindPlan Without(string obstacle) => None with { Obstacle = obstacle };
+
+    /// <summary>Where the rows of an instance end when the steps are done.</summary>
+    public ReplicaPosition EndOf(RecoveryVoice holder) =>
+        Steps.FirstOrDefault(step => step.Holder == holder)?.Position ?? holder.Sight!.Position!.Value;
+
+    public string Text(DateTimeOffset now)
+    {
+        if (Obstacle is not null)
+        {
+            return "\n TRANSACTIONS MAY BE THERE IN PART\n The replicasets keep rows of different moments: " + Obstacle + ".\n"
+                + " A transaction that wrote at several of them may be at some only. Check your invariants before clients come back.\n";
+        }
+
+        if (Order is null)
+        {
+            return "";
+        }
+
+        string mark = $"the mark of {RecoveryPlan.When(Order.Mark.Time, now)}";
+        if (Steps.Count == 0)
+        {
+            return $"\n ONE POINT IN TIME\n All replicasets have the rows of {mark}. No commit is dropped.\n";
+        }
+
+        var text = new StringBuilder($"\n ONE POINT IN TIME\n The copies were made at different times. All go back to {mark}.\n");
+        foreach (RewindStep step in Steps)
+        {
+            text.Append(
+                CultureInfo.InvariantCulture,
+                $" {step.Replicaset} drops {step.Commits} {(step.Commits == 1 ? "commit" : "commits")}, "
+                + $"LSN {step.Position.Lsn + 1} to {step.Holder.Sight!.Position!.Value.Lsn}\n");
+        }
+
+        return text.Append(
+            $" With {KeepFlag} these commits stay. Then a transaction that wrote at several replicasets may be at some only.\n")
+            .ToString();
+    }
+}

@@ -1,0 +1,110 @@
+using Xunit;
+
+namespace Picodata.EndToEnd;
+
+/// <summary>A sharded cluster comes back from the directories that are left of it.</summary>
+[Trait("speed", "slow")]
+[Trait("peer", "rsync")]
+public sealed class ShardedCopiesTests : IAsyncLifetime
+{
+    /// <summary>It changes rows at both replicasets, and keeps their sum.</summary>
+    private const string Shift = "UPDATE acc SET v = v + CASE WHEN id <= 50 THEN 1 ELSE -1 END";
+
+    private const string Shifts = "SELECT string_agg(DISTINCT abs(v - 100)::text, ' ') || ', ' || count(*) FROM acc";
+
+    private readonly ArchivedCluster cluster = new();
+
+    public async ValueTask InitializeAsync()
+    {
+        await cluster.StartAsync();
+        await cluster.Home.ScalarAsync(
+            "CREATE TABLE acc (id int PRIMARY KEY, v int); INSERT INTO acc SELECT g, 100 FROM generate_series(1, 100) g");
+        await cluster.UntilSpreadAsync("acc");
+    }
+
+    public ValueTask DisposeAsync() => cluster.DisposeAsync();
+
+    [Theory]
+    [InlineData("i1", "i2", "default_2")]
+    [InlineData("i2", "i1", "default_1")]
+    public async Task Hot_copies_go_back_to_the_last_mark_that_all_reach(string first, string second, string dropping)
+    {
+        await CopyAroundShiftAsync(first, second);
+        (InstanceProcess home, string plan, string[] execute) = await cluster.PlanRecoveryAsync("i1-copy", "i2-copy");
+        Assert.Matches($@"{dropping} drops \d+ commits?, LSN", plan);
+        Assert.Contains("--keep-partial", plan, StringComparison.Ordinal);
+        await Peer.PicodataAsync(0, execute);
+
+        Assert.Equal("1, 100", await cluster.AnswerAsync(home, Shifts));
+        Assert.Equal(DBNull.Value, await home.ScalarAsync("SELECT to_regclass('later')::text"));
+        await home.ScalarAsync(
+            $"CREATE TABLE later (id int PRIMARY KEY, w text); INSERT INTO later SELECT g, 'w' FROM generate_series(1, 50) g; {Shift}");
+        Assert.Equal("2, 100", await home.ScalarAsync(Shifts));
+    }
+
+    [Fact]
+    public async Task Newer_commits_stay_on_request_and_the_plan_warns()
+    {
+        await CopyAroundShiftAsync("i1", "i2");
+        (InstanceProcess home, string plan, string[] execute) = await cluster.PlanRecoveryAsync("i1-copy", "i2-copy", "--keep-partial");
+        Assert.Contains("TRANSACTIONS MAY BE THERE IN PART", plan, StringComparison.Ordinal);
+        await Peer.PicodataAsync(0, execute);
+        Assert.Equal("1 2, 100", await cluster.AnswerAsync(home, Shifts));
+    }
+
+    [Fact]
+    public async Task The_homes_backup_and_the_other_directory_give_a_working_cluster()
+    {
+        await cluster.Home.ScalarAsync("""
+            CREATE TABLE orders (id serial PRIMARY KEY, note text); INSERT INTO orders (note) SELECT 'old' FROM generate_series(1, 100);
+            CREATE TABLE emptied (id int PRIMARY KEY); INSERT INTO emptied SELECT generate_series(1, 100)
+            """);
+        await cluster.UntilSpreadAsync("orders", "emptied");
+        await cluster.Home.ScalarAsync("BACKUP");
+        await cluster.Home.ScalarAsync("INSERT INTO orders (note) SELECT 'new' FROM generate_series(1, 200)");
+        await cluster.Home.ScalarAsync("CREATE TABLE rates (id int PRIMARY KEY) DISTRIBUTED GLOBALLY; INSERT INTO rates VALUES (7)");
+        await cluster.Home.ScalarAsync("TRUNCATE emptied");
+        await cluster.Home.ScalarAsync(Shift);
+        const string Away = "bucket_id >= (SELECT min(bucket_id_start) FROM _pico_bucket WHERE current_replicaset_name = 'default_2')";
+        object? surviving = await cluster.Home.ScalarAsync($"SELECT count(*) FROM orders WHERE note = 'old' OR {Away}");
+        await cluster.UntilArchivedAsync();
+        cluster.Kill();
+
+        string[] fromBackup = ["restore", "--path", cluster.Backups, "--with-directory", cluster.Processes["i2"].Directory];
+        string refused = await Peer.PicodataAsync(
+            1, [.. fromBackup, "--archive", cluster.Directory.Sub("typo"), "--instance-dir", cluster.Directory.Sub("refused")]);
+        Assert.Contains("typo: there is no such directory", refused, StringComparison.Ordinal);
+        Assert.Contains("Left out would be:\n  whatever the home, default_1, committed", refused, StringComparison.Ordinal);
+        Assert.Contains(
+            "belongs to the home replicaset",
+            await Peer.PicodataAsync(
+                1, [.. fromBackup, "--with-directory", cluster.Home.Directory, "--instance-dir", cluster.Directory.Sub("refused")]),
+            StringComparison.Ordinal);
+
+        (InstanceProcess restored, string output) = await cluster.RestoreAsync("restored", 3, [.. fromBackup, "--incomplete"]);
+        Assert.Contains(
+            "rows of emptied at default_1: the table has changed since; it was truncated", output, StringComparison.Ordinal);
+        Assert.Equal(surviving, await restored.ScalarAsync("SELECT count(*) FROM orders"));
+        Assert.Equal("0 1, 100", await restored.ScalarAsync(Shifts));
+        Assert.Equal("7 0", await restored.ScalarAsync("SELECT max(id) || ' ' || (SELECT count(*) FROM emptied) FROM rates"));
+        object? next = await restored.ScalarAsync("SELECT max(id) + 1 FROM orders");
+        Assert.Equal(next, await restored.ScalarAsync("INSERT INTO orders (note) VALUES ('next') RETURNING id"));
+
+        (restored, _) = await cluster.RestoreAsync("archived", 3, [.. fromBackup, "--archive", cluster.Archive, "--incomplete"]);
+        Assert.Equal(300L, await restored.ScalarAsync("SELECT count(*) FROM orders"));
+        Assert.Equal("1, 100", await restored.ScalarAsync(Shifts));
+    }
+
+    /// <summary>Both copies have the first shift. Only the later one has a second shift and the table <c>later</c>.</summary>
+    private async Task CopyAroundShiftAsync(string first, string second)
+    {
+        await cluster.Home.ScalarAsync(Shift);
+        await cluster.UntilArchivedAsync();
+        await cluster.CopyAsync(first, $"{first}-copy");
+        await cluster.Home.ScalarAsync("CREATE TABLE later (id int PRIMARY KEY)");
+        await cluster.Home.ScalarAsync(Shift);
+        await cluster.UntilArchivedAsync();
+        await cluster.CopyAsync(second, $"{second}-copy");
+        cluster.Kill();
+    }
+}
