@@ -8,7 +8,7 @@ internal static class DemoCommand
 {
     public static Command Create()
     {
-        var command = new Command("demo", "See the promises kept: load, kill -9, restart, hot copy, backup, damage, a mistake taken back, loss of a failure domain; nothing missing (exit code 1 otherwise)");
+        var command = new Command("demo", "See the promises kept: load, kill -9, restart, hot copy, backup, damage, a mistake taken back, loss of a failure domain, a sharded cluster restored to a point in time; nothing missing (exit code 1 otherwise)");
         var directory = new Option<string?>("--working-directory") { Description = "Where the demo's instances live; made new (default: a temporary directory, removed afterwards)" };
         var seconds = new Option<int>("--seconds") { Description = "Length of each phase under load", DefaultValueFactory = _ => 4 };
         var writers = new Option<int>("--writers") { Description = "Concurrent writers", DefaultValueFactory = _ => 8 };

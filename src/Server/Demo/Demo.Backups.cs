@@ -19,10 +19,10 @@ internal sealed partial class Demo
         Task running = load.RunAsync(instance, stop.Token);
         try
         {
-            await WatchAsync("writing", phase / 4, running, cancel);
+            await stage.WatchAsync("writing", phase / 4, load, running, cancel);
             IReadOnlyCollection<long> before = load.AcknowledgedNow();
             using PgClient client = await instance.ConnectAsync(cancel);
-            return (Path.Combine(instance.Directory, "backup", (await StepAsync("BACKUP while it is written to", () => client.ScalarAsync("BACKUP", cancel)))!), before);
+            return (Path.Combine(instance.Directory, "backup", (await stage.StepAsync("BACKUP while it is written to", () => client.ScalarAsync("BACKUP", cancel)))!), before);
         }
         finally
         {
@@ -51,8 +51,8 @@ internal sealed partial class Demo
 
         BackupCheck whole = BackupCheck.Run(files, backup, (_, _) => { }, cancel), damaged = BackupCheck.Run(files, copy, (_, _) => { }, cancel);
         console.MarkupLine("  verify it, and a copy of it in which [red]one bit[/] is wrong");
-        Judge(
-            "P4: a backup is proved, and damage is found", [.. whole.Damage, .. damaged.Damage.Count == 0 ? ["a wrong bit was not found"] : Array.Empty<string>()],
+        stage.Judge(
+            "P4: a backup is proved, and damage is found", load.Acknowledged, [.. whole.Damage, .. damaged.Damage.Count == 0 ? ["a wrong bit was not found"] : Array.Empty<string>()],
             $"the backup is whole; of the copy is said: {damaged.Damage.FirstOrDefault()?.Split(" (")[0]}");
     }
 
@@ -65,15 +65,15 @@ internal sealed partial class Demo
         {
             await client.QueryAsync("UPDATE account SET balance = 0; DELETE FROM ledger", cancel);
             console.MarkupLine("  [red]UPDATE account SET balance = 0; DELETE FROM ledger[/]");
-            await StepAsync("wait until the log is archived up to there", () => UntilArchivedAsync(client, cancel));
+            await stage.StepAsync("wait until the log is archived up to there", () => UntilArchivedAsync(client, cancel));
         }
 
         string directory = Path.Combine(root, "second-before");
         var wish = new RestoreWish(Path.Combine(instance.Directory, "backup"), [Archive], RecoveryTarget.AtTime(moment), BackupKeys.None);
-        await StepAsync("restore the second before, from the backup and the archive", () => new DirectoryRestore(files, wish, directory, (_, _, _) => { }, cancel).RunAsync(replaces: false));
-        using DemoInstance restored = await StepAsync("start an instance there", () => DemoInstance.StartAsync(directory, cancel));
+        await stage.StepAsync("restore the second before, from the backup and the archive", () => new DirectoryRestore(files, wish, directory, (_, _, _) => { }, cancel).RunAsync(replaces: false));
+        using DemoInstance restored = await stage.StepAsync("start an instance there", () => DemoInstance.StartAsync(directory, cancel));
         IReadOnlyList<string> problems = await TransferLoad.CheckAsync(restored, load.AcknowledgedNow(), cancel);
-        Judge("P4: the second before a mistake comes back", problems, $"all {load.Acknowledged:N0} acknowledged transfers are there again, and the books balance");
+        stage.Judge("P4: the second before a mistake comes back", load.Acknowledged, problems, $"all {load.Acknowledged:N0} acknowledged transfers are there again, and the books balance");
     }
 
     private static async Task<bool> UntilArchivedAsync(PgClient client, CancellationToken cancel)

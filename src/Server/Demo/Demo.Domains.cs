@@ -32,28 +32,29 @@ internal sealed partial class Demo
         console.MarkupLine("The backup of the one instance becomes four in two zones, every row in both, and one in a third zone that only votes.");
         await File.WriteAllTextAsync(ConfigurationFile, Configuration, cancel);
         var wish = new RestoreWish(backup, [], null, BackupKeys.None);
-        await StepAsync("verify it, restore it into the directory of a1, compare", () => new DirectoryRestore(files, wish, DirectoryOf("a1"), (_, _, _) => { }, cancel).RunAsync(replaces: false));
-        using DemoInstance first = await StepAsync("start a1 in zone a", () => StartInZoneAsync("a1", null, cancel));
-        using DemoInstance replica = await StepAsync("start b1 in zone b", () => StartInZoneAsync("b1", first, cancel));
-        using DemoInstance neighbour = await StepAsync("start a2 in zone a", () => StartInZoneAsync("a2", first, cancel));
-        using DemoInstance last = await StepAsync("start b2 in zone b", () => StartInZoneAsync("b2", first, cancel));
-        using DemoInstance arbiter = await StepAsync("start c1 in zone c, of the tier without rows", () => StartInZoneAsync("c1", first, cancel, "--tier", "arbiter"));
-        await StepAsync("wait until the loss of any zone would be survived", () => UntilWholeAsync(last, cancel));
-        Judge(
-            "P3, P4: a backup is one moment, and becomes a cluster of another shape", await TransferLoad.CheckAsync(last, transfers, cancel),
+        await stage.StepAsync("verify it, restore it into the directory of a1, compare", () => new DirectoryRestore(files, wish, DirectoryOf("a1"), (_, _, _) => { }, cancel).RunAsync(replaces: false));
+        using DemoInstance first = await stage.StepAsync("start a1 in zone a", () => StartInZoneAsync("a1", null, cancel));
+        using DemoInstance replica = await stage.StepAsync("start b1 in zone b", () => StartInZoneAsync("b1", first, cancel));
+        using DemoInstance neighbour = await stage.StepAsync("start a2 in zone a", () => StartInZoneAsync("a2", first, cancel));
+        using DemoInstance last = await stage.StepAsync("start b2 in zone b", () => StartInZoneAsync("b2", first, cancel));
+        using DemoInstance arbiter = await stage.StepAsync("start c1 in zone c, of the tier without rows", () => StartInZoneAsync("c1", first, cancel, "--tier", "arbiter"));
+        await stage.StepAsync("wait until the loss of any zone would be survived", () => UntilWholeAsync(last, cancel));
+        stage.Judge(
+            "P3, P4: a backup is one moment, and becomes a cluster of another shape", transfers.Count, await TransferLoad.CheckAsync(last, transfers, cancel),
             $"all {transfers.Count:N0} transfers acknowledged before BACKUP are in it, and the books balance");
         var cluster = new TransferLoad(writers, behind: load);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         Task running = cluster.RunAsync(last, stop.Token);
         TimeSpan pause;
+        int tested;
         try
         {
-            await WatchAsync("writing", phase / 2, cluster, running, cancel);
+            tested = await stage.WatchAsync("writing", phase / 2, cluster, running, cancel);
             cluster.ForgetPauses();
             first.Kill();
             neighbour.Kill();
             console.MarkupLine("  [red]kill -9[/] of all in zone a, with the primary");
-            await WatchAsync("writing on", phase, cluster, running, cancel);
+            tested = Math.Min(tested, await stage.WatchAsync("writing on", phase, cluster, running, cancel));
             pause = cluster.LongestPause;
         }
         finally
@@ -63,8 +64,8 @@ internal sealed partial class Demo
         }
 
         IReadOnlyList<string> problems = await TransferLoad.CheckAsync(last, [.. transfers, .. cluster.AcknowledgedNow()], cancel);
-        Judge(
-            "P1: the loss of a failure domain costs no acknowledged row", problems,
+        stage.Judge(
+            "P1: the loss of a failure domain costs no acknowledged row", tested, problems,
             $"all {cluster.Acknowledged:N0} acknowledged transfers are there; nothing was acknowledged for {pause.TotalMilliseconds:N0} ms, then the replica had taken over");
     }
 

@@ -6,12 +6,12 @@ namespace Picodata.Server;
 /// <summary>
 /// The tour of the promises: (P1) load, kill -9, restart, nothing missing; (P2) a copy of the running directory starts and
 /// holds everything that was acknowledged before the copying began; (P3, P4) a backup made under load verifies, damage to it is found, the second before a mistake comes back, and a
-/// cluster of another shape begins with it; (P1) that one loses a failure domain, and nothing with it.
+/// cluster of another shape begins with it; (P1) that one loses a failure domain, and nothing with it; (P4) a sharded cluster is restored to a point in time.
 /// </summary>
 internal sealed partial class Demo(string root, TimeSpan phase, int writers, IAnsiConsole console)
 {
     private readonly TransferLoad load = new(writers);
-    private readonly List<(string Promise, string Found, bool IsKept)> verdicts = [];
+    private readonly DemoStage stage = new(console);
 
     /// <summary>True when every promise held.</summary>
     public async Task<bool> RunAsync(CancellationToken cancel)
@@ -30,17 +30,18 @@ internal sealed partial class Demo(string root, TimeSpan phase, int writers, IAn
         }
 
         await LoseZoneAsync(backup.Path, backup.Transfers, cancel);
-        PrintVerdict();
-        return verdicts.TrueForAll(verdict => verdict.IsKept);
+        await new ShardedAct(stage, root, phase, writers).RunAsync(cancel);
+        stage.PrintVerdicts();
+        return stage.AreAllKept;
     }
 
     private async Task KillAsync(string directory, CancellationToken cancel)
     {
-        using DemoInstance instance = await StepAsync("start an instance", () => DemoInstance.StartAsync(directory, cancel));
+        using DemoInstance instance = await stage.StepAsync("start an instance", () => DemoInstance.StartAsync(directory, cancel));
         await TransferLoad.PrepareAsync(instance, cancel);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         Task running = load.RunAsync(instance, stop.Token);
-        await WatchAsync("writing", phase, running, cancel);
+        await stage.WatchAsync("writing", phase, load, running, cancel);
         instance.Kill();
         await running;
         console.MarkupLineInterpolated($"  [red]kill -9[/] after {load.Acknowledged:N0} acknowledged transfers");
@@ -49,10 +50,11 @@ internal sealed partial class Demo(string root, TimeSpan phase, int writers, IAn
     private async Task<DemoInstance> RestartAsync(string directory, CancellationToken cancel)
     {
         var watch = Stopwatch.StartNew();
-        DemoInstance instance = await StepAsync("restart it", () => DemoInstance.StartAsync(directory, cancel, "--archive-dir", Archive));
+        DemoInstance instance = await stage.StepAsync("restart it", () => DemoInstance.StartAsync(directory, cancel, "--archive-dir", Archive));
         IReadOnlyList<string> problems = await TransferLoad.CheckAsync(instance, load.AcknowledgedNow(), cancel);
-        Judge(
+        stage.Judge(
             "P1: what was acknowledged survives kill -9",
+            load.Acknowledged,
             problems,
             $"all {load.Acknowledged:N0} acknowledged transfers are there, none is half there, ready again after {watch.Elapsed.TotalSeconds:F1} s");
         return instance;
@@ -66,10 +68,10 @@ internal sealed partial class Demo(string root, TimeSpan phase, int writers, IAn
         IReadOnlyCollection<long> before;
         try
         {
-            await WatchAsync("writing", phase / 2, running, cancel);
+            await stage.WatchAsync("writing", phase / 2, load, running, cancel);
             before = load.AcknowledgedNow();
-            await StepAsync("copy the directory while it is written to (a copier needs no command, rsync -r does the same)", () => CopyDirectoryAsync(instance.Directory, copy, cancel));
-            await WatchAsync("writing on", phase / 4, running, cancel);
+            await stage.StepAsync("copy the directory while it is written to (a copier needs no command, rsync -r does the same)", () => CopyDirectoryAsync(instance.Directory, copy, cancel));
+            await stage.WatchAsync("writing on", phase / 4, load, running, cancel);
         }
         finally
         {
@@ -77,11 +79,11 @@ internal sealed partial class Demo(string root, TimeSpan phase, int writers, IAn
             await running;
         }
 
-        using DemoInstance fromCopy = await StepAsync("start an instance from the copy", () => DemoInstance.StartAsync(copy, cancel));
+        using DemoInstance fromCopy = await stage.StepAsync("start an instance from the copy", () => DemoInstance.StartAsync(copy, cancel));
         IReadOnlyList<string> problems = await TransferLoad.CheckAsync(fromCopy, before, cancel);
-        Judge("P2: a copy of the running directory is a backup", problems, $"all {before.Count:N0} transfers acknowledged before the copy began are in it, and the books balance");
+        stage.Judge("P2: a copy of the running directory is a backup", before.Count, problems, $"all {before.Count:N0} transfers acknowledged before the copy began are in it, and the books balance");
         IReadOnlyList<string> original = await TransferLoad.CheckAsync(instance, load.AcknowledgedNow(), cancel);
-        Judge("P1: and the original went on undisturbed", original, $"{load.Acknowledged:N0} acknowledged transfers, all there");
+        stage.Judge("P1: and the original went on undisturbed", load.Acknowledged - before.Count, original, $"{load.Acknowledged:N0} acknowledged transfers, all there");
     }
 
     /// <summary>Copies file by file in the order of the listing, as any tool would.</summary>
@@ -101,49 +103,5 @@ internal sealed partial class Demo(string root, TimeSpan phase, int writers, IAn
         }
 
         return true;
-    }
-
-    private async Task<T> StepAsync<T>(string what, Func<Task<T>> step)
-    {
-        var watch = Stopwatch.StartNew();
-        T result = await step();
-        console.MarkupLineInterpolated($"  {what} [grey]({watch.Elapsed.TotalSeconds:F1} s)[/]");
-        return result;
-    }
-
-    private Task WatchAsync(string what, TimeSpan length, Task running, CancellationToken cancel) => WatchAsync(what, length, load, running, cancel);
-
-    /// <summary>Lets a load run for a while and shows how far it is; ends early when the writers end.</summary>
-    private async Task WatchAsync(string what, TimeSpan length, TransferLoad load, Task running, CancellationToken cancel)
-    {
-        int first = load.Acknowledged;
-        var watch = Stopwatch.StartNew();
-        await console.Progress().AutoClear(true).HideCompleted(true).StartAsync(async progress =>
-        {
-            ProgressTask task = progress.AddTask(what, maxValue: length.TotalSeconds);
-            while (watch.Elapsed < length && !running.IsCompleted)
-            {
-                await Task.WhenAny(running, Task.Delay(100, cancel));
-                cancel.ThrowIfCancellationRequested();
-                task.Value = watch.Elapsed.TotalSeconds;
-                task.Description = $"{what}: {load.Acknowledged:N0} acknowledged";
-            }
-        });
-        int done = load.Acknowledged - first;
-        console.MarkupLineInterpolated($"  {what}: {done:N0} transfers acknowledged in {watch.Elapsed.TotalSeconds:F1} s ({done / watch.Elapsed.TotalSeconds:N0}/s, each synced to disk)");
-    }
-
-    private void Judge(string promise, IReadOnlyList<string> problems, string kept) =>
-        verdicts.Add((promise, problems.Count == 0 ? kept : string.Join("; ", problems), problems.Count == 0));
-
-    private void PrintVerdict()
-    {
-        Table table = new Table().Border(TableBorder.Rounded).AddColumns("promise", "found", "verdict");
-        foreach ((string promise, string found, bool isKept) in verdicts)
-        {
-            table.AddRow(new Text(promise), new Text(found), isKept ? new Markup("[green]kept[/]") : new Markup("[red]BROKEN[/]"));
-        }
-
-        console.Write(table);
     }
 }

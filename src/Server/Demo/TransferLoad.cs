@@ -25,6 +25,8 @@ internal sealed class TransferLoad(int writers, TransferLoad? behind = null)
     private long lastAcknowledgedAt = Stopwatch.GetTimestamp();
     private long nextTransfer = behind?.nextTransfer ?? 0;
 
+    public int Writers => writers;
+
     /// <summary>Transfers whose COMMIT was answered.</summary>
     public int Acknowledged => acknowledged.Count;
 
