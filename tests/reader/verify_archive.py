@@ -14,11 +14,14 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from typing import Iterator
+from typing import Iterator, Tuple
 
-from verify_backup import Damage, LSN, Missing, blocks, header, members, skip, unpacker, unsigned
+from verify_backup import Damage, LSN, Missing, NOP, REQUEST_TYPE, SPACE_ID, TUPLE, blocks, header, members, scalar, unpacker, unsigned, values
 
 MAGIC, HEAD, SUM = b"\x01PICOLOG", 28, 32
+SCHEMA, REPLICASETS = 272, ".replicasets"
+
+Mark = Tuple[int, list[Tuple[str, str, int]]]  # the home's LSN; name, UUID and LSN of each other replicaset
 
 
 def signed(digest: bytes, signature: bytes, key: str) -> bool:
@@ -48,8 +51,23 @@ def frames(data: bytes, at: int, before: bytes, is_newest: bool) -> Iterator[tup
         at = end
 
 
-def lsns(content: bytes, is_newest: bool) -> Iterator[int]:
-    """Gives the LSNs of all rows in a log's blocks."""
+def fields(data: bytes, at: int) -> list[int]:
+    """Gives the positions of the values of the array that begins at `at`."""
+    return [at + place for place in values(data[at:])]
+
+
+def read_mark(data: bytes, at: int) -> Mark | None:
+    """Gives the mark that a row of _schema is."""
+    row = fields(data, at)
+    if scalar(data, row[0]) != ("text", b"pico:mark"):
+        return None
+    parts = [fields(data, part) for part in fields(data, row[3])]
+    return scalar(data, fields(data, row[2])[2])[1], [
+        (scalar(data, name)[1].decode(), scalar(data, uuid)[1].decode(), scalar(data, fields(data, place)[2])[1]) for name, uuid, place in parts]
+
+
+def lsns(content: bytes, is_newest: bool, marks: list[Mark]) -> Iterator[int]:
+    """Gives the LSNs of all rows in a log's blocks, and collects the marks among them."""
     file, unpack = io.BytesIO(content), unpacker()
     try:
         for data in blocks(file, unpack):
@@ -57,13 +75,17 @@ def lsns(content: bytes, is_newest: bool) -> Iterator[int]:
             while at < len(data):
                 head, at = members(data, at)
                 yield unsigned(data, head[LSN])[0]
-                at = skip(data, at) if head.get(0) is None or unsigned(data, head[0])[0] != 12 else at
+                if REQUEST_TYPE in head and unsigned(data, head[REQUEST_TYPE])[0] == NOP:
+                    continue
+                body, at = members(data, at)
+                if TUPLE in body and unsigned(data, body[SPACE_ID])[0] == SCHEMA and (mark := read_mark(data, body[TUPLE])):
+                    marks.append(mark)
     except Damage:
         if not is_newest:
             raise
 
 
-def check_log(path: str, place: str, is_newest: bool, key: str | None) -> tuple[int, int]:
+def check_log(path: str, place: str, is_newest: bool, key: str | None, marks: list[Mark]) -> tuple[int, int]:
     """Gives the LSN behind which the log begins, and its last."""
     with open(path, "rb") as file:
         header(file, os.path.basename(path), "XLOG")
@@ -83,29 +105,50 @@ def check_log(path: str, place: str, is_newest: bool, key: str | None) -> tuple[
         content = b"".join(frame[1] for frame in found[1:])
     elif key is not None:
         raise Damage("it is not signed")
-    for lsn in lsns(content, is_newest):
+    for lsn in lsns(content, is_newest, marks):
         if lsn != last + 1:
             raise Damage(f"LSN {lsn} does not follow {last}")
         last = lsn
     return first, last
 
 
+def check_runs(root: str, folder: str, key: str | None, marks: list[Mark], ends: dict[str, int]) -> Iterator[tuple[bool, str]]:
+    """Gives (is it wrong, what is told) for each run of one replicaset. Notes its last LSN in `ends`, under the folder's name."""
+    owner = os.path.basename(folder)
+    for run in sorted(os.listdir(os.path.join(root, folder))):
+        names = sorted(name for name in os.listdir(os.path.join(root, folder, run)) if name.endswith(".xlog"))
+        start = end = None
+        for name in names:
+            try:
+                first, last = check_log(os.path.join(root, folder, run, name), f"{owner}/{run}/{name}", name == names[-1], key, marks)
+                if end is not None and first != end:
+                    raise Damage(f"it begins behind LSN {first}, and the one before it ends at {end}")
+                start, end = first if start is None else start, last
+            except (Damage, ValueError) as damage:
+                yield True, f"{folder}/{run}/{name}: {damage}"
+        ends[owner] = max(ends.get(owner, 0), end or 0)
+        yield False, f"{folder}/{run}: LSN {(start or 0) + 1} to {end}"
+
+
+def check_marks(cluster: str, marks: list[Mark], ends: dict[str, int]) -> Iterator[tuple[bool, str]]:
+    for name in sorted({name for _, parts in marks for name, uuid, _ in parts if uuid not in ends}):
+        yield True, f"{cluster}: marks name it, but here is no archive of replicaset {name}"
+    reached = [home for home, parts in marks if all(ends.get(uuid, -1) >= lsn for _, uuid, lsn in parts)]
+    if reached:
+        yield False, f"{cluster}: {len(marks)} marks, the last one that all archives reach is at LSN {max(reached)}"
+
+
 def check(root: str, key: str | None = None) -> Iterator[tuple[bool, str]]:
-    """Gives (is it wrong, what is told) for each run."""
-    for cluster in sorted(os.listdir(root)):
-        for run in sorted(os.listdir(os.path.join(root, cluster))):
-            names = sorted(name for name in os.listdir(os.path.join(root, cluster, run)) if name.endswith(".xlog"))
-            start = end = None
-            for name in names:
-                place = f"{cluster}/{run}/{name}"
-                try:
-                    first, last = check_log(os.path.join(root, cluster, run, name), place, name == names[-1], key)
-                    if end is not None and first != end:
-                        raise Damage(f"it begins behind LSN {first}, and the one before it ends at {end}")
-                    start, end = first if start is None else start, last
-                except (Damage, ValueError) as damage:
-                    yield True, f"{place}: {damage}"
-            yield False, f"{cluster}/{run}: LSN {(start or 0) + 1} to {end}"
+    """Gives (is it wrong, what is told) for each run, and for the marks of each cluster."""
+    for cluster in sorted({name.split(".")[0] for name in os.listdir(root)}):
+        others = os.path.join(root, cluster + REPLICASETS)
+        folders = [cluster] if os.path.isdir(os.path.join(root, cluster)) else []
+        folders += [f"{cluster}{REPLICASETS}/{uuid}" for uuid in (sorted(os.listdir(others)) if os.path.isdir(others) else [])]
+        marks: list[Mark] = []
+        ends: dict[str, int] = {}
+        for folder in folders:
+            yield from check_runs(root, folder, key, marks, ends)
+        yield from check_marks(cluster, marks, ends)
 
 
 def main(arguments: list[str]) -> int:

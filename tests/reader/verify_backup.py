@@ -24,7 +24,7 @@ Sums = dict[int, list[int]]  # of each space: rows, and the sum of their fingerp
 Scalar = Tuple[Any, Any]  # kind, value
 Request = Tuple[Optional[int], int, int, bytes]  # kind, LSN, space, row
 
-KNOWN_FORMAT = 2
+KNOWN_FORMAT = 3
 NAME = r"\d{8}T\d{6}"
 PLAIN, PACKED, END = b"\xd5\xba\x0b\xab", b"\xd5\xba\x0b\xba", b"\xd5\x10\xad\xed"
 FIXHEADER = 19
@@ -243,7 +243,7 @@ def header(file: BinaryIO, name: str, kind: str) -> None:
     if lines[:2] != [kind, "0.13"]:
         raise Damage(f"it does not begin as a {kind} file of a known version")
     clock = next((line for line in lines if line.startswith("VClock:")), "")
-    if sum(int(lsn) for lsn in re.findall(r":\s*(\d+)", clock[len("VClock:"):])) != int(name.split(".")[0]):
+    if sum(int(lsn) for lsn in re.findall(r":\s*(\d+)", clock[len("VClock:"):])) != int(name.split("_")[-1].split(".")[0]):
         raise Damage(f"its name is not the position in its header ({clock})")
 
 
@@ -397,20 +397,54 @@ def census(path: str) -> tuple[Sums, dict[int, str]]:
     return tables, names
 
 
-def replay(chain: Chain) -> tuple[Sums, dict[int, str]]:
-    """As census, for the rows that the last backup of a chain stands for."""
-    directory, manifest = chain[0]
-    tables, reached = Tables(os.path.join(directory, snapshots(manifest)[0])), manifest["lsn"]
-    for directory, manifest in chain[1:]:
-        for name in sorted(entry["name"] for entry in manifest["files"] if entry["name"].endswith(".xlog")):
+def file_names(manifest: Manifest, part: str | None, ending: str) -> list[str]:
+    """Gives the files of a part, which is named by its UUID, or of the home."""
+    names = (entry["name"] for entry in manifest["files"] if entry["name"].endswith(ending))
+    return sorted(name for name in names if (name.split("_")[0] if "_" in name else None) == part)
+
+
+def lsn_of(manifest: Manifest, part: str | None) -> int:
+    for entry in [manifest] if part is None else [entry for entry in manifest.get("parts") or [] if entry["uuid"] == part]:
+        return int(entry["lsn"])
+    raise Damage(f"{manifest['name']} has no part {part}")
+
+
+def replay(chain: Chain, part: str | None) -> tuple[Sums, dict[int, str]]:
+    """As census, for the rows that the home or a part has in the last backup of a chain."""
+    full = [i for i, (_, manifest) in enumerate(chain) if file_names(manifest, part, ".snap")]
+    if not full:
+        raise Damage(f"no backup of the chain has a snapshot of part {part}")
+    directory, manifest = chain[full[-1]]
+    snapshot, reached = os.path.join(directory, file_names(manifest, part, ".snap")[0]), lsn_of(manifest, part)
+    if full[-1] == len(chain) - 1:
+        return census(snapshot)
+    tables = Tables(snapshot)
+    for directory, manifest in chain[full[-1] + 1:]:
+        for name in file_names(manifest, part, ".xlog"):
             for request, lsn, space, row in requests(os.path.join(directory, name), "XLOG"):
                 if lsn != reached + 1:
                     raise Damage(f"{name}: LSN {lsn} does not follow {reached}")
                 tables.apply(request, space, row)
                 reached = lsn
-        if reached != manifest["lsn"]:
-            raise Damage(f"its logs end at LSN {reached} instead of {manifest['lsn']}")
+        if reached != lsn_of(manifest, part):
+            raise Damage(f"its logs end at LSN {reached} instead of {lsn_of(manifest, part)}")
     return tables.census()
+
+
+def check_rows(chain: Chain) -> Iterator[str]:
+    """Compares each part with its own list of tables, and the rows of all with the manifest."""
+    directory, manifest = chain[-1]
+    tables, names = replay(chain, None)
+    for part in manifest.get("parts") or []:
+        found = {space: sums for space, sums in replay(chain, part["uuid"])[0].items() if space in part["table_ids"]}
+        with open(os.path.join(directory, f"{part['uuid']}_tables.json"), "rb") as file:
+            listed = json.load(file)
+        for finding in check_tables(listed, found, {table["id"]: table["name"] for table in listed}):
+            yield f"part of {part['replicaset']}: {finding}"
+        for space, (rows, total) in found.items():
+            before = tables.get(space, [0, 0])
+            tables[space] = [before[0] + rows, (before[1] + total) % (1 << 128)]
+    yield from check_tables(manifest["tables"], tables, names)
 
 
 def check_signature(path: str, key: str) -> None:
@@ -438,7 +472,7 @@ def read_manifest(path: str, key: str | None) -> Manifest:
 
 
 def snapshots(manifest: Manifest) -> list[str]:
-    return [entry["name"] for entry in manifest["files"] if entry["name"].endswith(".snap")]
+    return file_names(manifest, None, ".snap")
 
 
 def read_chain(directory: str, key: str | None) -> Chain:
@@ -514,12 +548,12 @@ def check(directory: str, key: str | None = None) -> Iterator[str]:
     if len(snapshots(chain[0][1])) != 1:
         yield f"manifest.json: {len(snapshots(chain[0][1]))} snapshots instead of one"
         return
-    if len(chain) > 1 and not whole:
+    is_one_file = len(chain) == 1 and not manifest.get("parts")
+    if not is_one_file and not whole:
         return
-    name = snapshots(manifest)[0] if len(chain) == 1 else "manifest.json"
+    name = snapshots(manifest)[0] if is_one_file else "manifest.json"
     try:
-        tables, names = census(os.path.join(directory, name)) if len(chain) == 1 else replay(chain)
-        for finding in check_tables(manifest["tables"], tables, names):
+        for finding in check_rows(chain):
             yield f"{name}: {finding}"
     except (OSError, Damage, ValueError) as damage:
         yield f"{name}: {damage}"
@@ -535,6 +569,8 @@ def main(arguments: list[str]) -> int:
         print(missing, file=sys.stderr)
         return 2
     print("\n".join(findings) if findings else f"{arguments[0]} is whole")
+    if not findings and (missing_replicasets := read_manifest(os.path.join(arguments[0], "manifest.json"), None).get("missing_replicasets")):
+        print(f"it is partial: it lacks the rows of {', '.join(missing_replicasets)}")
     return 1 if findings else 0
 
 

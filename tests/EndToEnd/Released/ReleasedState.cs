@@ -13,6 +13,9 @@ internal static class ReleasedState
     /// <summary>The directories of a cluster of three replicasets that was killed, <c>i1</c> to <c>i3</c>.</summary>
     public const string Cluster = "cluster";
 
+    /// <summary>A backup and the archive of a sharded cluster of 114953f, in <c>backups</c> and <c>archive</c>.</summary>
+    public const string ShardedBackup = "sharded-backup";
+
     /// <summary>What instances of the cluster are known by to each other: they cannot all be moved at once. Below those that <see cref="Ports"/> gives.</summary>
     public static readonly int[] ClusterPorts = [11_871, 11_872, 11_873];
 

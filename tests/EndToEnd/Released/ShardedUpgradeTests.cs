@@ -1,0 +1,59 @@
+using Xunit;
+
+namespace Picodata.EndToEnd.Released;
+
+/// <summary>A sharded cluster of 114953f is upgraded under load, and has points in time afterwards.</summary>
+[Trait("peer", "git")]
+[Trait("speed", "long")]
+public sealed class ShardedUpgradeTests
+{
+    [Theory]
+    [InlineData("i1", "i2")]
+    [InlineData("i2", "i1")]
+    public async Task It_serves_and_makes_backups_during_a_rolling_upgrade(string first, string second)
+    {
+        await using var cluster = new ArchivedCluster();
+        await cluster.StartAsync(server: await ReleasedBuild.RequireAsync(ReleasedBuild.Second));
+        await using BankClients bank = await BankClients.StartAsync(() => [.. cluster.Processes.Running], writers: 4, accounts: 200);
+        await cluster.UntilSpreadAsync("account", "ledger");
+
+        await UpgradeAsync(first);
+        IReadOnlyCollection<long> mixed = bank.Transfers;
+        string backup = Path.Combine(cluster.Backups, (string)(await cluster.Home.ScalarAsync("BACKUP"))!);
+        Assert.Contains("\"format\": 2,", await File.ReadAllTextAsync(Path.Combine(backup, "manifest.json")), StringComparison.Ordinal);
+
+        await UpgradeAsync(second);
+        await cluster.Home.ScalarAsync("BACKUP INCREMENTAL");
+        await bank.GoOnAsync(50);
+        await bank.CloseAsync(cluster.Home);
+        await cluster.UntilArchivedAsync();
+        cluster.Kill();
+        await bank.CheckAsync((await cluster.RestoreAsync("mixed", 0, "restore", "--path", backup)).Instance, mixed);
+        await bank.CheckAsync((await cluster.RestoreAsync("newest", 0, cluster.Restore)).Instance, bank.Transfers);
+
+        async Task UpgradeAsync(string name)
+        {
+            Assert.Equal(0, await cluster.Processes[name].StopAsync());
+            cluster.Processes[name].Server = InstanceProcess.Program;
+            await cluster.Processes.StartAgainAsync(name);
+            await bank.GoOnAsync(50);
+        }
+    }
+
+    /// <summary>Makes the files that the tests keep of that release's formats.</summary>
+    [Fact(Explicit = true)]
+    public async Task Make_the_sharded_backup()
+    {
+        await using var cluster = new ArchivedCluster();
+        await cluster.StartAsync(server: await ReleasedBuild.RequireAsync(ReleasedBuild.Second));
+        await cluster.Home.ScalarAsync(
+            "CREATE TABLE t (id int PRIMARY KEY, v int); INSERT INTO t SELECT g, 1 FROM generate_series(1, 100) g");
+        await cluster.UntilSpreadAsync("t");
+        await cluster.Home.ScalarAsync("BACKUP");
+        await cluster.Home.ScalarAsync("UPDATE t SET v = 2");
+        Assert.Equal(0, await cluster.Home.StopAsync());
+        cluster.Kill();
+        Directory.Delete(cluster.Directory.Sub("cluster"), recursive: true);
+        await ReleasedState.PackAsync(ReleasedState.ShardedBackup, cluster.Directory.Path);
+    }
+}
