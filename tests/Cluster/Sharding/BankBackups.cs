@@ -68,8 +68,13 @@ internal sealed class BankBackups(SpreadBank bank)
         }
     }
 
-    public PointInTimeSearch Search(string path = Shelf, bool hasArchive = true) =>
-        new(Disk, path, hasArchive ? [Archive] : [], (_, _, _) => { }, CancellationToken.None) { AcceptsLess = true, Keys = Keys };
+    public PointInTimeSearch Search(string path = Shelf, bool hasArchive = true, bool verifies = true) =>
+        new(Disk, path, hasArchive ? [Archive] : [], (_, _, _) => { }, CancellationToken.None)
+        {
+            AcceptsLess = true,
+            Keys = Keys,
+            Verifies = verifies,
+        };
 
     /// <summary>The rows of a point, by table. A table that does not exist has none.</summary>
     public Func<uint, List<byte[]>> Read(PointInTime point)
@@ -94,7 +99,8 @@ internal sealed class BankBackups(SpreadBank bank)
     }
 
     /// <summary>Rows of two numbers, by the first.</summary>
-    public static SortedDictionary<long, long> Pairs(List<byte[]> rows) => new(rows.ToDictionary(row => Field(row, 0), row => Field(row, 1)));
+    public static SortedDictionary<long, long> Pairs(List<byte[]> rows) =>
+        new(rows.ToDictionary(row => Field(row, 0), row => Field(row, 1)));
 
     public static Func<uint, List<byte[]>> Read(DatabaseImage image)
     {

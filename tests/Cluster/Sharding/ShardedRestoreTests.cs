@@ -11,7 +11,9 @@ using Xunit;
 
 namespace Picodata.ClusterUnit.Sharding;
 
-/// <summary>What a restore of a sharded cluster reaches, and what it says about the rest. The cluster is at rest between the steps.</summary>
+/// <summary>
+/// What a restore of a sharded cluster reaches, and what it says about the rest. The cluster is at rest between the steps.
+/// </summary>
 public sealed class ShardedRestoreTests : IAsyncLifetime
 {
     private static readonly SpreadTable Table = SpreadBank.Tables[0];
@@ -329,7 +331,8 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
         await bank.BeginReignAsync(Survival.Everything);
     }
 
-    private Task<BackupManifest> BackUpAsync(bool isIncremental = false) => Backups.BackUpAsync(new CutOrder(), isIncremental, () => { }, Never);
+    private Task<BackupManifest> BackUpAsync(bool isIncremental = false) =>
+        Backups.BackUpAsync(new CutOrder(), isIncremental, () => { }, Never);
 
     private async Task<ClusterMark> MarkAsync()
     {
@@ -347,18 +350,21 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
     private BackupCheck Verify(BackupManifest backup) =>
         BackupCheck.Run(Backups.Disk, Path.Combine(BankBackups.Shelf, backup.Name), (_, _) => { }, Never, keys: Backups.Keys);
 
-    private IReadOnlyList<RecoveryStretch> Window() => RecoveryWindow.Of(Backups.Disk, BankBackups.Shelf, [BankBackups.Archive], TestOwner.Cluster);
+    private IReadOnlyList<RecoveryStretch> Window() =>
+        RecoveryWindow.Of(Backups.Disk, BankBackups.Shelf, [BankBackups.Archive], TestOwner.Cluster);
 
     private SortedDictionary<long, long> RowsAt(PointInTime point) => BankBackups.Pairs(Backups.Read(point)(Table.SpaceId));
 
     private SortedDictionary<long, long> RowsNow() =>
-        new(bank.Places.Values.Select(place => place.Database).Append(bank.Home).SelectMany(place => TestTables.Read(place, Table.SpaceId)).ToDictionary());
+        new(bank.Places.Values.Select(
+            place => place.Database).Append(bank.Home).SelectMany(place => TestTables.Read(place, Table.SpaceId)).ToDictionary());
 
     private Task SetAsync(long key, long value) => Task.Run(async () =>
     {
         using Transaction home = bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         using IShardedTransaction sharded = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
-        await SpreadBank.RunAsync(home, sharded, Never, () => sharded.LockRow(Table, TestTables.Tuple(key), out _) is { Outcome: not WriteOutcome.Done } wait
+        await SpreadBank.RunAsync(
+            home, sharded, Never, () => sharded.LockRow(Table, TestTables.Tuple(key), out _) is { Outcome: not WriteOutcome.Done } wait
             ? wait
             : sharded.Update(Table, TestTables.Tuple(key), TestTables.Tuple(key, value)));
         await bank.Home.WaitDurableAsync(await sharded.CommitAsync(), Never);

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Harness.Disk;
 using Picodata.Harness.Histories;
 using Picodata.Sql;
@@ -12,7 +13,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
     /// <summary>Between troubles, at most.</summary>
     private const int MostPause = 8;
 
-    private const int CallsForOneLost = 40, MoveTries = 3;
+    private const int CallsForOneLost = 40, MoveTries = 3, LastMoveTries = 10;
 
     private readonly Random random = new(seed);
     private readonly SpreadBulk bulk = new(bank);
@@ -21,6 +22,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
     public static async Task<ChaosCounts> RunAsync(int seed, int rounds, bool isReplicated)
     {
         SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated, hasNorth: true, beforeSpreading: seed % 3 == 0 ? BackUpAsync : null);
+        await (seed % 3 == 0 ? Task.CompletedTask : BackUpAsync(bank));
         bank.Calls.Passes = _ => Task.FromResult(Random.Shared.Next(CallsForOneLost) != 0);
         var lists = new SpreadLists(bank);
         var schema = new SpreadSchema(bank, lists.History.Now);
@@ -36,8 +38,22 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             chaos.bulk.Committed, cuts.Points, schema.Changes);
     }
 
-    /// <summary>Such a backup has no parts: the places are replayed from their first rows.</summary>
-    private static Task BackUpAsync(SpreadBank bank) => bank.Backups.BackUpAsync(new Picodata.Sharding.CutOrder(), false, () => { }, CancellationToken.None);
+    /// <summary>Before the tables are spread, a backup has no parts: the places are replayed from their first rows.</summary>
+    private static async Task BackUpAsync(SpreadBank bank)
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await bank.Backups.BackUpAsync(new Picodata.Sharding.CutOrder(), false, () => { }, CancellationToken.None);
+                return;
+            }
+            catch (DbException silent) when (silent.SqlState == SqlStates.ConnectionFailure && attempt < 3)
+            {
+                // A place counts as silent when this machine has more to do than it can.
+            }
+        }
+    }
 
     private async Task RunAsync(int round)
     {
@@ -86,6 +102,8 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         await end.CancelAsync();
         if (losesHome)
             await kill.CancelAsync();
+        else
+            await MoveAsync(LastMoveTries); // under full load few moves get their turn; this one competes with the last transactions
         await Task.WhenAll(clients).WaitAsync(TimeSpan.FromSeconds(60));
         if (losesHome)
             await bank.BeginReignAsync(random.Next(2) == 0 ? Survival.Nothing : Survival.Everything);
@@ -99,9 +117,14 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             await random.GetItems([.. bank.Places.Values], 1)[0].SufferAsync(random);
             return;
         }
+        await MoveAsync(MoveTries);
+    }
+
+    private async Task MoveAsync(int tries)
+    {
         int first = random.Next(1, 20);
         SpreadTable table = random.GetItems(SpreadBank.Tables, 1)[0];
-        moves += await bank.MoveAsync(table, random.GetItems(["home", .. bank.Places.Keys], 1)[0], bucket => bucket >= first && bucket < first + 4, tries: MoveTries) ? 1 : 0;
+        moves += await bank.MoveAsync(table, random.GetItems(["home", .. bank.Places.Keys], 1)[0], bucket => bucket >= first && bucket < first + 4, tries: tries) ? 1 : 0;
     }
 }
 

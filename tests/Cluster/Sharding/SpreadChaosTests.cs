@@ -11,7 +11,7 @@ namespace Picodata.ClusterUnit.Sharding;
 [Collection(nameof(Picodata.ClusterUnit.Replication))]
 public sealed class SpreadChaosTests
 {
-    private const int AtOnce = 6;
+    private static readonly int AtOnce = SimulationTests.Number("PICODATA_AT_ONCE", 6);
 
     [Theory]
     [InlineData(1, false)]
@@ -33,11 +33,12 @@ public sealed class SpreadChaosTests
     public async Task And_under_many_seeds()
     {
         int first = SimulationTests.Number("PICODATA_FIRST_SEED", 1), count = SimulationTests.Number("PICODATA_SEEDS", 500), done = 0;
+        int rounds = SimulationTests.Number("PICODATA_ROUNDS", 2);
         ChaosCounts all = default;
         var clock = Stopwatch.StartNew();
         await Parallel.ForEachAsync(Enumerable.Range(first, count), new ParallelOptions { MaxDegreeOfParallelism = AtOnce }, async (seed, _) =>
         {
-            ChaosCounts counts = await SpreadChaos.RunAsync(seed, 2, isReplicated: false);
+            ChaosCounts counts = await SpreadChaos.RunAsync(seed, rounds, isReplicated: false);
             lock (clock)
             {
                 all += counts;
@@ -47,6 +48,6 @@ public sealed class SpreadChaosTests
         });
 
         // a run without some kind of client would pass, and prove nothing about it
-        Assert.DoesNotContain(0, (int[])[all.DirectStatements, all.WideBlocks, all.AdoptedBlocks, all.BulkTransactions]);
+        Assert.DoesNotContain(0, (int[])[all.DirectStatements, all.WideBlocks, all.AdoptedBlocks, all.BulkTransactions, all.Moves, all.PointsInTime]);
     }
 }

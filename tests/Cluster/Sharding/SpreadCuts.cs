@@ -86,7 +86,7 @@ internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists, SpreadSchem
 
     private Func<uint, List<byte[]>>? RestoreMark(ClusterMark mark, string told)
     {
-        PointInTime point = Backups.Search().Find(RecoveryTarget.AtLsn(mark.Home.Lsn));
+        PointInTime point = Backups.Search(verifies: false).Find(RecoveryTarget.AtLsn(mark.Home.Lsn));
         if (Backups.HasGap && point.LeftOut.Count > 0)
         {
             return null;
@@ -112,7 +112,7 @@ internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists, SpreadSchem
     {
         DateTimeOffset oldest = BackupShelf.List(Backups.Disk, BankBackups.Shelf).Min(backup => backup.Manifest?.Moment)!.Value;
         DateTimeOffset time = first + ((last - first) * chance.NextDouble());
-        PointInTime point = Backups.Search().Find(RecoveryTarget.AtTime(time < oldest ? oldest : time));
+        PointInTime point = Backups.Search(verifies: false).Find(RecoveryTarget.AtTime(time < oldest ? oldest : time));
 
         // logs round their times to milliseconds
         IReadOnlyCollection<long> before = acknowledged.LastOrDefault(sample => sample.Time.AddMilliseconds(1) < point.Time).Transfers ?? [];

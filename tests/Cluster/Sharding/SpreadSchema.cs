@@ -134,7 +134,8 @@ internal sealed class SpreadSchema(SpreadBank bank, Func<long> clock)
         }
     }
 
-    private static async Task BeginAsync(Transaction home, IShardedTransaction sharded, SpreadTable table, TableLockMode mode, CancellationToken kill)
+    private static async Task BeginAsync(
+        Transaction home, IShardedTransaction sharded, SpreadTable table, TableLockMode mode, CancellationToken kill)
     {
         home.BeginStatement();
         if (home.LockTable(table.SpaceId, mode).Wait is { } wait)

@@ -38,8 +38,13 @@ public sealed class IndexRowTests
         await StoreMixedAsync(old.Database, IndexOf(old));
         var about = new BackupManifest
         {
-            Name = BackupName.Of(1), Version = "0.2.0", Moment = default, ClusterName = "c", ClusterUuid = ArchivedHistory.Cluster,
-            Instance = "i", Replicaset = "r",
+            Name = BackupName.Of(1),
+            Version = "0.2.0",
+            Moment = default,
+            ClusterName = "c",
+            ClusterUuid = ArchivedHistory.Cluster,
+            Instance = "i",
+            Replicaset = "r",
         };
         using (DatabaseImage image = old.Database.OpenImage())
         {
