@@ -4,7 +4,7 @@ using Npgsql;
 using Picodata.Bench;
 
 // Benchmarks side by side in one run, printed as ratios: this class of machine is too noisy for absolute figures.
-// usage: dev.cs bench [SECTION...] [--runs N] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N] [--part speed|transfers]
+// usage: dev.cs bench [SECTION...] [--runs N] [--seconds N] [--rows N] [--kills N] [--missed N] [--scale N] [--part speed|transfers] [--against PROGRAM]
 CultureInfo.DefaultThreadCurrentCulture = CultureInfo.InvariantCulture;
 CultureInfo.CurrentCulture = CultureInfo.InvariantCulture;
 var chosen = args.TakeWhile(argument => !argument.StartsWith("--", StringComparison.Ordinal)).ToHashSet();
@@ -14,6 +14,7 @@ int kills = Number("--kills", 20);
 int scale = Number("--scale", 3);
 int missed = Number("--missed", 2_000_000);
 int runs = Number("--runs", 1);
+string? against = args.SkipWhile(argument => argument != "--against").ElementAtOrDefault(1);
 string? part = args.SkipWhile(argument => argument != "--part").ElementAtOrDefault(1);
 (string Name, Action<string> Run)[] sections =
 [
@@ -34,6 +35,7 @@ string? part = args.SkipWhile(argument => argument != "--part").ElementAtOrDefau
     ("idle", root => new IdleRun(root, seconds).Run()),
     ("backup", root => new BackupRun(root, rows, seconds).Run()),
     ("archive", root => new ArchiveExposure(root, seconds).Run()),
+    ("marks", root => new ShardedBackupRun(root, seconds, Number("--rows", 500_000), against).Run()),
     ("growth", root => new GrowthRun(root).Run()),
     ("failover", root => new FailoverRun(root, kills).Run()),
 ];
