@@ -36,6 +36,6 @@ internal sealed partial class ManualPage
     /// <summary>The commands under a heading, in their order.</summary>
     public Queue<string> Under(string heading) => new(commands[heading]);
 
-    [GeneratedRegex(@"\s*(\s#.*)?$")]
+    [GeneratedRegex(@"\s*((^|\s)#.*)?$")]
     private static partial Regex Comment();
 }
