@@ -5,7 +5,7 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Backup;
 
-/// <summary>Lists the transactions of the home's log behind a backup. Tables are named as far as the backup and the log name them.</summary>
+/// <summary>Lists the transactions of the home's log after a backup. Tables are named as far as the backup and the log name them.</summary>
 /// <param name="keys">Open what is encrypted; where they ask for signatures, what is not signed is left out.</param>
 public sealed class ArchivedChanges(IFileSystem files, BackupManifest backup, IReadOnlyList<string> archives, BackupKeys? keys = null)
 {

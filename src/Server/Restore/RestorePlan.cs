@@ -48,7 +48,7 @@ internal sealed class RestorePlan(IFileSystem files, PointInTime point, BackupKe
         yield return ($"read and verify the backup: {Size(chain.Bytes)}, {point.Manifest.Rows} rows", Verifying);
         if (tables is not null)
         {
-            yield return ($"make these tables in memory: {Wanted} rows in the backup", 1 + ((Replaying + Writing + Opening) * Share));
+            yield return ($"make these tables in memory: {Wanted} rows in the backup", 1 + (Replaying * Share));
             yield return ($"load them as {string.Join(", ", tables.Select(wish => wish.Working))}", Sending * Share);
             yield return ($"compare counts and fingerprints, then name them {string.Join(", ", tables.Select(wish => wish.As))}", Comparing * Share);
             yield break;
