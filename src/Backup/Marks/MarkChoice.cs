@@ -42,9 +42,18 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
     {
         ClusterMark reached = trail.Within[0];
         string? lack = null;
+        var lastMarked = new Dictionary<string, MarkedPart>();
         foreach (ClusterMark mark in trail.Within.Skip(1).Where(mark => !NeedsAllReplicasets || mark.Absent.Count == 0))
         {
-            if (Lacking(mark) is not { } part)
+            foreach (MarkedPart marked in mark.Parts)
+            {
+                lastMarked[marked.Replicaset] = marked;
+            }
+
+            // The archive of an absent replicaset has to reach the last position that a mark gave it.
+            MarkedPart? cutShort = mark.Absent.Select(name => lastMarked.GetValueOrDefault(name)).OfType<MarkedPart>()
+                .FirstOrDefault(absent => !logs.Reaches(absent) && logs.Reached(absent.Uuid).Lsn < absent.Place.Lsn);
+            if ((cutShort ?? Lacking(mark)) is not { } part)
             {
                 (reached, lack) = (mark, null);
             }

@@ -59,6 +59,7 @@ public sealed class ShardedPointInTimeTests : IAsyncDisposable
         await cluster.Home.ScalarAsync("DELETE FROM t");
         await cluster.UntilArchivedAsync();
 
+        string second = $"{await cluster.Home.ScalarAsync("SELECT uuid FROM _pico_replicaset WHERE name = 'default_2'")}";
         cluster.Processes.Kill("i2");
         await cluster.Home.ScalarAsync("CREATE ROLE meanwhile");
         await cluster.Processes.UntilAsync(
@@ -72,9 +73,10 @@ public sealed class ShardedPointInTimeTests : IAsyncDisposable
         (InstanceProcess restored, _) = await cluster.RestoreAsync("before", 0, [.. cluster.Restore, "--before-transaction", lsn]);
         Assert.Equal("100 200", await restored.ScalarAsync(Total));
 
-        Directory.Delete(Assert.Single(Directory.GetDirectories(cluster.Archive, "*.replicasets")), recursive: true);
+        string parts = Assert.Single(Directory.GetDirectories(cluster.Archive, "*.replicasets"));
+        Directory.Delete(Path.Combine(parts, second), recursive: true);
         string refused = await Peer.PicodataAsync(1, [.. cluster.Restore, "--instance-dir", cluster.Directory.Sub("less")]);
-        Assert.Contains("there is no archive of replicaset default_2", refused, StringComparison.Ordinal);
+        Assert.True(refused.Contains("there is no archive of replicaset default_2", StringComparison.Ordinal), refused);
         (restored, _) = await cluster.RestoreAsync("less", 3, [.. cluster.Restore, "--incomplete"]);
         Assert.Equal("100 100", await restored.ScalarAsync(Total));
     }
