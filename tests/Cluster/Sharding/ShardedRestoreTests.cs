@@ -338,6 +338,9 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
     {
         ClusterMark? mark = null;
         await TestReplicaset.Until(() => (mark = bank.Coordinator.Marks.MarkAsync().Result) is not null, "a mark");
+
+        // A test may take the home's power next, and the mark's row has to survive that.
+        await bank.Home.WaitDurableAsync(bank.Home.AppliedLsn, Never);
         return mark!;
     }
 
