@@ -63,9 +63,6 @@ public sealed class DatabaseImage : IDisposable
     /// <summary>The order of a space's primary key; null if there is no such space.</summary>
     public IndexOrder? OrderOf(uint spaceId) => view.Catalog.Find(spaceId)?.Primary is { } primary ? new IndexOrder(primary.Key) : null;
 
-    /// <summary>Null if there is no such space.</summary>
-    public SpaceDef? Definition(uint spaceId) => view.Catalog.Find(spaceId)?.Def;
-
     /// <summary>The users' tables of which each replicaset has its own rows.</summary>
     public IReadOnlyList<SpaceDef> ShardedSpaces()
     {

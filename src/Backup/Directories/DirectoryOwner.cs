@@ -45,7 +45,7 @@ internal sealed record DirectoryOwner(string Instance, string Replicaset, string
     private static List<byte[]> RowsOf(DatabaseImage image, uint spaceId)
     {
         var rows = new List<byte[]>();
-        if (image.Definition(spaceId) is { IsLocal: true, Primary: not null })
+        if (image.Schema.Space(spaceId) is { IsLocal: true, Primary: not null })
         {
             using IndexCursor cursor = image.OpenCursor(spaceId, KeyRange.All);
             while (cursor.MoveNext())

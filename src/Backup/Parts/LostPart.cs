@@ -31,9 +31,6 @@ public sealed class LostPart : IDisposable
     /// <summary>The transactions that the replicaset has decided to commit, since the backup or not yet forgotten at it.</summary>
     public IReadOnlySet<Guid> Decided => context.Decided!;
 
-    /// <summary>The transactions that are still prepared at the end of its archive.</summary>
-    public IReadOnlyList<Guid> Prepared => part.Rows.Prepared();
-
     /// <summary>A backup of a version that wrote no parts gives an empty one: all its rows are in <see cref="LoadCluster"/>.</summary>
     /// <param name="search">Names the backups, the archives, the keys and the cluster.</param>
     public static LostPart Open(

@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Picodata.Backup;
 using Picodata.Core;
-using Picodata.Sql;
 
 namespace Picodata.Server;
 
@@ -34,9 +33,7 @@ internal sealed class SharedArchive
         {
             for (TimeSpan pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
             {
-                IEnumerable<string> versions =
-                    member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion);
-                if (MemberVersions.AreAtLeast(MemberVersions.WithClusterRestores, versions)
+                if (member.AllKnowClusterRestores()
                     && await offer.AskAsync(cancel) is { Length: > 0 } directory
                     && await Task.Run(() => Sees(directory), cancel).WaitAsync(cancel))
                 {

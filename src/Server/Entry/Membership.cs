@@ -17,6 +17,7 @@ internal sealed class Membership(InstanceContext here, Func<HeartbeatReport> rep
 
     private volatile PeerIdentity identity = new(here.Config.ClusterName, Guid.Empty, Guid.Empty, here.Config.InstanceName ?? "");
     private volatile InstanceRow? self;
+    private volatile ClusterModel? upgraded;
     private volatile ReplicatedCatalog? catalog;
     private LeaseLedger? ledger;
     private HeartbeatDesk? desk;
@@ -74,6 +75,19 @@ internal sealed class Membership(InstanceContext here, Func<HeartbeatReport> rep
 
     /// <summary>Member of the replicaset where sessions write.</summary>
     public bool IsHome => Model.DataReplicaset is { } name && name == self?.ReplicasetName;
+
+    /// <summary>True when every member runs 0.3.0 or later. Commits ask this, so a catalog that has passed is remembered.</summary>
+    public bool AllKnowClusterRestores()
+    {
+        ClusterModel model = Model;
+        if (model != upgraded && Sql.MemberVersions.AreAtLeast(
+            Sql.MemberVersions.WithClusterRestores, model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion)))
+        {
+            upgraded = model;
+        }
+
+        return model == upgraded;
+    }
 
     /// <summary>Another member could take over from this one as primary.</summary>
     public bool HasSuccessor => Model.ReignOf(Self.ReplicasetName) is { InSync.Count: > 1 };

@@ -27,9 +27,6 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     /// <summary>Returns the LSN up to which this instance has archived its log, or null.</summary>
     public required Func<long?> ArchivedLsn { get; init; }
 
-    /// <summary>The last catalog in which all members ran 0.3.0 or later. Each wide block asks.</summary>
-    private volatile ClusterModel? current;
-
     private BranchService Branches => branches
         ?? throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} does not serve the rows of {member.Self.ReplicasetName} yet; `picodata status` tells what it waits for");
 
@@ -64,7 +61,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
             Log = words,
             OwnerPatience = FailoverPatience + (member.Timings.RoundTrip * 20),
             AreMembersCurrent = () => MemberVersions.AreCurrent(member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion)),
-            KnowsParts = KnowClusterRestores,
+            KnowsParts = member.AllKnowClusterRestores,
             AbsentAfter = FailoverPatience + (member.Timings.RoundTrip * 20),
             ArchivedLsn = ArchivedLsn,
             FateOf = FateOf,
@@ -92,7 +89,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         {
             AddressOf = replicaset => member.PrimaryAddress(_ => replicaset),
             FateOf = FateOf,
-            NotesHavePlaces = KnowClusterRestores,
+            NotesHavePlaces = member.AllKnowClusterRestores,
             Term = path.Node.PrimaryTerm,
         },
     };
@@ -140,18 +137,6 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         return !LostReplicaset.IsExpelled(model, replicaset) ? ReplicasetFate.Member
             : LostReplicaset.IsLost(model, replicaset) ? ReplicasetFate.Lost
             : ReplicasetFate.Settled;
-    }
-
-    private bool KnowClusterRestores()
-    {
-        ClusterModel model = member.Model;
-        if (model != current && MemberVersions.AreAtLeast(
-            MemberVersions.WithClusterRestores, model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion)))
-        {
-            current = model;
-        }
-
-        return model == current;
     }
 
     /// <summary>Completes when the global rows are here as the home had them at an LSN: a definition that a session there goes by already may still be on its way into the home's in-sync set.</summary>

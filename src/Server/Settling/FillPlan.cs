@@ -92,7 +92,7 @@ internal sealed class FillPlan(LostPart part, string name, Guid uuid) : IDisposa
     private IEnumerable<FillShare> Divide(LostTable table)
     {
         using DatabaseImage end = part.OpenImage(), home = Definitions.OpenImage();
-        if (end.Definition(table.SpaceId) is null && home.Definition(table.SpaceId) is null)
+        if (end.Schema.Space(table.SpaceId) is null && home.Schema.Space(table.SpaceId) is null)
         {
             const string Newer = "it was created or restored after the time that the source reaches";
             return [new FillShare(table, [.. table.Buckets], 0, false, Newer)];
