@@ -1,5 +1,6 @@
 using Picodata.Backup;
 using Picodata.Core;
+using Picodata.Harness.Disk;
 using Picodata.Harness.Histories;
 using Picodata.Sharding;
 using Picodata.Storage;
@@ -49,6 +50,11 @@ internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists, SpreadSchem
             catch (DbException)
             {
                 // a place was away, or has lost what the cut had seen
+            }
+            catch (PowerLossException)
+            {
+                // The home has died while an incremental backup read its log.
+                return;
             }
             catch (OperationCanceledException)
             {

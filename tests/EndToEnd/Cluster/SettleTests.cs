@@ -76,6 +76,7 @@ public sealed class SettleTests : IDisposable
         await Home.ScalarAsync("CREATE TABLE later (id bigint PRIMARY KEY); INSERT INTO later SELECT generate_series(1, 300)");
         await Home.ScalarAsync("UPDATE t SET n = n + 1; DELETE FROM t WHERE id % 7 = 0");
         long[] kept = await KeysAsync("default_2");
+        await UntilMovedAsync("later", Lost);
         Assert.Equal(0, await third.StopAsync());
         await Home.ScalarAsync($"UPDATE t SET n = -1 WHERE id = {kept[0]}");
         await SettleAsync(1, "need the backup", Lost, "--archive", cluster.Sub("archive"));
@@ -153,6 +154,17 @@ public sealed class SettleTests : IDisposable
         await Home.ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
         await WaitAsync(
             Home, "SELECT count(DISTINCT current_replicaset_name), count(target_replicaset_name) FROM _pico_bucket", $"{replicasets}|0");
+    }
+
+    /// <summary>A new table begins at the home. Waits until a replicaset has all rows of its buckets.</summary>
+    private async Task UntilMovedAsync(string table, string replicaset)
+    {
+        object? rows = await Home.ScalarAsync($"""
+            SELECT count(*) FROM {table} JOIN _pico_bucket ON {table}.bucket_id BETWEEN bucket_id_start AND bucket_id_end
+            WHERE current_replicaset_name = '{replicaset}'
+            """);
+        await ManualCluster.UntilAsync(async () => (await RowsAsync(Home, $"EXPLAIN ANALYZE SELECT * FROM {table}"))
+            .Any(line => line.Contains($"{replicaset}: rows={rows} ", StringComparison.Ordinal)));
     }
 
     private async Task<long[]> KeysAsync(string replicaset) => (long[])(await Home.ScalarAsync(
