@@ -20,7 +20,7 @@ public sealed class ResumedSessionTests
     public async Task Settings_role_statements_and_sequences_stay_and_what_only_one_session_can_hold_ends_the_connection(bool isKilled)
     {
         using var directory = new TempDirectory();
-        await using ClusterProcesses cluster = await StartAsync(directory);
+        await using ClusterProcesses cluster = await StartAsync(directory, ClusterProcesses.Apart(4));
         string primary = await cluster.PrimaryAsync(), owner = await OwnerAsync(cluster);
         long key = (await KeysAtAsync(cluster, owner))[0];
         await cluster[primary].ScalarAsync("CREATE SEQUENCE numbers CACHE 1000; CREATE ROLE clerk; GRANT SELECT ON sample TO clerk; GRANT ALL ON SEQUENCE numbers TO clerk");
@@ -65,7 +65,13 @@ public sealed class ResumedSessionTests
     public async Task Direct_statements_go_on_while_the_home_has_no_primary_and_an_ended_session_stays_ended()
     {
         using var directory = new TempDirectory();
-        await using ClusterProcesses cluster = await StartAsync(directory);
+
+        // The first three instances vote. Two of them are outside the home, so the owner gets its lease again after an election.
+        // The round trip makes the permit outlast that election on a busy machine.
+        IEnumerable<NodePlan> plans = ClusterProcesses.Apart(4).Select(plan =>
+            plan with { Arguments = ["--replicaset-name", plan.Name is "i1" or "i4" ? ClusterProcesses.DataReplicaset : "default_2"] });
+        await using ClusterProcesses cluster = await StartAsync(directory, plans, "--init-round-trip", "50");
+        await cluster.UntilWholeAsync(2);
         string owner = await OwnerAsync(cluster);
         string[] home = [.. (string[])(await cluster.AskAsync($"SELECT array_agg(name) FROM _pico_instance WHERE replicaset_name = '{ClusterProcesses.DataReplicaset}'"))!];
         long key = (await KeysAtAsync(cluster, owner))[0];
@@ -93,9 +99,9 @@ public sealed class ResumedSessionTests
         Assert.Equal(sum + 2L, await ScenarioCluster.PatientlyAsync(cluster[owner], "SELECT sum(n) FROM sample"));
     }
 
-    private static async Task<ClusterProcesses> StartAsync(TempDirectory directory)
+    private static async Task<ClusterProcesses> StartAsync(TempDirectory directory, IEnumerable<NodePlan> plans, params string[] arguments)
     {
-        ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), replicationFactor: 2, ClusterProcesses.Apart(4));
+        ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), replicationFactor: 2, plans, arguments);
         await cluster.UntilInSyncAsync(2);
         await cluster["i1"].ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
         await cluster.UntilAsync("each replicaset has buckets", async () =>
