@@ -80,10 +80,9 @@ internal sealed class ShardedAct(DemoStage stage, string root, TimeSpan phase, i
         await client.ScalarAsync("SELECT pico_create_restore_point('before the mistake')", cancel);
         await client.QueryAsync(Mistake, cancel);
         stage.Console.MarkupLineInterpolated($"  [red]{Mistake}[/]");
-        const string Pending = "SELECT count(*) FROM _pico_recovery_window WHERE state = 'pending'";
         await stage.StepAsync(
             "wait until both logs are archived",
-            () => UntilAsync("the logs are archived", async () => await client.ScalarAsync(Pending, cancel) == "0", cancel));
+            () => UntilAsync("the logs are archived", () => DropSearch.UntilArchivedAsync(client, cancel), cancel));
         stage.Console.MarkupLine("  [red]kill -9[/] of both");
         return tested;
     }

@@ -15,9 +15,6 @@ internal sealed class StoredRowLoader(PgClient cluster)
     /// <summary>The runs of <see cref="pending"/> that belong to one space, each with its first byte.</summary>
     private readonly List<(uint Space, int Start)> runs = [];
 
-    /// <summary>A row whose primary key exists is skipped. Otherwise it fails its commit with 23505.</summary>
-    public bool SkipsExisting { get; init; }
-
     /// <summary>The size of one commit. A much larger one would hold up other writers.</summary>
     public int CommitBytes { get; init; } = 4 << 20;
 
@@ -40,8 +37,7 @@ internal sealed class StoredRowLoader(PgClient cluster)
         foreach ((int place, (uint space, int start)) in runs.Index())
         {
             int end = place + 1 < runs.Count ? runs[place + 1].Start : pending.Length;
-            await cluster.SendAsync(
-                $"RESTORE ROWS {space}{(SkipsExisting ? " IF NOT EXISTS" : "")}", pending.WrittenMemory[start..end], cancel);
+            await cluster.SendAsync($"RESTORE ROWS {space}", pending.WrittenMemory[start..end], cancel);
         }
 
         runs.Clear();

@@ -31,5 +31,5 @@ public enum RestoreStep
     Finish,
 }
 
-/// <summary><c>RESTORE step [space, ...] ['backup'] [IF NOT EXISTS]</c>.</summary>
-public sealed record RestoreStatement(RestoreStep Step, IReadOnlyList<uint> Spaces, string? Backup, bool SkipsExisting) : Statement;
+/// <summary><c>RESTORE step [space, ...] ['backup']</c>.</summary>
+public sealed record RestoreStatement(RestoreStep Step, IReadOnlyList<uint> Spaces, string? Backup) : Statement;

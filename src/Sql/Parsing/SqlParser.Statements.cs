@@ -255,8 +255,7 @@ public sealed partial class SqlParser
         }
 
         string? backup = step == RestoreStep.Hold ? StringValue() : null;
-        bool skipsExisting = step == RestoreStep.Rows && AcceptWords("if", "not", "exists");
-        return new RestoreStatement(step, spaces, backup, skipsExisting) { Position = position };
+        return new RestoreStatement(step, spaces, backup) { Position = position };
     }
 
     private ExplainStatement ParseExplain()

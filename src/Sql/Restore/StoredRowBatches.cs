@@ -55,19 +55,16 @@ internal sealed class StoredRowBatches
     public int Count => batch.Count;
 
     /// <summary>Inserts the batch. Unless the outcome is Done, the caller rolls the statement back.</summary>
-    /// <param name="skipsExisting">Looks for each row's primary key first, which costs one request to its owner.</param>
-    public WriteResult Insert(TableDef table, ExecutionContext context, bool skipsExisting)
+    public WriteResult Insert(TableDef table, ExecutionContext context)
     {
-        if (!skipsExisting && context.Spread?.Find(table.SpaceId) is { } spread)
+        if (context.Spread?.Find(table.SpaceId) is { } spread)
         {
             return context.Spread.Transaction.InsertAll(spread, batch, out _);
         }
 
         foreach (ReadOnlyMemory<byte> tuple in batch)
         {
-            bool exists = skipsExisting
-                && context.TryGetLatest(table.SpaceId, 0, PendingChecks.KeyOf(tuple.Span, table.PrimaryIndex!), out _);
-            if (!exists && context.Insert(table.SpaceId, tuple.Span) is { Outcome: not WriteOutcome.Done } refusal)
+            if (context.Insert(table.SpaceId, tuple.Span) is { Outcome: not WriteOutcome.Done } refusal)
             {
                 return refusal;
             }

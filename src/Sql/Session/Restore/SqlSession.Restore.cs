@@ -147,14 +147,14 @@ public sealed partial class SqlSession
             return [];
         }
 
-        /// <summary>A batch goes to its owners in one request each. Only one that meets an existing row is repeated row by row.</summary>
+        /// <summary>A batch goes to its owners in one request each. It is repeated after a wait for a lock.</summary>
         private async ValueTask InsertAsync(StoredRowBatches batches)
         {
-            for (bool skipsExisting = false; ;)
+            while (true)
             {
                 (TableDef table, ExecutionContext context) = await BeginAsync(TableLockMode.Write).ConfigureAwait(false);
                 await session.ReachRows;
-                WriteResult result = batches.Insert(table, context, skipsExisting);
+                WriteResult result = batches.Insert(table, context);
                 if (result.Outcome == WriteOutcome.Done)
                 {
                     Transaction.EndStatement();
@@ -165,10 +165,6 @@ public sealed partial class SqlSession
                 if (result.Outcome == WriteOutcome.MustWait)
                 {
                     await session.work.WaitLockAsync(result.Wait ?? Task.CompletedTask).ConfigureAwait(false);
-                }
-                else if (result.Outcome == WriteOutcome.Duplicate && statement.SkipsExisting && !skipsExisting)
-                {
-                    skipsExisting = true;
                 }
                 else
                 {

@@ -15,7 +15,7 @@ public sealed class StoredRowTests
     private const int Rows = 3000;
 
     [Fact]
-    public async Task Rows_go_to_their_owners_and_existing_ones_can_be_skipped()
+    public async Task Rows_go_to_their_owners_and_an_existing_key_is_refused()
     {
         await using SpreadPlaces places = await SpreadPlaces.OpenAsync(3);
         using PgClient client = await places.Bench.ConnectAsync();
@@ -23,11 +23,10 @@ public sealed class StoredRowTests
         uint space = uint.Parse(
             (await client.ScalarAsync("SELECT id FROM _pico_table WHERE name = 't'", default))!, CultureInfo.InvariantCulture);
         await places.SpreadAsync();
-        await LoadAsync(new StoredRowLoader(client), space, Rows / 2);
+        var loader = new StoredRowLoader(client);
+        RowSum sent = await LoadAsync(loader, space, Rows);
         PgServerException twice = await Assert.ThrowsAsync<PgServerException>(() => LoadAsync(new StoredRowLoader(client), space, Rows));
         Assert.Equal(SqlStates.UniqueViolation, twice.SqlState);
-        var loader = new StoredRowLoader(client) { SkipsExisting = true };
-        RowSum sent = await LoadAsync(loader, space, Rows);
         Assert.Equal((Rows, sent.ToString()), await loader.SumAsync(space, default));
         Assert.InRange(places.RowsElsewhere, Rows / 2, Rows - 1);
         Assert.Equal("2777", await client.ScalarAsync("SELECT v FROM t WHERE id = 2777", default));
