@@ -17,6 +17,8 @@ public sealed class LinterTests : IDisposable
     [InlineData("dockerfile-utils lint docker/Dockerfile | (! grep .)")]
     [InlineData($"helm lint --strict {Chart}")]
     [InlineData($"helm lint --strict {Chart} --set replicas=1,replicationFactor=1,onePerNode=false,storage.className=fast,env[0].name=A,env[0].value=b,podAnnotations.a=b")]
+    [InlineData($"helm template p {Chart} --set config.instance.iproto.tls.enabled=true,config.instance.iproto.tls.ca_file=/ca.crt "
+        + "| grep -A1 PICODATA_IPROTO_TLS_CA | grep /ca.crt")]
     [InlineData("cp -r ansible ~; cd ~/ansible; ansible-lint --offline --strict --profile production")]
     public async Task Sources_pass(string command)
     {
@@ -29,6 +31,8 @@ public sealed class LinterTests : IDisposable
     [InlineData("replicas=2", "replicas is below replicationFactor")]
     [InlineData("memtxMemory=1Gi", "memtxMemory")]
     [InlineData("replica=5", "replica")]
+    [InlineData("config.instance.http.tls.enabled=true,config.instance.http.tls.ca_file=/ca.crt", "probes have none")]
+    [InlineData("config.instance.iproto.tls.enabled=true,config.instance.iproto.tls.password_file=/p", "encrypted key")]
     public async Task The_chart_refuses_wrong_values(string value, string said)
     {
         using Terminal shell = SourcesShell();

@@ -1,6 +1,13 @@
 {{- if lt (int .Values.replicas) (int .Values.replicationFactor) }}
 {{- fail "replicas is below replicationFactor: rows would have fewer copies than that says" }}
 {{- end }}
+{{- if and (dig "instance" "http" "tls" "enabled" false .Values.config) (dig "instance" "http" "tls" "ca_file" "" .Values.config) }}
+{{- fail "config.instance.http.tls.ca_file demands client certificates, and the kubelet's probes have none: remove it" }}
+{{- end }}
+{{- $peerTls := dig "instance" "iproto" "tls" dict .Values.config }}
+{{- if and $peerTls.enabled $peerTls.password_file }}
+{{- fail "the startup probe cannot use an encrypted key: remove config.instance.iproto.tls.password_file" }}
+{{- end }}
 {{- $host := printf "$(POD_NAME).%s" (include "picodata.domain" .) }}
 {{- $scheme := ternary "HTTPS" "HTTP" (dig "instance" "http" "tls" "enabled" false .Values.config) }}
 apiVersion: apps/v1
@@ -99,6 +106,15 @@ spec:
                 secretKeyRef:
                   name: {{ .Values.secretName | quote }}
                   key: admin-password
+            {{- if $peerTls.enabled }}
+            # for the startup probe, and for commands in the pod
+            - name: PICODATA_IPROTO_TLS_CERT
+              value: {{ $peerTls.cert_file | quote }}
+            - name: PICODATA_IPROTO_TLS_KEY
+              value: {{ $peerTls.key_file | quote }}
+            - name: PICODATA_IPROTO_TLS_CA
+              value: {{ $peerTls.ca_file | quote }}
+            {{- end }}
             {{- with .Values.env }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
