@@ -1,3 +1,4 @@
+using System.Net.Security;
 using Microsoft.Extensions.Logging;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
@@ -25,6 +26,7 @@ internal sealed class TraceExport : IDisposable
     public TraceExport(Uri endpoint, string cluster, InstanceRow self, Counter failures, ILogger log)
     {
         KeyValuePair<string, object>[] place = [new("picodata.cluster", cluster), new("picodata.tier", self.Tier), new("picodata.replicaset", self.ReplicasetName)];
+        SslClientAuthenticationOptions tls = CollectorTls.FromEnvironment();
         provider = Sdk.CreateTracerProviderBuilder()
             .SetResourceBuilder(ResourceBuilder.CreateEmpty()
                 .AddService("picodata", serviceVersion: ProgramVersion.Text, serviceInstanceId: self.Name)
@@ -36,7 +38,7 @@ internal sealed class TraceExport : IDisposable
             {
                 options.Endpoint = endpoint;
                 options.Protocol = OtlpExportProtocol.HttpProtobuf;
-                options.HttpClientFactory = () => new HttpClient(new WatchedRequests(endpoint, failures, log)) { Timeout = RequestLimit };
+                options.HttpClientFactory = () => new HttpClient(new WatchedRequests(endpoint, tls, failures, log)) { Timeout = RequestLimit };
                 options.ExportProcessorType = ExportProcessorType.Batch;
                 options.BatchExportProcessorOptions.MaxQueueSize = MostQueued;
                 options.BatchExportProcessorOptions.ScheduledDelayMilliseconds = BatchMilliseconds;
@@ -56,7 +58,8 @@ internal sealed class TraceExport : IDisposable
     private static string Shown(Uri endpoint) => endpoint.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
 
     /// <summary>The library keeps its failures to itself. This tells the log when they begin and when they end.</summary>
-    private sealed class WatchedRequests(Uri endpoint, Counter failures, ILogger log) : DelegatingHandler(new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.FromMinutes(5) })
+    private sealed class WatchedRequests(Uri endpoint, SslClientAuthenticationOptions tls, Counter failures, ILogger log)
+        : DelegatingHandler(new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.FromMinutes(5), SslOptions = tls })
     {
         private bool isFailing;
 
@@ -72,7 +75,7 @@ internal sealed class TraceExport : IDisposable
             }
             catch (Exception failed) when (failed is HttpRequestException or OperationCanceledException)
             {
-                Note(failed is OperationCanceledException ? "it does not answer" : failed.Message);
+                Note(failed is OperationCanceledException ? "it does not answer" : failed.GetBaseException().Message);
                 throw;
             }
         }
