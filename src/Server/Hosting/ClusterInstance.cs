@@ -169,7 +169,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         string reason = await entry.EnterAsync(existing, stop);
         news.TellEntry(reason);
         Serve();
-        Begin("client memory", cancel => ClientMemory.GiveBackAsync(here.ClientMemory, here.Time, cancel));
+        Begin("client memory", cancel => new MemoryReturn(here.ClientMemory).RunAsync(here.Time, cancel));
         Begin("heartbeats", member.Heartbeats.RunAsync);
         Begin("superseded", member.WatchSupersededAsync);
         Begin("governor", member.GovernAsync);

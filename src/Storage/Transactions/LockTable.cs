@@ -16,6 +16,9 @@ internal sealed class LockTable
     /// <summary>One table of a million locks would hold the gate for tens of milliseconds whenever it grows.</summary>
     private const int RowTables = 128;
 
+    /// <summary>Each table shrinks to this after a transaction with more locks than all of them keep room for.</summary>
+    private const int KeptCapacity = 2048;
+
     private readonly Dictionary<LockKey, RowLock>?[] rows = new Dictionary<LockKey, RowLock>?[RowTables];
     private readonly List<Transaction> holders = [];
 
@@ -199,8 +202,13 @@ internal sealed class LockTable
             }
         }
 
+        bool wereMany = held.Count - kept > RowTables * KeptCapacity;
         held.RemoveRange(kept, held.Count - kept);
         wanted?.ForEach(GrantRow);
+        if (wereMany)
+        {
+            Array.ForEach(rows, table => table?.TrimExcess(Math.Max(table.Count, KeptCapacity)));
+        }
     }
 
     /// <summary>Weakens the table locks of a transaction that does not wait.</summary>
