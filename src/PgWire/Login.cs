@@ -15,7 +15,7 @@ namespace Picodata.PgWire;
 
 /// <summary>Lets a client prove who it is.</summary>
 /// <param name="read">Gives the body of the next p message.</param>
-internal sealed class Login(ISqlEngine engine, FrameWriter writer, Func<ValueTask<ReadOnlyMemory<byte>>> read)
+internal sealed class Login(ISqlEngine engine, LoginOrigin origin, FrameWriter writer, Func<ValueTask<ReadOnlyMemory<byte>>> read)
 {
     /// <summary>Returns when the user is proved; 28P01 else.</summary>
     /// <param name="binding">Channel-binding data when the connection is encrypted, else null.</param>
@@ -37,7 +37,7 @@ internal sealed class Login(ISqlEngine engine, FrameWriter writer, Func<ValueTas
         Request(5, salt);
         await writer.FlushAsync().ConfigureAwait(false);
         ReadOnlyMemory<byte> answer = await read().ConfigureAwait(false);
-        return await engine.JudgeAsync(user, () => Check(answer.Span)).ConfigureAwait(false);
+        return await engine.JudgeAsync(user, () => Check(answer.Span), origin).ConfigureAwait(false);
 
         bool Check(ReadOnlySpan<byte> body)
         {
@@ -71,7 +71,7 @@ internal sealed class Login(ISqlEngine engine, FrameWriter writer, Func<ValueTas
 
         string answer = MessageParser.Utf8((await read().ConfigureAwait(false)).Span);
         string? final = null;
-        if (!await engine.JudgeAsync(user, () => (final = exchange.Final(answer)) is not null).ConfigureAwait(false))
+        if (!await engine.JudgeAsync(user, () => (final = exchange.Final(answer)) is not null, origin).ConfigureAwait(false))
         {
             return false;
         }

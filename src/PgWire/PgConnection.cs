@@ -280,7 +280,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
     private async Task AuthenticateAsync(OpenedConnection opened)
     {
         StartupPacket startup = opened.Startup!;
-        var login = new Login(service.Engine, _writer!, ReadPasswordAsync);
+        var login = new Login(service.Engine, new LoginOrigin(connection.RemoteEndPoint?.ToString()), _writer!, ReadPasswordAsync);
         try
         {
             await login.AuthenticateAsync(startup.User, opened.Tls is null ? null : _tls!.Binding).ConfigureAwait(false);
@@ -295,7 +295,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
     private void OpenSession(StartupPacket startup)
     {
         string? trusted = service.Options.TrustedUser;
-        var options = new SessionOptions(trusted ?? startup.User, startup.Database, trusted is not null, connection.RemoteEndPoint?.ToString()) { MaxConnections = service.Options.MaxConnections };
+        var options = new SessionOptions(trusted ?? startup.User, startup.Database, trusted is not null, connection.RemoteEndPoint?.ToString());
         ISqlSession session = service.Engine.OpenSession(options);
         if (Traces.IsOn)
         {

@@ -161,15 +161,10 @@ public sealed class PgConnectionService
         await RunAsync(connection).ConfigureAwait(false);
     }
 
-    /// <summary>The connection is proved and becomes a session: 53300 when all slots are taken.</summary>
+    /// <summary>The connection is proved and becomes a session. The engine limits their number.</summary>
     internal void TakeSlot(PgConnection connection)
     {
-        if (Interlocked.Increment(ref _taken) > Options.MaxConnections)
-        {
-            Interlocked.Decrement(ref _taken);
-            throw FatalException.Of(SqlStates.TooManyConnections, "sorry, too many clients already");
-        }
-
+        Interlocked.Increment(ref _taken);
         _pending.Remove(connection);
         _slots.TryAdd(connection, true);
     }

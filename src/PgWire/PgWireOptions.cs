@@ -23,9 +23,6 @@ public sealed record PgWireOptions
     /// <summary>Time from accept to the end of authentication, TLS included.</summary>
     public TimeSpan LoginTimeLimit { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Logged-in sessions at a time; one more is refused with 53300.</summary>
-    public int MaxConnections { get; init; } = 1000;
-
     /// <summary>Connections that have not logged in yet, at a time; surplus is closed with 53300.</summary>
     public int MaxPendingLogins { get; init; } = 500;
 

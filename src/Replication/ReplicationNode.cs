@@ -10,7 +10,7 @@ namespace Picodata.Replication;
 ///
 /// M1 Transitions (reigns, fences, hand-overs, the end) happen one after another.
 /// M2 Shared rows are written by sessions only while this is primary, and applied from a stream only while it follows: the database refuses sessions
-///    (25006) at all other times, and <see cref="Apply"/> refuses terms below the promise.
+///    (40001) at all other times, and <see cref="Apply"/> refuses terms below the promise.
 /// M3 The database's gate is set as long as the node lives; only <see cref="PrimaryReign"/> and <see cref="TakeCommit"/> move it.
 /// M4 A term begins with its row. When that row could not be written, writes are refused until it can.
 /// M5 When <see cref="DisposeAsync"/> has ended, nothing here touches the database any more: the host frees its memory next.
@@ -322,10 +322,10 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
     }
 
     private static DbException NotPrimary() =>
-        new(SqlStates.ReadOnlySqlTransaction, "this instance is not the primary of its replicaset", hint: "connect to the primary, or try again: a new one may be about to be chosen");
+        new(SqlStates.SerializationFailure, "this instance is not the primary of its replicaset", hint: "connect to the primary, or try again: a new one may be about to be chosen");
 
     private static DbException HandingOver() =>
-        new(SqlStates.ReadOnlySqlTransaction, "this instance is handing its role over to another", hint: "run the transaction again");
+        new(SqlStates.SerializationFailure, "this instance is handing its role over to another", hint: "run the transaction again");
 
     private long SyncedAndLeave()
     {

@@ -108,7 +108,7 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     public async ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop = default)
     {
         await OpenViewAsync(default).ConfigureAwait(false);
-        IFragments engine = Fragments ?? throw new DbException(SqlStates.CannotConnectNow, "the instance that has the rows is starting", hint: "try again");
+        IFragments engine = Fragments ?? throw new DbException(SqlStates.ConnectionFailure, "the instance that has the rows is starting", hint: "try again");
         var ending = CancellationTokenSource.CreateLinkedTokenSource(statement);
         return await BeginScanAsync(new Scan(engine.Open(transaction, fragment, ending.Token), null, []) { Computing = ending }, stop).ConfigureAwait(false);
     }

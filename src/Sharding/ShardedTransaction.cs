@@ -335,7 +335,9 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         place.IsUsed = true;
         if (place.Statement != statement)
             Entered(place).BeginStatement(statement, IsForLife, cancel);
-        return !needsView || place.HasView ? place : throw new DbException(SqlStates.InternalError, $"a statement reads at {owner} and did not say so");
+        return !needsView || place.HasView ? place
+            : place.IsLost || (known is not null && known != place) ? throw Owner.Away(owner, null)
+            : throw new DbException(SqlStates.InternalError, $"a statement reads at {owner} and did not say so");
     }
 
     /// <summary>Waits for an owner, on the statement's own thread.</summary>

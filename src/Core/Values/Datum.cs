@@ -84,10 +84,18 @@ public readonly struct Datum
 
     public static Datum Interval(Interval value) => new(DatumKind.Interval, 0, value);
 
-    public static Datum Array(DatumArray value) => new(DatumKind.Array, 0, value);
+    public static Datum Array(DatumArray value)
+    {
+        NestedValues.CheckArray(value);
+        return new(DatumKind.Array, 0, value);
+    }
 
     /// <param name="shape">What is known of the fields beyond their values.</param>
-    public static Datum Record(Datum[] fields, RecordShape? shape = null) => new(DatumKind.Record, 0, shape is null ? fields : new ShapedFields(fields, shape));
+    public static Datum Record(Datum[] fields, RecordShape? shape = null)
+    {
+        NestedValues.CheckRecord(fields);
+        return new(DatumKind.Record, 0, shape is null ? fields : new ShapedFields(fields, shape));
+    }
 
     public static Datum Custom(CustomValue value) => new(DatumKind.Custom, 0, value);
 

@@ -199,6 +199,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         },
         new("instance.http.advertise", ConfigKind.Address, null) { Help = "HTTP address that the cluster shows (default: the one listened on)" },
         new("instance.http.kubernetes_probes", ConfigKind.Bool, "true") { Help = "Answer the probes live, ready and startup under /api/v1/health" },
+        new("instance.http.table_metrics", ConfigKind.Bool, "true") { Help = "/metrics, which needs no log-in, gives the name and size of each table" },
         new("instance.http.page", ConfigKind.Bool, null)
         {
             Help = "Serve the page of the cluster and the routes with a log-in (default: yes, unless the PostgreSQL port demands TLS or client certificates and this port does not)",

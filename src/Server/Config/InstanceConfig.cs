@@ -139,6 +139,8 @@ internal sealed class InstanceConfig
 
     public bool KubernetesProbes => values["instance.http.kubernetes_probes"].Text == "true";
 
+    public bool HasTableMetrics => values["instance.http.table_metrics"].Text == "true";
+
     /// <summary>Files of HTTPS, or null when it is not enabled.</summary>
     public (string Certificate, string Key, string? Ca, string? Password)? HttpTls => values["instance.http.tls.enabled"].Text != "true" ? null
         : (HttpTlsFile("cert_file"), HttpTlsFile("key_file"), Text("instance.http.tls.ca_file"), Text("instance.http.tls.password_file"));

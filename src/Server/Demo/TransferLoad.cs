@@ -118,7 +118,7 @@ internal sealed class TransferLoad(int writers, TransferLoad? behind = null)
                 await TransferAsync(client, random);
             }
         }
-        catch (Exception over) when (over is IOException or PgServerException { SqlState: "57P01" or "57P03" or "40003" or "25006" or "08006" })
+        catch (Exception over) when (over is IOException or PgServerException { SqlState: "57P01" or "57P03" or "40001" or "40003" or "25006" or "08006" })
         {
             // somebody takes over, or the instance is gone: the next connection tells
             await Task.Delay(5, CancellationToken.None);

@@ -40,7 +40,7 @@ internal sealed class InstanceGauges(InstanceContext here, Membership member, In
 
         if (rows.Data is { } path)
         {
-            StorageGauges.Measure(scrape, path.Database);
+            StorageGauges.Measure(scrape, path.Database, here.Config.HasTableMetrics);
             MeasureReplication(scrape, path.Node);
             backups.Measure(scrape);
         }

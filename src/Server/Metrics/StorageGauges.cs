@@ -9,11 +9,12 @@ internal static class StorageGauges
 {
     private const string Engine = "memtx", TemporaryPrefix = "pg_temp_";
 
-    public static void Measure(Scrape scrape, Database database)
+    /// <param name="namesTables">False leaves out the series of single tables.</param>
+    public static void Measure(Scrape scrape, Database database, bool namesTables)
     {
         MeasureLog(scrape, database);
         MeasureFiles(scrape, database.Options.Directory);
-        MeasureMemory(scrape, database);
+        MeasureMemory(scrape, database, namesTables);
     }
 
     private static void MeasureLog(Scrape scrape, Database database)
@@ -50,20 +51,20 @@ internal static class StorageGauges
         scrape.Set("pico_disk_size_bytes", disk.TotalSize);
     }
 
-    private static void MeasureMemory(Scrape scrape, Database database)
+    private static void MeasureMemory(Scrape scrape, Database database, bool namesTables)
     {
         long rows = 0, indexes = 0, systemRows = 0, system = 0;
         foreach (var space in database.Schema.Spaces.Where(space => !space.IsView && space.Primary is not null))
         {
             SpaceStatistics statistics = database.Statistics(space.Id);
             (rows, indexes) = (rows + statistics.RowBytes, indexes + statistics.IndexBytes);
-            if (space.Id >= SystemSpaces.FirstUserSpace)
-            {
-                MeasureTable(scrape, space.Name, statistics);
-            }
-            else
+            if (space.Id < SystemSpaces.FirstUserSpace)
             {
                 (systemRows, system) = (systemRows + statistics.RowBytes, system + statistics.RowBytes + statistics.IndexBytes);
+            }
+            else if (namesTables)
+            {
+                MeasureTable(scrape, space.Name, statistics);
             }
         }
 

@@ -20,16 +20,18 @@ internal sealed class ClusterLogins(InstanceContext here, Membership member, Sql
     public ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> arguments)
     {
         var reader = new MsgPackReader(arguments.Span);
-        reader.ReadArrayHead();
+
+        // 0.2.0 neither sends nor reads the third field
+        int fields = reader.ReadArrayHead();
         string user = reader.ReadString();
-        LoginVerdict verdict = sql.Judge(user, reader.ReadBoolean()) ?? throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} is not the home's primary");
+        LoginVerdict verdict = sql.Judge(user, reader.ReadBoolean(), fields > 2 && reader.ReadBoolean()) ?? throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} is not the home's primary");
         var answer = new MsgPackWriter(4);
         answer.WriteUInt64((ulong)verdict);
         return new ValueTask<ReadOnlyMemory<byte>>(answer.WrittenMemory);
     }
 
     /// <summary>Null when this instance is the one that counts, or nobody answers there.</summary>
-    public async ValueTask<LoginVerdict?> JudgeAsync(string user, bool isRight)
+    public async ValueTask<LoginVerdict?> JudgeAsync(string user, bool isRight, bool isHttp)
     {
         if (sql.IsOpen && member.IsHome || member.HomePrimaryAddress() is not { } address)
         {
@@ -37,9 +39,10 @@ internal sealed class ClusterLogins(InstanceContext here, Membership member, Sql
         }
 
         var question = new MsgPackWriter();
-        question.WriteArrayHead(2);
+        question.WriteArrayHead(3);
         question.WriteString(user);
         question.WriteBoolean(isRight);
+        question.WriteBoolean(isHttp);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(here.Ending);
         limit.CancelAfter(Patience);
         try

@@ -52,7 +52,7 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
     public Datum? Parameter(string name) => engine?.Sql.Parameter(name);
 
     /// <summary>Counts an answer to a log-in's question; null where that is not done: sessions of a primary do not run here.</summary>
-    public LoginVerdict? Judge(string user, bool isRight) => IsOpen ? engine?.Sql.Judge(user, isRight) : null;
+    public LoginVerdict? Judge(string user, bool isRight, bool isHttp) => IsOpen ? engine?.Sql.Judge(user, isRight, isHttp) : null;
 
     /// <summary>For <c>picodata status</c>: users whose stored password is enough to log in with; empty when there are none or no engine.</summary>
     public string DescribeOldPasswords() => engine?.Sql.UsersWithMd5 is { Count: > 0 } names

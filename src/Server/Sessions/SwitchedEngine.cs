@@ -22,7 +22,7 @@ internal sealed class SwitchedEngine : ISqlEngine
 
     public AuthenticationRequirement GetAuthentication(string user) => Engine.GetAuthentication(user);
 
-    public ValueTask<bool> JudgeAsync(string user, Func<bool> fits) => Engine.JudgeAsync(user, fits);
+    public ValueTask<bool> JudgeAsync(string user, Func<bool> fits, LoginOrigin origin = default) => Engine.JudgeAsync(user, fits, origin);
 
     public ISqlSession OpenSession(SessionOptions options) => Engine.OpenSession(options);
 

@@ -49,7 +49,7 @@ public sealed partial class Binder
         }
 
         Relation relation = Brought.FirstOrDefault(rows => rows.Schema == source.Name.Schema && rows.Name == name) ?? TransitionTable(source.Name) ?? RelationNamed(source.Name, source.Position);
-        Touch(relation, true, false);
+        RelationAccess access = Touch(relation, true, false);
         if (openViews.Count == 0)
         {
             Sources?.Add((source, relation));
@@ -57,7 +57,7 @@ public sealed partial class Binder
 
         if (relation is ViewDef view)
         {
-            return BindOrShareView(view, source, target);
+            return access.Source = BindOrShareView(view, source, target);
         }
 
         CheckAliases(relation, source);
@@ -65,7 +65,7 @@ public sealed partial class Binder
         range.Table = relation as TableDef;
         range.SchemaOid = source.Alias is null ? relation.SchemaOid : 0;
         target.Add(range, source.Position);
-        return relation switch
+        return access.Source = relation switch
         {
             TableDef table => Guard(new BoundTableSource(range, table) { IndexedBy = FindIndexedBy(table, source.IndexedBy, source.Position), Policy = RowsOf(table, source.Name, range) }, PolicyCommand.Select),
             VirtualTableDef virtualTable => new BoundVirtualSource(range, virtualTable),

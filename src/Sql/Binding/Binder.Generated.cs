@@ -50,6 +50,12 @@ public sealed partial class Binder
         set = TableAssignments(written, WithoutQualifiers(set, written.Range));
         scope.Written = written.Source.Range;
         List<BoundAssignment> result = BindAssignments(set, table, scope);
+        written.Needs(AccessCommand.Update, [.. result.Select(assignment => assignment.Ordinal)]);
+        if (FilledColumn is not null)
+        {
+            return result;
+        }
+
         foreach (Assignment assignment in set)
         {
             for (int i = 0; i < assignment.Columns.Count; i++)

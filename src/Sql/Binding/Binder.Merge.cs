@@ -11,20 +11,27 @@ public sealed partial class Binder
         CheckMerge(statement, isNested: parent is not null);
         var outer = new Scope(null);
         IReadOnlyList<BoundCte> ctes = statement.With is null ? [] : BindWith(statement.With, outer);
-        BoundTableSource target = Guard(WriteTarget(new NamedSource(statement.Table) { Alias = statement.Alias }, "merge into", true).Source, PolicyCommand.Select);
+        WrittenRelation written = WriteTarget(new NamedSource(statement.Table) { Alias = statement.Alias }, "merge into", true);
+        BoundTableSource target = Guard(written.Source, PolicyCommand.Select);
         var unmatched = new Scope(outer);
         BoundSource source = BindFrom([statement.Source], unmatched)!;
         var matched = new Scope(outer) { Written = target.Range };
         matched.Ranges.AddRange(unmatched.Ranges);
         matched.Columns.AddRange(unmatched.Columns);
         matched.Add(target.Range, statement.Table.Position);
+        if (statement.Clauses.All(clause => clause.Action is not (MergeAction.Insert or MergeAction.Update or MergeAction.Delete)))
+        {
+            // it takes the lock of a writer
+            written.Needs(AccessCommand.LockForWriting, null);
+        }
+
         BoundExpression on = CoerceBool(BindExpression(statement.On, new ExpressionFrame(matched, "JOIN conditions")), "JOIN/ON", statement.On.Position);
         return new BoundMerge
         {
             Ctes = ctes,
             Target = target,
             From = new BoundJoin(statement.Clauses.All(clause => clause.IsMatched) ? JoinKind.Inner : JoinKind.Left, source, target, on),
-            Clauses = [.. statement.Clauses.Select(clause => BindMergeClause(clause, target, clause.IsMatched ? matched : unmatched))],
+            Clauses = [.. statement.Clauses.Select(clause => BindMergeClause(clause, written, clause.IsMatched ? matched : unmatched))],
         };
     }
 
@@ -50,10 +57,18 @@ public sealed partial class Binder
         }
     }
 
-    private BoundMergeClause BindMergeClause(MergeClause clause, BoundTableSource target, Scope scope)
+    private BoundMergeClause BindMergeClause(MergeClause clause, WrittenRelation written, Scope scope)
     {
-        TableDef table = target.Table;
-        var written = new WrittenRelation(target, target.Range);
+        (BoundTableSource target, TableDef table) = (written.Source, written.Source.Table);
+        if (clause.Insert is { } row)
+        {
+            written.Needs(AccessCommand.Insert, GivenColumns(row, InsertColumns(row, table)));
+        }
+        else if (clause.Action == MergeAction.Delete)
+        {
+            written.Needs(AccessCommand.Delete, null);
+        }
+
         BoundExpression? condition = clause.Condition is null
             ? null
             : CoerceBool(BindExpression(clause.Condition, new ExpressionFrame(scope, "MERGE WHEN conditions")), "WHEN", clause.Condition.Position);

@@ -16,6 +16,13 @@ public sealed partial class Binder
         (BoundTableSource target, TableDef table) = (written.Source, written.Source.Table);
         statement = TableInsert(written, statement, scope);
         int[] columns = InsertColumns(statement, table);
+        written.Needs(AccessCommand.Insert, GivenColumns(statement, columns));
+        if (statement.OnConflict?.Action == Parsing.ConflictAction.Replace)
+        {
+            written.Needs(AccessCommand.Update, null);
+            written.Needs(AccessCommand.Delete, null);
+        }
+
         var insert = new BoundInsert
         {
             Target = target,
@@ -34,7 +41,7 @@ public sealed partial class Binder
     {
         bool updates = statement.OnConflict?.Action == Parsing.ConflictAction.Update;
         var guards = new List<BoundCheck>(GuardsOf(target, PolicyCommand.Insert, CheckKind.NewRow));
-        if (updates || statement.Returning.Count > 0)
+        if (updates || statement.Returning.Count > 0 || statement.OnConflict is { Target.Count: > 0 } or { Constraint: not null })
         {
             guards.AddRange(GuardsOf(target, PolicyCommand.Select, CheckKind.NewRow));
         }
@@ -76,6 +83,14 @@ public sealed partial class Binder
 
         return columns;
     }
+
+    /// <summary>Without a list of columns, VALUES may end before the table does.</summary>
+    private static int[] GivenColumns(InsertStatement statement, int[] columns) => statement.Source switch
+    {
+        null => [],
+        { Body: ValuesBody { Rows: [var row, ..] } } when row.All(value => value is not (StarExpr or FieldExpr)) => [.. columns.Take(row.Count)],
+        _ => columns,
+    };
 
     private static int TargetColumn(TableDef table, Identifier name)
     {
@@ -229,9 +244,16 @@ public sealed partial class Binder
     {
         using KeptText kept = InKeptText();
         (TableDef table, BoundRange range) = (written.Source.Table, written.Source.Range);
-        IEnumerable<BoundCheck> constraints = table.Checks.Where(c => !(c.IsNotValid && RewritesRows))
+        IEnumerable<BoundCheck> constraints = table.Checks
+            .Where(c => FilledColumn is null || (!c.IsNotValid && ColumnNames.In(SqlParser.ParseExpression(c.Text)).Contains(FilledColumn.Name)))
             .Select(c => new BoundCheck(c.Name, BindTableExpression(SqlParser.ParseExpression(c.Text), OwnNames(table, range), SqlType.Bool)));
-        return [.. BindGenerated(table, range), .. constraints, .. ChecksOfLeaves(table, range), .. ViewChecks(written)];
+        BoundCheck[] generated = FilledColumn switch
+        {
+            null => BindGenerated(table, range),
+            { GeneratedText: null } => [],
+            var column => [new BoundCheck(column.Name, BindGenerated(table, range, column)) { Kind = CheckKind.Generated }],
+        };
+        return [.. generated, .. constraints, .. ChecksOfLeaves(table, range), .. ViewChecks(written)];
     }
 
     private BoundConflict BindConflict(Parsing.ConflictClause clause, ObjectName name, WrittenRelation written, Scope outer)
@@ -386,6 +408,7 @@ public sealed partial class Binder
         var scope = new Scope(outer);
         scope.Add(written.Range, statement.Position);
         BoundSource? source = BindFrom(statement.Using, scope);
+        written.Needs(AccessCommand.Delete, null);
         return new BoundDelete
         {
             Target = target,

@@ -18,6 +18,19 @@ public sealed partial class Binder
         /// <summary>Their conditions, innermost first.</summary>
         public IReadOnlyList<(ViewDef View, BoundExpression Condition)> Filters { get; init; } = [];
 
+        /// <summary>The access to the table and to each view, with the table's ordinal for each of its attribute numbers.</summary>
+        public IReadOnlyList<(RelationAccess Access, (int Number, int Ordinal)[] Columns)> Levels { get; init; } = [];
+
+        /// <summary>Notes a privilege that the statement needs on the table and on the views.</summary>
+        /// <param name="ordinals">The table's columns that are written; null for a privilege on the whole.</param>
+        public void Needs(AccessCommand command, int[]? ordinals)
+        {
+            foreach ((RelationAccess access, (int Number, int Ordinal)[] columns) in Levels)
+            {
+                access.Changes.Add((command, ordinals is null ? [0] : [.. columns.Where(one => ordinals.Contains(one.Ordinal)).Select(one => one.Number)]));
+            }
+        }
+
         /// <summary>The table's ordinal for a column of <see cref="Range"/>; -1 for one that is computed.</summary>
         public int OrdinalOf(int column) => Range.ValueOf(column) is BoundColumn own && !Source.Table.Columns[own.Column].IsHidden ? own.Column : -1;
     }
@@ -50,7 +63,18 @@ public sealed partial class Binder
     private WrittenRelation WriteTarget(NamedSource named, string verb, bool reads)
     {
         Relation relation = RelationNamed(named.Name, named.Name.Position);
-        Touch(relation, reads, true);
+        RelationAccess access = Touch(relation, reads, true);
+        WrittenRelation written = WriteTarget(relation, named, verb, reads);
+        BoundRange range = written.Range;
+        (int, int)[] columns = [.. range.Columns.Select((column, i) => relation is TableDef ? (column.ColumnNumber, i) : (i + 1, written.OrdinalOf(i)))];
+
+        // a view's columns stand for expressions, so what is read of it is not known
+        access.Source = relation is TableDef && openViews.Count == 0 ? written.Source : null;
+        return written with { Levels = [.. written.Levels, (access, columns)] };
+    }
+
+    private WrittenRelation WriteTarget(Relation relation, NamedSource named, string verb, bool reads)
+    {
         if (relation is TableDef table && !(table.IsSystem && openViews.Count > 0))
         {
             BoundRange range = MakeRange(named, table.Name, RangeColumns(table));

@@ -44,6 +44,9 @@ public sealed partial class Binder
     /// <summary>Gets, when it is there, what the stars of the statement's own text stand for now.</summary>
     internal List<(StarExpr Star, string Columns)>? Stars { get; set; }
 
+    /// <summary>The one column that an UPDATE of ALTER TABLE computes; null for other statements.</summary>
+    internal ColumnDef? FilledColumn { get; set; }
+
     /// <summary>Relations of a fragment that are in no catalog (<see cref="BroughtRows"/>).</summary>
     internal IReadOnlyList<VirtualTableDef> Brought { get; init; } = [];
 
@@ -147,9 +150,10 @@ public sealed partial class Binder
 
     private void Leave() => depth--;
 
-    private void Touch(Relation relation, bool reads, bool writes)
+    private RelationAccess Touch(Relation relation, bool reads, bool writes)
     {
         accesses.Add(new RelationAccess(relation, reads, writes) { ViewOwner = ViewOwner });
+        return accesses[^1];
     }
 
     /// <summary>With whose rights the query at hand reads; null for those of who runs the statement.</summary>

@@ -67,6 +67,15 @@ public sealed record RelationAccess(Relation Relation, bool Reads, bool Writes)
 
     /// <summary>Inside of a view, which is read with its owner's rights: the owner's id. Null for what the statement itself names.</summary>
     public uint? ViewOwner { get; init; }
+
+    /// <summary>The FROM item or target whose columns are the relation's; null where there is none.</summary>
+    internal BoundLeaf? Source { get; set; }
+
+    /// <summary>The writes, each with its attribute numbers. 0 stands for the whole relation.</summary>
+    internal List<(AccessCommand Command, int[] Columns)> Changes { get; } = [];
+
+    /// <summary>Set by the first check that needs them (<see cref="ColumnReads"/>).</summary>
+    internal IReadOnlyCollection<int>? ReadColumns { get; set; }
 }
 
 /// <summary>A bound statement.</summary>

@@ -176,7 +176,7 @@ internal sealed partial class AlterTable
         if (check.IsNotValid)
         {
             context.ReadRows(table);
-            TableRewrite.CheckRows(context, table, check.Name, SqlParser.ParseExpression(check.Text));
+            TableRewrite.CheckRows(context, table, check.Name, SqlParser.ParseExpression(check.Text), CodeOwner.Of(table));
             CheckDef[] checks = [.. table.Checks.Select(one => one == check ? one with { IsNotValid = false } : one)];
             context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { Checks = checks });
         }

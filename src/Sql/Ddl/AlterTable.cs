@@ -154,6 +154,7 @@ internal sealed partial class AlterTable
                     IReadOnlyList<(ViewDef, IReadOnlyList<NamedSource>)> readers = ViewDdl.Naming(context, view);
                     ViewDdl.Put(context, view.Oid - CatalogOids.View(0), rename.NewName, view.Owner, view.Text, view.Columns);
                     ViewDdl.Follow(context, readers, rename.NewName);
+                    context.AuditRename("view", view.Name, rename.NewName);
                     break;
                 case RenameColumnAction rename:
                     ViewDdl.RenameColumn(context, view, rename);
@@ -161,6 +162,7 @@ internal sealed partial class AlterTable
                 case SetParametersAction set:
                     context.Gate.Require(AccessCommand.Replace, view);
                     ViewDdl.PutOptions(context, view, view.Options.With(set.Parameters, set.IsReset));
+                    context.Audit("change_view", "changed", view.Name);
                     break;
                 case OwnerAction owner:
                     ViewDdl.Put(context, view.Oid - CatalogOids.View(0), view.Name, context.NewOwner(owner, view), view.Text, view.Columns);
@@ -320,7 +322,7 @@ internal sealed partial class AlterTable
         if ((column.DefaultText ?? column.GeneratedText) is not null || column.Domain is { IsArray: false })
         {
             Reload();
-            Fill(column.Ordinal);
+            Fill(column.Ordinal, DdlExecution.OfStatement(context));
         }
 
         if (isNotNull)
@@ -369,11 +371,11 @@ internal sealed partial class AlterTable
         return column with { DefaultText = SequenceDdl.NextValueText(sequenceName, table.Schema) };
     }
 
-    /// <summary>Gives every row the column's default: as <c>UPDATE t SET c = DEFAULT</c> would.</summary>
-    private void Fill(int ordinal)
+    /// <summary>Gives every row the column's default or generated value.</summary>
+    private void Fill(int ordinal, CodeOwner owner)
     {
         context.ReadRows(table);
-        TableRewrite.Run(context, table, ordinal, new DefaultExpr());
+        TableRewrite.Fill(context, table, ordinal, owner);
     }
 
     private void DropColumn(DropColumnAction drop)
@@ -424,6 +426,7 @@ internal sealed partial class AlterTable
         }
 
         MoveComment(drop.Column, null);
+        context.DeletePrivileges("table", table.SpaceId, ordinal + 1);
 
         // the field stays in the rows, out of sight, as in PostgreSQL: nothing is rewritten
         string dropped = $"{ColumnDef.DroppedPrefix}{ordinal + 1}........";
@@ -546,7 +549,7 @@ internal sealed partial class AlterTable
             ConvertColumn(change, ordinal, NarrowIntegers.Wide(type), modifier);
             if (old.GeneratedText is not null)
             {
-                Fill(ordinal);
+                Fill(ordinal, CodeOwner.Of(table));
                 Reload();
             }
         }
@@ -607,7 +610,7 @@ internal sealed partial class AlterTable
         {
             try
             {
-                TableRewrite.CheckRows(context, table, check.Name, SqlParser.ParseExpression(check.Text));
+                TableRewrite.CheckRows(context, table, check.Name, SqlParser.ParseExpression(check.Text), CodeOwner.Of(table));
             }
             catch (DbException misfit) when (misfit.Position > 0)
             {
@@ -715,7 +718,7 @@ internal sealed partial class AlterTable
         }
 
         string text = context.Keep(check.Text);
-        TableRewrite.CheckRows(context, table, constraint, text == check.Text ? check.Condition : SqlParser.ParseExpression(text), readsRows: !check.IsNotValid);
+        TableRewrite.CheckRows(context, table, constraint, text == check.Text ? check.Condition : SqlParser.ParseExpression(text), DdlExecution.OfStatement(context), readsRows: !check.IsNotValid);
         context.PutExtras(table.SpaceId, extras with { Checks = [.. extras.Checks, new CheckDef(constraint, text, check.IsNotValid)] });
         context.PutTable(table, table.Name, table.Columns); // a new version: nobody writes by a plan that does not know the check
     }

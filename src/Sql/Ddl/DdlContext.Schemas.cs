@@ -43,6 +43,7 @@ internal sealed partial class DdlContext
 
         if (isTemporary || namesOwn)
         {
+            Evaluation.FindFeature<OwnerRights>()?.RefuseInMaintenance("create a temporary object");
             Gate.RequireCreateTemporary(Catalog, kind, name.Name);
             return Schema = Catalog.Path.Temporary ?? MakeOwnSchema();
         }
@@ -145,7 +146,7 @@ internal sealed partial class DdlContext
     public string PutName(uint relation, string name, SchemaDef? schema = null)
     {
         schema ??= SchemaOf(relation);
-        string stored = Catalog.Namespaces.StoredName(schema, name);
+        string stored = StoredNames.Choose(Catalog, schema, name, relation);
         if (schema.Oid != CatalogOids.Public || stored != name)
         {
             PutName(relation, schema, name);
@@ -170,7 +171,7 @@ internal sealed partial class DdlContext
     /// <summary>Writes the row of <c>_pico_index</c>, whose names are unique in the cluster.</summary>
     public void PutPicoIndex(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns)
     {
-        string stored = Catalog.Namespaces.StoredName(SchemaOf(CatalogOids.Table(spaceId)), name);
+        string stored = StoredNames.Choose(Catalog, SchemaOf(CatalogOids.Table(spaceId)), name, spaceId);
         Writer.Put(State.SystemSpace(PicoSystemTables.Index), RowBuilder.Key(spaceId, id), PicoRows.Index(spaceId, id, stored, isUnique, parts, columns));
     }
 

@@ -221,10 +221,25 @@ internal sealed partial class DdlContext
     public uint NewOwner(OwnerAction action, AccessObject target)
     {
         Gate.Require(AccessCommand.ChangeOwner, target);
-        return NewOwner(action.Owner, action.Position);
+        return GiveAway(action, target);
     }
 
-    /// <summary>The same where the right to give the object away was asked for, or it is being made.</summary>
+    /// <summary>The same where the right to give the object away was asked for. The audit log is told.</summary>
+    public uint GiveAway(OwnerAction action, AccessObject target)
+    {
+        uint owner = NewOwner(action.Owner, action.Position);
+        if (owner != target.Owner)
+        {
+            (string kind, string name) = (target.Class.ToString().ToLowerInvariant(), Role(action.Owner, action.Position).Name);
+            Audit(
+                "change_owner", AuditSeverity.High, $"owner of {kind} `{target.Name}` was changed to `{name}`",
+                ("object_type", kind), ("object", target.Name), ("owner", name));
+        }
+
+        return owner;
+    }
+
+    /// <summary>The role that is named as the owner of a new object.</summary>
     public uint NewOwner(string name, int position)
     {
         UserEntry owner = Role(name, position);
@@ -286,7 +301,7 @@ internal sealed partial class DdlContext
     }
 
     public void PutPicoTable(uint id, string name, Distribution distribution, IReadOnlyList<ColumnDef> columns, uint owner, bool isUnlogged) =>
-        Writer.Put(State.SystemSpace(PicoSystemTables.Table), RowBuilder.Key(id), PicoRows.Table(id, Catalog.Namespaces.StoredName(SchemaOf(CatalogOids.Table(id)), name), distribution, columns, owner, isUnlogged));
+        Writer.Put(State.SystemSpace(PicoSystemTables.Table), RowBuilder.Key(id), PicoRows.Table(id, StoredNames.Choose(Catalog, SchemaOf(CatalogOids.Table(id)), name, CatalogOids.Table(id)), distribution, columns, owner, isUnlogged));
 
     /// <summary>Writes an index into <c>_index</c> and <c>_pico_index</c>.</summary>
     public void PutIndex(uint spaceId, uint id, string name, bool isUnique, IReadOnlyList<IndexPart> parts, IReadOnlyList<ColumnDef> columns, bool nullsAreEqual = false, bool isPartial = false)
@@ -313,12 +328,12 @@ internal sealed partial class DdlContext
         Writer.Delete(State.SystemSpace(PicoSystemTables.Index), RowBuilder.Key(spaceId, id));
     }
 
-    /// <summary>Removes all privileges on an object.</summary>
-    public void DeletePrivileges(string objectType, long objectId)
+    /// <summary>Removes all privileges on an object, or on the column with this attribute number.</summary>
+    public void DeletePrivileges(string objectType, long objectId, int? column = null)
     {
         foreach (PrivilegeEntry entry in State.Users.Privileges)
         {
-            if (entry.ObjectType == objectType && entry.ObjectId == objectId)
+            if (entry.ObjectType == objectType && entry.ObjectId == objectId && (column ?? entry.Column) == entry.Column)
             {
                 UserRows.Delete(Transaction, entry);
             }

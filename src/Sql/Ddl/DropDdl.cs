@@ -156,6 +156,7 @@ internal static class DropDdl
         context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(view.StoredName)));
         context.DeleteName(view.Oid);
         context.DeletePrivileges("table", view.Oid);
+        context.Audit("drop_view", "dropped", view.Name);
     }
 
     private static void DropSequence(DdlContext context, SequenceDef sequence, bool isCascade)
@@ -246,7 +247,7 @@ internal static class DropDdl
             WaitingTables.RequireRows(table);
             if (new RowPolicies(context.Gate.Users, context.User.Id).Count(table, context.User.Id))
             {
-                // writing is one right here, and must not reach what policies hide
+                // WRITE includes TRUNCATE, and must not reach what policies hide
                 throw new DbException(SqlStates.InsufficientPrivilege, $"row-level security of table \"{table.Name}\" hides rows from TRUNCATE: its owner may do it");
             }
 

@@ -17,7 +17,7 @@ internal static class ForeignKeyDdl
     {
         MemberVersions.Require(context.Transaction, "FOREIGN KEY");
         context.Reload();
-        TableDef child = context.Catalog.FindTableBySpace(space)!, parent = context.Table(written.Target.Table, AccessCommand.Reference);
+        TableDef child = context.Catalog.FindTableBySpace(space)!, parent = Referenced(context, written.Target);
         CheckPersistence(child, parent);
         PartitionForeignKeys.Check(child, parent, written.IsNotValid && !isNew);
         int[] columns = Ordinals(child, written.Columns);
@@ -33,6 +33,20 @@ internal static class ForeignKeyDdl
         CheckColumns(key, child, parent);
         Prove(context, key, readsRows: !isNew && !key.IsNotValid);
         Put(context, key, [.. child.ForeignKeys, key], isNew);
+    }
+
+    /// <summary>The parent, for a user with REFERENCES on it or on the columns of the key.</summary>
+    private static TableDef Referenced(DdlContext context, ForeignKeyTarget target)
+    {
+        if (context.Find(target.Table) is not TableDef { IsSystem: false } parent
+            || !AccessGate.MayColumns(context.Gate.Users, context.User.Id, AccessCommand.Reference, AccessObject.Of(parent), []))
+        {
+            return context.Table(target.Table, AccessCommand.Reference);
+        }
+
+        WaitingTables.RequireRows(context.Catalog.Reached(parent));
+        context.Gate.RequireColumns(AccessCommand.Reference, AccessObject.Of(parent), [.. ParentColumns(parent, target).Select(ordinal => ordinal + 1)]);
+        return parent;
     }
 
     /// <summary>Gives a table a key like one that its rows are known to keep.</summary>

@@ -22,9 +22,29 @@ internal static class IndexDdl
             return;
         }
 
+        RequireRightToCompute(context, table, definition);
         IndexDefinitions.Add(context, table, name, statement.IsUnique, definition, statement.Clauses);
         PartitionIndexes.Created(context, table, name, statement.Table.IsOnly);
         context.Audit("create_index", "created", name);
+    }
+
+    /// <summary>
+    /// The right to create tables allows plain indexes on all of them. The errors of an expression show values, and a stored function
+    /// runs with the rights of everybody who writes the table.
+    /// </summary>
+    private static void RequireRightToCompute(DdlContext context, TableDef table, IndexDefinition definition)
+    {
+        if (!definition.IsComputed || context.Gate.May(AccessCommand.Alter, AccessObject.Of(table)))
+        {
+            return;
+        }
+
+        bool callsFunctions = IndexExpressions.Bind(context.Catalog, table, definition).All
+            .Any(key => ExpressionRewriter.Any(key, node => node is BoundCall { Function.Definition.Stored: not null }));
+        if (callsFunctions || !KeyLink.MayRead(context.Gate.Users, context.User.Id, table))
+        {
+            context.Gate.Require(AccessCommand.Alter, table);
+        }
     }
 
     /// <summary>The name of an index that was given none, without its ending.</summary>

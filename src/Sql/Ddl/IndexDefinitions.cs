@@ -82,7 +82,7 @@ internal static class IndexDefinitions
             context.CheckKey(table, parts);
         }
 
-        parts = KeyFields.Add(context, table, definition, expressions);
+        parts = KeyFields.Add(context, table, definition, expressions, PartitionIndexes.OwnerOf(context.Catalog, table, name));
         return IndexDdl.Add(context, context.Catalog.FindTableBySpace(table.SpaceId)!, name, isUnique, parts, clauses, definition);
     }
 

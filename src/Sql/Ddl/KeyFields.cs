@@ -4,7 +4,6 @@ using Picodata.Sql.Plans;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 using Picodata.Storage.Files;
-using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
 
 namespace Picodata.Sql;
 
@@ -34,7 +33,7 @@ internal static class KeyFields
     }
 
     /// <summary>Gives the table the fields of a new index, and fills them. Returns the index's parts; the catalog is loaded anew.</summary>
-    public static IReadOnlyList<IndexPart> Add(DdlContext context, TableDef table, IndexDefinition definition, IndexExpressions expressions)
+    public static IReadOnlyList<IndexPart> Add(DdlContext context, TableDef table, IndexDefinition definition, IndexExpressions expressions, CodeOwner owner)
     {
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
         context.ReadRows(table);
@@ -44,7 +43,7 @@ internal static class KeyFields
         parts.AddRange(definition.Keys.Select((key, i) => new IndexPart(key.Text is null ? key.Ordinal : Take(expressions.Keys[i].Type), key.Descending)));
         context.PutTable(table, table.Name, columns);
         context.Reload();
-        Fill(context, context.Catalog.FindTableBySpace(table.SpaceId)!, parts, expressions);
+        Fill(context, context.Catalog.FindTableBySpace(table.SpaceId)!, parts, expressions, owner);
         context.Reload();
         return parts;
 
@@ -68,7 +67,7 @@ internal static class KeyFields
         context.ReadRows(table);
         context.DeleteIndex(table.SpaceId, index.Storage.Id);
         context.Reload();
-        Fill(context, table, index.Parts, index.Expressions!.Value);
+        Fill(context, table, index.Parts, index.Expressions!.Value, PartitionIndexes.OwnerOf(context.Catalog, table, index.Name));
         context.PutIndex(index, index.Name, table.Columns);
         context.Reload();
     }
@@ -117,20 +116,20 @@ internal static class KeyFields
         FieldType = FieldType.Any,
     };
 
-    private static void Fill(DdlContext context, TableDef table, IReadOnlyList<IndexPart> parts, IndexExpressions expressions)
+    private static void Fill(DdlContext context, TableDef table, IReadOnlyList<IndexPart> parts, IndexExpressions expressions, CodeOwner owner)
     {
         var read = new List<int>();
         (int Ordinal, BoundExpression Value)[] fields = [.. expressions.Map(e => ExpressionRewriter.Rewrite(e, AsParameter)).Fields(table, parts).OrderBy(field => field.Ordinal)];
         ExecutablePlan plan = ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [.. fields.Select(field => new PlanOutput("key", field.Value))]));
-        var execution = new ExecutionContext(context.Transaction, context.Evaluation, new StatementMemory(0));
+        using var execution = new DdlExecution(context, owner);
         RowDecoder decoder = RowDecoder.InPlace(table, read);
         ColumnCodec[] codecs = [.. fields.Select(field => TableCodecs.Of(table.Columns[field.Ordinal]))];
         Rewrite(context, table, [.. fields.Select(field => field.Ordinal)], (tuple, output) =>
         {
             var row = new Datum[table.Columns.Count];
             decoder.Decode(tuple, row);
-            execution.Parameters = row;
-            using RowSource keys = plan.Execute(execution).Rows!;
+            execution.Context.Parameters = row;
+            using RowSource keys = plan.Execute(execution.Context).Rows!;
             keys.MoveNext();
             for (int i = 0; i < codecs.Length; i++)
             {

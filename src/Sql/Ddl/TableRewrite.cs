@@ -5,41 +5,43 @@ using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 using Picodata.Storage.Files;
-using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
 
 namespace Picodata.Sql;
 
 /// <summary>Changes or checks all rows of a table for ALTER TABLE, in the statement that runs.</summary>
 internal static class TableRewrite
 {
-    /// <summary>UPDATE t SET column = value, for all rows.</summary>
-    public static void Run(DdlContext context, TableDef table, int ordinal, Expr value)
+    /// <summary>Gives a column its default or generated value in all rows. No trigger fires, and no other column is computed.</summary>
+    public static void Fill(DdlContext context, TableDef table, int ordinal, CodeOwner owner)
     {
-        var update = new UpdateStatement(new ObjectName([table.Schema, table.Name]), null, [new Assignment([new Identifier(table.Columns[ordinal].Name, 0)], value, false)], [], null);
-        Execute(context, context.Binder(), table, update, out StatementOutcome outcome)?.End();
-        if (outcome.Wait is not null)
+        var name = new ObjectName([table.Schema, table.Name]);
+        var assignment = new Assignment([new Identifier(table.Columns[ordinal].Name, 0)], new DefaultExpr(), false);
+        Binder binder = context.Binder();
+        (binder.GivenTables, binder.FilledColumn) = ([(name, ReachedTables.Bare(table))], table.Columns[ordinal]);
+        ExecutablePlan plan = Plan(context, binder, table, new UpdateStatement(name, null, [assignment], [], null));
+        using var execution = new DdlExecution(context, owner);
+        if (plan.Execute(execution.Context).Wait is { } wait)
         {
-            throw new LockWaitException(outcome.Wait);
+            throw new LockWaitException(wait);
         }
     }
 
     /// <summary>Refuses with 23514 when a row breaks the condition.</summary>
     /// <param name="condition">Of a text as the catalog keeps it.</param>
     /// <param name="readsRows">False to check only that it is a condition over the table.</param>
-    public static void CheckRows(DdlContext context, TableDef table, string constraint, Expr condition, bool readsRows = true)
+    public static void CheckRows(DdlContext context, TableDef table, string constraint, Expr condition, CodeOwner owner, bool readsRows = true)
     {
         context.BinderOfTexts().BindTableExpression(condition, Binder.TableSource(table).Range, SqlType.Bool);
         var source = new NamedSource(new ObjectName([table.Schema, table.Name]));
         var body = new SelectBody([new SelectItem(new LiteralExpr(Datum.Int(1), SqlType.Int8), null)], [source], new NotExpr(condition));
         var query = new QueryStatement(new Query(null, body, [], new LiteralExpr(Datum.Int(readsRows ? 1 : 0), SqlType.Int8), null, []));
-        ExecutionContext? execution = Execute(context, context.BinderOfTexts(), table, query, out StatementOutcome outcome);
-        using RowSource? rows = outcome.Rows;
+        ExecutablePlan plan = Plan(context, context.BinderOfTexts(), table, query);
+        using var execution = new DdlExecution(context, owner);
+        using RowSource? rows = plan.Execute(execution.Context).Rows;
         if (rows?.MoveNext() == true)
         {
             throw Violated(table, constraint);
         }
-
-        execution?.End();
     }
 
     /// <summary>23514 for a new constraint.</summary>
@@ -49,7 +51,7 @@ internal static class TableRewrite
     };
 
     /// <summary>Nobody asks here for rights on other tables, or for their policies: so none is read.</summary>
-    private static ExecutionContext? Execute(DdlContext context, Binder binder, TableDef table, Statement statement, out StatementOutcome outcome)
+    private static ExecutablePlan Plan(DdlContext context, Binder binder, TableDef table, Statement statement)
     {
         binder.RewritesRows = true;
         BoundStatement bound = binder.Bind(statement);
@@ -58,10 +60,7 @@ internal static class TableRewrite
             throw new DbException(SqlStates.FeatureNotSupported, $"cannot use subquery while table \"{table.Name}\" is changed", hint: "change the table first, and its rows by an UPDATE");
         }
 
-        ExecutablePlan plan = ExecutablePlan.Compile(new Planner(context.Transaction.EstimateRows).Plan(bound));
-        var execution = new ExecutionContext(context.Transaction, context.Evaluation, new StatementMemory(0));
-        outcome = plan.Execute(execution);
-        return execution;
+        return ExecutablePlan.Compile(new Planner(context.Transaction.EstimateRows).Plan(bound));
     }
 
     /// <summary>
@@ -90,12 +89,13 @@ internal static class TableRewrite
         IEnumerable<string> keys = table.PrimaryIndex!.Parts.Select(part => table.Columns[part.Ordinal].Name);
         SelectItem[] items = [new SelectItem(new CastExpr(value, ColumnTypes.Written(type, type == SqlType.Interval ? modifier : -1)), null), .. keys.Select(key => new SelectItem(new ColumnExpr([key]), null))];
         var body = new SelectBody(items, [new NamedSource(new ObjectName([table.Schema, table.Name]))], null);
-        ExecutionContext? execution = Execute(context, context.Binder(), table, new QueryStatement(new Query(null, body, [], null, null, [])), out StatementOutcome outcome);
+        ExecutablePlan plan = Plan(context, context.Binder(), table, new QueryStatement(new Query(null, body, [], null, null, [])));
+        using var execution = new DdlExecution(context, DdlExecution.OfStatement(context));
         ColumnCodec codec = ColumnCodec.For(type);
         ColumnCodec[] keyCodecs = [.. table.PrimaryIndex.Parts.Select(part => CodecOf(table.Columns[part.Ordinal]))];
         var rows = new List<(byte[], byte[])>();
         var writer = new TupleWriter();
-        using RowSource source = outcome.Rows!;
+        using RowSource source = plan.Execute(execution.Context).Rows!;
         while (source.MoveNext())
         {
             byte[] key = writer.WriteRow(keyCodecs, source.Current[1..]).ToArray();
@@ -109,7 +109,6 @@ internal static class TableRewrite
             rows.Add((key, WithField(tuple, ordinal, codec, fitted)));
         }
 
-        execution?.End();
         return rows;
     }
 

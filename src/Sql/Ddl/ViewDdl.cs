@@ -52,6 +52,7 @@ internal static class ViewDdl
         context.Reload();
         var made = (ViewDef)context.Catalog.RelationIn(context.Schema.Oid, name)!;
         PutOptions(context, made, (made.Options with { Parameters = [] }).With(statement.Parameters, isReset: false));
+        context.Audit(existing is null ? "create_view" : "change_view", existing is null ? "created" : "replaced", name);
     }
 
     /// <summary>A view cannot outlast what it reads.</summary>

@@ -13,6 +13,9 @@ public sealed partial class ExecutionContext
     /// <summary>The execution of the nearest suspended plan; null when this one is inside of none.</summary>
     internal ExecutionContext? Outer { get; set; }
 
+    /// <summary>Of the client's statement; empty for other executions.</summary>
+    internal IReadOnlyList<RelationAccess> Accesses { get; set; } = [];
+
     /// <summary>Functions or triggers may run, which must find the rows that were written before them.</summary>
     internal bool CallsRoutines { get; set; }
 

@@ -168,6 +168,7 @@ internal static class JsonFunctions
                 int next = 0;
                 return value.AsArray.Lengths.Length == 0 ? "[]" : WriteDimension(type.Element!, value.AsArray, 0, ref next, context, comma);
             case DatumKind.Record:
+                RunningStatement.ThrowIfCancelled();
                 return WriteRecord(value, context, comma);
             case DatumKind.Custom when type == SqlType.Jsonb:
                 return value.As<JsonbValue>().Text;

@@ -220,13 +220,17 @@ public sealed partial class SqlParser
         bool hasGrantOption = isRevoke && AcceptWords("grant", "option", "for");
         bool hasAdminOption = isRevoke && AcceptWords("admin", "option", "for");
         var words = new List<string>();
+        var onColumns = new List<ColumnPrivilege>();
         do
         {
-            words.Add(ParsePrivilegeWord());
+            string word = ParsePrivilegeWord();
             if (Kind == TokenKind.LeftParen)
             {
-                ParenthesizedNames();
-                notDone = "a privilege on columns";
+                onColumns.Add(new ColumnPrivilege(word, ParenthesizedNames()));
+            }
+            else
+            {
+                words.Add(word);
             }
         }
         while (Accept(TokenKind.Comma));
@@ -250,7 +254,7 @@ public sealed partial class SqlParser
         }
 
         Expect(direction);
-        grant = grant with { Grantees = ParseGranteeList(), Position = position };
+        grant = grant with { Grantees = ParseGranteeList(), ColumnPrivileges = onColumns, Position = position };
         hasGrantOption |= !isRevoke && AcceptWords("with", "grant", "option");
         hasAdminOption |= !isRevoke && AcceptWords("with", "admin", "option");
         if (Word == Keyword.With && Peek(1).Kind == TokenKind.Word)

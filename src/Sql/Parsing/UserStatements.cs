@@ -79,9 +79,15 @@ public sealed record GrantStatement(bool IsRevoke, IReadOnlyList<string> Privile
     /// <summary>REVOKE ... CASCADE.</summary>
     public bool IsCascade { get; init; }
 
-    /// <summary>What was said besides and is not done here, such as columns; or null.</summary>
+    /// <summary>The privileges that name columns. They are not among <see cref="Privileges"/>.</summary>
+    public IReadOnlyList<ColumnPrivilege> ColumnPrivileges { get; init; } = [];
+
+    /// <summary>What was said besides and is not done here; or null.</summary>
     public string? NotDone { get; init; }
 }
+
+/// <summary><c>SELECT (a, b)</c> in GRANT and REVOKE.</summary>
+public sealed record ColumnPrivilege(string Privilege, IReadOnlyList<Identifier> Columns);
 
 /// <summary>ALTER DEFAULT PRIVILEGES. No owners: the current user. No schemas: all. The grant has a kind, and no objects.</summary>
 public sealed record DefaultPrivilegesStatement(IReadOnlyList<string> Owners, IReadOnlyList<string> Schemas, GrantStatement Grant) : Statement;

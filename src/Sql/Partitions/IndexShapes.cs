@@ -13,6 +13,17 @@ internal static class IndexShapes
     /// <summary>What the name of a hidden index begins with.</summary>
     public const string HiddenPrefix = "........partition.index.";
 
+    /// <summary>The leaf of a row, as hidden indexes write it in their keys and predicates.</summary>
+    public const string LeafKey = "tableoid::int8";
+
+    /// <summary>True when the hidden index of this name works for the leaf.</summary>
+    public static bool Uses(Partition leaf, string hidden) => SystemScan.IndexesOf(leaf.Table).Any(own => HiddenName(leaf, own) == hidden);
+
+    /// <summary>True when the first condition of the index's predicate lists leaves, and all those of the partition are among them.</summary>
+    public static bool ListsLeavesOf(TableIndex index, Partition partition) =>
+        IsHidden(index) && index.Definition.Predicate?.StartsWith(LeafKey + " IN (", StringComparison.Ordinal) == true
+        && partition.Tree.All(leaf => !leaf.IsLeaf || Uses(leaf, index.Name));
+
     public static bool IsHidden(TableIndex index) => index.Name.StartsWith(HiddenPrefix, StringComparison.Ordinal);
 
     public static bool IsUnique(TableIndex index) => index.IsUnique || index.IsDeferrable;

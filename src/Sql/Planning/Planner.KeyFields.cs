@@ -38,7 +38,13 @@ public sealed partial class Planner
     {
         if (!(indexExpressions ??= []).TryGetValue((index, table.Range), out IndexExpressions? own))
         {
-            indexExpressions[(index, table.Range)] = own = index.Expressions!.Value.Over(table.Range).Map(NormalForm.Of);
+            own = index.Expressions!.Value.Over(table.Range);
+            if (table.Table.Partition is { } partition && IndexShapes.ListsLeavesOf(index, partition))
+            {
+                own = own with { Predicate = own.Predicate is BoundAnd both ? Conditions.Join([.. both.Operands.Skip(1)]) : null };
+            }
+
+            indexExpressions[(index, table.Range)] = own = own.Map(NormalForm.Of);
         }
 
         return own;

@@ -51,7 +51,7 @@ internal sealed class TableWriter(DdlContext context, Relocation places, Restore
             ReadOnlyMemory<byte> key = RowBuilder.Key(space, id);
             context.Writer.Put(
                 SystemSpaces.Index, key, RowEdit.With(index.Storage.Tuple, (0, SystemRows.Of(space)), (2, SystemRows.Of(name))));
-            string stored = context.Catalog.Namespaces.StoredName(restored.Schema!, name);
+            string stored = StoredNames.Choose(context.Catalog, restored.Schema!, name, space);
             context.Writer.Put(
                 context.State.SystemSpace(PicoSystemTables.Index), key,
                 PicoRows.Index(space, id, stored, index.IsUnique, index.Parts, past.Columns));

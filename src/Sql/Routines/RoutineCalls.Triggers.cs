@@ -62,6 +62,9 @@ internal sealed record TriggerEvent(TriggerCall Call, TriggerKind Event, Datum O
 {
     /// <summary>The partition of the row, which the function is told as its table; null where there is none.</summary>
     public TableDef? Leaf { get; init; }
+
+    /// <summary>Of a deferred event: the owner whose code has caused it; null for the session's own user.</summary>
+    public CodeOwner? Owner { get; init; }
 }
 
 // Functions as triggers call them.

@@ -238,11 +238,7 @@ public interface ISqlSession : IAsyncDisposable
 /// <param name="Database">Name that the client asked for; all names are the one database.</param>
 /// <param name="IsAdminSocket">True for the admin console: acts as admin without a password.</param>
 /// <param name="RemoteAddress">For pg_stat_activity and logs; null for local sockets.</param>
-public sealed record SessionOptions(string User, string Database, bool IsAdminSocket = false, string? RemoteAddress = null)
-{
-    /// <summary>The limit of the door by which the client came, for <c>SHOW max_connections</c>; null where there is no door.</summary>
-    public int? MaxConnections { get; init; }
-}
+public sealed record SessionOptions(string User, string Database, bool IsAdminSocket = false, string? RemoteAddress = null);
 
 /// <summary>What a client must prove, and what to check it against.</summary>
 public enum AuthenticationMethod { Md5, ScramSha256 }
@@ -254,6 +250,10 @@ public enum AuthenticationMethod { Md5, ScramSha256 }
 /// </param>
 public sealed record AuthenticationRequirement(AuthenticationMethod Method, string Secret);
 
+/// <summary>Where a log-in comes from.</summary>
+/// <param name="Address">The client's address; null for a local socket.</param>
+public readonly record struct LoginOrigin(string? Address, bool IsHttp = false);
+
 /// <summary>The SQL engine over one database: makes sessions, knows the users.</summary>
 public interface ISqlEngine : IAsyncDisposable
 {
@@ -261,7 +261,7 @@ public interface ISqlEngine : IAsyncDisposable
 
     /// <summary>Judges the answer to <see cref="GetAuthentication"/>: counts failures and locks users out (auth_login_attempt_max). False: refused, and the client is not told why.</summary>
     /// <param name="fits">Whether the answer fits the requirement; called once.</param>
-    ValueTask<bool> JudgeAsync(string user, Func<bool> fits);
+    ValueTask<bool> JudgeAsync(string user, Func<bool> fits, LoginOrigin origin = default);
 
     /// <summary>Opens a session for an authenticated user; 28000 when it has no LOGIN privilege, 53300 when there are too many.</summary>
     ISqlSession OpenSession(SessionOptions options);

@@ -359,6 +359,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
 
         // an older owner keeps its locks, and only here are circles of waiters found
         Storage!.RollbackTo(entry.Storage, keepsLocks: Elsewhere is not null && HasOlderMembers());
+        Storage.KeepSequenceValues();
         Elsewhere?.RollbackTo(entry.Elsewhere);
         settings.RollbackTo(entry.Settings);
         Channels.RollbackTo(entry.Channels);

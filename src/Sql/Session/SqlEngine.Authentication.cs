@@ -26,10 +26,10 @@ public sealed partial class SqlEngine
     }
 
     /// <inheritdoc/>
-    public async ValueTask<bool> JudgeAsync(string user, Func<bool> fits)
+    public async ValueTask<bool> JudgeAsync(string user, Func<bool> fits, LoginOrigin origin = default)
     {
         bool isRight = fits();
-        LoginVerdict judged = Options.JudgeAtHome is { } home && await home(user, isRight).ConfigureAwait(false) is { } told ? told : Judge(user, isRight);
+        LoginVerdict judged = Options.JudgeAtHome is { } home && await home(user, isRight, origin.IsHttp).ConfigureAwait(false) is { } told ? told : Judge(user, isRight, origin.IsHttp);
         CatalogState current = State;
         UserEntry? entry = current.Users.Find(user);
         (bool isProved, bool isLocked) = (judged == LoginVerdict.Proved, judged == LoginVerdict.Locked);
@@ -45,13 +45,13 @@ public sealed partial class SqlEngine
 
         Options.Audit?.Tell(new AuditEvent(succeeded ? "auth_ok" : "auth_fail", AuditSeverity.High, user, succeeded ? $"successfully authenticated user `{user}`" : $"failed to authenticate user `{user}`")
         {
-            Fields = [("user", user), ("verdict", verdict)],
+            Fields = [("user", user), ("verdict", verdict), ("remote_address", origin.Address ?? "")],
         });
         return isProved;
     }
 
     /// <summary>Counts an answer that was right or wrong, here or at another instance, and says whether it lets the user in.</summary>
-    public LoginVerdict Judge(string user, bool isRight) => Logins.Judge(user, State.Config.Integer("auth_login_attempt_max"), State.Users.Find(user) is not null, isRight);
+    public LoginVerdict Judge(string user, bool isRight, bool isHttp) => Logins.Judge(user, State.Config.Integer("auth_login_attempt_max"), State.Users.Find(user) is not null, isRight, isHttp);
 
     /// <summary>Names of users who still have a password that is stored as md5, and would be asked for it.</summary>
     public IReadOnlyList<string> UsersWithMd5 => [.. State.Users.Users.Where(user => user.HasMd5).Select(user => user.Name).Order(StringComparer.Ordinal)];

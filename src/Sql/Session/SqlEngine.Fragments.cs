@@ -29,7 +29,7 @@ public sealed partial class SqlEngine : IFragments
         CatalogState catalog = State;
         Fragment asked = Fragment.Read(fragment.Span, catalog.Catalog);
         ExecutablePlan plan = PlanOf(asked, catalog);
-        var evaluation = new EvaluationContext(new TypeContext()) { Time = Time, Cancel = cancel };
+        var evaluation = new EvaluationContext(FragmentSettings.Of(asked.Sql)) { Time = Time, Cancel = cancel };
         var context = new ExecutionContext(transaction, evaluation, new StatementMemory(StatementMemoryLimit, asked.Exchange is null ? null : Outboxes.Memory))
         {
             Parameters = asked.Values,
@@ -89,7 +89,7 @@ public sealed partial class SqlEngine : IFragments
     /// <summary>The plan of a fragment for this instance's rows.</summary>
     internal PlanNode PlanFragment(CatalogSnapshot catalog, string sql, IReadOnlyList<SqlType> types, IReadOnlyList<SqlType[]> brought, IReadOnlyList<ExchangedRelation> exchanged)
     {
-        var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default), types) { IsFragment = true, Brought = [.. brought.Select((columns, i) => BroughtRows.Define(i, columns)), .. exchanged.Select(relation => relation.Define())] };
+        var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(FragmentSettings.Of(sql)), types) { IsFragment = true, Brought = [.. brought.Select((columns, i) => BroughtRows.Define(i, columns)), .. exchanged.Select(relation => relation.Define())] };
         return binder.Bind(SqlParser.ParseStatement(sql)) is BoundQuery { LockedTables.Count: 0 } bound
             ? new Planner(space => Database.Statistics(space).Rows) { Statistics = StatisticsOf }.Plan(bound)
             : throw new DbException(SqlStates.InternalError, "a fragment can only read");

@@ -15,6 +15,8 @@ public sealed partial class SqlEngine
     /// <summary>Time limit of statements of sessions that set none themselves; zero for none.</summary>
     internal TimeSpan StatementTimeout { get; private set; }
 
+    internal long MaxConnections => State.Config.Integer("max_connections");
+
     /// <summary>Puts the stored parameters into effect.</summary>
     internal void ApplyParameters()
     {

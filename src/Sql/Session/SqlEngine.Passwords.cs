@@ -15,7 +15,7 @@ public sealed record UserStanding(string Stamp, bool IsAdmin, bool IsLockedOut);
 public interface IPasswordLogins
 {
     /// <summary>Judges a password as <see cref="ISqlEngine.JudgeAsync"/> does: counted and audited.</summary>
-    ValueTask<bool> ProveAsync(string user, string password);
+    ValueTask<bool> ProveAsync(string user, string password, string? address);
 
     /// <summary>Null when there is no such user, or the user may not log in, or has expired.</summary>
     UserStanding? StandingOf(string user);
@@ -34,10 +34,10 @@ public sealed partial class SqlEngine : IPasswordLogins
     }
 
     /// <inheritdoc/>
-    public ValueTask<bool> ProveAsync(string user, string password)
+    public ValueTask<bool> ProveAsync(string user, string password, string? address)
     {
         string stored = GetAuthentication(user).Secret;
-        return JudgeAsync(user, () => Passwords.Fits(stored, user, password));
+        return JudgeAsync(user, () => Passwords.Fits(stored, user, password), new LoginOrigin(address, IsHttp: true));
     }
 
     /// <inheritdoc/>

@@ -9,7 +9,7 @@ namespace Picodata.Sql;
 /// <summary>The SQL engine over one database. Thread-safe.</summary>
 public sealed partial class SqlEngine : ISqlEngine
 {
-    /// <summary>Room for sessions of admin, whom no limit keeps out.</summary>
+    /// <summary>Admin gets in when other users have taken all of <c>max_connections</c>. The admin socket has no limit.</summary>
     private const int SessionsOfAdmin = 16;
 
     private readonly ConcurrentDictionary<int, SqlSession> sessions = new();
@@ -34,7 +34,7 @@ public sealed partial class SqlEngine : ISqlEngine
         Direct = new DirectSessions(this);
         Outboxes = new Outboxes(options.ClientMemory);
         Named = new NamedTransactions(database, AdvisoryLocks);
-        WaitingThreads = new WaitingThreads("statement", options.MaxSessions + SessionsOfAdmin);
+        WaitingThreads = new WaitingThreads("statement", SystemParameter.MostConnections + SessionsOfAdmin);
     }
 
     /// <summary>Sessions that act for those of other instances.</summary>
@@ -187,9 +187,11 @@ public sealed partial class SqlEngine : ISqlEngine
             throw new DbException(SqlStates.InvalidAuthorizationSpecification, $"user \"{options.User}\" does not have login privilege");
         }
 
-        if (sessions.Count >= Options.MaxSessions && user.Id != UserCatalog.Admin)
+        if (!options.IsAdminSocket && sessions.Count >= MaxConnections + (user.Id == UserCatalog.Admin ? SessionsOfAdmin : 0))
         {
-            throw new DbException(SqlStates.TooManyConnections, "sorry, too many clients already");
+            throw new DbException(
+                SqlStates.TooManyConnections, "sorry, too many clients already",
+                hint: $"max_connections is {MaxConnections}: close sessions, or raise it with ALTER SYSTEM SET max_connections");
         }
 
         DatabaseDef database = DatabaseFor(options, user);

@@ -39,8 +39,8 @@ public sealed record SqlEngineOptions
     /// <summary>Memory of the instance for what clients send and get, and their statements hold.</summary>
     public Core.MemoryShare ClientMemory { get; init; } = Core.MemoryShare.Free;
 
-    /// <summary>Judges an answer to a log-in's question, given who answers and whether rightly, where guesses of the whole cluster are counted; null when nobody answers there. Null at that very place.</summary>
-    public Func<string, bool, ValueTask<LoginVerdict?>>? JudgeAtHome { get; init; }
+    /// <summary>Judges an answer to a log-in's question, given who answers, whether rightly and whether over HTTP, where guesses of the whole cluster are counted; null when nobody answers there. Null at that very place.</summary>
+    public Func<string, bool, bool, ValueTask<LoginVerdict?>>? JudgeAtHome { get; init; }
 
     /// <summary>Bytes that only this cluster knows, the same on all instances: what names of nobody are asked for is made of them. Null: others at each start.</summary>
     public byte[]? LoginSecret { get; init; }
@@ -62,9 +62,6 @@ public sealed record SqlEngineOptions
 
     /// <summary>Nodes of a plan that cost this much or more run in batches. Answers do not depend on it.</summary>
     public double BatchCost { get; init; } = Execution.PlanCompiler.UsualBatchCost;
-
-    /// <summary>Most sessions at a time; more get 53300.</summary>
-    public int MaxSessions { get; init; } = 200;
 
     /// <summary>
     /// True for an engine on its own: it writes the rows of <c>_pico_instance</c>, <c>_pico_replicaset</c>, <c>_pico_tier</c>,

@@ -85,7 +85,7 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
         {
             UserCatalog users = transaction.Users;
             uint actor = identity.ActorId;
-            return [.. engine.Sessions.Select(session => users.HasRightsOf(actor, session.LoginId) ? session.Describe() : session.Describe() with { Query = "<insufficient privilege>", RemoteAddress = null })];
+            return [.. engine.Sessions.Select(session => users.HasRightsOf(actor, session.LoginId) ? session.Describe() : session.Describe() with { Query = "<insufficient privilege>", RemoteAddress = null, IsHidden = true })];
         }
     }
 
@@ -138,7 +138,7 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
 
     bool ISystemAccess.HasPolicies(TableDef table) => Reader.Count(table, Reader.Actor);
 
-    bool ISystemAccess.HasPrivilege(string role, uint relationOid, string privilege)
+    bool ISystemAccess.HasPrivilege(string role, uint relationOid, string privilege, int[]? columns)
     {
         CatalogState catalog = Catalog;
         UserCatalog users = transaction.Users;
@@ -157,12 +157,17 @@ public sealed partial class SqlSession : ISettingsAccess, ISessionFacts, ISystem
             ("SELECT", _) => AccessCommand.Select,
             ("USAGE", SequenceDef) => AccessCommand.NextValue,
             (_, SequenceDef) => AccessCommand.SetValue,
-            ("TRIGGER", _) or ("REFERENCES", ViewDef) => AccessCommand.Rename, // the right to alter, which ALL gives
-            (_, ViewDef) => AccessCommand.SelectForUpdate,
-            ("REFERENCES", TableDef) => AccessCommand.Reference,
+            ("TRIGGER", _) => AccessCommand.CreateTrigger,
+            ("REFERENCES", _) => AccessCommand.Reference,
+            ("TRUNCATE", _) => AccessCommand.Truncate,
+            ("UPDATE", _) => AccessCommand.Update,
+            ("DELETE", _) => AccessCommand.Delete,
             _ => AccessCommand.Insert,
         };
-        return AccessGate.May(users, entry.Id, command, AccessObject.Of(relation));
+
+        // a view has the privileges of a table, though some of them allow nothing
+        var target = AccessObject.Of(relation);
+        return AccessGate.MayColumns(users, entry.Id, command, relation is ViewDef ? target with { Class = AccessClass.Table } : target, columns ?? [0]);
     }
 
     bool ISystemAccess.CancelSession(int processId)

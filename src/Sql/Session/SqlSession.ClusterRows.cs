@@ -37,6 +37,14 @@ public sealed partial class SqlSession
             return false;
         }
 
+        if (changed.Count > 0)
+        {
+            engine.Options.Audit?.Tell(new AuditEvent("change_topology", AuditSeverity.High, LoginName, $"rows of `{table.Name}` were changed")
+            {
+                Fields = [("name", table.Name), ("sql", work.LastQuery)],
+            });
+        }
+
         // it may have made another instance primary
         transaction.RestOnClusterOnly();
         return true;

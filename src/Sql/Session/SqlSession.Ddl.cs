@@ -34,7 +34,12 @@ public sealed partial class SqlSession
                 DdlContext context = MakeContext(current, statement);
                 int written = current.WriteCount;
                 CatalogSnapshot before = context.Catalog;
-                string tag = run(context);
+                string tag;
+                using (ownerRights.Withhold())
+                {
+                    tag = run(context);
+                }
+
                 CheckAsked(context, statement, current.WriteCount > written);
                 if (context.State.Users.Defaults.Count > 0 && MakesObjects(statement) && DefaultPrivileges.Apply(context, before))
                 {

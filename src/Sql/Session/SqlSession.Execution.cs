@@ -398,9 +398,9 @@ public sealed partial class SqlSession
 
             // the two who may do all this are not worth a look at the rules
             uint by = access.ViewOwner ?? actor.Id;
-            if (by != UserCatalog.Admin && by != access.Relation.Owner)
+            if (by != UserCatalog.Admin && by != access.Relation.Owner && access.Relation is not VirtualTableDef)
             {
-                CheckRights(access, plan.Bound);
+                StatementRights.Require(GateOf(access), access, plan.Bound);
             }
         }
     }
@@ -425,29 +425,5 @@ public sealed partial class SqlSession
     {
         UserCatalog users = transaction.Users;
         return new AccessGate(users, access.ViewOwner is not { } owner ? Actor : users.Find(owner) ?? throw new DbException(SqlStates.InsufficientPrivilege, $"the owner of the view that reads \"{access.Relation.Name}\" was dropped"));
-    }
-
-    private void CheckRights(RelationAccess access, BoundStatement statement)
-    {
-        if (access.Relation is VirtualTableDef)
-        {
-            return;
-        }
-
-        AccessGate gate = GateOf(access);
-        if (access.Reads)
-        {
-            gate.Require(AccessCommand.Select, access.Relation);
-        }
-
-        if (access.Locks)
-        {
-            gate.Require(AccessCommand.SelectForUpdate, access.Relation);
-        }
-
-        if (access.Writes)
-        {
-            gate.Require(statement switch { BoundInsert => AccessCommand.Insert, BoundUpdate => AccessCommand.Update, _ => AccessCommand.Delete }, access.Relation);
-        }
     }
 }

@@ -62,7 +62,12 @@ public sealed partial class SqlSession
     {
         foreach (RelationAccess access in RelationsToLock(name))
         {
-            GateOf(access).Require(mode == "access share" ? AccessCommand.LockForReading : AccessCommand.LockForWriting, access.Relation);
+            AccessGate gate = GateOf(access);
+            if (mode != "row exclusive" || !gate.May(AccessCommand.Insert, AccessObject.Of(access.Relation)))
+            {
+                gate.Require(mode == "access share" ? AccessCommand.LockForReading : AccessCommand.LockForWriting, access.Relation);
+            }
+
             if (access.Relation is TableDef table && transaction.Ensure().LockTable(table.SpaceId, LockModeOf(mode)).Wait is { } wait)
             {
                 return wait;

@@ -65,7 +65,7 @@ public sealed partial class SqlSession : IRoutineSession
         var scope = new CallScope(this, function);
         try
         {
-            identity.Definer = function.IsSecurityDefiner ? function.Owner : identity.Definer;
+            identity.Definer = ownerRights.DefinerOf(function);
             foreach ((string name, string value) in function.Settings)
             {
                 settings.Set(name, value, isLocal: true);
@@ -181,6 +181,12 @@ public sealed partial class SqlSession : IRoutineSession
     private async ValueTask<UtilityResult> RunInsideAsync(PlannedStatement planned, Datum[] parameters, long mostRows)
     {
         RefuseInsideDirect(when: !IsData(planned.Statement));
+        if (planned.Statement is PrepareStatement or DeallocateStatement or DiscardStatement or ListenStatement or UnlistenStatement
+            or DeclareCursorStatement { IsHold: true })
+        {
+            ownerRights.RefuseInMaintenance("change the state of the session");
+        }
+
         switch (planned.Statement)
         {
             case var data when IsData(data):
@@ -253,7 +259,7 @@ public sealed partial class SqlSession : IRoutineSession
     /// <summary>The open statement is about to run a plan that calls functions or fires triggers: it needs a thread that may wait.</summary>
     private void PrepareCalls(CachedPlan plan, ExecutionContext context)
     {
-        context.Outer = call?.Writer;
+        (context.Outer, context.Accesses) = (call?.Writer, plan.Bound.Accesses);
         (context.CallsRoutines, context.WatchedSpaces) = (plan.CallsRoutines, null);
         if (plan.CallsRoutines)
         {

@@ -21,7 +21,7 @@ public sealed partial class SqlSession
         {
             if (IsDeferred(cause.Call.Trigger))
             {
-                deferredTriggers.Add((cause, transaction.Stamp, null));
+                deferredTriggers.Add((cause with { Owner = ownerRights.Current }, transaction.Stamp, null));
                 DeferredMemory.Charge(StatementMemory.SizeOf([cause.Old, cause.New]));
             }
             else
@@ -58,6 +58,7 @@ public sealed partial class SqlSession
                     deferredTriggers[i] = (cause, stamp, transaction.Stamp);
                     if (Catalog.Catalog.StoredRoutines.TriggersOf(cause.Call.Trigger.RelationOid).Any(trigger => trigger.Id == cause.Call.Trigger.Id))
                     {
+                        using OwnerRights.Scope rights = cause.Owner is { } owner ? ownerRights.Assume(owner, Catalog, isMaintenance: false) : default;
                         Routines.Fire(cause);
                     }
                 }

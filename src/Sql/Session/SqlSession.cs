@@ -50,6 +50,7 @@ public sealed partial class SqlSession : ISqlSession
     private int settingsOfIdleLimits = -1;
     private TimeSpan idleLimit, idleInBlockLimit;
     private readonly SessionIdentity identity;
+    private readonly OwnerRights ownerRights;
     private Action<DbException>? terminate;
     private bool isDisposed;
 
@@ -65,11 +66,8 @@ public sealed partial class SqlSession : ISqlSession
         ProcessId = processId;
         DatabaseOid = database;
         settings.SetFixed("read_preference", engine.Parameter("read_preference").AsText);
-        if (options.MaxConnections is { } most)
-        {
-            settings.SetFixed("max_connections", most.ToString(System.Globalization.CultureInfo.InvariantCulture));
-        }
-
+        settings.SetFixed("max_connections", engine.MaxConnections.ToString(System.Globalization.CultureInfo.InvariantCulture));
+        settings.CountIn(Memory);
         if (engine.IsStandby && !isDirect)
         {
             settings.SetFixed("in_hot_standby", "on");
@@ -92,6 +90,7 @@ public sealed partial class SqlSession : ISqlSession
             Channels = new SessionChannels(engine.Notifications, Memory, reason => terminate?.Invoke(reason)),
         };
         settings.Identity = identity = new SessionIdentity(user.Id, settings, () => transaction.Users);
+        evaluation.SetFeature(ownerRights = new OwnerRights(identity, settings));
         evaluation.Sequences = sequences = new SessionSequences(transaction, identity);
         work = new SessionWork(engine, settings, evaluation, memory);
         if (engine.Options.ClusterFacts is { } cluster)
@@ -217,6 +216,7 @@ public sealed partial class SqlSession : ISqlSession
         statements.Clear();
         Channels.Close();
         memory.End();
+        settings.End();
         engine.AdvisoryLocks.ReleaseSession(ProcessId);
         work.Dispose();
         if (hasChangedCatalog)

@@ -18,6 +18,8 @@ internal sealed class SessionSettings
     private readonly List<Change> changes = [];
     private readonly HashSet<string> toReport = new(StringComparer.OrdinalIgnoreCase);
 
+    private SettingsMemory? memory;
+
     /// <summary>Settings that text forms of values depend on, kept up to date.</summary>
     public TypeContext Types { get; } = new();
 
@@ -107,6 +109,14 @@ internal sealed class SessionSettings
         }
     }
 
+    /// <summary>From now on, what SET keeps counts against this share.</summary>
+    public void CountIn(MemoryShare share) => memory = new SettingsMemory(share, () =>
+        values.Concat(sessionDefaults).Sum(pair => SettingsMemory.SizeOf(pair.Key, pair.Value))
+        + changes.Sum(change => SettingsMemory.SizeOf(change.Name, change.OldValue)));
+
+    /// <summary>The session is over.</summary>
+    public void End() => memory?.End();
+
     /// <summary>Gives a read-only setting its value.</summary>
     public void SetFixed(string name, string value) => sessionDefaults[SettingDef.Find(name).Name] = value;
 
@@ -125,6 +135,7 @@ internal sealed class SessionSettings
         }
 
         (string key, string? normalized) = value is null ? (Known(name), null) : Checked(name, value);
+        memory?.Add(SettingsMemory.SizeOf(key, normalized) + (2 * SettingsMemory.SizeOf(key, null)));
         if (key.Contains('.'))
         {
             // once named it exists, whatever becomes of the transaction
@@ -163,7 +174,7 @@ internal sealed class SessionSettings
             }
         }
 
-        changes.Clear();
+        Settle(changes.Count);
     }
 
     /// <summary>A function with SET returns: takes back what was set locally under these names since a <see cref="Mark"/>.</summary>
@@ -180,7 +191,12 @@ internal sealed class SessionSettings
     }
 
     /// <summary>The transaction was rolled back: T1, T2.</summary>
-    public void Rollback() => RollbackTo(0);
+    public void Rollback()
+    {
+        int changed = changes.Count;
+        RollbackTo(0);
+        Settle(changed);
+    }
 
     /// <summary>A savepoint was rolled back to.</summary>
     public void RollbackTo(int mark)
@@ -209,6 +225,15 @@ internal sealed class SessionSettings
     /// <summary>All settings that are reported at the start of a session.</summary>
     public IReadOnlyDictionary<string, string> Reported() =>
         SettingDef.All.Where(setting => setting.IsReported).ToDictionary(setting => setting.Name, setting => Show(setting.Name));
+
+    private void Settle(int changed)
+    {
+        changes.Clear();
+        if (changed > 0)
+        {
+            memory?.Settle();
+        }
+    }
 
     /// <summary>True when a session-wide SET of the same name came later: a SET LOCAL before it has no hold any more.</summary>
     private bool SetAgainLater(int index)

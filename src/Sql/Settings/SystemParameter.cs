@@ -39,6 +39,8 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
     /// <summary>Why nothing follows from the value, which is kept for Picodata's scripts; null for parameters that do something.</summary>
     public string? WithoutEffect { get; init; }
 
+    public const int MostConnections = 100_000;
+
     private const string NotCounted = "prepared statements and portals are not counted", PlansOfSessions = "each session keeps the plans of its statements",
         OwnLimits = "the limits follow from the round trip that the cluster was founded with", NoPlugins = "there are no plugins",
         OwnThreads = "statements run on threads of their own, and none has to yield",
@@ -52,6 +54,7 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("auth_password_enforce_digits", SystemParameterType.Bool, "true") { Help = "A new password needs a digit" },
         new("auth_password_enforce_specialchars", SystemParameterType.Bool, "false") { Help = "A new password needs a special character" },
         new("auth_login_attempt_max", SystemParameterType.Unsigned, "4") { Help = "Wrong passwords in a row that lock a user out; 0: never" },
+        new("max_connections", SystemParameterType.Unsigned, "1000") { Min = 1, Max = MostConnections, Help = "Most sessions of the cluster; admin may open 16 more" },
         new("pg_statement_max", SystemParameterType.Unsigned, "100000") { WithoutEffect = NotCounted },
         new("pg_portal_max", SystemParameterType.Unsigned, "100000") { WithoutEffect = NotCounted },
         new("sql_runtime_concurrency_max", SystemParameterType.Unsigned, "50") { Min = 1, WithoutEffect = "statements run as soon as they come" },

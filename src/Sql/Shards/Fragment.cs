@@ -100,7 +100,7 @@ internal sealed record Fragment(string Sql, SqlType[] Types, Datum[] Values)
         {
             if (!IsBinary(types[i]))
             {
-                ColumnCodec.For(types[i]).Write(row[i], output);
+                ColumnCodec.For(types[i]).WriteExact(row[i], output);
             }
             else if (row[i].IsNull)
             {

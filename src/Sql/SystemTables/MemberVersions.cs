@@ -59,6 +59,9 @@ public static class MemberVersions
     /// <summary>False while a member runs an older version.</summary>
     internal static bool AreCurrent(Transaction transaction) => FindOlder(transaction, Needed) is null;
 
+    /// <summary>False while a member runs a version before <paramref name="needed"/>.</summary>
+    internal static bool AreAtLeast(Transaction transaction, Version needed) => FindOlder(transaction, needed) is null;
+
     /// <summary>The same, by the versions that the members have said.</summary>
     public static bool AreCurrent(IEnumerable<string> versions) => AreAtLeast(Needed, versions);
 

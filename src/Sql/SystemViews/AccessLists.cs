@@ -7,7 +7,7 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>Rights as PostgreSQL's catalogs show them: arrays of <c>grantee=letters/grantor</c>. pg_dump makes its GRANTs of them.</summary>
 internal static class AccessLists
 {
-    public const string OfTables = "arwdDxt", OfSequences = "rwU";
+    public const string OfTables = "arwdDxt", OfSequences = "rwU", OfColumns = "arwx";
 
     private static readonly SqlType List = SqlType.ArrayOf(SqlType.AclItem);
 
@@ -37,12 +37,16 @@ internal static class AccessLists
             (arguments, context) => Explode(arguments[0], context));
     }
 
-    /// <summary>pg_class.relacl: NULL while nothing is granted. The right to write is that to insert, update, delete and truncate.</summary>
+    /// <summary>pg_class.relacl: NULL while nothing is granted.</summary>
     public static Datum Of(SystemScan scan, Relation relation)
     {
         string all = relation is SequenceDef ? OfSequences : OfTables;
         return Of(scan, AccessObject.Of(relation), all) is { Length: > 1 } items ? AsArray(items) : Datum.Null;
     }
+
+    /// <summary>pg_attribute.attacl: NULL while nothing is granted on the column.</summary>
+    public static Datum OfColumn(SystemScan scan, Relation? relation, int number) =>
+        relation is TableDef or ViewDef && Of(scan, AccessObject.Of(relation), OfColumns, number) is { Length: > 0 } items ? AsArray(items) : Datum.Null;
 
     /// <summary>Those of an object's letters that privileges of <c>_pico_privilege</c> amount to.</summary>
     public static string Letters(string all, HashSet<string> held) => held.IsSupersetOf(["read", "write", "alter", "drop"]) ? all : string.Concat(all.Where(letter => letter switch
@@ -52,26 +56,26 @@ internal static class AccessLists
         'x' => held.Contains("references"),
         'X' => held.Contains("execute"),
         'C' => held.Contains("create"),
-        't' => false,
-        _ => held.Contains("write"),
+        't' => held.Contains("trigger"),
+        _ => held.Contains("write") || held.Contains(Words[letter].ToLowerInvariant()),
     }));
 
     /// <summary>What was granted on a table or view, its owner's rights too, with PostgreSQL's word for each privilege.</summary>
-    public static IEnumerable<(uint Grantor, uint Role, string Privilege, bool IsGrantable)> Granted(SystemScan scan, Relation relation) =>
-        from held in Held(scan, AccessObject.Of(relation), OfTables)
+    public static IEnumerable<(uint Grantor, uint Role, string Privilege, bool IsGrantable)> Granted(SystemScan scan, Relation relation, int column = 0) =>
+        from held in Held(scan, AccessObject.Of(relation), column == 0 ? OfTables : OfColumns, column)
         from letter in held.Letters
         select (held.Grantor, held.Role, Words[letter], held.Role == relation.Owner || held.Options.Contains(letter));
 
     /// <summary>The owner first, and each option before what was granted by it.</summary>
-    private static IEnumerable<(uint Grantor, uint Role, string Letters, string Options)> Held(SystemScan scan, AccessObject target, string all)
+    private static IEnumerable<(uint Grantor, uint Role, string Letters, string Options)> Held(SystemScan scan, AccessObject target, string all, int column)
     {
         var holders = new HashSet<uint> { target.Owner };
         List<IGrouping<(uint Grantor, uint Role), PrivilegeEntry>> left =
         [
-            .. (scan.Session.Users?.GrantsOn(target) ?? []).Where(entry => entry.GranteeId != target.Owner)
+            .. (scan.Session.Users?.GrantsOn(target) ?? []).Where(entry => entry.GranteeId != target.Owner && entry.Column == column)
                 .GroupBy(entry => (Grantor: entry.PassedBy ?? target.Owner, Role: entry.GranteeId)).OrderBy(held => held.Key.Role),
         ];
-        yield return (target.Owner, target.Owner, all, "");
+        yield return (target.Owner, target.Owner, column == 0 ? all : "", "");
         while (left.Count > 0)
         {
             IGrouping<(uint Grantor, uint Role), PrivilegeEntry> held = left.Find(one => holders.Contains(one.Key.Grantor)) ?? left[0];
@@ -82,9 +86,9 @@ internal static class AccessLists
         }
     }
 
-    private static string[] Of(SystemScan scan, AccessObject target, string all) =>
+    private static string[] Of(SystemScan scan, AccessObject target, string all, int column = 0) =>
     [
-        .. Held(scan, target, all).Where(held => held.Letters.Length > 0).Select(held => Item(
+        .. Held(scan, target, all, column).Where(held => held.Letters.Length > 0).Select(held => Item(
             held.Role == UserCatalog.Public ? "" : scan.RoleName(held.Role),
             string.Concat(held.Letters.Select(letter => held.Options.Contains(letter) ? $"{letter}*" : $"{letter}")),
             scan.RoleName(held.Grantor))),

@@ -13,10 +13,10 @@ namespace Picodata.Sql.SystemViews;
 /// <summary>Locks that applications give a meaning to (pg_advisory_lock) of one engine, by the process ids of its sessions. Thread-safe.</summary>
 public sealed class AdvisoryLocks
 {
-    private const int WakeMilliseconds = 50;
+    private const int WakeMilliseconds = 50, BytesOfHold = 400;
 
     private readonly object gate = new();
-    private readonly Dictionary<AdvisoryKey, Dictionary<Hold, int>> held = [];
+    private readonly Dictionary<AdvisoryKey, Dictionary<Hold, Held>> held = [];
     private readonly Dictionary<int, (AdvisoryKey Key, bool Shared)> waiting = [];
 
     /// <summary>Sessions that have got a lock which outlasts their transactions.</summary>
@@ -24,11 +24,11 @@ public sealed class AdvisoryLocks
     private int transactionHolds;
 
     /// <summary>Waits until the lock is granted; 57014 when the statement is cancelled, 40P01 when those who hold it wait for this session.</summary>
-    internal void Lock(AdvisoryKey key, int processId, LockScope scope, EvaluationContext context)
+    internal void Lock(AdvisoryKey key, int processId, LockScope scope, MemoryShare payer, EvaluationContext context)
     {
         lock (gate)
         {
-            if (Grant(key, processId, scope))
+            if (Grant(key, processId, scope, payer))
             {
                 return;
             }
@@ -41,7 +41,7 @@ public sealed class AdvisoryLocks
                     throw new DbException(SqlStates.DeadlockDetected, "deadlock detected", hint: "run the transaction again");
                 }
 
-                while (!Grant(key, processId, scope))
+                while (!Grant(key, processId, scope, payer))
                 {
                     context.ThrowIfCancelled();
                     Monitor.Wait(gate, WakeMilliseconds);
@@ -54,11 +54,11 @@ public sealed class AdvisoryLocks
         }
     }
 
-    internal bool TryLock(AdvisoryKey key, int processId, LockScope scope)
+    internal bool TryLock(AdvisoryKey key, int processId, LockScope scope, MemoryShare payer)
     {
         lock (gate)
         {
-            return Grant(key, processId, scope);
+            return Grant(key, processId, scope, payer);
         }
     }
 
@@ -68,18 +68,19 @@ public sealed class AdvisoryLocks
         lock (gate)
         {
             var hold = new Hold(processId, new LockScope(shared, OfTransaction: false));
-            if (!held.TryGetValue(key, out Dictionary<Hold, int>? holders) || !holders.TryGetValue(hold, out int count))
+            if (!held.TryGetValue(key, out Dictionary<Hold, Held>? holders) || !holders.TryGetValue(hold, out Held own))
             {
                 return false;
             }
 
-            if (count > 1)
+            if (own.Count > 1)
             {
-                holders[hold] = count - 1;
+                holders[hold] = own with { Count = own.Count - 1 };
                 return true;
             }
 
             holders.Remove(hold);
+            own.Payer.GiveBack(BytesOfHold);
             if (holders.Count == 0)
             {
                 held.Remove(key);
@@ -130,7 +131,7 @@ public sealed class AdvisoryLocks
     {
         lock (gate)
         {
-            Add(key, holderId, new LockScope(isShared, OfTransaction: true));
+            Add(key, holderId, new LockScope(isShared, OfTransaction: true), MemoryShare.Free);
         }
     }
 
@@ -148,11 +149,12 @@ public sealed class AdvisoryLocks
     {
         lock (gate)
         {
-            foreach ((AdvisoryKey key, Dictionary<Hold, int> holders) in held.ToArray())
+            foreach ((AdvisoryKey key, Dictionary<Hold, Held> holders) in held.ToArray())
             {
                 foreach (Hold hold in holders.Keys.Where(hold => hold.ProcessId == processId && hold.Scope.OfTransaction == ofTransaction && hold.Scope.Stamp >= since).ToArray())
                 {
-                    holders.Remove(hold);
+                    holders.Remove(hold, out Held own);
+                    own.Payer.GiveBack(BytesOfHold);
                     transactionHolds -= ofTransaction ? 1 : 0;
                 }
 
@@ -171,27 +173,29 @@ public sealed class AdvisoryLocks
         }
     }
 
-    private bool Grant(AdvisoryKey key, int processId, LockScope scope)
+    private bool Grant(AdvisoryKey key, int processId, LockScope scope, MemoryShare payer)
     {
         if (Blockers(key, processId, scope.Shared).Any())
         {
             return false;
         }
 
-        Add(key, processId, scope);
+        Add(key, processId, scope, payer);
         return true;
     }
 
-    private void Add(AdvisoryKey key, int processId, LockScope scope)
+    /// <summary>Throws 53200 when the payer has no memory for another lock.</summary>
+    private void Add(AdvisoryKey key, int processId, LockScope scope, MemoryShare payer)
     {
-        if (!held.TryGetValue(key, out Dictionary<Hold, int>? holders))
+        var hold = new Hold(processId, scope);
+        int count = held.TryGetValue(key, out Dictionary<Hold, Held>? holders) ? holders.GetValueOrDefault(hold).Count : 0;
+        payer.Take(count == 0 ? BytesOfHold : 0);
+        if (holders is null)
         {
             held[key] = holders = [];
         }
 
-        var hold = new Hold(processId, scope);
-        int count = holders.GetValueOrDefault(hold);
-        holders[hold] = count + 1;
+        holders[hold] = new Held(count + 1, payer);
         transactionHolds += scope.OfTransaction && count == 0 ? 1 : 0;
         if (!scope.OfTransaction)
         {
@@ -201,7 +205,7 @@ public sealed class AdvisoryLocks
 
     private bool Holds(int processId) => held.Values.Any(holders => holders.Keys.Any(hold => hold.ProcessId == processId));
 
-    private IEnumerable<int> Blockers(AdvisoryKey key, int processId, bool shared) => held.TryGetValue(key, out Dictionary<Hold, int>? holders)
+    private IEnumerable<int> Blockers(AdvisoryKey key, int processId, bool shared) => held.TryGetValue(key, out Dictionary<Hold, Held>? holders)
         ? holders.Keys.Where(hold => hold.ProcessId != processId && !(shared && hold.Scope.Shared)).Select(hold => hold.ProcessId)
         : [];
 
@@ -243,4 +247,7 @@ public sealed class AdvisoryLocks
     internal readonly record struct AdvisoryKey(long Number, bool IsPair, uint Database);
 
     private readonly record struct Hold(int ProcessId, LockScope Scope);
+
+    /// <summary>How often a lock was taken, and whose memory it counts against.</summary>
+    private readonly record struct Held(int Count, MemoryShare Payer);
 }

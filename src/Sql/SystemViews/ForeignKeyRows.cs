@@ -59,7 +59,7 @@ internal static class ForeignKeyRows
     /// <summary>Rows of information_schema.referential_constraints. An index that is no constraint has no name there.</summary>
     public static IEnumerable<Datum[]> Referential(SystemScan scan)
     {
-        foreach ((TableDef table, ForeignKey key) in All(scan))
+        foreach ((TableDef table, ForeignKey key) in All(scan).Where(one => scan.Visible.Shows(one.Item1)))
         {
             TableDef parent = ParentOf(scan.Catalog, key);
             RowBuilder row = scan.Row()

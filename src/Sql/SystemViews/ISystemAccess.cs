@@ -93,6 +93,9 @@ public sealed record SessionEntry(int ProcessId, string User, string Database)
 
     /// <summary>True while it waits for a lock.</summary>
     public bool IsWaiting { get; init; }
+
+    /// <summary>It is another user's: only its number, user, database and application are shown.</summary>
+    public bool IsHidden { get; init; }
 }
 
 /// <summary>A row of pg_prepared_statements.</summary>
@@ -164,6 +167,9 @@ public interface ISystemAccess
     /// <summary>Of the instance.</summary>
     AdvisoryLocks AdvisoryLocks { get; }
 
+    /// <summary>The session's share of the memory for clients.</summary>
+    Core.MemoryShare Memory => Core.MemoryShare.Free;
+
     /// <summary>The comment of an object (COMMENT ON), null when there is none.</summary>
     /// <param name="classOid">Oid of the catalog that the object is in (1259 for relations).</param>
     /// <param name="objectOid">The object.</param>
@@ -171,7 +177,8 @@ public interface ISystemAccess
     string? Comment(uint classOid, uint objectOid, int column) => null;
 
     /// <summary>True when the role may do this to the relation: SELECT, INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER.</summary>
-    bool HasPrivilege(string role, uint relationOid, string privilege) => true;
+    /// <param name="columns">Attribute numbers; empty for any one column; null for the whole relation.</param>
+    bool HasPrivilege(string role, uint relationOid, string privilege, int[]? columns = null) => true;
 
     /// <summary>Users and rights as they are now; null without a session.</summary>
     internal UserCatalog? Users => null;

@@ -25,7 +25,7 @@ internal static class InformationSchemaConstraints
 
     private static IEnumerable<Entry> All(SystemScan scan)
     {
-        foreach (TableDef table in scan.Tables())
+        foreach (TableDef table in scan.Tables().Where(each => scan.Visible.Shows(each)))
         {
             foreach (TableIndex index in SystemScan.IndexesOf(table).Where(index => IndexRows.IsConstraint(table, index)))
             {

@@ -18,12 +18,13 @@ internal static class InformationSchemaRows
         rows["information_schema.information_schema_catalog_name"] = scan => [scan.Row().Set("catalog_name", scan.Database).Done()];
         rows["information_schema.table_privileges"] = Privileges;
         rows["information_schema.role_table_grants"] = Privileges;
+        rows["information_schema.column_privileges"] = ColumnPrivileges;
         rows["information_schema.character_sets"] = CharacterSets;
     }
 
-    /// <summary>Tables and views, those of the catalogs included; not sequences.</summary>
+    /// <summary>Tables and views that the user has a privilege on, those of the catalogs included; not sequences.</summary>
     public static IEnumerable<Relation> TablesAndViews(SystemScan scan) =>
-        scan.Catalog.Relations.Where(relation => relation is not SequenceDef && !scan.Catalog.IsOfOtherSession(relation.SchemaOid)).OrderBy(relation => relation.Oid);
+        scan.Catalog.Relations.Where(relation => relation is not SequenceDef && !scan.Catalog.IsOfOtherSession(relation.SchemaOid) && scan.Visible.Shows(relation)).OrderBy(relation => relation.Oid);
 
     private static bool IsView(Relation relation) => relation.Kind == RelationKind.View;
 
@@ -49,7 +50,7 @@ internal static class InformationSchemaRows
         foreach (Relation relation in TablesAndViews(scan))
         {
             bool[]? writable = Binder.WritableColumns(scan.Catalog, relation);
-            foreach (ColumnDef column in SystemScan.ColumnsOf(relation))
+            foreach (ColumnDef column in SystemScan.ColumnsOf(relation).Where(column => scan.Visible.Shows(relation, column.Ordinal + 1)))
             {
                 yield return Column(scan, relation, column, writable?[column.Ordinal] == true);
             }
@@ -148,7 +149,7 @@ internal static class InformationSchemaRows
                 .Set("table_catalog", scan.Database)
                 .Set("table_schema", relation.Schema)
                 .Set("table_name", relation.Name)
-                .Set("view_definition", relation is ViewDef view ? Definitions.OfView(scan.Catalog, view, scan.Session.Evaluation) : null)
+                .Set("view_definition", relation is ViewDef view && scan.Visible.Owns(view) ? Definitions.OfView(scan.Catalog, view, scan.Session.Evaluation) : null)
                 .Set("check_option", (relation as ViewDef)?.Options.CheckOption?.ToUpperInvariant() ?? "NONE")
                 .Yes("is_updatable", IsWritable(scan, relation))
                 .Yes("is_insertable_into", IsWritable(scan, relation))
@@ -174,7 +175,7 @@ internal static class InformationSchemaRows
     private static IEnumerable<Datum[]> Sequences(SystemScan scan)
     {
         // as in PostgreSQL, sequences of identity columns are not listed
-        foreach (SequenceDef sequence in scan.Sequences().Where(sequence => !BelongsToIdentity(scan, sequence)))
+        foreach (SequenceDef sequence in scan.Sequences().Where(sequence => !BelongsToIdentity(scan, sequence) && scan.Visible.Shows(sequence)))
         {
             yield return scan.Row()
                 .Set("sequence_catalog", scan.Database)
@@ -199,7 +200,7 @@ internal static class InformationSchemaRows
 
     private static IEnumerable<Datum[]> Routines(SystemScan scan)
     {
-        foreach (RoutineDef routine in scan.Catalog.Routines)
+        foreach (RoutineDef routine in scan.Catalog.Routines.Where(routine => scan.Visible.Shows(AccessObject.Of(routine))))
         {
             yield return scan.Row()
                 .Set("specific_catalog", scan.Database)
@@ -210,7 +211,7 @@ internal static class InformationSchemaRows
                 .Set("routine_name", routine.Name)
                 .Set("routine_type", "PROCEDURE")
                 .Set("routine_body", "SQL")
-                .Set("routine_definition", routine.Body)
+                .Set("routine_definition", scan.Visible.Owns(AccessObject.Of(routine)) ? routine.Body : null)
                 .Set("external_language", "SQL")
                 .Set("parameter_style", "GENERAL")
                 .Yes("is_deterministic", false)
@@ -237,25 +238,31 @@ internal static class InformationSchemaRows
             .Select(group => scan.Row().Set("grantee", user!.Name).Set("role_name", scan.RoleName(group)).Yes("is_grantable", false).Done());
     }
 
-    private static IEnumerable<Datum[]> Privileges(SystemScan scan)
-    {
-        foreach (Relation relation in TablesAndViews(scan).Where(relation => relation is TableDef or ViewDef))
-        {
-            foreach ((uint grantor, uint role, string privilege, bool isGrantable) in AccessLists.Granted(scan, relation))
-            {
-                yield return scan.Row()
-                    .Set("grantor", scan.RoleName(grantor))
-                    .Set("grantee", role == UserCatalog.Public ? "PUBLIC" : scan.RoleName(role))
-                    .Set("table_catalog", scan.Database)
-                    .Set("table_schema", SystemScan.SchemaOf(relation))
-                    .Set("table_name", relation.Name)
-                    .Set("privilege_type", privilege)
-                    .Yes("is_grantable", isGrantable)
-                    .Yes("with_hierarchy", privilege == "SELECT")
-                    .Done();
-            }
-        }
-    }
+    private static IEnumerable<Datum[]> Privileges(SystemScan scan) =>
+        from relation in TablesAndViews(scan)
+        where relation is TableDef or ViewDef
+        from grant in AccessLists.Granted(scan, relation)
+        where scan.Visible.ShowsGrant(grant.Grantor, grant.Role)
+        select Grant(scan, relation, grant).Yes("with_hierarchy", grant.Privilege == "SELECT").Done();
+
+    /// <summary>A privilege on a table is listed for each of its columns too.</summary>
+    private static IEnumerable<Datum[]> ColumnPrivileges(SystemScan scan) =>
+        from relation in TablesAndViews(scan)
+        where relation is TableDef or ViewDef
+        let onWhole = AccessLists.Granted(scan, relation).Where(grant => grant.Privilege is "SELECT" or "INSERT" or "UPDATE" or "REFERENCES").ToArray()
+        from column in SystemScan.ColumnsOf(relation)
+        from grant in onWhole.Union(AccessLists.Granted(scan, relation, column.Ordinal + 1))
+        where scan.Visible.ShowsGrant(grant.Grantor, grant.Role)
+        select Grant(scan, relation, grant).Set("column_name", column.Name).Done();
+
+    private static RowBuilder Grant(SystemScan scan, Relation relation, (uint Grantor, uint Role, string Privilege, bool IsGrantable) grant) => scan.Row()
+        .Set("grantor", scan.RoleName(grant.Grantor))
+        .Set("grantee", grant.Role == UserCatalog.Public ? "PUBLIC" : scan.RoleName(grant.Role))
+        .Set("table_catalog", scan.Database)
+        .Set("table_schema", SystemScan.SchemaOf(relation))
+        .Set("table_name", relation.Name)
+        .Set("privilege_type", grant.Privilege)
+        .Yes("is_grantable", grant.IsGrantable);
 
     private static IEnumerable<Datum[]> CharacterSets(SystemScan scan)
     {

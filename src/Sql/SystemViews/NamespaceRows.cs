@@ -86,8 +86,13 @@ internal static class NamespaceRows
         Add("pg_my_temp_schema", o, [], (_, context) => Datum.Int(PathOf(context).Temporary?.Oid ?? 0));
         Add("pg_is_other_temp_schema", SqlType.Bool, [o], (arguments, context) => Datum.Bool(context.System().Catalog.IsOfOtherSession(arguments.Oid(0))));
         AddOverloads("pg_database_size", SqlType.Int8, [[n], [o]], (arguments, context) =>
-            Named(context.System().Catalog, context.System().Users, arguments[0]) is { } database ? RelationSize.OfDatabase(context.System(), database.Oid) : Datum.Null);
+            Named(context.System().Catalog, context.System().Users, arguments[0]) is { } database ? SizeOf(database, context.System()) : Datum.Null);
     }
+
+    private static Datum SizeOf(DatabaseDef database, ISystemAccess session) =>
+        session.Users is not { } users || AccessGate.MayConnect(users, users.Get(session.User).Id, database)
+            ? RelationSize.OfDatabase(session, database.Oid)
+            : throw new DbException(SqlStates.InsufficientPrivilege, $"permission denied for database {database.Name}");
 
     private static SearchPath PathOf(EvaluationContext context) => context.System().Catalog.Path;
 

@@ -25,13 +25,8 @@ internal static class PrivilegeFunctions
 
         public bool Owns(AccessObject target) => AccessGate.IsOwner(Users, User.Id, target);
 
-        public bool MayGrant(AccessObject? target, string word) => target is not null && GrantOptions.Holder(Users, User.Id, target, word switch
-        {
-            "SELECT" => "read",
-            "INSERT" or "UPDATE" or "DELETE" or "TRUNCATE" => "write",
-            "TRIGGER" => "alter",
-            _ => word.ToLowerInvariant(),
-        }) is not null;
+        public bool MayGrant(AccessObject? target, string word, int column = 0) =>
+            target is not null && GrantOptions.Holder(Users, User.Id, target, word == "SELECT" ? "read" : word.ToLowerInvariant(), column) is not null;
     }
 
     public static void Register()
@@ -39,10 +34,10 @@ internal static class PrivilegeFunctions
         SqlType[][] objects = [[T], [O]];
         foreach (string name in (string[])["has_table_privilege", "has_any_column_privilege", "has_sequence_privilege"])
         {
-            AddQuestion(name, objects, OnRelation);
+            AddQuestion(name, objects, (asker, about, privileges) => OnRelation(asker, about, privileges, name == "has_any_column_privilege"));
         }
 
-        AddQuestion("has_column_privilege", [[T, T], [O, T], [T, SqlType.Int8], [O, SqlType.Int8]], OnRelation);
+        AddQuestion("has_column_privilege", [[T, T], [O, T], [T, SqlType.Int8], [O, SqlType.Int8]], (asker, about, privileges) => OnRelation(asker, about, privileges, isOfAnyColumn: false));
         AddQuestion("has_schema_privilege", objects, (asker, about, privileges) => NamespaceRows.HasOnSchema(asker.Catalog, asker.Users, asker.User.Id, about[0], privileges));
         AddQuestion("has_database_privilege", objects, (asker, about, privileges) => NamespaceRows.HasOnDatabase(asker.Catalog, asker.Users, asker.User.Id, about[0], privileges));
         AddQuestion("has_function_privilege", objects, OnFunction);
@@ -78,8 +73,7 @@ internal static class PrivilegeFunctions
             arguments[^1].AsText));
     }
 
-    /// <summary>Rights are those on the whole table, also for a column.</summary>
-    private static Datum OnRelation(Asker asker, ReadOnlySpan<Datum> about, string privileges)
+    private static Datum OnRelation(Asker asker, ReadOnlySpan<Datum> about, string privileges, bool isOfAnyColumn)
     {
         uint oid = about[0].Kind == DatumKind.Int ? (uint)about[0].AsInt
             : new CatalogNames(asker.Catalog).FindRelation(about[0].AsText) ?? throw new DbException(SqlStates.UndefinedTable, $"relation \"{about[0].AsText}\" does not exist");
@@ -96,9 +90,12 @@ internal static class PrivilegeFunctions
             return Datum.Null;
         }
 
+        int[]? columns = isOfAnyColumn ? []
+            : about.Length > 1 && relation is not null ? [about[1].Kind == DatumKind.Int ? (int)Math.Max(about[1].AsInt, 0) : relation.FindColumn(about[1].AsText) + 1]
+            : null;
         bool isOwner = relation is null or VirtualTableDef ? asker.Users.HasRightsOf(asker.User.Id, relation is null ? owner.Value : UserCatalog.Admin) : asker.Owns(AccessObject.Of(relation));
         return Any(privileges, isOwner, word => word is not ("SELECT" or "INSERT" or "UPDATE" or "DELETE" or "TRUNCATE" or "REFERENCES" or "TRIGGER" or "USAGE") ? null
-            : relation is null ? isOwner : asker.Context.System().HasPrivilege(asker.User.Name, oid, word), word => asker.MayGrant(relation is null ? null : AccessObject.Of(relation), word));
+            : relation is null ? isOwner : asker.Context.System().HasPrivilege(asker.User.Name, oid, word, columns), word => asker.MayGrant(relation is null ? null : AccessObject.Of(relation), word, columns?.FirstOrDefault() ?? 0));
     }
 
     /// <summary>False for a dropped column, and for a number that no column has; 42703 for such a name.</summary>

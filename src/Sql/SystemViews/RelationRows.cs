@@ -150,6 +150,7 @@ internal static class RelationRows
             .Set("attislocal", !isInherited)
             .Set("attinhcount", isInherited ? 1 : 0)
             .Set("attcollation", SystemScan.CollationOf(column.Type))
+            .Set("attacl", scan.Session.Users is { HasColumnPrivileges: true } ? AccessLists.OfColumn(scan, scan.Catalog.FindRelation(relation), number) : Datum.Null)
             .Done();
     }
 

@@ -22,8 +22,8 @@ internal static class RoutineRows
         Add("pg_trigger", scan => Triggers(scan).Select(one => Trigger(scan, one.Table, one.Trigger)));
         Add("pg_depend", Dependencies);
         Add("pg_extension", scan => [Extension(scan)]);
-        Add("information_schema.routines", scan => scan.Catalog.StoredFunctions.Select(function => Routine(scan, function)));
-        Add("information_schema.parameters", scan => scan.Catalog.StoredFunctions.SelectMany(function => Parameters(scan, function)));
+        Add("information_schema.routines", scan => scan.Catalog.StoredFunctions.Where(scan.Visible.Shows).Select(function => Routine(scan, function)));
+        Add("information_schema.parameters", scan => scan.Catalog.StoredFunctions.Where(scan.Visible.Shows).SelectMany(function => Parameters(scan, function)));
         Add("information_schema.triggers", StandardTriggers);
 
         void Add(string name, RowSourceOfSystem more) => rows[name] = rows.TryGetValue(name, out RowSourceOfSystem? others) ? scan => others(scan).Concat(more(scan)) : more;
@@ -179,7 +179,7 @@ internal static class RoutineRows
             .Set("routine_name", function.Name)
             .Set("routine_type", function.Kind.ToUpperInvariant())
             .Set("routine_body", function.Language == "sql" ? "SQL" : "EXTERNAL")
-            .Set("routine_definition", function.HasStandardBody ? "" : function.Body)
+            .Set("routine_definition", !scan.Visible.Owns(function.AsObject) ? null : function.HasStandardBody ? "" : function.Body)
             .Set("external_language", function.Language.ToUpperInvariant())
             .Set("parameter_style", "GENERAL")
             .Yes("is_deterministic", function.Volatility == Volatility.Immutable)
@@ -204,7 +204,7 @@ internal static class RoutineRows
     private static IEnumerable<Datum[]> StandardTriggers(SystemScan scan) =>
         from one in Triggers(scan)
         from kind in one.Trigger.Events
-        where kind != TriggerKind.Truncate
+        where kind != TriggerKind.Truncate && scan.Visible.Shows((Relation?)one.Table.View ?? one.Table)
         let alike = one.Table.Triggers.Where(other => other.Kind.HasFlag(kind) && other.Timing == one.Trigger.Timing && other.Level == one.Trigger.Level)
         select scan.Row()
             .Set("trigger_catalog", scan.Database)

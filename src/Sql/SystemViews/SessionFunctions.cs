@@ -59,11 +59,11 @@ internal static class SessionFunctions
                 AdvisoryLocks.LockScope Scope(EvaluationContext context) => new(shared, ofTransaction, ofTransaction ? context.System().TransactionStamp : 0);
                 AddOverloads("pg_" + end, SqlType.Void, keys, (arguments, context) =>
                 {
-                    context.System().AdvisoryLocks.Lock(Key(arguments, context), Pid(context), Scope(context), context);
+                    context.System().AdvisoryLocks.Lock(Key(arguments, context), Pid(context), Scope(context), context.System().Memory, context);
                     return Datum.Text("");
                 }, Volatility.Volatile);
                 AddOverloads("pg_try_" + end, SqlType.Bool, keys, (arguments, context) =>
-                    Datum.Bool(context.System().AdvisoryLocks.TryLock(Key(arguments, context), Pid(context), Scope(context))), Volatility.Volatile);
+                    Datum.Bool(context.System().AdvisoryLocks.TryLock(Key(arguments, context), Pid(context), Scope(context), context.System().Memory)), Volatility.Volatile);
             }
 
             AddOverloads("pg_advisory_unlock" + mode, SqlType.Bool, keys, (arguments, context) =>

@@ -47,13 +47,15 @@ internal static class SessionRows
         {
             (string? address, long? port) = Split(session.RemoteAddress);
             RoleEntry? role = scan.Session.Roles.FirstOrDefault(role => role.Name == session.User);
-            yield return scan.Row()
+            RowBuilder row = scan.Row()
                 .Set("datid", NamespaceRows.DatabaseOid(scan.Catalog, session.Database))
                 .Set("datname", session.Database)
                 .Set("pid", session.ProcessId)
                 .Set("usesysid", role is null ? Datum.Null : Datum.Int(CatalogOids.Role(role.Id)))
                 .Set("usename", session.User)
                 .Set("application_name", session.ApplicationName)
+                .Set("query", session.Query);
+            yield return session.IsHidden ? row.Done() : row
                 .Set("client_addr", address)
                 .Set("client_port", port is long number ? Datum.Int(number) : Datum.Int(-1))
                 .Set("backend_start", Datum.Timestamp(session.StartedAt))
@@ -63,7 +65,6 @@ internal static class SessionRows
                 .Set("wait_event_type", session.IsWaiting ? "Lock" : session.State == "active" ? null : "Client")
                 .Set("wait_event", session.IsWaiting ? "tuple" : session.State == "active" ? null : "ClientRead")
                 .Set("state", session.State)
-                .Set("query", session.Query)
                 .Set("backend_type", "client backend")
                 .Done();
         }

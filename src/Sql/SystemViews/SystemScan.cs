@@ -12,6 +12,8 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
 
     public ISystemAccess Session { get; } = context.Session as ISystemAccess ?? new NoSession(context);
 
+    public Visibility Visible => field ??= new Visibility(Session);
+
     public string Database => context.DatabaseName;
 
     public long Now => context.Now;

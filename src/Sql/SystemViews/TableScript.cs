@@ -43,6 +43,11 @@ internal sealed class TableScript
                 string name = arguments[0].AsText;
                 TableDef table = context.System().Catalog.Relations.OfType<TableDef>().FirstOrDefault(one => !one.IsSystem && one.StoredName == name)
                     ?? throw new DbException(SqlStates.UndefinedTable, $"there is no table \"{name}\"");
+                if (!new Visibility(context.System()).Shows(table, 0))
+                {
+                    throw AccessGate.Denied(context.System().User, AccessCommand.Select, AccessObject.Of(table));
+                }
+
                 var script = new TableScript(table, arguments[1].AsText, arguments.Length > 2 ? arguments[2].AsText : table.Schema, context.System());
                 return script.Statements().Select(statement => new[] { Datum.Text(statement) });
             });

@@ -52,7 +52,7 @@ internal static class UserTypeInformation
     private static IEnumerable<Datum[]> DomainColumns(SystemScan scan) =>
         from table in scan.Tables()
         from column in SystemScan.ColumnsOf(table)
-        where column.Domain is { IsArray: false }
+        where column.Domain is { IsArray: false } && scan.Visible.Shows(table, column.Ordinal + 1)
         select Named(scan, scan.Row(), "domain", column.Domain!)
             .Set("table_catalog", scan.Database).Set("table_schema", table.Schema).Set("table_name", table.Name).Set("column_name", column.Name).Done();
 

@@ -99,6 +99,9 @@ public abstract class ColumnCodec
     /// <summary>Appends the value; NULL becomes nil. 22003 for numerics over 38 digits.</summary>
     public abstract void Write(in Datum value, MsgPackWriter output);
 
+    /// <summary>As <see cref="Write"/>, with the bits of a NaN kept: the key of a row that 0.2.0 stored leads to its bucket.</summary>
+    public virtual void WriteExact(in Datum value, MsgPackWriter output) => Write(value, output);
+
     private protected DbException Wrong(in MsgPackReader reader) => new(
         SqlStates.DataCorrupted,
         $"a stored value of kind {reader.PeekKind()} cannot be read as {Type.DisplayName}");

@@ -13,6 +13,9 @@ internal sealed record AccessObject(AccessClass Class, long Id, string Name, uin
     /// <summary>A sequence that an earlier release has made, which did not keep its owner: it is one of those who may make tables.</summary>
     public bool IsOwnerUnknown { get; init; }
 
+    /// <summary>Null for other objects than tables, views and sequences.</summary>
+    public Relation? Relation { get; init; }
+
     /// <summary>Type of its rows in <c>_pico_privilege</c>.</summary>
     public string Type => Class switch
     {
@@ -27,9 +30,9 @@ internal sealed record AccessObject(AccessClass Class, long Id, string Name, uin
 
     public static AccessObject Of(Relation relation) => relation switch
     {
-        TableDef table => new(AccessClass.Table, (table.Partition?.Table ?? table).SpaceId, table.Name, table.Owner),
-        SequenceDef sequence => new(AccessClass.Sequence, sequence.Oid, sequence.Name, sequence.Owner) { Filled = sequence.FilledSpaces, IsOwnerUnknown = sequence.IsOwnerUnknown },
-        _ => new(AccessClass.View, relation.Oid, relation.Name, relation.Owner),
+        TableDef table => new(AccessClass.Table, (table.Partition?.Table ?? table).SpaceId, table.Name, table.Owner) { Relation = table },
+        SequenceDef sequence => new(AccessClass.Sequence, sequence.Oid, sequence.Name, sequence.Owner) { Filled = sequence.FilledSpaces, IsOwnerUnknown = sequence.IsOwnerUnknown, Relation = sequence },
+        _ => new(AccessClass.View, relation.Oid, relation.Name, relation.Owner) { Relation = relation },
     };
 
     public static AccessObject Of(RoutineDef routine) => new(AccessClass.Routine, routine.Id, routine.Name, routine.Owner);
@@ -68,6 +71,15 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
         }
     }
 
+    /// <summary>The same where privileges on columns count (<see cref="MayColumns"/>).</summary>
+    public void RequireColumns(AccessCommand command, AccessObject target, IReadOnlyCollection<int> columns)
+    {
+        if (!May(command, target) && !MayColumns(users, actor.Id, command, target, columns))
+        {
+            throw Denied(actor.Name, command, target);
+        }
+    }
+
     public void Require(AccessCommand command, Relation relation) => Require(command, AccessObject.Of(relation));
 
     /// <summary>Refuses unless the user may make objects of a class.</summary>
@@ -83,7 +95,7 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
         }
     }
 
-    private bool May(AccessCommand command, AccessObject target)
+    public bool May(AccessCommand command, AccessObject target)
     {
         WasAsked = true;
         return allowed is null || Array.IndexOf(allowed, command) >= 0
@@ -105,18 +117,36 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
             AccessRight.Admin => false,
             AccessRight.Own => Owns(users, userId, target),
             AccessRight.Self => userId == target.Id || Owns(users, userId, target) || Holds(users, userId, "alter", target),
-            AccessRight.Refer => Owns(users, userId, target) || Holds(users, userId, "references", target) || Holds(users, userId, "alter", target),
+            AccessRight.Refer => Owns(users, userId, target) || Holds(users, userId, "references", target),
+            AccessRight.Lock => Owns(users, userId, target) || Holds(users, userId, "update", target) || Holds(users, userId, "delete", target) || Holds(users, userId, "truncate", target),
             AccessRight.Use => Owns(users, userId, target) || Holds(users, userId, "usage", target) || Holds(users, userId, "write", target) || Fills(users, userId, target),
             AccessRight.Look => Owns(users, userId, target) || Holds(users, userId, "usage", target) || Holds(users, userId, "read", target) || Fills(users, userId, target),
             _ => Owns(users, userId, target) || Holds(users, userId, Word(right), target),
         };
     }
 
+    /// <summary>Whether a user may do this to the whole relation, or to each of some columns.</summary>
+    /// <param name="columns">Attribute numbers, where 0 stands for the whole relation. Empty: any one column will do.</param>
+    public static bool MayColumns(UserCatalog users, uint userId, AccessCommand command, AccessObject target, IReadOnlyCollection<int> columns)
+    {
+        string word = Word(AccessRules.Find(command, target.Class)!.Value);
+        return May(users, userId, command, target) || (columns.Count == 0 ? HoldsOn(null) : columns.All(column => column > 0 && HoldsOn(column)));
+
+        bool HoldsOn(int? column) => users.Reaches(userId, entry => entry.Privilege == word && entry.ObjectType == target.Type && (entry.ObjectId == target.Id
+            ? entry.Column > 0 && (column ?? entry.Column) == entry.Column
+            : entry.ObjectId == UserCatalog.AllObjects && SystemTableRights.IsCoveredByAll(target, word, column)));
+    }
+
     /// <summary>The privilege that <c>_pico_privilege</c> has for a right.</summary>
     public static string Word(AccessRight right) => right switch
     {
         AccessRight.Read or AccessRight.Look => "read",
-        AccessRight.Write => "write",
+        AccessRight.Write or AccessRight.Lock => "write",
+        AccessRight.Insert => "insert",
+        AccessRight.Update => "update",
+        AccessRight.Delete => "delete",
+        AccessRight.Truncate => "truncate",
+        AccessRight.Trigger => "trigger",
         AccessRight.Create => "create",
         AccessRight.Alter or AccessRight.Self => "alter",
         AccessRight.Drop => "drop",
@@ -135,9 +165,10 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
             return new DbException(SqlStates.InsufficientPrivilege, $"must be owner of {target.Class.ToString().ToLowerInvariant()} {target.Name}") { Denial = new AccessDenial("own", target.Type, target.Name, user) };
         }
 
-        string right = command == AccessCommand.Grant ? "grant" : Word(AccessRules.Find(command, target.Class) ?? AccessRight.Admin);
+        string exact = command == AccessCommand.Grant ? "grant" : Word(AccessRules.Find(command, target.Class) ?? AccessRight.Admin), right = InMessages(exact);
+        string? detail = exact == right ? null : $"The statement needs the {exact.ToUpperInvariant()} privilege.";
         string type = target.Class switch { AccessClass.Routine => "function", AccessClass.User => "user", AccessClass.Role => "role", AccessClass.Schema or AccessClass.Database => target.Type, _ => "space" };
-        return new DbException(SqlStates.InsufficientPrivilege, $"{Capital(right)} access to {type} '{target.Name}' is denied for user '{user}'")
+        return new DbException(SqlStates.InsufficientPrivilege, $"{Capital(right)} access to {type} '{target.Name}' is denied for user '{user}'", detail)
         {
             Denial = new AccessDenial(right, target.Type, target.Name, user),
         };
@@ -145,7 +176,7 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
 
     /// <summary>What nobody may do to a system table.</summary>
     public static DbException DeniedForAll(string privilege, string tableName) =>
-        new(SqlStates.InsufficientPrivilege, $"{Capital(privilege)} access to table '{tableName}' is denied for all users");
+        new(SqlStates.InsufficientPrivilege, $"{Capital(InMessages(privilege))} access to table '{tableName}' is denied for all users");
 
     /// <summary>Whether a user has all rights on an object, and may grant them.</summary>
     public static bool IsOwner(UserCatalog users, uint userId, AccessObject target) => userId == UserCatalog.Admin || Owns(users, userId, target);
@@ -156,14 +187,19 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
         || (target.Owner != UserCatalog.Admin && users.HasRightsOf(userId, target.Owner))
         || (target.IsOwnerUnknown && users.Holds(userId, "create", "table", UserCatalog.AllObjects));
 
-    private static bool Holds(UserCatalog users, uint userId, string privilege, AccessObject target) => users.Holds(userId, privilege, target.Type, target.Id);
+    private static bool Holds(UserCatalog users, uint userId, string privilege, AccessObject target) => SystemTableRights.IsCoveredByAll(target, privilege, 0)
+        ? users.Holds(userId, privilege, target.Type, target.Id)
+        : users.Reaches(userId, entry => entry.Column == 0 && PrivilegeRows.Includes(entry.Privilege, privilege) && (entry.ObjectType, entry.ObjectId) == (target.Type, target.Id));
+
+    /// <summary>Messages and audit events name the parts of write as Picodata does.</summary>
+    private static string InMessages(string privilege) => PrivilegeRows.WriteParts.Contains(privilege) ? PrivilegeRows.Write : privilege;
 
     /// <summary>Who writes a table draws from the sequences that fill its columns.</summary>
     private static bool Fills(UserCatalog users, uint userId, AccessObject sequence)
     {
         foreach (uint table in sequence.Filled)
         {
-            if (users.Holds(userId, "write", "table", table))
+            if (users.Reaches(userId, entry => entry is { Privilege: "write" or "insert" or "update", ObjectType: "table" } && (entry.ObjectId == table || entry.ObjectId == UserCatalog.AllObjects)))
             {
                 return true;
             }

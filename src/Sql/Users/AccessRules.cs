@@ -8,7 +8,7 @@ internal enum AccessCommand
 {
     Select, SelectForUpdate, Insert, Update, Delete, Truncate, LockForReading, LockForWriting,
     NextValue, CurrentValue, SetValue,
-    Create, Replace, Alter, AlterOwn, Rename, Comment, ChangeOwner, Drop, CreateIndex, RenameIndex, DropIndex, ChangePolicies, ChangeTriggers, Reference,
+    Create, Replace, Alter, AlterOwn, Rename, Comment, ChangeOwner, Drop, CreateIndex, RenameIndex, DropIndex, ChangePolicies, CreateTrigger, ChangeTriggers, Reference,
     Call, Grant,
     CreateDatabase, ConfigureCluster, Checkpoint, Backup, Restore, AuditPolicy, RestorePoint, WriteLog, ReloadFiles, GrantOnAll,
 }
@@ -20,7 +20,13 @@ internal enum AccessClass { Table, View, Sequence, Routine, Type, User, Role, Sc
 internal enum AccessRight
 {
     /// <summary>These are granted, on one object or on all of its type. Owners and admin have them without.</summary>
-    Read, Write, Create, Alter, Drop, Execute,
+    Read, Write, Create, Alter, Drop, Execute, Trigger,
+
+    /// <summary>The parts of write on a table or view, which are granted one by one too.</summary>
+    Insert, Update, Delete, Truncate,
+
+    /// <summary>To stop those who write: any of update, delete and truncate.</summary>
+    Lock,
 
     /// <summary>To draw from a sequence: granted as usage or write, or write on a table of the same owner that it fills a column of.</summary>
     Use,
@@ -54,19 +60,19 @@ internal static class AccessRules
         new(AccessCommand.Select, AccessClass.Table, AccessRight.Read),
         new(AccessCommand.Select, AccessClass.View, AccessRight.Read),
         new(AccessCommand.Select, AccessClass.Sequence, AccessRight.Read),
-        new(AccessCommand.SelectForUpdate, AccessClass.Table, AccessRight.Write),
-        new(AccessCommand.SelectForUpdate, AccessClass.View, AccessRight.Write),
-        new(AccessCommand.Insert, AccessClass.Table, AccessRight.Write),
-        new(AccessCommand.Update, AccessClass.Table, AccessRight.Write),
-        new(AccessCommand.Delete, AccessClass.Table, AccessRight.Write),
-        new(AccessCommand.Insert, AccessClass.View, AccessRight.Write),
-        new(AccessCommand.Update, AccessClass.View, AccessRight.Write),
-        new(AccessCommand.Delete, AccessClass.View, AccessRight.Write),
-        new(AccessCommand.Truncate, AccessClass.Table, AccessRight.Write),
+        new(AccessCommand.SelectForUpdate, AccessClass.Table, AccessRight.Update),
+        new(AccessCommand.SelectForUpdate, AccessClass.View, AccessRight.Update),
+        new(AccessCommand.Insert, AccessClass.Table, AccessRight.Insert),
+        new(AccessCommand.Update, AccessClass.Table, AccessRight.Update),
+        new(AccessCommand.Delete, AccessClass.Table, AccessRight.Delete),
+        new(AccessCommand.Insert, AccessClass.View, AccessRight.Insert),
+        new(AccessCommand.Update, AccessClass.View, AccessRight.Update),
+        new(AccessCommand.Delete, AccessClass.View, AccessRight.Delete),
+        new(AccessCommand.Truncate, AccessClass.Table, AccessRight.Truncate),
         new(AccessCommand.LockForReading, AccessClass.Table, AccessRight.Read),
-        new(AccessCommand.LockForWriting, AccessClass.Table, AccessRight.Write),
+        new(AccessCommand.LockForWriting, AccessClass.Table, AccessRight.Lock),
         new(AccessCommand.LockForReading, AccessClass.View, AccessRight.Read),
-        new(AccessCommand.LockForWriting, AccessClass.View, AccessRight.Write),
+        new(AccessCommand.LockForWriting, AccessClass.View, AccessRight.Lock),
         new(AccessCommand.NextValue, AccessClass.Sequence, AccessRight.Use),
         new(AccessCommand.CurrentValue, AccessClass.Sequence, AccessRight.Look),
         new(AccessCommand.SetValue, AccessClass.Sequence, AccessRight.Write),
@@ -123,6 +129,8 @@ internal static class AccessRules
 
 
         // a trigger runs with the rights of whoever writes the table
+        new(AccessCommand.CreateTrigger, AccessClass.Table, AccessRight.Trigger),
+        new(AccessCommand.CreateTrigger, AccessClass.View, AccessRight.Trigger),
         new(AccessCommand.ChangeTriggers, AccessClass.Table, AccessRight.Own),
         new(AccessCommand.ChangeTriggers, AccessClass.View, AccessRight.Own),
         new(AccessCommand.ChangeOwner, AccessClass.Routine, AccessRight.Own),
@@ -170,7 +178,7 @@ internal static class AccessRules
         [typeof(CallStatement)] = [AccessCommand.Call],
 
         [typeof(CreateTableStatement)] = [AccessCommand.Create, AccessCommand.Alter, AccessCommand.Reference, AccessCommand.Select],
-        [typeof(CreateIndexStatement)] = [AccessCommand.CreateIndex],
+        [typeof(CreateIndexStatement)] = [AccessCommand.CreateIndex, AccessCommand.Alter],
         [typeof(CreateViewStatement)] = [AccessCommand.Create, AccessCommand.Replace],
         [typeof(CreateSequenceStatement)] = [AccessCommand.Create, AccessCommand.Alter],
         [typeof(CreateProcedureStatement)] = [AccessCommand.Create, AccessCommand.Replace],
@@ -184,7 +192,7 @@ internal static class AccessRules
         [typeof(AlterSequenceStatement)] = [AccessCommand.Alter],
         [typeof(CreateFunctionStatement)] = [AccessCommand.Create, AccessCommand.Replace],
         [typeof(AlterFunctionStatement)] = [AccessCommand.Rename, AccessCommand.Replace, AccessCommand.ChangeOwner, AccessCommand.Create],
-        [typeof(CreateTriggerStatement)] = [AccessCommand.ChangeTriggers, AccessCommand.Call],
+        [typeof(CreateTriggerStatement)] = [AccessCommand.CreateTrigger, AccessCommand.ChangeTriggers, AccessCommand.Call],
         [typeof(RenameTriggerStatement)] = [AccessCommand.ChangeTriggers],
         [typeof(DropTriggerStatement)] = [AccessCommand.ChangeTriggers],
         [typeof(AlterUserStatement)] = [AccessCommand.Alter, AccessCommand.AlterOwn, AccessCommand.Create],

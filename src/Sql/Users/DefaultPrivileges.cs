@@ -37,7 +37,7 @@ internal static class DefaultPrivileges
         uint[] owners = statement.Owners.Count == 0 ? [context.ActorId] : [.. statement.Owners.Select(name => ddl.NewOwner(name, statement.Position))];
         uint[] places = statement.Schemas.Count == 0 ? [ddl.Catalog.Database.Oid] : [.. statement.Schemas.Select(name => ddl.Catalog.GetSchema(name, statement.Position).Oid)];
         UserEntry[] grantees = [.. grant.Grantees.Select(name => ddl.Role(name, statement.Position))];
-        (string type, string[] privileges) = Stored(grant);
+        (string type, string[] privileges) = Stored(context, grant);
 
         // as with OWNER TO, who has the owner's role decides
         context.Gate.RequireNothing();
@@ -107,7 +107,7 @@ internal static class DefaultPrivileges
         }
         else
         {
-            UserRows.Put(context.Transaction, granted, 1);
+            PrivilegeRows.Change(context.Transaction, granted, isRevoke: false, 1);
         }
     }
 
@@ -123,7 +123,7 @@ internal static class DefaultPrivileges
     private static bool NumbersHidden(CatalogSnapshot catalog, Relation relation) => relation is SequenceDef sequence && sequence.OwnerColumnIn(catalog) is { IsHidden: true };
 
     /// <summary>The type and the privileges of the rows. Nothing follows from those about types: everybody may use them.</summary>
-    private static (string Type, string[] Privileges) Stored(GrantStatement grant)
+    private static (string Type, string[] Privileges) Stored(UserStatementContext context, GrantStatement grant)
     {
         (string type, string noun, string[] words) = grant.Kind switch
         {
@@ -138,6 +138,6 @@ internal static class DefaultPrivileges
             throw new DbException(SqlStates.InvalidGrantOperation, $"invalid privilege type {other.ToUpperInvariant()} for {noun}");
         }
 
-        return (type, type is Tables or Sequences ? [.. UserStatements.Stored(grant)] : grant.Privileges.Contains("all") ? words : [.. grant.Privileges]);
+        return (type, type is Tables or Sequences ? UserStatements.Stored(context, grant) : grant.Privileges.Contains("all") ? words : [.. grant.Privileges]);
     }
 }

@@ -15,8 +15,8 @@ internal static class GrantOptions
     /// <param name="entry">As the owner would grant it.</param>
     public static void Change(UserStatementContext context, GrantStatement grant, AccessObject target, PrivilegeEntry entry, UserEntry grantee)
     {
-        uint? passer = AccessGate.IsOwner(context.Users, context.ActorId, target) ? null : Holder(context.Users, context.ActorId, target, entry.Privilege)
-            ?? (grant.IsRevoke ? Holder(context.Users, context.ActorId, target, null) : null);
+        uint? passer = AccessGate.IsOwner(context.Users, context.ActorId, target) ? null : Holder(context.Users, context.ActorId, target, entry.Privilege, entry.Column)
+            ?? (grant.IsRevoke ? Holder(context.Users, context.ActorId, target, null, entry.Column) : null);
         if (passer is null)
         {
             context.Gate.Require(AccessCommand.Grant, target);
@@ -36,21 +36,32 @@ internal static class GrantOptions
         }
 
         entry = entry with { PassedBy = passer };
+        Apply(context, grant, target, entry, grantee);
+        foreach (PrivilegeEntry onColumn in grant.IsRevoke && entry.Column == 0 ? RelationGrants.ColumnsUnder(context.Users, target, entry) : [])
+        {
+            Apply(context, grant, target, onColumn, grantee);
+        }
+    }
+
+    private static void Apply(UserStatementContext context, GrantStatement grant, AccessObject target, PrivilegeEntry entry, UserEntry grantee)
+    {
+        string name = entry.Column == 0 ? target.Name : $"{target.Name}.{target.Relation!.Columns[entry.Column - 1].Name}";
         if (grant is not { HasGrantOption: true, IsRevoke: true })
         {
-            UserStatements.Change(context, grant.IsRevoke, entry, grantee, target.Name);
+            UserStatements.Change(context, grant.IsRevoke, entry, grantee, name);
         }
 
         if (grant.HasGrantOption || grant.IsRevoke)
         {
-            UserStatements.Change(context, grant.IsRevoke, entry with { IsOption = true }, grantee, target.Name);
+            UserStatements.Change(context, grant.IsRevoke, entry with { IsOption = true }, grantee, name);
         }
     }
 
     /// <summary>The user, or a role whose rights it has, that holds the option; null when there is none.</summary>
-    /// <param name="privilege">Null for any. ALL gives ALTER, which serves for REFERENCES too.</param>
-    public static uint? Holder(UserCatalog users, uint userId, AccessObject target, string? privilege) => users.GrantsOn(target)
-        .Where(entry => entry.IsOption && (privilege is null || entry.Privilege == privilege || (entry.Privilege, privilege) is ("alter", "references")))
+    /// <param name="privilege">Null for any.</param>
+    /// <param name="column">The attribute number; 0 for the whole object.</param>
+    public static uint? Holder(UserCatalog users, uint userId, AccessObject target, string? privilege, int column = 0) => users.GrantsOn(target)
+        .Where(entry => entry.IsOption && (entry.Column == 0 || entry.Column == column) && (privilege is null || PrivilegeRows.Includes(entry.Privilege, privilege)))
         .Select(entry => entry.GranteeId).Where(holder => users.HasRightsOf(userId, holder)).OrderBy(holder => holder != userId).Select(holder => (uint?)holder).FirstOrDefault();
 
     /// <summary>Ends a statement that has taken options away: what rested on them goes too, or it is 2BP01.</summary>
@@ -58,13 +69,13 @@ internal static class GrantOptions
     {
         foreach (IGrouping<(string Type, long Id), PrivilegeEntry> revoked in context.RevokedOptions.GroupBy(entry => (entry.ObjectType, entry.ObjectId)).ToArray())
         {
-            HashSet<(uint, string)> gone = [.. revoked.Select(entry => (entry.GranteeId, entry.Word))];
-            List<PrivilegeEntry> loose = [.. context.Users.Privileges.Where(entry => (entry.ObjectType, entry.ObjectId) == revoked.Key && !gone.Contains((entry.GranteeId, entry.Word)))];
-            var options = new HashSet<(uint, string)>();
+            HashSet<(uint, string)> gone = [.. revoked.SelectMany(PrivilegeRows.PartsOf).Select(entry => (entry.GranteeId, entry.Word))];
+            List<PrivilegeEntry> loose = [.. context.Users.Privileges.Where(entry => (entry.ObjectType, entry.ObjectId) == revoked.Key).SelectMany(PrivilegeRows.PartsOf).Where(entry => !gone.Contains((entry.GranteeId, entry.Word)))];
+            var options = new HashSet<(uint Holder, string Privilege, int Column)>();
             for (int known = -1; known < options.Count;)
             {
                 known = options.Count;
-                options.UnionWith([.. loose.Where(entry => entry.IsOption && Rests(entry)).Select(entry => (entry.GranteeId, entry.Privilege))]);
+                options.UnionWith([.. loose.Where(entry => entry.IsOption && Rests(entry)).Select(entry => (entry.GranteeId, entry.Privilege, entry.Column))]);
             }
 
             foreach (PrivilegeEntry entry in loose.Where(entry => !Rests(entry)))
@@ -77,7 +88,8 @@ internal static class GrantOptions
             }
 
             bool Rests(PrivilegeEntry entry) =>
-                entry.PassedBy is not { } passer || options.Contains((passer, entry.Privilege)) || (entry.Privilege == "references" && options.Contains((passer, "alter")));
+                entry.PassedBy is not { } passer || options.Any(option =>
+                    option.Holder == passer && PrivilegeRows.Includes(option.Privilege, entry.Privilege) && (option.Column == 0 || option.Column == entry.Column));
         }
     }
 }

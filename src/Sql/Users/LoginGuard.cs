@@ -12,29 +12,30 @@ public enum LoginVerdict : byte { Refused = 0, Proved = 1, Locked = 2 }
 /// </summary>
 internal sealed class LoginGuard
 {
-    private readonly Dictionary<string, int> failures = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string User, bool IsHttp), int> failures = [];
     private readonly Lock gate = new();
 
     /// <summary>Judges one answer.</summary>
     /// <param name="max">0: never locked.</param>
     /// <param name="isKnown">Names of nobody are not counted, so that guessing names costs no memory.</param>
     /// <param name="fits">Whether it was right, which does not count when the user is locked out.</param>
-    public LoginVerdict Judge(string user, long max, bool isKnown, bool fits)
+    /// <param name="isHttp">Failures over HTTP are counted apart, and lock the user out of HTTP alone.</param>
+    public LoginVerdict Judge(string user, long max, bool isKnown, bool fits, bool isHttp)
     {
         lock (gate)
         {
-            if (max > 0 && failures.GetValueOrDefault(user) >= max)
+            if (max > 0 && Math.Max(failures.GetValueOrDefault((user, false)), failures.GetValueOrDefault((user, isHttp))) >= max)
             {
                 return LoginVerdict.Locked;
             }
 
             if (fits)
             {
-                failures.Remove(user);
+                failures.Remove((user, isHttp));
             }
             else if (isKnown)
             {
-                failures[user] = failures.GetValueOrDefault(user) + 1;
+                failures[(user, isHttp)] = failures.GetValueOrDefault((user, isHttp)) + 1;
             }
 
             return fits ? LoginVerdict.Proved : LoginVerdict.Refused;
@@ -46,7 +47,7 @@ internal sealed class LoginGuard
     {
         lock (gate)
         {
-            return max > 0 && failures.GetValueOrDefault(user) >= max;
+            return max > 0 && failures.GetValueOrDefault((user, false)) >= max;
         }
     }
 
@@ -54,7 +55,8 @@ internal sealed class LoginGuard
     {
         lock (gate)
         {
-            failures.Remove(user);
+            failures.Remove((user, false));
+            failures.Remove((user, true));
         }
     }
 }

@@ -61,7 +61,7 @@ internal static class RoleOptions
         }
         else
         {
-            settings[name] = KeptValue(name, value, "a user");
+            settings[name] = KeptValue(name, value, "a user", context.ActorId);
         }
 
         Put(context, user, user.Attributes with { Settings = settings });
@@ -69,10 +69,15 @@ internal static class RoleOptions
 
     /// <summary>The value of a setting as it is kept for sessions to begin with; 55P02, 42704, 22023.</summary>
     /// <param name="whose">As <c>a user</c>.</param>
-    public static string KeptValue(string name, string value, string whose) => SessionIdentity.Keeps(name) || SettingDef.TryFind(name) is { IsOfStart: true }
+    public static string KeptValue(string name, string value, string whose, uint actor) => SessionIdentity.Keeps(name) || SettingDef.TryFind(name) is { IsOfStart: true }
         || (SettingDef.TryFind(name) is { Name: "standard_conforming_strings" } strings && strings.Normalize(value) == "off") // pg_dump would take printed definitions to follow it
         ? throw new DbException(SqlStates.CantChangeRuntimeParameter, $"parameter \"{name}\" cannot be kept for {whose}")
-        : name.Contains('.') ? value : SettingDef.Find(name).Normalize(value);
+        : name.Contains('.') ? value : Keepable(SettingDef.Find(name), actor).Normalize(value);
+
+    /// <summary>42501 for a setting that only admin may change: a value that is kept would reach admin's sessions too.</summary>
+    public static SettingDef Keepable(SettingDef setting, uint actor) => !setting.IsOfAdmin || actor == UserCatalog.Admin
+        ? setting
+        : throw new DbException(SqlStates.InsufficientPrivilege, $"permission denied to set parameter \"{setting.Name}\"");
 
     /// <summary>CREATEDB is the right to create on the universe; nobody gives it who has it not.</summary>
     private static void AllowDatabases(UserStatementContext context, UserEntry user, bool may)

@@ -26,14 +26,26 @@ internal sealed record PrivilegeEntry(uint GrantorId, uint GranteeId, string Pri
     /// <summary>Who has granted it by his own grant option; null when an owner has.</summary>
     public uint? PassedBy { get; init; }
 
-    /// <summary>What the column <c>privilege</c> has, a part of the key: <c>read</c>, with the option <c>read*</c>, from the user 40 <c>read/40</c> and <c>read*/40</c>.</summary>
-    public string Word => Privilege + (IsOption ? "*" : "") + (PassedBy is { } passer ? $"/{passer}" : "");
+    /// <summary>The attribute number of the column that it is about; 0 for the whole object.</summary>
+    public int Column { get; init; }
+
+    /// <summary>
+    /// What the column <c>privilege</c> has, a part of the key: <c>read</c>, with the option <c>read*</c>, from the user 40 <c>read/40</c> and <c>read*/40</c>.
+    /// On the third column it begins with <c>read(3)</c>.
+    /// </summary>
+    public string Word => Privilege + (Column > 0 ? $"({Column})" : "") + (IsOption ? "*" : "") + (PassedBy is { } passer ? $"/{passer}" : "");
 
     /// <summary>Takes apart the word that was read into <see cref="Privilege"/>.</summary>
     public PrivilegeEntry Parsed()
     {
-        string[] parts = Privilege.Split('/');
-        PrivilegeEntry parsed = this with { Privilege = parts[0].TrimEnd('*'), IsOption = parts[0].EndsWith('*'), PassedBy = parts is [_, var id] && uint.TryParse(id, out uint passer) ? passer : null };
+        string[] parts = Privilege.Split('/'), named = parts[0].TrimEnd('*').Split('(', ')');
+        PrivilegeEntry parsed = this with
+        {
+            Privilege = named[0],
+            Column = named is [_, var number, _] && int.TryParse(number, out int column) ? column : 0,
+            IsOption = parts[0].EndsWith('*'),
+            PassedBy = parts is [_, var id] && uint.TryParse(id, out uint passer) ? passer : null,
+        };
         return parsed.Word == Privilege ? parsed : this;
     }
 }
@@ -78,6 +90,7 @@ internal sealed class UserCatalog
         byGrantee = Privileges.ToLookup(privilege => privilege.GranteeId);
         granted = [.. Privileges.Where(privilege => privilege is { Privilege: "execute", ObjectType: "role" }).Select(privilege => (uint)privilege.ObjectId)];
         Defaults = [.. Privileges.Where(DefaultPrivileges.Is)];
+        HasColumnPrivileges = Privileges.Any(privilege => privilege.Column > 0);
     }
 
     public IReadOnlyCollection<UserEntry> Users => byId.Values;
@@ -86,6 +99,8 @@ internal sealed class UserCatalog
 
     /// <summary>Those of <see cref="Privileges"/> that are about future objects; mostly none.</summary>
     public IReadOnlyList<PrivilegeEntry> Defaults { get; }
+
+    public bool HasColumnPrivileges { get; }
 
     /// <summary>Users under the audit policy; mostly nobody.</summary>
     private HashSet<uint> Audited { get; init; } = [];
@@ -130,7 +145,7 @@ internal sealed class UserCatalog
     /// <param name="objectId">The object, or <see cref="AllObjects"/> to ask for the privilege on all of them.</param>
     public bool Holds(uint userId, string privilege, string objectType, long objectId) =>
         userId == Admin || Reaches(userId, entry =>
-            entry.Privilege == privilege && entry.ObjectType == objectType && (entry.ObjectId == objectId || entry.ObjectId == AllObjects));
+            entry.Column == 0 && PrivilegeRows.Includes(entry.Privilege, privilege) && entry.ObjectType == objectType && (entry.ObjectId == objectId || entry.ObjectId == AllObjects));
 
     /// <summary>What was granted on an object, or on all of its type.</summary>
     public IEnumerable<PrivilegeEntry> GrantsOn(AccessObject target)
@@ -158,8 +173,8 @@ internal sealed class UserCatalog
     /// <summary>Whether granting <paramref name="role"/> to <paramref name="grantee"/> would make a role its own member.</summary>
     public bool WouldLoop(uint role, uint grantee) => role == grantee || Memberships(role, inheritedOnly: false).Contains(grantee);
 
-    /// <summary>Roles have the rights of public without being its members.</summary>
-    private bool Reaches(uint userId, Func<PrivilegeEntry, bool> fits) =>
+    /// <summary>Whether the user, or a role whose rights he has, holds a fitting privilege. Roles have the rights of public without being its members.</summary>
+    public bool Reaches(uint userId, Func<PrivilegeEntry, bool> fits) =>
         byGrantee[userId].Any(fits) || Memberships(userId, inheritedOnly: true).Any(role => byGrantee[role].Any(fits))
         || (userId != Public && Find(userId) is { IsRole: true } && Reaches(Public, fits));
 

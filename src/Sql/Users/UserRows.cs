@@ -28,6 +28,11 @@ internal static class UserRows
         SystemRows.Of(privilege.ObjectId),
         SystemRows.Of(schemaVersion));
 
+    /// <summary>Sees what the running statement has written.</summary>
+    public static bool Has(Transaction transaction, PrivilegeEntry privilege) => new SystemWriter(transaction).Lock(
+        SystemRows.SpaceOf(transaction, PicoSystemTables.Privilege),
+        new RowBuilder(4).Number(privilege.GranteeId).Text(privilege.Word).Text(privilege.ObjectType).Number(privilege.ObjectId).Row());
+
     public static bool Delete(Transaction transaction, PrivilegeEntry privilege) => SystemRows.Delete(
         transaction,
         PicoSystemTables.Privilege,

@@ -90,10 +90,11 @@ internal static class UserStatements
     /// <summary>0A000 for what a GRANT or REVOKE says that is not done here.</summary>
     public static void CheckDone(GrantStatement grant)
     {
+        RelationGrants.CheckColumns(grant);
         bool takesOption = grant is { Objects.Count: > 0, Kind: ObjectKind.Table or ObjectKind.Sequence or ObjectKind.Function or ObjectKind.Procedure or ObjectKind.Routine };
         if ((grant.HasGrantOption && !takesOption ? "the grant option for this kind of object" : grant.NotDone) is { } what)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"{what} is not supported", hint: "owners grant rights on whole objects", position: grant.Position);
+            throw new DbException(SqlStates.FeatureNotSupported, $"{what} is not supported", position: grant.Position);
         }
     }
 
@@ -101,8 +102,11 @@ internal static class UserStatements
         SqlStates.FeatureNotSupported, "USAGE of a type belongs to everybody, and cannot be revoked", hint: "put the type into a schema, and revoke USAGE of that", position: grant.Position);
 
     /// <summary>The stored names of a statement's privileges. ALL gives ALTER, which serves for REFERENCES too, and takes both.</summary>
-    public static IEnumerable<string> Stored(GrantStatement grant) =>
-        grant.Privileges.Concat(grant.IsRevoke && grant.Privileges.Contains("all") ? ["references"] : []).SelectMany(word => Stored(word, grant.Kind)).Distinct();
+    public static string[] Stored(UserStatementContext context, GrantStatement grant)
+    {
+        string[] words = [.. grant.Privileges.Concat(grant.IsRevoke && grant.Privileges.Contains("all") ? ["references"] : []).SelectMany(word => Stored(word, grant.Kind)).Distinct()];
+        return RelationGrants.ForMembers(context, grant, PrivilegeRows.WriteParts.All(words.Contains) ? [.. words.Except(PrivilegeRows.WriteParts).Union([PrivilegeRows.Write])] : words);
+    }
 
     /// <summary>What is stored for a password, checked against the policy.</summary>
     public static (string Method, string Secret) Secret(UserStatementContext context, string user, string password, PasswordMethod? method)
@@ -427,10 +431,13 @@ internal static class UserStatements
 
         foreach (GrantStatement ofKind in ByKind(context, grant))
         {
+            string[] privileges = Stored(context, ofKind);
             foreach (UserEntry grantee in grant.Grantees.Select(name => Grantee(context, name)))
             {
+                RelationGrants.ChangeColumns(context, ofKind, grantee);
+
                 // older members have no foreign keys, and know no such right
-                foreach (string privilege in Stored(ofKind).Where(word => word != "references" || grant.IsRevoke || MemberVersions.AreCurrent(context.Transaction)))
+                foreach (string privilege in privileges.Where(word => word != "references" || grant.IsRevoke || MemberVersions.AreCurrent(context.Transaction)))
                 {
                     GrantOne(context, ofKind, grantee, privilege);
                 }
@@ -527,17 +534,8 @@ internal static class UserStatements
         UserRows.Put(context.Transaction, new PrivilegeEntry(context.ActorId, granteeId, privilege, type, id), context.SchemaVersion);
 
     /// <summary>False when nothing was changed: it was so before.</summary>
-    private static bool Change(UserStatementContext context, bool isRevoke, PrivilegeEntry privilege)
-    {
-        if (isRevoke)
-        {
-            return UserRows.Delete(context.Transaction, privilege);
-        }
-
-        bool isNew = !context.Users.Privileges.Any(entry => entry with { GrantorId = privilege.GrantorId } == privilege);
-        UserRows.Put(context.Transaction, privilege, context.SchemaVersion);
-        return isNew;
-    }
+    private static bool Change(UserStatementContext context, bool isRevoke, PrivilegeEntry privilege) =>
+        PrivilegeRows.Change(context.Transaction, privilege, isRevoke, context.SchemaVersion);
 
     /// <summary>The same, and the audit log is told.</summary>
     /// <param name="name">Of the object; null for all of its type.</param>
@@ -606,14 +604,14 @@ internal static class UserStatements
     private static IEnumerable<string> Stored(string word, ObjectKind? kind) => word switch
     {
         "select" => ["read"],
-        "insert" or "update" or "delete" or "truncate" => ["write"],
+        "insert" or "update" or "delete" or "truncate" => [kind is ObjectKind.Table ? word : "write"],
         "session" or "usage" when kind is null => ["login"],
         "usage" when kind is ObjectKind.Sequence => ["usage"],
-        "references" when kind is ObjectKind.Table => ["references"],
+        "references" or "trigger" when kind is ObjectKind.Table => [word],
         "usage" or "references" or "trigger" or "connect" or "temporary" or "temp" => [],
         "all" => kind is ObjectKind.Procedure or ObjectKind.Function or ObjectKind.Routine ? ["execute", "drop"]
             : kind is ObjectKind.Sequence ? ["usage", "read", "write", "alter", "drop"]
-            : kind is ObjectKind.Table or null ? ["read", "write", "create", "alter", "drop"]
+            : kind is ObjectKind.Table or null ? ["read", "write", "create", "alter", "drop", "trigger"]
             : [],
         _ => [word],
     };

@@ -496,6 +496,7 @@ public sealed unsafe partial class Transaction : IDisposable
         SpaceOverlay overlay = overlays![entry.SpaceId];
         overlay.BeginWrite(Statement);
         overlay.TakeBack(entry.Row, entry.Previous);
+        ownSequenceValues?.Forget(entry.Row);
         engine.Arena.FreeRow(entry.Row);
     }
 

@@ -9,6 +9,8 @@ namespace Picodata.Storage;
 /// </summary>
 public sealed unsafe partial class Transaction
 {
+    private OwnSequenceValues? ownSequenceValues;
+
     /// <summary>Versions of spaces that this transaction made; null for dropped ones.</summary>
     private Dictionary<uint, Space?>? pending;
     private DatabaseSchema? ownSchema;
@@ -139,6 +141,18 @@ public sealed unsafe partial class Transaction
         }
 
         WriteSequenceData(sequenceId, sequence.Last(value, isCalled), TryGetSequenceData(sequenceId, out _));
+    }
+
+    /// <summary>After a rollback to a savepoint: writes again the last values of the sequences that are still this transaction's own.</summary>
+    public void KeepSequenceValues()
+    {
+        foreach ((uint sequence, long last) in ownSequenceValues?.Current(OwnSequenceRow) ?? [])
+        {
+            if (TryGetSequenceData(sequence, out long stored) is var exists && (!exists || stored != last))
+            {
+                WriteSequenceData(sequence, last, exists);
+            }
+        }
     }
 
     private static bool IsSchemaSpace(uint spaceId) => spaceId is SystemSpaces.Space or SystemSpaces.Index or SystemSpaces.Truncate;
@@ -407,11 +421,14 @@ public sealed unsafe partial class Transaction
     }
 
     /// <summary>Definition of a sequence whose row this transaction has written, else null.</summary>
-    private SequenceDefinition? OwnSequence(uint sequenceId)
+    private SequenceDefinition? OwnSequence(uint sequenceId) =>
+        OwnSequenceRow(sequenceId) is not 0 and var own ? SequenceDefinition.Read(RowArena.Span(own)) : null;
+
+    private nint OwnSequenceRow(uint sequenceId)
     {
         if (overlays is null || !overlays.ContainsKey(SystemSpaces.Sequence))
         {
-            return null;
+            return 0;
         }
 
         SpaceOverlay overlay = overlays[SystemSpaces.Sequence];
@@ -420,7 +437,7 @@ public sealed unsafe partial class Transaction
         {
             FullKey(overlay.Space, key, bytes, out Probe probe);
             nint own = overlay.Touched.Find(in probe);
-            return own == 0 || SpaceOverlay.IsTombstone(own) ? null : SequenceDefinition.Read(RowArena.Span(own));
+            return SpaceOverlay.IsTombstone(own) ? 0 : own;
         }
     }
 
@@ -444,6 +461,8 @@ public sealed unsafe partial class Transaction
         {
             throw new DbException(SqlStates.LockNotAvailable, $"sequence {sequenceId} is being changed by another transaction");
         }
+
+        (ownSequenceValues ??= new OwnSequenceValues()).Note(OwnSequenceRow(sequenceId), sequenceId, value);
     }
 
     private static byte[] SequenceKey(uint sequenceId)

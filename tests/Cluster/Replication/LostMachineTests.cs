@@ -89,7 +89,7 @@ public sealed class LostMachineTests
         set.Authority.Promote("b", ["b"]);
         await Assert.ThrowsAsync<DiskFullException>(() => a.Node!.ApplyReignAsync(set.Authority.Current, Never));
         Assert.Equal(ReplicationRole.Fenced, a.Node!.Role);
-        Assert.Equal(SqlStates.ReadOnlySqlTransaction, Assert.Throws<DbException>(() => a.Put(1, 1)).SqlState);
+        Assert.Equal(SqlStates.SerializationFailure, Assert.Throws<DbException>(() => a.Put(1, 1)).SqlState);
         await b.Node!.ApplyReignAsync(set.Authority.Current, Never);
         a.Disk.Faults = null;
         await set.WaitInSyncAsync(2);

@@ -98,7 +98,7 @@ public sealed class ReplicationTests
         await using TestReplicaset set = await TestReplicaset.StartAsync(2);
         await set["a"].Database.WaitDurableAsync(set["a"].CreateTable(), CancellationToken.None);
         DbException refused = Assert.Throws<DbException>(() => set["b"].Put(1, 1));
-        Assert.Equal(SqlStates.ReadOnlySqlTransaction, refused.SqlState);
+        Assert.Equal(SqlStates.SerializationFailure, refused.SqlState);
     }
 
     [Fact]
@@ -330,7 +330,7 @@ public sealed class ReplicationTests
         set.Authority.IsReachable = true;
         await set.PublishAsync();
         Assert.Equal(SqlStates.StatementCompletionUnknown, (await Assert.ThrowsAsync<DbException>(() => unknown.WaitAsync(TimeSpan.FromSeconds(10)))).SqlState);
-        Assert.Equal(SqlStates.ReadOnlySqlTransaction, Assert.Throws<DbException>(() => a.Put(5, 5)).SqlState);
+        Assert.Equal(SqlStates.SerializationFailure, Assert.Throws<DbException>(() => a.Put(5, 5)).SqlState);
         await set["b"].PutAcknowledgedAsync(200, 200);
         Assert.Equal(31, set["c"].Rows().Count);
         Assert.Equal([1L, 2L], set["c"].Database.Reigns().Select(reign => reign.Term));
@@ -354,7 +354,7 @@ public sealed class ReplicationTests
         await a.Database.WaitDurableAsync(a.CreateTable(), CancellationToken.None);
         await a.PutAcknowledgedAsync(1, 1);
         await a.Node!.HandOverAsync(CancellationToken.None);
-        Assert.Equal(SqlStates.ReadOnlySqlTransaction, Assert.Throws<DbException>(() => a.Put(5, 5)).SqlState);
+        Assert.Equal(SqlStates.SerializationFailure, Assert.Throws<DbException>(() => a.Put(5, 5)).SqlState);
         ReplicaPosition mine = await a.Node.FenceAsync(2, CancellationToken.None), other = await b.Node!.FenceAsync(2, CancellationToken.None);
         Assert.Equal(mine, other);
         await set.PromoteAsync("b", "a", "b");
@@ -374,7 +374,7 @@ public sealed class ReplicationTests
         await a.OpenAsync();
         await set.PublishAsync();
         Assert.Equal(ReplicationRole.Waiting, a.Node!.Role);
-        Assert.Equal(SqlStates.ReadOnlySqlTransaction, Assert.Throws<DbException>(() => a.Put(5, 5)).SqlState);
+        Assert.Equal(SqlStates.SerializationFailure, Assert.Throws<DbException>(() => a.Put(5, 5)).SqlState);
         await set.PromoteAsync("a", "a");
         await a.PutAcknowledgedAsync(2, 2);
         Assert.Equal(2, a.Rows().Count);

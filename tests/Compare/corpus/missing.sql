@@ -1,12 +1,10 @@
 -- What PostgreSQL has and this server lacks is refused with 0A000.
 create table ms (a int primary key);
-create role ms_role;
 -- differs: not-supported
 create table ms_child ({{a point|a money|a macaddr|a xml}}); drop table ms_child;
 -- differs: not-supported
-{{create materialized view ms_kept as table ms|grant select (a) on ms to ms_role}};
+create materialized view ms_kept as table ms;
 -- differs: not-supported
 {{create type ms_range as range (subtype = text); drop type ms_range|select sha224('a')|select * from ms tablesample system (50)}};
 select {{no_such_function(1)|1::no_such_type}};
 drop table ms cascade;
-drop role ms_role;

@@ -70,6 +70,7 @@ set role clerk;
 grant usage on sequence ticket to readers;
 reset role;
 grant select on pair to public;
+grant insert, truncate, trigger on pair to clerk;
 alter table cache owner to clerk;
 alter default privileges in schema "back office" grant select on tables to readers;
 alter default privileges for role clerk grant usage on sequences to readers;

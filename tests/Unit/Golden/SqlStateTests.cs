@@ -23,7 +23,7 @@ public sealed class SqlStateTests
         [SqlStates.DeadlockDetected] = "Unit/Sql/Execution/WriteTests.cs",
         [SqlStates.DiskFull] = "Unit/Durability/FullDiskTests.cs",
         [SqlStates.OutOfMemory] = "Unit/Sql/Execution/OperatorTests.cs",
-        [SqlStates.TooManyConnections] = "Unit/PgWire/LifetimeTests.cs",
+        [SqlStates.TooManyConnections] = "Unit/Sql/Session/SessionBoundsTests.cs",
         [SqlStates.QueryCanceled] = "Unit/Sql/Execution/OperatorTests.cs",
         [SqlStates.AdminShutdown] = "Unit/PgWire/LifetimeTests.cs",
         [SqlStates.CannotConnectNow] = "Unit/PgWire/LifetimeTests.cs",

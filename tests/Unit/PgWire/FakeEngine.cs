@@ -31,7 +31,7 @@ internal sealed class FakeEngine : ISqlEngine
     public AuthenticationRequirement GetAuthentication(string user) =>
         Users.GetValueOrDefault(user) ?? new(AuthenticationMethod.ScramSha256, ScramSecret(Guid.NewGuid().ToString(), 4096));
 
-    public ValueTask<bool> JudgeAsync(string user, Func<bool> fits)
+    public ValueTask<bool> JudgeAsync(string user, Func<bool> fits, LoginOrigin origin = default)
     {
         bool succeeded = fits() && user != "locked";
         Attempts.Add((user, succeeded));

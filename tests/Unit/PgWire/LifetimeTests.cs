@@ -93,21 +93,6 @@ public sealed class LifetimeTests
     }
 
     [Fact]
-    public async Task Surplus_sessions_are_refused_and_slots_come_back()
-    {
-        PgConnectionService service = WireClient.Service(_engine, Trusting with { MaxConnections = 1 });
-        WireClient first = await LogInAsync(service);
-        await using (WireClient second = WireClient.Connect(service))
-        {
-            await second.SendAsync(new Frames().Startup("u"));
-            Assert.Equal("53300", Assert.Single(await second.UntilClosedAsync()).SqlState);
-        }
-
-        await first.DisposeAsync();
-        await using WireClient third = await LogInAsync(service);
-    }
-
-    [Fact]
     public async Task Silent_connections_make_room_for_others_and_do_not_touch_sessions()
     {
         PgConnectionService service = WireClient.Service(_engine, Trusting with { MaxPendingLogins = 1 });

@@ -56,7 +56,7 @@ internal sealed class PageSessions(InstanceContext here, Membership member, Page
         await turns.WaitAsync(cancel);
         try
         {
-            proving = known.ProveAsync(user, password);
+            proving = known.ProveAsync(user, password, address);
         }
         finally
         {

@@ -2,7 +2,6 @@ using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Parsing;
 using Picodata.Storage;
-using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
 
 namespace Picodata.Sql;
 
@@ -64,34 +63,35 @@ internal static class PartitionContent
 
     private static IEnumerable<Datum[]> Query(DdlContext context, Query query, params (ObjectName Name, TableDef Table)[] tables)
     {
-        (ExecutionContext execution, StatementOutcome outcome) = Execute(context, new QueryStatement(query), tables);
-        try
+        ExecutablePlan plan = Plan(context, new QueryStatement(query), tables);
+        using var execution = new DdlExecution(context, OwnerOf(tables));
+        using RowSource rows = plan.Execute(execution.Context).Rows!;
+        while (rows.MoveNext())
         {
-            using RowSource rows = outcome.Rows!;
-            while (rows.MoveNext())
-            {
-                yield return rows.Current.ToArray();
-            }
-        }
-        finally
-        {
-            execution.End();
+            yield return rows.Current.ToArray();
         }
     }
 
     private static void Write(DdlContext context, Statement statement, params (ObjectName Name, TableDef Table)[] tables)
     {
-        (ExecutionContext execution, StatementOutcome outcome) = Execute(context, statement, tables);
-        execution.End();
-        if (outcome.Wait is not null)
+        ExecutablePlan plan = Plan(context, statement, tables);
+        using (var execution = new DdlExecution(context, OwnerOf(tables)))
         {
-            throw new LockWaitException(outcome.Wait);
+            if (plan.Execute(execution.Context).Wait is { } wait)
+            {
+                throw new LockWaitException(wait);
+            }
         }
 
         context.Reload();
     }
 
-    private static (ExecutionContext Execution, StatementOutcome Outcome) Execute(DdlContext context, Statement statement, (ObjectName Name, TableDef Table)[] tables)
+    /// <summary>The owner of one of the tables or of a table above them; admin only if he owns them all.</summary>
+    private static CodeOwner OwnerOf((ObjectName Name, TableDef Table)[] tables) => CodeOwner.Of(tables
+        .SelectMany(given => given.Table.Partition?.Upwards.Select(partition => partition.Table) ?? [given.Table])
+        .OrderBy(table => table.Owner == UserCatalog.Admin).First());
+
+    private static ExecutablePlan Plan(DdlContext context, Statement statement, (ObjectName Name, TableDef Table)[] tables)
     {
         foreach ((_, TableDef table) in tables)
         {
@@ -101,8 +101,6 @@ internal static class PartitionContent
 
         Binder binder = context.BinderOfTexts();
         binder.GivenTables = [.. tables.Select(given => (given.Name, ReachedTables.Bare(given.Table)))];
-        ExecutablePlan plan = ExecutablePlan.Compile(new Planner(context.Transaction.EstimateRows).Plan(binder.Bind(statement)));
-        var execution = new ExecutionContext(context.Transaction, context.Evaluation, new StatementMemory(0));
-        return (execution, plan.Execute(execution));
+        return ExecutablePlan.Compile(new Planner(context.Transaction.EstimateRows).Plan(binder.Bind(statement)));
     }
 }

@@ -7,8 +7,13 @@ namespace Picodata.Sql;
 /// <summary>Indexes in a tree of partitions (<see cref="IndexShapes"/>).</summary>
 internal static class PartitionIndexes
 {
-    /// <summary>The leaf of a row as a key of a hidden index.</summary>
-    private const string Leaf = "tableoid::int8";
+    private const string Leaf = IndexShapes.LeafKey;
+
+    /// <summary>Whose expressions an index has. A hidden index has those of its leaves, and admin comes last among their owners.</summary>
+    public static CodeOwner OwnerOf(CatalogSnapshot catalog, TableDef table, string index) => CodeOwner.Of(
+        (index.StartsWith(IndexShapes.HiddenPrefix, StringComparison.Ordinal) ? catalog.PartitionOf(table)?.Tree ?? [] : [])
+        .Where(leaf => leaf.IsLeaf && IndexShapes.Uses(leaf, index)).Select(leaf => leaf.Table)
+        .OrderBy(leaf => leaf.Owner == UserCatalog.Admin).FirstOrDefault() ?? table);
 
     /// <summary>Behind CREATE INDEX on any table.</summary>
     public static void Created(DdlContext context, TableDef table, string name, bool isOnly)
@@ -148,6 +153,7 @@ internal static class PartitionIndexes
     /// <summary>
     /// Ends every change of a tree: gives its root the hidden indexes that the leaves need, and no others.
     /// A hidden unique index has the leaf as its first key, and the rows of those leaves that have such an index.
+    /// One with expressions has only those rows too: the expressions may fail on others, or show them.
     /// </summary>
     public static void Settle(DdlContext context, TableDef table)
     {
@@ -212,10 +218,10 @@ internal static class PartitionIndexes
         {
             (TableDef table, TableIndex index) = some.First();
             IndexDefinition definition = DefinitionFor(root.Table, table, index);
-            if (IndexShapes.IsUnique(index))
+            if (IndexShapes.IsUnique(index) || definition.IsComputed)
             {
                 string leaves = $"{Leaf} IN ({string.Join(", ", some.Select(one => one.Table.Oid).Distinct().Order())})";
-                definition = definition with { Keys = [new IndexKey(-1, Leaf, false), .. definition.Keys], Predicate = definition.Predicate is { } own ? $"{leaves} AND ({own})" : leaves };
+                definition = definition with { Keys = IndexShapes.IsUnique(index) ? [new IndexKey(-1, Leaf, false), .. definition.Keys] : definition.Keys, Predicate = definition.Predicate is { } own ? $"{leaves} AND ({own})" : leaves };
             }
 
             return new HiddenIndex(definition, table, index);

@@ -4,7 +4,6 @@ using Picodata.Sql.Parsing;
 using Picodata.Sql.Plans;
 using Picodata.Sql.SystemViews;
 using Picodata.Sql.Types;
-using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
 
 namespace Picodata.Sql;
 
@@ -158,7 +157,8 @@ internal static class PartitionKeys
         }
 
         ExecutablePlan plan = ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [new PlanOutput("bound", value)]));
-        using RowSource row = plan.Execute(new ExecutionContext(context.Transaction, context.Evaluation, new StatementMemory(0))).Rows!;
+        using var execution = new DdlExecution(context, DdlExecution.OfStatement(context));
+        using RowSource row = plan.Execute(execution.Context).Rows!;
         row.MoveNext();
         return BoundValue.Of(row.Current[0], type);
     }

@@ -103,7 +103,7 @@ internal static class FunctionDdl
         }
 
         string? value = values is null ? context.Evaluation.Settings?.Get(name) : values.Count == 0 ? null : string.Join(", ", name == "search_path" ? values.Select(CatalogLoader.Quote) : values);
-        _ = value is null ? null : setting?.Normalize(value);
+        _ = value is null || setting is null ? null : RoleOptions.Keepable(setting, context.User.Id).Normalize(value);
         IEnumerable<(string, string)> others = known.Where(other => other.Name != name);
         return value is null ? [.. others] : [.. others, (name, value)];
     }

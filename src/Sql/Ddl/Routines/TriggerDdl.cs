@@ -15,7 +15,7 @@ internal static class TriggerDdl
             throw new DbException(SqlStates.WrongObjectType, $"\"{statement.Table.Name}\" is a table", "Tables cannot have INSTEAD OF triggers.");
         }
 
-        TableDef table = Begin(context, statement.Table);
+        TableDef table = Begin(context, statement.Table, AccessCommand.CreateTrigger);
         MemberVersions.Require(context.Transaction, "CREATE TRIGGER");
         if (table.View is not null)
         {
@@ -29,6 +29,11 @@ internal static class TriggerDdl
         if (old is not null && (!statement.OrReplace || old.Deferral is not null))
         {
             throw Duplicate(table, statement.Name);
+        }
+
+        if (old is not null)
+        {
+            Begin(context, statement.Table);
         }
 
         var trigger = new StoredTrigger
@@ -166,15 +171,15 @@ internal static class TriggerDdl
 
     // ---- checks
 
-    private static TableDef Begin(DdlContext context, ObjectName name)
+    private static TableDef Begin(DdlContext context, ObjectName name, AccessCommand command = AccessCommand.ChangeTriggers)
     {
         context.LockCatalog();
         if (context.Find(name) is not ViewDef view)
         {
-            return context.Table(name, AccessCommand.ChangeTriggers);
+            return context.Table(name, command);
         }
 
-        context.Gate.Require(AccessCommand.ChangeTriggers, view);
+        context.Gate.Require(command, view);
         return ViewTriggers.TableOf(context.Catalog, view);
     }
 

@@ -90,10 +90,11 @@ internal static class DatabaseDdl
                 context.AuditRename("database", database.Name, rename.NewName);
                 break;
             case OwnerAction owner:
-                GiveTo(context, database, context.NewOwner(owner.Owner, owner.Position));
+                GiveTo(context, database, context.GiveAway(owner, AccessObject.Of(database)));
                 break;
             case DatabaseSettingAction setting:
-                context.PutDatabase(WithSetting(database, setting));
+                context.PutDatabase(WithSetting(database, setting, context.User.Id));
+                context.Audit("change_database", "changed", database.Name);
                 break;
             case DatabaseOptionsAction change:
                 DatabaseDef changed = change.Options.Aggregate(database, (so, option) => WithOption(so, option.Key, option.Value));
@@ -103,6 +104,7 @@ internal static class DatabaseDdl
                 }
 
                 context.PutDatabase(changed);
+                context.Audit("change_database", "changed", database.Name);
                 break;
         }
     }
@@ -117,12 +119,12 @@ internal static class DatabaseDdl
         }
     }
 
-    private static DatabaseDef WithSetting(DatabaseDef database, DatabaseSettingAction setting)
+    private static DatabaseDef WithSetting(DatabaseDef database, DatabaseSettingAction setting, uint actor)
     {
         string name = SettingDef.TryFind(setting.Name)?.Name ?? setting.Name;
         return database with
         {
-            Settings = setting.Values.Count > 0 ? database.Settings.SetItem(name, RoleOptions.KeptValue(name, SessionPath.Join(name, setting.Values), "a database"))
+            Settings = setting.Values.Count > 0 ? database.Settings.SetItem(name, RoleOptions.KeptValue(name, SessionPath.Join(name, setting.Values), "a database", actor))
                 : name == "all" ? database.Settings.Clear()
                 : database.Settings.Remove(name),
         };

@@ -59,7 +59,7 @@ internal static class SchemaDdl
         SchemaDef schema = Changed(context, statement.Name, AccessCommand.Alter);
         if (statement.Action is OwnerAction owner)
         {
-            context.PutSchema(schema with { Owner = context.NewOwner(owner.Owner, owner.Position) });
+            context.PutSchema(schema with { Owner = context.GiveAway(owner, AccessObject.Of(schema)) });
             return;
         }
 

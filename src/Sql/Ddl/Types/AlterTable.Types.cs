@@ -32,7 +32,7 @@ internal sealed partial class AlterTable
         if (DomainType.IsIn(declared) || (column.Domain is not null && NarrowIntegers.IsNarrow(declared)))
         {
             context.ReadRows(table);
-            DomainDdl.CheckValues(context, table, column.Name, declared);
+            DomainDdl.CheckValues(context, table, column.Name, declared, CodeOwner.Of(table));
         }
 
         if (column.Domain is not null || UserType.Of(declared) is DomainType)

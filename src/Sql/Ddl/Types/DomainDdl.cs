@@ -82,10 +82,10 @@ internal static class DomainDdl
     }
 
     /// <summary>Casts all values of a column to a type, for the errors of its domains. The caller has asked for the rows.</summary>
-    public static void CheckValues(DdlContext context, TableDef table, string column, SqlType declared)
+    public static void CheckValues(DdlContext context, TableDef table, string column, SqlType declared, CodeOwner owner)
     {
         var isNull = new IsExpr(new CastExpr(new ColumnExpr([column]), ColumnTypes.Written(declared, -1)), IsTest.Null, false);
-        TableRewrite.CheckRows(context, table, declared.Name, new IsExpr(isNull, IsTest.Null, true));
+        TableRewrite.CheckRows(context, table, declared.Name, new IsExpr(isNull, IsTest.Null, true), owner);
     }
 
     private static void CheckClauses(IReadOnlyList<ColumnConstraint> all)
@@ -167,7 +167,7 @@ internal static class DomainDdl
         {
             try
             {
-                CheckValues(context, table, column.Name, column.DeclaredType);
+                CheckValues(context, table, column.Name, column.DeclaredType, new CodeOwner(domain.Row.Owner, domain.Row.SchemaOid));
             }
             catch (DbException broken) when (broken.DataTypeName is not null)
             {

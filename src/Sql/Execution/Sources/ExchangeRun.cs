@@ -25,7 +25,8 @@ internal sealed class ExchangeRun(ExchangePlaces places, ExecutionContext contex
             MostRows = context.Motion.IsWished ? context.Motion.Max : 0,
         };
         Datum[] values = Array.ConvertAll(shape.Values, value => value.Evaluate([], context));
-        var query = new Fragment(node.Query.Sql, [.. node.Query.Parameters.Select(parameter => parameter.Type)], values) { Brought = brought };
+        string sql = FragmentSettings.Attach(node.Query.Sql, context.Evaluation.Types);
+        var query = new Fragment(sql, [.. node.Query.Parameters.Select(parameter => parameter.Type)], values) { Brought = brought };
         IReadOnlyList<IndexCursor> senders = Run(query, output);
         held.AddRange(senders);
         var reports = new List<OutboxReport>();

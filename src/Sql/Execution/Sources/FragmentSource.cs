@@ -108,7 +108,7 @@ internal sealed class FragmentSource(FragmentShape shape, ExecutionContext conte
     private void Open()
     {
         Datum[] values = Array.ConvertAll(shape.Values, value => value.Evaluate([], context));
-        var query = new Fragment(shape.Sql, shape.ParameterTypes, values) { Brought = shape.Brought is { } state ? (BroughtRows[])context.States[state]! : [] };
+        var query = new Fragment(FragmentSettings.Attach(shape.Sql, context.Evaluation.Types), shape.ParameterTypes, values) { Brought = shape.Brought is { } state ? (BroughtRows[])context.States[state]! : [] };
         if (shape.Exchange is { } exchange)
         {
             places = [.. ((ExchangeRun)context.States[exchange]!).Run(query).Select(cursor => new Place(cursor))];

@@ -24,7 +24,7 @@ internal sealed class PartitionRoute(Partition named, Evaluator[] keys)
         }
 
         return found.IsLeaf ? found : throw new DbException(
-            SqlStates.CheckViolation, $"no partition of relation \"{found.Table.Name}\" found for row", mayTell ? FailingKey(found, values, context) : null)
+            SqlStates.CheckViolation, $"no partition of relation \"{found.Table.Name}\" found for row", mayTell && ShownValues.AreReadable(named.Reached, [-1], context) ? FailingKey(found, values, context) : null)
         {
             SchemaName = found.Table.Schema,
             TableName = found.Table.Name,

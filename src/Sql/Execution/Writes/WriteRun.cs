@@ -94,7 +94,7 @@ internal sealed class FoundKeys(bool unique)
                 return false;
             }
 
-            codecs[i].Write(row[slots[i]], writer.Output);
+            codecs[i].WriteExact(row[slots[i]], writer.Output);
         }
 
         return true;

@@ -1,4 +1,3 @@
-using System.Text;
 using Picodata.Core;
 using Picodata.Sql.Types;
 using Picodata.Storage;
@@ -338,9 +337,10 @@ internal sealed class WriteTarget
         TableIndex index = IndexOf(storageIndex);
         (TableDef named, TableIndex shown) = Route?.IndexOfLeaf(index, row, context) ?? (Table, index);
         string columns = string.Join(", ", shown.Keys.Select((key, i) => key.Text is null ? named.Columns[key.Ordinal].Name : new SystemViews.IndexText(named, shown, context.Evaluation, isPretty: true).Column(i)));
-        string values = string.Join(", ", index.Keys.Select((_, i) => index.PartOf(i)).TakeLast(shown.Keys.Count).Select(part => Text(row[part.Ordinal], Table.Columns[part.Ordinal].Type, context)));
+        string values = string.Join(", ", index.Keys.Select((_, i) => index.PartOf(i)).TakeLast(shown.Keys.Count).Select(part => ShownValues.Text(row[part.Ordinal], Table.Columns[part.Ordinal].Type, context)));
+        bool isShown = !hidesValues && ShownValues.AreReadable(Table, index.Keys.TakeLast(shown.Keys.Count).Select(key => key.Text is null ? key.Ordinal : -1), context);
         return new DbException(
-            SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{shown.Name}\"", hidesValues ? null : $"Key ({columns})=({values}) already exists.")
+            SqlStates.UniqueViolation, $"duplicate key value violates unique constraint \"{shown.Name}\"", !isShown ? null : $"Key ({columns})=({values}) already exists.")
         {
             SchemaName = named.Schema, TableName = named.Name, ConstraintName = shown.Name,
         };
@@ -351,29 +351,7 @@ internal sealed class WriteTarget
         Table.Indexes.FirstOrDefault(index => index.Storage.Id == (storageIndex?.Id ?? 0)) ?? Table.Indexes[0];
 
     /// <summary>Null where policies hide rows: some of it may be of one that the user does not see.</summary>
-    private string? FailingRow(Datum[] row, ExecutionContext context)
-    {
-        if (hidesValues)
-        {
-            return null;
-        }
-
-        var text = new StringBuilder("Failing row contains (");
-        bool first = true;
-        for (int i = 0; i < row.Length && i < Table.Columns.Count; i++)
-        {
-            if (!Table.Columns[i].IsHidden)
-            {
-                text.Append(first ? "" : ", ").Append(Text(row[i], Table.Columns[i].Type, context));
-                first = false;
-            }
-        }
-
-        return text.Append(").").ToString();
-    }
-
-    private static string Text(in Datum value, SqlType type, ExecutionContext context) =>
-        value.IsNull ? "null" : TypeCodec.For(type).ToText(value, context.Evaluation.Types);
+    private string? FailingRow(Datum[] row, ExecutionContext context) => hidesValues ? null : ShownValues.FailingRow(Table, row, context);
 
     /// <summary>40001: the row was changed by somebody else since the transaction's view.</summary>
     public static DbException SerializationFailure() =>

@@ -79,6 +79,7 @@ internal sealed partial class PlInterpreter
         else
         {
             frame.Values[target.Slot] = WithField(frame.Values[target.Slot], frame.Types[target.Slot]!, target, 0, (value, type));
+            variableMemory.Assigned(target.Slot, frame.Values[target.Slot]);
         }
     }
 
@@ -90,6 +91,7 @@ internal sealed partial class PlInterpreter
             throw new DbException(SqlStates.NullValueNotAllowed, $"null value cannot be assigned to variable \"{body.Variables[slot].Name}\" declared NOT NULL");
         }
 
+        variableMemory.Assigned(slot, value);
         if (!followsValue[slot] || (value.IsNull && own.IsRow))
         {
             frame.Values[slot] = frame.Convert(value, type, own);

@@ -16,6 +16,8 @@ internal sealed partial class PlInterpreter(RoutineFrame frame)
     /// <summary>By slot: a record, or the operand of CASE, which takes the type of what it is given.</summary>
     private readonly bool[] followsValue = new bool[frame.Values.Length];
 
+    private VariableMemory variableMemory = new(frame.Calls.Memory, frame.Values.Length);
+
     /// <summary>The statement that runs, or has failed; null between them.</summary>
     private PlStatement? current;
 

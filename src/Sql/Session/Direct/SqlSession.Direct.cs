@@ -57,6 +57,7 @@ public sealed partial class SqlSession : IDirectSession
     internal void EndDirect()
     {
         memory.End();
+        settings.End();
         work.Dispose();
     }
 

@@ -96,7 +96,7 @@ public sealed partial class SqlSession
         }
     }
 
-    /// <summary>CASCADE, SET NULL or SET DEFAULT. What that does to further keys is added to <paramref name="batches"/>.</summary>
+    /// <summary>CASCADE, SET NULL or SET DEFAULT, as the owner of the child. What that does to further keys is added to <paramref name="batches"/>.</summary>
     private async ValueTask ActAsync(KeyBatch batch, List<KeyBatch> batches)
     {
         if (await LinkAsync(batch).ConfigureAwait(false) is not { } link)
@@ -104,6 +104,7 @@ public sealed partial class SqlSession
             return;
         }
 
+        using OwnerRights.Scope owner = ownerRights.Assume(CodeOwner.Of(link.Child), Catalog, isMaintenance: false);
         foreach (KeyCall call in link.ByParentValues.Act(batch))
         {
             ExecutionContext context = KeyContext(transaction.Storage!);
@@ -192,7 +193,7 @@ public sealed partial class SqlSession
     /// <summary>The client's statement keeps its own context, and what is charged to it.</summary>
     private ExecutionContext KeyContext(Transaction current) => new(current, evaluation, new StatementMemory(memory.Limit));
 
-    private bool MayRead(TableDef table) => KeyLink.MayRead(transaction.Users, Actor.Id, table);
+    private bool MayRead(TableDef table) => KeyLink.MayRead(transaction.Users, ownerRights.Reader, table);
 
     /// <summary>SET CONSTRAINTS for the foreign keys of a name; false when there are none.</summary>
     private bool SetKeysMode(ObjectName name, bool isDeferred)

@@ -462,6 +462,7 @@ internal sealed class RecordCodec() : TypeCodec(SqlType.Record)
     {
         var text = new StringBuilder("(");
         Datum[] fields = value.AsRecord;
+        RunningStatement.ThrowIfCancelled();
         for (int i = 0; i < fields.Length; i++)
         {
             text.Append(i > 0 ? "," : "");
@@ -482,12 +483,15 @@ internal sealed class RecordCodec() : TypeCodec(SqlType.Record)
             return;
         }
 
+        // each level of nesting doubles the quotes
+        RunningStatement.RequireRoom(sizeof(char) * (text.Length + field.Length + (long)field.AsSpan().CountAny('"', '\\')));
         text.Append('"').Append(field.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\"\"", StringComparison.Ordinal)).Append('"');
     }
 
     public override void WriteBinary(in Datum value, IBufferWriter<byte> output, TypeContext context)
     {
         Datum[] fields = value.AsRecord;
+        RunningStatement.ThrowIfCancelled();
         ArrayCodec.WriteInt(output, fields.Length);
         for (int i = 0; i < fields.Length; i++)
         {

@@ -110,7 +110,11 @@ internal sealed class DoubleColumn(SqlType type) : ColumnCodec(type)
         };
     }
 
-    public override void Write(in Datum value, MsgPackWriter output)
+    /// <summary>All NaN are one value, and a bucket follows from the bytes of a key.</summary>
+    public override void Write(in Datum value, MsgPackWriter output) =>
+        WriteExact(!value.IsNull && double.IsNaN(value.AsDouble) ? Datum.Double(double.NaN) : value, output);
+
+    public override void WriteExact(in Datum value, MsgPackWriter output)
     {
         if (value.IsNull)
         {

@@ -60,7 +60,7 @@ public sealed class ClusterCorpusTests
     public Task Policies_show_what_those_of_PostgreSQL_show(InstanceKind kind) => CheckAsync(kind, tables: 3, direct: 2, async (cluster, spreading) =>
     {
         using var sessions = new ScriptSessions(cluster, spreading);
-        return await RowSecurityScript.DifferencesAsync(async (user, sql) =>
+        return await UserScript.DifferencesAsync("row-security", async (user, sql) =>
         {
             WireAnswer answer = await sessions.AskAsync(user, user, sql);
             sessions.Close(user);

@@ -71,9 +71,9 @@ public sealed class AuditTests : IAuditLog
             [
                 "medium access_denied bob privilege=read object_type=table object=t user=bob",
                 "medium access_denied bob privilege=admin object_type=universe object=Audit policy user=bob",
-                "high auth_ok bob user=bob verdict=user is not blocked",
-                .. Enumerable.Repeat("high auth_fail bob user=bob verdict=user is not blocked", 4),
-                "high auth_fail bob user=bob verdict=Maximum number of login attempts exceeded; user blocked",
+                "high auth_ok bob user=bob verdict=user is not blocked remote_address=",
+                .. Enumerable.Repeat("high auth_fail bob user=bob verdict=user is not blocked remote_address=", 4),
+                "high auth_fail bob user=bob verdict=Maximum number of login attempts exceeded; user blocked remote_address=",
             ],
             Take());
     }

@@ -1,42 +1,15 @@
 using Picodata.Core;
 using Picodata.Unit.Sql.Execution;
-using Picodata.Unit.Sql.Spread;
 using Xunit;
 
 namespace Picodata.Unit.Sql.Users;
 
-/// <summary>Row-level security: what PostgreSQL 15 has answered (row-security.txt), and what is there besides.</summary>
+/// <summary>Row-level security beyond the answers of row-security.txt.</summary>
 public sealed class RowSecurityTests
 {
     private const string Tenants =
         "create user alice; create user bob; create table docs (id int primary key, tenant text, secret int); insert into docs values (1, 'alice', 1), (2, 'bob', 0), (3, 'bob', 3); " +
         "grant read on table docs to alice; grant write on table docs to alice; alter table docs enable row level security; create policy mine on docs using (tenant = current_user)";
-
-    [Fact]
-    public async Task Answers_are_those_of_PostgreSQL()
-    {
-        await using SqlServer server = await SqlServer.StartAsync();
-        await CompareAsync(user => user == "admin" ? server.Connect() : server.LogIn(user), () => Task.CompletedTask);
-    }
-
-    [Fact]
-    public async Task Answers_are_the_same_when_rows_are_at_other_replicasets()
-    {
-        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
-        await CompareAsync(user => new SqlClient(places.Bench.Session(user)), places.SpreadAsync);
-        Assert.NotEmpty(places.Calls);
-    }
-
-    private static async Task CompareAsync(Func<string, SqlClient> connect, Func<Task> beforeEach)
-    {
-        string differences = await RowSecurityScript.DifferencesAsync(async (user, sql) =>
-        {
-            await beforeEach();
-            await using SqlClient client = connect(user);
-            return await AnswerAsync(client, sql);
-        });
-        Assert.True(differences.Length == 0, differences);
-    }
 
     [Fact]
     public async Task Writing_does_not_reach_hidden_rows_by_truncate_or_replace()
@@ -86,18 +59,5 @@ public sealed class RowSecurityTests
         Assert.Equal("(f)", await server.RunAsync("select row_security_active('docs')"));
         Assert.Contains("selection (docs.tenant::string = current_user()", await alice.RunAsync("explain select * from docs where id = 1"));
         Assert.DoesNotContain("current_user", await server.RunAsync("explain select * from docs where id = 1"));
-    }
-
-    /// <summary>Rows as <c>(a,b)</c> of all statements together, or <c>! SQLSTATE</c>.</summary>
-    private static async Task<string> AnswerAsync(SqlClient client, string sql)
-    {
-        try
-        {
-            return (await client.RunAsync(sql)).Replace(",-", ",").Replace("(-", "(");
-        }
-        catch (DbException error)
-        {
-            return "! " + error.SqlState;
-        }
     }
 }

@@ -2,14 +2,14 @@ using System.Runtime.CompilerServices;
 
 namespace Picodata.Unit.Sql.Users;
 
-/// <summary>Runs row-security.txt: statements of several users, and what PostgreSQL 15 has answered.</summary>
-internal static class RowSecurityScript
+/// <summary>Runs a script of this folder: statements of several users, and what PostgreSQL 15 has answered.</summary>
+internal static class UserScript
 {
     /// <summary>Empty when all answers are PostgreSQL's.</summary>
     /// <param name="answer">Of a user and a text, in a new session: the rows of all its statements as <c>(a,b)</c>, or <c>! SQLSTATE</c>.</param>
-    public static async Task<string> DifferencesAsync(Func<string, string, Task<string>> answer)
+    public static async Task<string> DifferencesAsync(string name, Func<string, string, Task<string>> answer)
     {
-        string[] script = await File.ReadAllLinesAsync(Path.Combine(Here(), "row-security.txt"));
+        string[] script = await File.ReadAllLinesAsync(Path.Combine(Here(), name + ".txt"));
         var different = new List<string>();
         for (int i = 0; i < script.Length; i++)
         {

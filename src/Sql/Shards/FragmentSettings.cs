@@ -1,0 +1,33 @@
+using System.Globalization;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// The settings that change the result of a function which may run in a fragment. They travel in a comment before the fragment's text,
+/// so they are a part of the key of its plan, and a member of version 0.2.0 can still read the text.
+/// </summary>
+internal static class FragmentSettings
+{
+    private const string Start = "/*settings ", End = "*/";
+
+    /// <summary>The text as it is, when the settings have their default effect.</summary>
+    public static string Attach(string sql, TypeContext types) => types is { ExtraFloatDigits: > 0, ByteaOutput: ByteaOutput.Hex }
+        ? sql
+        : string.Create(CultureInfo.InvariantCulture, $"{Start}{types.ExtraFloatDigits} {types.ByteaOutput}{End}{sql}");
+
+    public static TypeContext Of(string sql)
+    {
+        if (!sql.StartsWith(Start, StringComparison.Ordinal))
+        {
+            return new TypeContext();
+        }
+
+        string[] values = sql[Start.Length..sql.IndexOf(End, StringComparison.Ordinal)].Split(' ');
+        return new TypeContext
+        {
+            ExtraFloatDigits = int.Parse(values[0], CultureInfo.InvariantCulture),
+            ByteaOutput = Enum.Parse<ByteaOutput>(values[1]),
+        };
+    }
+}

@@ -1,0 +1,99 @@
+using Picodata.Core;
+using Picodata.Sql;
+using Picodata.Unit.Sql.Execution;
+using Picodata.Unit.Golden;
+using Xunit;
+
+namespace Picodata.Unit.Sql.Session;
+
+/// <summary>A user without any privilege cannot overflow the stack, or hold more memory or sessions than the limits say.</summary>
+public sealed class SessionBoundsTests
+{
+    private const string Megabyte = "repeat('x', 500000)";
+
+    private readonly MemoryShare clients = new("all clients", 64 << 20);
+
+    [Theory]
+    [InlineData("for i in 1..50000 loop r := row(r); end loop; perform r = r", SqlStates.StatementTooComplex)]
+    [InlineData("for i in 1..50000 loop r := row(array[r]); end loop; perform r = r", SqlStates.StatementTooComplex)]
+    [InlineData("for i in 1..60 loop r := row(r, r); end loop; perform r = r", SqlStates.OutOfMemory)]
+    [InlineData("for i in 1..60 loop r := row(r); end loop; perform r::text", SqlStates.OutOfMemory)]
+    public async Task A_variable_cannot_hold_a_record_without_bounds(string body, string state)
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync("alter system set sql_statement_memory_max = 16000000");
+        await using SqlClient client = server.Connect();
+        Assert.Equal(state, await StateAsync(client, $"do $$ declare r record; begin r := row(1); {body}; end $$"));
+    }
+
+    [Fact]
+    public void Shared_parts_of_a_value_count_each_time()
+    {
+        Datum text = Datum.Text(new string('x', 1 << 20)), row = Datum.Record([.. Enumerable.Repeat(text, 100)]);
+        Assert.Equal(10, Datum.Record([.. Enumerable.Repeat(row, 10)]).AsRecord.Length);
+        Datum[] many = [.. Enumerable.Repeat(row, 11)];
+        Assert.Equal(SqlStates.ProgramLimitExceeded, Assert.Throws<DbException>(() => Datum.Record(many)).SqlState);
+        Assert.Equal(SqlStates.ProgramLimitExceeded, Assert.Throws<DbException>(() => Datum.Array(DatumArray.Of(SqlType.Record, many))).SqlState);
+    }
+
+    [Theory]
+    [InlineData("select hold(5)", "select hold(60)")]
+    [InlineData(
+        $"select count(set_config('app.v', {Megabyte} || g, false)) from generate_series(1, 5) g",
+        $"select count(set_config('app.v' || g, {Megabyte} || g, false)) from generate_series(1, 60) g")]
+    [InlineData(
+        "select count(pg_advisory_lock(g)) from generate_series(1, 1000) g",
+        "select count(pg_advisory_lock(g)) from generate_series(1, 200000) g")]
+    [InlineData(
+        "select count(pg_try_advisory_xact_lock(g)) from generate_series(1, 1000) g",
+        "select count(pg_try_advisory_xact_lock(g)) from generate_series(1, 200000) g")]
+    public async Task What_a_session_holds_counts_against_its_share(string little, string much)
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync(settle: options => options with { ClientMemory = clients });
+        await using (var admin = new SqlClient(bench.Session("admin")))
+        {
+            await admin.RunAsync(
+                $"""
+                create user bob; create function hold(i int) returns bigint language plpgsql as $$ declare x text := {Megabyte} || i;
+                begin return case when i = 0 then 0 else hold(i - 1) + length(x) end; end $$
+                """);
+        }
+
+        await using (var bob = new SqlClient(bench.Engine.OpenSession(new SessionOptions("bob", "postgres"))))
+        {
+            for (int again = 0; again < 10; again++)
+            {
+                await bob.RunAsync(little);
+            }
+
+            Assert.Equal(SqlStates.OutOfMemory, await StateAsync(bob, much));
+        }
+
+        Assert.Equal(0, clients.Used);
+    }
+
+    [Fact]
+    public async Task Max_connections_is_the_limit_and_can_be_set()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await server.RunAsync("create user bob");
+        List<SqlClient> open = [.. Enumerable.Range(0, 1000).Select(_ => server.LogIn("bob"))];
+        Assert.Equal("(1000)", await open[0].RunAsync("show max_connections"));
+        Assert.Equal(SqlStates.TooManyConnections, Assert.Throws<DbException>(() => server.LogIn("bob")).SqlState);
+        await using (SqlClient admin = server.LogIn("admin"))
+        {
+            await admin.RunAsync("alter system set max_connections = 1001");
+        }
+
+        open.Add(server.LogIn("bob"));
+        Assert.Equal("(1001)", await open[^1].RunAsync("show max_connections"));
+        Assert.Throws<DbException>(() => server.LogIn("bob"));
+        foreach (SqlClient client in open)
+        {
+            await client.DisposeAsync();
+        }
+    }
+
+    private static async Task<string> StateAsync(SqlClient client, string sql) =>
+        (await Assert.ThrowsAsync<DbException>(() => client.RunAsync(sql))).SqlState;
+}
