@@ -1,4 +1,4 @@
-# The instance of picodata.service. `picodata config default` prints all parameters; /usr/share/doc/picodata/docs/install.md explains these.
+# The instance of picodata.service. `picodata config default` prints all parameters; /usr/share/doc/picodata/docs/start/install.md explains these.
 # As it is, the first start begins a cluster of one on loopback. For a cluster of several, fill in what is commented out before the first start.
 cluster:
   name: demo

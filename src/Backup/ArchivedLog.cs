@@ -4,7 +4,7 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Backup;
 
-/// <summary>One log of an archive, as its name and header tell (docs/formats/backup.md). All of its rows are of one term.</summary>
+/// <summary>One log of an archive, as its name and header tell (docs/reference/backup-format.md). All of its rows are of one term.</summary>
 /// <param name="StartLsn">LSN before its first row.</param>
 /// <param name="Term">Term of the primary that wrote its rows.</param>
 /// <param name="TermStart">LSN of that term's first row.</param>

@@ -3,7 +3,7 @@ using Picodata.Core;
 
 namespace Picodata.Backup;
 
-/// <summary>Keys of somebody who reads backups (docs/formats/backup.md). Used by one thread at a time.</summary>
+/// <summary>Keys of somebody who reads backups (docs/reference/backup-format.md). Used by one thread at a time.</summary>
 public sealed class BackupKeys
 {
     private const int LeastKeyBits = 2048;

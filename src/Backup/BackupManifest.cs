@@ -8,7 +8,7 @@ using Picodata.Storage;
 namespace Picodata.Backup;
 
 /// <summary>
-/// What a backup holds: the file <c>manifest.json</c>, specified in docs/formats/backup.md. A directory with it is a whole backup, one without is none.
+/// What a backup holds: the file <c>manifest.json</c>, specified in docs/reference/backup-format.md. A directory with it is a whole backup, one without is none.
 /// The line before the last is the SHA-256 of all bytes before that line.
 /// </summary>
 public sealed record BackupManifest
@@ -46,7 +46,7 @@ public sealed record BackupManifest
     /// <summary>Version of the program that made it.</summary>
     public required string Version { get; init; }
 
-    /// <summary>Tells builds of one version apart: SHA-256 over the program's files (docs/formats/backup.md). Null in older backups.</summary>
+    /// <summary>Tells builds of one version apart: SHA-256 over the program's files (docs/reference/backup-format.md). Null in older backups.</summary>
     public string? ProgramSha256 { get; init; }
 
     /// <summary>The moment whose rows it holds.</summary>

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Picodata.Backup;
 
-/// <summary>How a backup is encrypted (docs/formats/backup.md).</summary>
+/// <summary>How a backup is encrypted (docs/reference/backup-format.md).</summary>
 public sealed record BackupEncryption(string Cipher, IReadOnlyList<SealedKey> Keys);
 
 /// <summary>The data key, as the owner of one private key can read it.</summary>

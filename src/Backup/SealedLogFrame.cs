@@ -12,7 +12,7 @@ namespace Picodata.Backup;
 public sealed record ArchiveSeal(ECDsa? Signer, IReadOnlyList<RSA> Recipients);
 
 /// <summary>
-/// The head of a frame: a log of an archive that is signed or encrypted consists of frames (docs/formats/backup.md).
+/// The head of a frame: a log of an archive that is signed or encrypted consists of frames (docs/reference/backup-format.md).
 ///
 ///   magic 8 | length of the content 4 | LSN of the newest row so far 8 | milliseconds since 1970 of its transaction 8 | content | SHA-256 32 | length of the signature 1 | signature
 ///

@@ -13,7 +13,7 @@ public static class InstanceData
     /// <summary>Name of the file that is there while an instance joins a cluster: what the directory holds then does not count.</summary>
     public const string JoinFile = "instance_uuid";
 
-    /// <summary>Name of the file that makes a directory with a snapshot a backup (docs/formats/backup.md).</summary>
+    /// <summary>Name of the file that makes a directory with a snapshot a backup (docs/reference/backup-format.md).</summary>
     public const string ManifestFile = "manifest.json";
 
     private const int MaxDepth = 24, MaxEntries = 20_000;

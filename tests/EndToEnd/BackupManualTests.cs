@@ -4,13 +4,13 @@ using Xunit;
 
 namespace Picodata.EndToEnd;
 
-/// <summary>Every command of docs/backup.md, as it stands there, in the situation that it is for: on one replicaset and on several.</summary>
+/// <summary>Every command of docs/operate/backup.md, as it stands there, in the situation that it is for: on one replicaset and on several.</summary>
 [Trait("speed", "long")]
 public sealed partial class BackupManualTests : IDisposable
 {
     private const string Rows = "SELECT count(*) FROM accounts", Funded = "SELECT count(*) FROM accounts WHERE balance > 0";
 
-    private static readonly ManualPage Page = ManualPage.Read("docs/backup.md");
+    private static readonly ManualPage Page = ManualPage.Read("docs/operate/backup.md");
 
     private readonly ManualCluster cluster = new();
 

@@ -3,7 +3,9 @@ using Xunit;
 
 namespace Picodata.EndToEnd;
 
-/// <summary>docs/directory-copies.md: what <c>rsync -r</c> of a directory holds, and what a backup says that it leaves out.</summary>
+/// <summary>
+/// docs/operate/directory-copies.md: what <c>rsync -r</c> of a directory holds, and what a backup says that it leaves out.
+/// </summary>
 [Trait("speed", "slow")]
 public sealed class DirectoryCopyTests : IDisposable
 {

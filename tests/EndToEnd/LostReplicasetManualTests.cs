@@ -2,14 +2,14 @@ using Xunit;
 
 namespace Picodata.EndToEnd;
 
-/// <summary>Every command of docs/lost-replicaset.md, as it stands there.</summary>
+/// <summary>Every command of docs/operate/lost-replicaset.md, as it stands there.</summary>
 [Trait("speed", "long")]
 public sealed class LostReplicasetManualTests : IDisposable
 {
     private const string Plan = "Read the plan", Execution = "Carry it out", GivingUp = "Without a backup";
     private const string Rows = "SELECT count(*) FROM accounts";
 
-    private static readonly ManualPage Page = ManualPage.Read("docs/lost-replicaset.md");
+    private static readonly ManualPage Page = ManualPage.Read("docs/operate/lost-replicaset.md");
 
     private readonly ManualCluster cluster = new() { Names = { ["settle r3"] = "settle default_3" } };
 

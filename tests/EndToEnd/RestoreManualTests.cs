@@ -4,14 +4,16 @@ using Xunit;
 
 namespace Picodata.EndToEnd;
 
-/// <summary>Every command of docs/restore-objects.md and docs/directory-copies.md, on one replicaset and on several.</summary>
+/// <summary>
+/// Every command of docs/operate/restore-objects.md and docs/operate/directory-copies.md, on one replicaset and on several.
+/// </summary>
 [Trait("speed", "long")]
 public sealed class RestoreManualTests : IDisposable
 {
     private const string Rows = "SELECT count(*) FROM accounts";
 
-    private static readonly ManualPage Objects = ManualPage.Read("docs/restore-objects.md"),
-        Copies = ManualPage.Read("docs/directory-copies.md");
+    private static readonly ManualPage Objects = ManualPage.Read("docs/operate/restore-objects.md"),
+        Copies = ManualPage.Read("docs/operate/directory-copies.md");
 
     private readonly ManualCluster cluster = new();
 

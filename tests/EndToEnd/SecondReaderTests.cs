@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd;
 
-/// <summary>tests/reader/verify_backup.py, which shares no code with the server and knows only docs/formats/backup.md, agrees on what a backup holds.</summary>
+/// <summary>tests/reader/verify_backup.py, which shares no code with the server and knows only docs/reference/backup-format.md, agrees on what a backup holds.</summary>
 [Trait("peer", "python3")]
 public sealed class SecondReaderTests : IDisposable
 {

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Picodata.Unit;
 
-/// <summary>Holds what the team agreed on (docs/style.md): sizes, names, banned calls, references of projects, paths in documents.</summary>
+/// <summary>Holds what the team agreed on (CONTRIBUTING.md): sizes, names, banned calls, references of projects, paths in documents.</summary>
 public sealed partial class TidyTests
 {
     private const int LinesOfFileMax = 800;

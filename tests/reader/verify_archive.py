@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Verifies an archive of the log without any code of the server: verify_archive.py ARCHIVE_DIR [PUBLIC KEY]
 
-Knows what docs/formats/backup.md says, as verify_backup.py does, whose parts it uses. Of encrypted logs it checks sums, signatures, places and positions: the standard library has no AES.
+Knows what docs/reference/backup-format.md says, as verify_backup.py does, whose parts it uses. Of encrypted logs it checks sums, signatures, places and positions: the standard library has no AES.
 Exit code 0 when all is whole, else 1 and what is wrong, one finding a line; 2 when it cannot be judged here.
 """
 from __future__ import annotations

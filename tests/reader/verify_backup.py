@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Verifies a backup, and those that it continues, without any code of the server: verify_backup.py DIRECTORY [PUBLIC KEY]
 
-Needs to know nothing but what docs/formats/backup.md says, and must stay so: whoever changes it to follow the server changes the document first.
+Needs to know nothing but what docs/reference/backup-format.md says, and must stay so: whoever changes it to follow the server changes the document first.
 Python 3.9 or newer and its standard library; for zstd the module compression.zstd or zstandard, or else the program zstd; for signatures the program openssl.
 Exit code 0 when the backup is whole, else 1 and what differs, one finding a line; 2 when it cannot be judged here.
 """

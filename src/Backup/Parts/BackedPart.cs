@@ -6,7 +6,8 @@ using Picodata.Storage;
 namespace Picodata.Backup;
 
 /// <summary>
-/// The part of a backup that a replicaset other than the home has written (docs/formats/backup.md). Its files stand beside the home's,
+/// The part of a backup that a replicaset other than the home has written (docs/reference/backup-format.md). Its files stand beside the
+/// home's,
 /// and their names begin with the replicaset's UUID. It has a snapshot, or the log since the part in the backup's parent.
 /// </summary>
 /// <param name="TableIds">The tables of which the replicaset had buckets. The part holds its rows of these.</param>

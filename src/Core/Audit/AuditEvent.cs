@@ -3,7 +3,7 @@ namespace Picodata.Core;
 /// <summary>How much an event of the audit log matters to who looks for an attack or a mistake.</summary>
 public enum AuditSeverity { Low, Medium, High }
 
-/// <summary>Something that the audit log tells (docs/internals/audit.md).</summary>
+/// <summary>Something that the audit log tells (docs/operate/audit.md).</summary>
 /// <param name="Title">Name of the kind of event, such as <c>create_table</c>.</param>
 /// <param name="Initiator">Name of the user who did it.</param>
 /// <param name="Message">One line for people.</param>

@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Picodata.Core;
 
 /// <summary>
-/// Spans of statements (docs/watching.md). They are made only while somebody listens to <see cref="SourceName"/>, and only for statements that are sampled.
+/// Spans of statements (docs/operate/monitoring.md). They are made only while somebody listens to <see cref="SourceName"/>, and only for statements that are sampled.
 /// No span holds a literal, a parameter or an error's message: these may be the user's data.
 ///
 /// <see cref="Activity.Current"/> is left alone, so that libraries neither add spans nor pass a trace on to an object storage.

@@ -9,7 +9,7 @@ using Picodata.Core;
 namespace Picodata.Server;
 
 /// <summary>
-/// The audit log (docs/internals/audit.md): one JSON object a line, in the order in which events were told. Thread-safe.
+/// The audit log (docs/operate/audit.md): one JSON object a line, in the order in which events were told. Thread-safe.
 ///
 /// A1 Who tells an event waits for nothing: it is queued, and written by a task.
 /// A2 What cannot be written is tried again until it can; meanwhile up to <see cref="MostWaiting"/> events wait. Those beyond are lost, counted, and told in the diagnostic log and, when it can be written again, here.

@@ -7,7 +7,7 @@ using Picodata.Storage;
 
 namespace Picodata.Server;
 
-/// <summary>What the audit log hears of an instance (docs/internals/audit.md): its own life, members that come, go and change, and what committed transactions have changed for everybody.</summary>
+/// <summary>What the audit log hears of an instance (docs/operate/audit.md): its own life, members that come, go and change, and what committed transactions have changed for everybody.</summary>
 internal sealed class InstanceAudit(InstanceContext here, Membership member)
 {
     public const string Admin = "admin";

@@ -8,7 +8,7 @@ using static Picodata.Server.RestoreOptions;
 namespace Picodata.Server;
 
 /// <summary>
-/// <c>picodata restore --table|--schema|--database</c>: restores objects into a running cluster (docs/restore-objects.md).
+/// <c>picodata restore --table|--schema|--database</c>: restores objects into a running cluster (docs/operate/restore-objects.md).
 /// </summary>
 internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach, RecoveryProgress progress, CancellationToken stop)
 {

@@ -4,7 +4,9 @@ using Picodata.Core;
 
 namespace Picodata.Server;
 
-/// <summary><c>picodata settle REPLICASET</c>: goes on without a replicaset that is lost for good (docs/lost-replicaset.md).</summary>
+/// <summary>
+/// <c>picodata settle REPLICASET</c>: goes on without a replicaset that is lost for good (docs/operate/lost-replicaset.md).
+/// </summary>
 internal static class SettleCommand
 {
     private static readonly Argument<string> Replicaset = new("REPLICASET") { Description = "Its name, as `picodata status` shows it" };

@@ -5,7 +5,7 @@ using Picodata.Core;
 namespace Picodata.Server;
 
 /// <summary>
-/// The configuration that an instance keeps in its directory, so that a copy of the directory holds it (docs/directory-copies.md).
+/// The configuration that an instance keeps in its directory, so that a copy of the directory holds it (docs/operate/directory-copies.md).
 ///
 /// C1 <see cref="EffectiveName"/> is a record of the last start. It names the directory that it was written for, and the instance in that
 ///    directory never reads settings from it. A setting that is removed from the configuration therefore does not stick.

@@ -5,7 +5,7 @@ namespace Picodata.Server;
 
 /// <summary>
 /// Keeps the program's version and hash in the instance's directory, and with <c>backup_include_program</c> the program itself
-/// (docs/directory-copies.md). The start does not wait for it, and a failure is only a warning.
+/// (docs/operate/directory-copies.md). The start does not wait for it, and a failure is only a warning.
 ///
 /// D1 The archive, when it is there, is the program that <see cref="NoteName"/> names: it is removed before the note changes.
 /// </summary>

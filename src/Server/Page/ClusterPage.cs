@@ -1,7 +1,7 @@
 namespace Picodata.Server;
 
 /// <summary>
-/// What an instance does for the page and the routes under <c>/api/v1</c>, its own and those of other instances (docs/internals/page.md). It has no loop and no timer:
+/// What an instance does for the page and the routes under <c>/api/v1</c>, its own and those of other instances (docs/internals/web-ui.md). It has no loop and no timer:
 /// everything here runs because a request has come.
 /// </summary>
 internal sealed class ClusterPage

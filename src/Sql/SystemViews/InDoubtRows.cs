@@ -7,7 +7,7 @@ namespace Picodata.Sql.SystemViews;
 public sealed record PartInDoubt(
     Guid Transaction, string Replicaset, string Decider, IReadOnlyList<string>? Places, TimeSpan Age, IReadOnlyList<string> Tables);
 
-/// <summary>The view <c>_pico_in_doubt</c> (docs/lost-replicaset.md).</summary>
+/// <summary>The view <c>_pico_in_doubt</c> (docs/operate/lost-replicaset.md).</summary>
 internal static class InDoubtRows
 {
     public const string Shape = """

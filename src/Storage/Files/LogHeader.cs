@@ -34,7 +34,7 @@ public sealed record LogHeader(LogFileKind Kind, Guid Instance, VClock VClock, V
     /// <summary>False when the file has no VClock line.</summary>
     public bool HasVClock { get; init; } = true;
 
-    /// <summary>Further lines "key: value", as they stand: archives have some (docs/formats/backup.md). Tarantool passes over them with a warning.</summary>
+    /// <summary>Further lines "key: value", as they stand: archives have some (docs/reference/backup-format.md). Tarantool passes over them with a warning.</summary>
     public IReadOnlyList<string> OtherLines { get; init; } = [];
 
     /// <summary>The bytes of the header, the empty line included.</summary>

@@ -6,7 +6,8 @@ namespace Picodata.Storage;
 public sealed record MarkedPart(string Replicaset, Guid Uuid, LogPlace Place);
 
 /// <summary>
-/// A consistent point in time of a sharded cluster: one position in the log of each replicaset that holds rows (docs/formats/backup.md).
+/// A consistent point in time of a sharded cluster: one position in the log of each replicaset that holds rows (docs/reference/backup-
+/// format.md).
 /// The home logs it as a row of <c>_schema</c>, and the next mark replaces that row:
 /// <c>["pico:mark", milliseconds, [term, start, lsn], [[name, uuid, [term, start, lsn]], ...], [name, ...]]</c>.
 ///

@@ -5,7 +5,7 @@ using static Picodata.EndToEnd.Cluster.ScenarioCluster;
 namespace Picodata.EndToEnd.Cluster;
 
 /// <summary>
-/// A replicaset of real processes is lost for good, and <c>picodata settle</c> goes on without it (docs/lost-replicaset.md).
+/// A replicaset of real processes is lost for good, and <c>picodata settle</c> goes on without it (docs/operate/lost-replicaset.md).
 /// </summary>
 public sealed class SettleTests : IDisposable
 {

@@ -8,7 +8,7 @@ namespace Picodata.EndToEnd.Packages;
 /// <param name="way">The command that leads there; <c>bash -c LINE</c> is put behind it.</param>
 internal sealed class Terminal(params string[] way) : IDisposable
 {
-    public const string Manual = "docs/install.md";
+    public const string Manual = "docs/start/install.md";
 
     private static readonly TimeSpan CommandLimit = TimeSpan.FromMinutes(30), WaitLimit = TimeSpan.FromMinutes(5);
 

@@ -8,7 +8,7 @@ public sealed class VersionTests
 {
     [Theory]
     [InlineData("CHANGELOG.md", @"\A[^#]*# Changelog[^#]*## (\S+)")]
-    [InlineData("docs/install.md", @"(?:picodata[-_:]|ansible-|--version )(\d+\.\d+\.\d+)")]
+    [InlineData("docs/start/install.md", @"(?:picodata[-_:]|ansible-|--version )(\d+\.\d+\.\d+)")]
     [InlineData("packaging/docker/compose.yaml", @"image: picodata:(\S+)")]
     [InlineData("packaging/helm/picodata/Chart.yaml", @"(?m)^(?:version|appVersion): (\S+)")]
     public void Files_name_the_present_version(string file, string pattern)

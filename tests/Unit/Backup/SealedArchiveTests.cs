@@ -7,7 +7,7 @@ using Xunit;
 
 namespace Picodata.Unit.Backup;
 
-/// <summary>Archives that are signed and encrypted (docs/formats/backup.md): who writes them cannot read them, and no frame can be changed, left out, moved, or come from elsewhere.</summary>
+/// <summary>Archives that are signed and encrypted (docs/reference/backup-format.md): who writes them cannot read them, and no frame can be changed, left out, moved, or come from elsewhere.</summary>
 public sealed class SealedArchiveTests : IDisposable
 {
     private readonly ECDsa signer = ECDsa.Create(ECCurve.NamedCurves.nistP256), otherSigner = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -9,7 +9,7 @@ using Xunit;
 
 namespace Picodata.Unit.Backup;
 
-/// <summary>Encrypted backups (docs/formats/backup.md): who has the key restores them, nobody else reads them, and no chunk can be moved, doubled or left out.</summary>
+/// <summary>Encrypted backups (docs/reference/backup-format.md): who has the key restores them, nobody else reads them, and no chunk can be moved, doubled or left out.</summary>
 public sealed class SealedBackupTests
 {
     private const string Path = "/sealed";

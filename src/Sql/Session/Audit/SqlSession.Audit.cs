@@ -3,7 +3,7 @@ using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql;
 
-/// <summary>What the audit log hears of a session (docs/internals/audit.md): definitions and users when the transaction has committed, refusals and audited writes at once.</summary>
+/// <summary>What the audit log hears of a session (docs/operate/audit.md): definitions and users when the transaction has committed, refusals and audited writes at once.</summary>
 public sealed partial class SqlSession
 {
     private void AuditDenial(Exception error)

@@ -4,7 +4,7 @@ using static Picodata.EndToEnd.Cluster.DirectCluster;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>A connection at rest outlives the home's primary, and is the same afterwards. One that could not be ends (docs/spread.md).</summary>
+/// <summary>A connection at rest outlives the home's primary, and is the same afterwards. One that could not be ends (docs/operate/sharding.md).</summary>
 [Trait("speed", "slow")]
 public sealed class ResumedSessionTests
 {
