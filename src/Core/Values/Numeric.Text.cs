@@ -151,6 +151,7 @@ public sealed partial class Numeric
     /// <summary>Digits of a large number: its halves apart, for .NET takes the square of their number.</summary>
     private static string LongDigits(BigInteger value)
     {
+        StackGuard.Check();
         const int few = 1000;
         int count = (int)(value.GetBitLength() * 0.30102999566398120) + 1;
         if (count <= few)

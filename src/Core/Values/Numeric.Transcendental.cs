@@ -94,6 +94,7 @@ public sealed partial class Numeric
     /// <summary>This to a power; 2201F for 0 to a negative power and for negative values to fractions.</summary>
     public Numeric Power(Numeric exponent)
     {
+        StackGuard.Check();
         if (IsNaN || exponent.IsNaN)
         {
             return PowerOfNaN(exponent);

@@ -431,7 +431,7 @@ public sealed partial class Binder
     /// <summary>Fills in what a window takes over from a named one.</summary>
     private static WindowSpec Inherit(WindowSpec spec, ExpressionFrame frame, int steps = 0)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         string? name = spec.Name ?? spec.BaseName;
         if (name is null)
         {

@@ -38,6 +38,7 @@ public sealed partial class Binder
 
     private BoundExpression Convert(BoundExpression e, SqlType target, int modifier, CastContext how, int position, string? failure)
     {
+        StackGuard.Check();
         if (e is BoundRow row && target == SqlType.Record)
         {
             return row;

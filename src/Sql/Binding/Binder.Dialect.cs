@@ -49,13 +49,17 @@ public sealed partial class Binder
         ? BindArray(array, frame, NarrowIntegers.Wide(column.Type))
         : BindFor(column.Type, value, frame);
 
-    private bool IsUntyped(Expr value) => value switch
+    private bool IsUntyped(Expr value)
     {
-        ArrayExpr array => array.Items.All(IsUntyped),
-        LiteralExpr literal => literal.Type == SqlType.Unknown,
-        ParameterExpr parameter => parameters.ElementAtOrDefault(parameter.Number - 1) is null,
-        _ => false,
-    };
+        StackGuard.Check();
+        return value switch
+        {
+            ArrayExpr array => array.Items.All(IsUntyped),
+            LiteralExpr literal => literal.Type == SqlType.Unknown,
+            ParameterExpr parameter => parameters.ElementAtOrDefault(parameter.Number - 1) is null,
+            _ => false,
+        };
+    }
 
     /// <summary>An empty ARRAY[] takes the type of the arrays in the other rows.</summary>
     private BoundExpression BindInValues(Expr value, ValuesBody body, int column, ExpressionFrame frame) =>
@@ -64,12 +68,16 @@ public sealed partial class Binder
             : BindExpression(value, frame);
 
     /// <summary>Maps and arrays of system tables are json, which has no subscripts in PostgreSQL. Picodata's count from 1.</summary>
-    private bool IsOfJsonColumn(SubscriptExpr subscript, ExpressionFrame frame) => !subscript.IsSlice && subscript.Operand switch
+    private bool IsOfJsonColumn(SubscriptExpr subscript, ExpressionFrame frame)
     {
-        SubscriptExpr inner => IsOfJsonColumn(inner, frame),
-        ColumnExpr column => BindExpression(column, frame).Type == SqlType.Json,
-        _ => false,
-    };
+        StackGuard.Check();
+        return !subscript.IsSlice && subscript.Operand switch
+        {
+            SubscriptExpr inner => IsOfJsonColumn(inner, frame),
+            ColumnExpr column => BindExpression(column, frame).Type == SqlType.Json,
+            _ => false,
+        };
+    }
 
     private BoundExpression BindMember(SubscriptExpr subscript, string arrow, ExpressionFrame frame)
     {

@@ -58,6 +58,7 @@ public sealed partial class Binder
     /// <summary>Conditions that raise an error where a constraint is broken, and are never true.</summary>
     private IEnumerable<BoundExpression> Violations(BoundExpression value, SqlType declared)
     {
+        StackGuard.Check();
         if (declared.IsArray)
         {
             BoundLocal element = new(value.Type.Element!), left = new(SqlType.Bool);
@@ -170,5 +171,9 @@ public sealed partial class Binder
         _ => null,
     };
 
-    private SqlType? CommonDomain(IEnumerable<BoundExpression?> values) => values.Select(DomainOf).Distinct().ToArray() is [var only] ? only : null;
+    private SqlType? CommonDomain(IEnumerable<BoundExpression?> values)
+    {
+        StackGuard.Check();
+        return values.Select(DomainOf).Distinct().ToArray() is [var only] ? only : null;
+    }
 }

@@ -290,6 +290,7 @@ public sealed partial class Binder
     /// <param name="areValues">False for two written rows, where a NULL field makes the answer unknown.</param>
     private BoundExpression CompareRows(ComparisonOperator op, BoundRow left, BoundRow right, bool areValues, int position)
     {
+        StackGuard.Check();
         if (left.Fields.Count != right.Fields.Count)
         {
             throw Error(SqlStates.SyntaxError, "unequal number of entries in row expressions", position);
@@ -352,6 +353,7 @@ public sealed partial class Binder
     /// <summary>Written rows field by field; others by the type in which = compares them.</summary>
     private BoundExpression Distinct(BoundExpression left, BoundExpression right, int position)
     {
+        StackGuard.Check();
         if (left is BoundRow { Missing: null } first && right is BoundRow { Missing: null } second)
         {
             return first.Fields.Count == second.Fields.Count
@@ -504,6 +506,7 @@ public sealed partial class Binder
 
     private BoundExpression BindArray(ArrayExpr x, ExpressionFrame frame, SqlType? wanted = null, int modifier = -1)
     {
+        StackGuard.Check();
         if (x.Items.Count == 0)
         {
             return wanted is null
@@ -548,8 +551,11 @@ public sealed partial class Binder
     };
 
     /// <summary>Fields of a record column of a subquery: found by looking at what the subquery computes for it.</summary>
-    private static IReadOnlyList<(string Name, SqlType Type)>? RecordColumns(BoundColumn column) =>
-        column.Range.RecordSource?.Invoke(column.Column) is { } source ? FieldsOf(source) : null;
+    private static IReadOnlyList<(string Name, SqlType Type)>? RecordColumns(BoundColumn column)
+    {
+        StackGuard.Check();
+        return column.Range.RecordSource?.Invoke(column.Column) is { } source ? FieldsOf(source) : null;
+    }
 
     private BoundExpression BindQuantified(QuantifiedExpr x, ExpressionFrame frame)
     {

@@ -58,6 +58,7 @@ public sealed partial class Binder
 
     private List<IReadOnlyList<int>> BindGroupItem(Expr item, ExpressionFrame frame, List<BoundTarget> targets, Grouping grouping)
     {
+        StackGuard.Check();
         switch (item)
         {
             case RowExpr row:
@@ -153,6 +154,7 @@ public sealed partial class Binder
 
     private static void CollectLeaves(BoundSource? source, List<BoundLeaf> leaves)
     {
+        StackGuard.Check();
         if (source is BoundLeaf leaf)
         {
             leaves.Add(leaf);
@@ -164,7 +166,9 @@ public sealed partial class Binder
         }
     }
 
-    private static void CheckGrouped(BoundExpression e, List<BoundLeaf> leaves, Grouping grouping) =>
+    private static void CheckGrouped(BoundExpression e, List<BoundLeaf> leaves, Grouping grouping)
+    {
+        StackGuard.Check();
         ExpressionRewriter.Visit(e, node =>
         {
             if (node is BoundAggregate { Function.Definition.IsOrderedSet: true } ordered && (grouping.Sets.Count > 0 || HypotheticalRanks.Has(ordered.Function.Name)))
@@ -202,6 +206,7 @@ public sealed partial class Binder
 
             return true;
         });
+    }
 
     private static void CheckColumn(BoundColumn column, List<BoundLeaf> leaves, Grouping grouping, string message)
     {

@@ -19,14 +19,18 @@ public sealed partial class Binder
         new(x.Value, x.Type == SqlType.Int8 && !x.Value.IsNull ? NarrowIntegers.OfLiteral(x.Value.AsInt) : x.Type);
 
     /// <summary>True for a cast, and for arithmetic over casts alone: the user has chosen the width.</summary>
-    private static bool HasWrittenType(Expr e) => e switch
+    private static bool HasWrittenType(Expr e)
     {
-        CastExpr => true,
-        UnaryExpr x => HasWrittenType(x.Operand),
-        BinaryExpr x => HasWrittenType(x.Right) && HasWrittenType(x.Left),
-        FunctionCallExpr x => x.Arguments.Count > 0 && x.Arguments.All(HasWrittenType),
-        _ => false,
-    };
+        StackGuard.Check();
+        return e switch
+        {
+            CastExpr => true,
+            UnaryExpr x => HasWrittenType(x.Operand),
+            BinaryExpr x => HasWrittenType(x.Right) && HasWrittenType(x.Left),
+            FunctionCallExpr x => x.Arguments.Count > 0 && x.Arguments.All(HasWrittenType),
+            _ => false,
+        };
+    }
 
     /// <summary>Arithmetic on narrow integers is done by the function for bigint. A constant that outgrows its type is a bigint.</summary>
     private BoundExpression FoldArithmetic(BoundCall call, Expr? written)

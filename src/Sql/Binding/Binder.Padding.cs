@@ -65,6 +65,7 @@ public sealed partial class Binder
 
     internal static Datum Pad(Datum value, int length)
     {
+        StackGuard.Check();
         if (value.Kind == DatumKind.Array)
         {
             return Datum.Array(value.AsArray with { Elements = Array.ConvertAll(value.AsArray.Elements, element => element.IsNull ? element : Pad(element, length)) });

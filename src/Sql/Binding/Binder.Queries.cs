@@ -321,6 +321,7 @@ public sealed partial class Binder
 
     private BoundCte BindRecursive(CommonTable table, Query syntax, Scope scope)
     {
+        StackGuard.Check();
         var set = (Parsing.SetBody)syntax.Body;
         (int stars, int sources) = (Stars?.Count ?? 0, Sources?.Count ?? 0);
         var inner = new Scope(scope);

@@ -64,18 +64,26 @@ public sealed partial class Binder
         bool InSet(BoundSetOperation set, bool left, bool right) => Refuse(set.Operator == SetOperator.Except && (right || (left && set.IsAll)), "within EXCEPT")
             || Refuse(set.Operator == SetOperator.Intersect && (set.IsAll ? left || right : left && right), "within INTERSECT")
             || left || right;
-        bool InSource(BoundSource? source) => source switch
+        bool InSource(BoundSource? source)
         {
-            BoundJoin join => InJoin(join, InSource(join.Left), InSource(join.Right)),
-            BoundSubquerySource inner => InQuery(inner.Query),
-            _ => source is BoundCteSource reference && reference.Cte == cte,
-        };
-        bool InQuery(BoundQuery inner) => inner.Body switch
+            StackGuard.Check();
+            return source switch
+            {
+                BoundJoin join => InJoin(join, InSource(join.Left), InSource(join.Right)),
+                BoundSubquerySource inner => InQuery(inner.Query),
+                _ => source is BoundCteSource reference && reference.Cte == cte,
+            };
+        }
+        bool InQuery(BoundQuery inner)
         {
-            BoundSetOperation set => InSet(set, InQuery(set.Left), InQuery(set.Right)),
-            BoundSelect select => InSource(select.From),
-            _ => false,
-        };
+            StackGuard.Check();
+            return inner.Body switch
+            {
+                BoundSetOperation set => InSet(set, InQuery(set.Left), InQuery(set.Right)),
+                BoundSelect select => InSource(select.From),
+                _ => false,
+            };
+        }
 
         QueryWalker.Visit(query, node => Refuse(node is BoundSubquery subquery && InQuery(subquery.Query), "within a subquery"));
         Refuse(query.Body is BoundSelect { IsGrouped: true } grouped && ReferenceIn(grouped, cte) is not null

@@ -227,31 +227,39 @@ public sealed partial class Binder
     /// <summary>The name that PostgreSQL gives to a column without an alias.</summary>
     private static string NameOf(Expr e) => Named(e) ?? "?column?";
 
-    private static string? Named(Expr e) => e switch
+    private static string? Named(Expr e)
     {
-        ColumnExpr column => column.Parts[^1],
-        FunctionCallExpr call => call.Name.Name,
-        CastExpr cast => OwnName(cast.Operand) ?? (TypeNames.IsBuiltIn(cast.Type) ? TypeNames.Resolve(cast.Type).Type.Name.TrimStart('_') : cast.Type.Name.Name),
-        CaseExpr choice => OwnName(choice.Else) ?? "case",
-        ExistsExpr => "exists",
-        ArrayExpr or ArrayQueryExpr => "array",
-        RowExpr => "row",
-        FieldExpr field => field.Name,
-        SubscriptExpr subscript => Named(subscript.Operand),
-        CollateExpr collate => Named(collate.Operand),
-        SubqueryExpr { Query.Body: SelectBody { Items: [var item, ..] } } => item.Alias ?? Named(item.Expr),
-        LiteralExpr literal when literal.Type == SqlType.Bool => "bool",
-        _ => null,
-    };
+        StackGuard.Check();
+        return e switch
+        {
+            ColumnExpr column => column.Parts[^1],
+            FunctionCallExpr call => call.Name.Name,
+            CastExpr cast => OwnName(cast.Operand) ?? (TypeNames.IsBuiltIn(cast.Type) ? TypeNames.Resolve(cast.Type).Type.Name.TrimStart('_') : cast.Type.Name.Name),
+            CaseExpr choice => OwnName(choice.Else) ?? "case",
+            ExistsExpr => "exists",
+            ArrayExpr or ArrayQueryExpr => "array",
+            RowExpr => "row",
+            FieldExpr field => field.Name,
+            SubscriptExpr subscript => Named(subscript.Operand),
+            CollateExpr collate => Named(collate.Operand),
+            SubqueryExpr { Query.Body: SelectBody { Items: [var item, ..] } } => item.Alias ?? Named(item.Expr),
+            LiteralExpr literal when literal.Type == SqlType.Bool => "bool",
+            _ => null,
+        };
+    }
 
     /// <summary>The name that an expression hands on through casts and ELSE: that of a column or a function, not of a type.</summary>
-    private static string? OwnName(Expr? e) => e switch
+    private static string? OwnName(Expr? e)
     {
-        null or LiteralExpr => null,
-        CastExpr cast => OwnName(cast.Operand),
-        CaseExpr choice => OwnName(choice.Else),
-        _ => Named(e),
-    };
+        StackGuard.Check();
+        return e switch
+        {
+            null or LiteralExpr => null,
+            CastExpr cast => OwnName(cast.Operand),
+            CaseExpr choice => OwnName(choice.Else),
+            _ => Named(e),
+        };
+    }
 
     private List<BoundTargetSort> BindOrderBy(IReadOnlyList<OrderItem> items, List<BoundTarget> targets, int visible, ExpressionFrame frame)
     {
@@ -415,6 +423,7 @@ public sealed partial class Binder
     /// <summary>Rows of a table are locked as they are found; of a view or a subquery those of its tables.</summary>
     private void Lock((BoundLeaf Leaf, bool IsInOuterJoin) source, int position, List<BoundTableSource> locked)
     {
+        StackGuard.Check();
         switch (source.Leaf)
         {
             case BoundTableSource table when !locked.Contains(table):
@@ -444,6 +453,7 @@ public sealed partial class Binder
 
     private static void CollectLeaves(BoundSource? source, bool isInOuterJoin, List<(BoundLeaf Leaf, bool IsInOuterJoin)> leaves)
     {
+        StackGuard.Check();
         if (source is BoundLeaf leaf)
         {
             leaves.Add((leaf, isInOuterJoin));

@@ -60,6 +60,7 @@ public sealed partial class Binder
     /// <summary>The untyped fields of a row that is written for a composite type stay so, to take the types of its attributes.</summary>
     private BoundExpression BindFor(SqlType? wanted, Expr value, ExpressionFrame frame)
     {
+        StackGuard.Check();
         if (wanted?.Definition is not CompositeType composite || value is not RowExpr row)
         {
             return BindExpression(value, frame);
@@ -103,11 +104,15 @@ public sealed partial class Binder
             ? new Identifier(first.Name, name.Position) { Part = rest.Length == 0 ? null : Behind(name.Part!, first) }
             : name;
 
-        static Expr Behind(Expr part, FieldExpr first) => part switch
+        static Expr Behind(Expr part, FieldExpr first)
         {
-            FieldExpr field => ReferenceEquals(field, first) ? new ColumnExpr([first.Name]) : field with { Operand = Behind(field.Operand, first) },
-            _ => (SubscriptExpr)part with { Operand = Behind(((SubscriptExpr)part).Operand, first) },
-        };
+            StackGuard.Check();
+            return part switch
+            {
+                FieldExpr field => ReferenceEquals(field, first) ? new ColumnExpr([first.Name]) : field with { Operand = Behind(field.Operand, first) },
+                _ => (SubscriptExpr)part with { Operand = Behind(((SubscriptExpr)part).Operand, first) },
+            };
+        }
     }
 
     /// <summary>The value of a column after a field, an element or a part of those was assigned to.</summary>
@@ -128,16 +133,20 @@ public sealed partial class Binder
     }
 
     /// <summary>From left to right: fields, and the last of subscripts that follow each other.</summary>
-    private static Expr[] StepsOf(Expr part) => part switch
+    private static Expr[] StepsOf(Expr part)
     {
-        FieldExpr field => [.. StepsOf(field.Operand), field],
-        SubscriptExpr subscript => [.. StepsOf(SubscriptChain(subscript)[0].Operand), subscript],
-        _ => [],
-    };
+        StackGuard.Check();
+        return part switch
+        {
+            FieldExpr field => [.. StepsOf(field.Operand), field],
+            SubscriptExpr subscript => [.. StepsOf(SubscriptChain(subscript)[0].Operand), subscript],
+            _ => [],
+        };
+    }
 
     private BoundCall AssignSteps(ColumnDef column, BoundExpression whole, Expr[] steps, BoundExpression value, ExpressionFrame frame)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         column = column with { Domain = null };
         if (steps[0] is SubscriptExpr subscript)
         {

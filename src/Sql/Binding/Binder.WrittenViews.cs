@@ -228,12 +228,16 @@ public sealed partial class Binder
         written.Views.Count == 0 ? set : [.. set.Select(one => one with { Columns = [.. one.Columns.Select(column => TableColumn(written, column))], Value = WithoutDefaults(one.Value) })];
 
     /// <summary>DEFAULT in an UPDATE is the view's own, which is NULL.</summary>
-    private static Expr WithoutDefaults(Expr value) => value switch
+    private static Expr WithoutDefaults(Expr value)
     {
-        DefaultExpr => new LiteralExpr(Datum.Null, SqlType.Unknown),
-        RowExpr row => row with { Items = [.. row.Items.Select(WithoutDefaults)] },
-        _ => value,
-    };
+        StackGuard.Check();
+        return value switch
+        {
+            DefaultExpr => new LiteralExpr(Datum.Null, SqlType.Unknown),
+            RowExpr row => row with { Items = [.. row.Items.Select(WithoutDefaults)] },
+            _ => value,
+        };
+    }
 
     /// <summary>An INSERT into a view, with the table's names for the columns that it writes.</summary>
     private InsertStatement TableInsert(WrittenRelation written, InsertStatement statement, Scope scope)

@@ -115,16 +115,20 @@ public sealed partial class Binder
         return columns;
     }
 
-    private BoundStatement BindStatement(Statement statement, Scope? parent) => statement switch
+    private BoundStatement BindStatement(Statement statement, Scope? parent)
     {
-        QueryStatement query => BindQuery(query.Query, parent, true),
-        InsertStatement insert => BindInsert(insert, parent),
-        UpdateStatement update => BindUpdate(update, parent),
-        DeleteStatement delete => BindDelete(delete, parent),
-        MergeStatement merge => BindMerge(merge, parent),
-        DeclareCursorStatement declare => BindCursor(declare),
-        _ => throw new DbException(SqlStates.FeatureNotSupported, "this statement cannot be prepared as a query", position: statement.Position),
-    };
+        StackGuard.Check();
+        return statement switch
+        {
+            QueryStatement query => BindQuery(query.Query, parent, true),
+            InsertStatement insert => BindInsert(insert, parent),
+            UpdateStatement update => BindUpdate(update, parent),
+            DeleteStatement delete => BindDelete(delete, parent),
+            MergeStatement merge => BindMerge(merge, parent),
+            DeclareCursorStatement declare => BindCursor(declare),
+            _ => throw new DbException(SqlStates.FeatureNotSupported, "this statement cannot be prepared as a query", position: statement.Position),
+        };
+    }
 
     private SqlType[] FinishParameters(int count)
     {

@@ -32,10 +32,14 @@ public sealed record BoundConstant(Datum Value, SqlType Type) : BoundExpression(
     public override int GetHashCode() => HashCode.Combine(Type, Value.Kind == DatumKind.Array ? Value.AsArray.Elements.Length : Execution.RowEquality.Instance.GetHashCode([Value]));
 
     /// <summary>Arrays are the same when their elements are: two literals with one text make one grouping key.</summary>
-    private static bool IsSame(Datum left, Datum right) => left.Kind == DatumKind.Array && right.Kind == DatumKind.Array
-        ? left.AsArray.Lengths.SequenceEqual(right.AsArray.Lengths) && left.AsArray.LowerBounds.SequenceEqual(right.AsArray.LowerBounds)
-            && left.AsArray.Elements.Zip(right.AsArray.Elements).All(pair => IsSame(pair.First, pair.Second))
-        : Execution.RowIdentity.Same(left, right);
+    private static bool IsSame(Datum left, Datum right)
+    {
+        StackGuard.Check();
+        return left.Kind == DatumKind.Array && right.Kind == DatumKind.Array
+            ? left.AsArray.Lengths.SequenceEqual(right.AsArray.Lengths) && left.AsArray.LowerBounds.SequenceEqual(right.AsArray.LowerBounds)
+                && left.AsArray.Elements.Zip(right.AsArray.Elements).All(pair => IsSame(pair.First, pair.Second))
+            : Execution.RowIdentity.Same(left, right);
+    }
 }
 
 /// <summary>$n of the statement; <paramref name="Index"/> counts from 0.</summary>
@@ -119,8 +123,12 @@ public sealed record BoundDistinctFrom(BoundExpression Left, BoundExpression Rig
 public sealed record BoundCast(BoundExpression Operand, SqlType Type, Cast Cast, int TypeModifier = -1, bool IsExplicit = false) : BoundExpression(Type)
 {
     /// <summary>The cast follows from the types and the modifier. It may be made anew for each expression.</summary>
-    public bool Equals(BoundCast? other) => other is not null && (Type, TypeModifier, IsExplicit) == (other.Type, other.TypeModifier, other.IsExplicit)
-        && (TypeModifier >= 0 || Cast == other.Cast) && Operand.Equals(other.Operand);
+    public bool Equals(BoundCast? other)
+    {
+        StackGuard.Check();
+        return other is not null && (Type, TypeModifier, IsExplicit) == (other.Type, other.TypeModifier, other.IsExplicit)
+            && (TypeModifier >= 0 || Cast == other.Cast) && Operand.Equals(other.Operand);
+    }
 
     public override int GetHashCode() => HashCode.Combine(Operand, Type, TypeModifier);
 }
@@ -189,8 +197,11 @@ public sealed record BoundGreatest(IReadOnlyList<BoundExpression> Operands, bool
 /// <summary>NULLIF: NULL when <paramref name="Condition"/> (which reads <paramref name="Local"/>, the value) is true, else the value.</summary>
 public sealed record BoundNullIf(BoundExpression Value, BoundLocal Local, BoundExpression Condition) : BoundExpression(Value.Type)
 {
-    public bool Equals(BoundNullIf? other) =>
-        other is not null && Value.Equals(other.Value) && Condition.Equals(BoundLocal.Rename(other.Condition, other.Local, Local));
+    public bool Equals(BoundNullIf? other)
+    {
+        StackGuard.Check();
+        return other is not null && Value.Equals(other.Value) && Condition.Equals(BoundLocal.Rename(other.Condition, other.Local, Local));
+    }
 
     public override int GetHashCode() => Value.GetHashCode() + 6;
 }
@@ -201,8 +212,11 @@ public sealed record BoundNullIf(BoundExpression Value, BoundLocal Local, BoundE
 /// </summary>
 public sealed record BoundInList(BoundExpression Operand, IReadOnlyList<BoundExpression> Items, bool Negated) : BoundExpression(SqlType.Bool)
 {
-    public bool Equals(BoundInList? other) =>
-        other is not null && Negated == other.Negated && Operand.Equals(other.Operand) && ExpressionLists.Same(Items, other.Items);
+    public bool Equals(BoundInList? other)
+    {
+        StackGuard.Check();
+        return other is not null && Negated == other.Negated && Operand.Equals(other.Operand) && ExpressionLists.Same(Items, other.Items);
+    }
 
     public override int GetHashCode() => HashCode.Combine(Operand, Items.Count, Negated);
 }
@@ -216,9 +230,12 @@ public sealed record BoundQuantified(
     BoundExpression Left, BoundLocal LeftLocal, BoundExpression Array, BoundLocal ElementLocal, BoundExpression Condition, bool IsAll,
     ComparisonOperator? Comparison) : BoundExpression(SqlType.Bool)
 {
-    public bool Equals(BoundQuantified? other) =>
-        other is not null && IsAll == other.IsAll && Left.Equals(other.Left) && Array.Equals(other.Array)
-        && Condition.Equals(BoundLocal.Rename(BoundLocal.Rename(other.Condition, other.LeftLocal, LeftLocal), other.ElementLocal, ElementLocal));
+    public bool Equals(BoundQuantified? other)
+    {
+        StackGuard.Check();
+        return other is not null && IsAll == other.IsAll && Left.Equals(other.Left) && Array.Equals(other.Array)
+            && Condition.Equals(BoundLocal.Rename(BoundLocal.Rename(other.Condition, other.LeftLocal, LeftLocal), other.ElementLocal, ElementLocal));
+    }
 
     public override int GetHashCode() => HashCode.Combine(Left, Array);
 }
@@ -237,7 +254,11 @@ public sealed record BoundIndex(bool IsSlice, BoundExpression? Lower, BoundExpre
 /// <summary>array[i][j] or a slice. Outside of the bounds: NULL.</summary>
 public sealed record BoundSubscript(BoundExpression Array, IReadOnlyList<BoundIndex> Indexes, SqlType Type) : BoundExpression(Type)
 {
-    public bool Equals(BoundSubscript? other) => other is not null && Array.Equals(other.Array) && Indexes.SequenceEqual(other.Indexes);
+    public bool Equals(BoundSubscript? other)
+    {
+        StackGuard.Check();
+        return other is not null && Array.Equals(other.Array) && Indexes.SequenceEqual(other.Indexes);
+    }
 
     public override int GetHashCode() => HashCode.Combine(Array, Indexes.Count);
 }
@@ -372,6 +393,7 @@ internal static class ExpressionLists
 {
     public static bool Same(IReadOnlyList<BoundExpression> left, IReadOnlyList<BoundExpression> right)
     {
+        StackGuard.Check();
         if (left.Count != right.Count)
         {
             return false;

@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql;
 
 /// <summary>Finds the columns of a relation that a bound statement reads. Policies and constraints do not count.</summary>
@@ -30,6 +32,7 @@ internal sealed class ColumnReads
 
     private void Visit(BoundStatement statement)
     {
+        StackGuard.Check();
         foreach (BoundStatement inner in statement.Ctes.Select(cte => cte.Query).OfType<BoundStatement>())
         {
             Visit(inner);

@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql;
 
 /// <summary>Walks and rebuilds bound expressions. Subqueries' insides are not entered: their owner does that.</summary>
@@ -9,7 +11,7 @@ public static class ExpressionRewriter
     /// </summary>
     public static BoundExpression Rewrite(BoundExpression expression, Func<BoundExpression, BoundExpression?> replace)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         return replace(expression) ?? RewriteOperands(expression, replace);
     }
 

@@ -15,33 +15,41 @@ internal static class NormalForm
         ResultType = SqlType.Any,
     };
 
-    public static BoundExpression Of(BoundExpression expression) => ExpressionRewriter.Rewrite(expression, node => node switch
+    public static BoundExpression Of(BoundExpression expression)
     {
-        BoundSubquery => node,
-        BoundRelabel relabel when Widest(relabel.Type) == Widest(relabel.Operand.Type) => Of(relabel.Operand),
-        BoundConstant constant => constant with { Type = Widest(constant.Type) },
-        BoundCall { Function: { Definition.Stored: { } stored, IsImmutable: true } } call =>
-            new BoundCall(AnyStored, [new BoundConstant(Datum.Text($"{stored.Function.Id} {stored.Variant}"), SqlType.Text), .. call.Arguments.Select(Of)], call.Type),
-        BoundCall { Function.Cast: { } cast, Arguments: [var operand] } => Of(cast.Apply is null ? new BoundRelabel(operand, node.Type) : new BoundCast(operand, node.Type, cast)),
-        BoundCast { IsExplicit: true, TypeModifier: < 0 } cast => Of(cast with { IsExplicit = false }),
-        BoundInList { Items: [var only] } list => Of(new BoundComparison(list.Negated ? ComparisonOperator.NotEqual : ComparisonOperator.Equal, list.Operand, only)),
-        BoundQuantified { IsAll: false, Comparison: ComparisonOperator.Equal } or BoundQuantified { IsAll: true, Comparison: ComparisonOperator.NotEqual }
-            when node is BoundQuantified test && Elements(test.Array) is { Count: > 0 } items => Of(new BoundInList(test.Left, items, test.IsAll)),
-        _ => null,
-    });
+        StackGuard.Check();
+        return ExpressionRewriter.Rewrite(expression, node => node switch
+        {
+            BoundSubquery => node,
+            BoundRelabel relabel when Widest(relabel.Type) == Widest(relabel.Operand.Type) => Of(relabel.Operand),
+            BoundConstant constant => constant with { Type = Widest(constant.Type) },
+            BoundCall { Function: { Definition.Stored: { } stored, IsImmutable: true } } call =>
+                new BoundCall(AnyStored, [new BoundConstant(Datum.Text($"{stored.Function.Id} {stored.Variant}"), SqlType.Text), .. call.Arguments.Select(Of)], call.Type),
+            BoundCall { Function.Cast: { } cast, Arguments: [var operand] } => Of(cast.Apply is null ? new BoundRelabel(operand, node.Type) : new BoundCast(operand, node.Type, cast)),
+            BoundCast { IsExplicit: true, TypeModifier: < 0 } cast => Of(cast with { IsExplicit = false }),
+            BoundInList { Items: [var only] } list => Of(new BoundComparison(list.Negated ? ComparisonOperator.NotEqual : ComparisonOperator.Equal, list.Operand, only)),
+            BoundQuantified { IsAll: false, Comparison: ComparisonOperator.Equal } or BoundQuantified { IsAll: true, Comparison: ComparisonOperator.NotEqual }
+                when node is BoundQuantified test && Elements(test.Array) is { Count: > 0 } items => Of(new BoundInList(test.Left, items, test.IsAll)),
+            _ => null,
+        });
+    }
 
     /// <summary>The type that holds the same values: text for varchar, bigint for the other integers.</summary>
     private static SqlType Widest(SqlType type) => type == SqlType.Varchar ? SqlType.Text : type.IsArray ? type : NarrowIntegers.Wide(type);
 
     /// <summary>The elements of an array that is written out; else null.</summary>
-    private static IReadOnlyList<BoundExpression>? Elements(BoundExpression array) => array switch
+    private static IReadOnlyList<BoundExpression>? Elements(BoundExpression array)
     {
-        BoundConstant { Value.Kind: DatumKind.Array } constant => [.. constant.Value.AsArray.Elements.Select(element => new BoundConstant(element, array.Type.Element!))],
-        BoundArray { IsNested: false } written => written.Elements,
-        BoundRelabel relabel when KeepsElements(relabel.Operand.Type, array.Type) => Elements(relabel.Operand),
-        BoundCast { TypeModifier: < 0 } cast when cast.Operand.Type.Element == SqlType.Varchar && KeepsElements(cast.Operand.Type, array.Type) => Elements(cast.Operand),
-        _ => null,
-    };
+        StackGuard.Check();
+        return array switch
+        {
+            BoundConstant { Value.Kind: DatumKind.Array } constant => [.. constant.Value.AsArray.Elements.Select(element => new BoundConstant(element, array.Type.Element!))],
+            BoundArray { IsNested: false } written => written.Elements,
+            BoundRelabel relabel when KeepsElements(relabel.Operand.Type, array.Type) => Elements(relabel.Operand),
+            BoundCast { TypeModifier: < 0 } cast when cast.Operand.Type.Element == SqlType.Varchar && KeepsElements(cast.Operand.Type, array.Type) => Elements(cast.Operand),
+            _ => null,
+        };
+    }
 
     private static bool KeepsElements(SqlType from, SqlType to) => from.IsArray && to.IsArray && Widest(from.Element!) == Widest(to.Element!);
 }

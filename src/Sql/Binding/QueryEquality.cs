@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql;
 
 /// <summary>
@@ -25,7 +27,7 @@ internal sealed class QueryEquality
 
     private bool SameQuery(BoundQuery left, BoundQuery right)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         return All(left.Ctes, right.Ctes, (a, b) => Pair(ctes, a, b) && a.Query is BoundQuery x && b.Query is BoundQuery y && SameQuery(x, y))
             && SameBody(left.Body, right.Body) && left.OrderBy.SequenceEqual(right.OrderBy)
             && Same(left.Limit, right.Limit) && Same(left.Offset, right.Offset) && left.WithTies == right.WithTies
@@ -45,12 +47,16 @@ internal sealed class QueryEquality
         _ => false,
     };
 
-    private bool SameSource(BoundSource? left, BoundSource? right) => (left, right) switch
+    private bool SameSource(BoundSource? left, BoundSource? right)
     {
-        (BoundJoin a, BoundJoin b) => a.Kind == b.Kind && SameSource(a.Left, b.Left) && SameSource(a.Right, b.Right) && Same(a.Condition, b.Condition),
-        (BoundLeaf a, BoundLeaf b) => a.Range.Columns.SequenceEqual(b.Range.Columns) && Pair(ranges, a.Range, b.Range) && SameLeaf(a, b),
-        _ => left is null && right is null,
-    };
+        StackGuard.Check();
+        return (left, right) switch
+        {
+            (BoundJoin a, BoundJoin b) => a.Kind == b.Kind && SameSource(a.Left, b.Left) && SameSource(a.Right, b.Right) && Same(a.Condition, b.Condition),
+            (BoundLeaf a, BoundLeaf b) => a.Range.Columns.SequenceEqual(b.Range.Columns) && Pair(ranges, a.Range, b.Range) && SameLeaf(a, b),
+            _ => left is null && right is null,
+        };
+    }
 
     private bool SameLeaf(BoundLeaf left, BoundLeaf right) => (left, right) switch
     {
@@ -65,6 +71,7 @@ internal sealed class QueryEquality
 
     private bool Same(BoundExpression? left, BoundExpression? right)
     {
+        StackGuard.Check();
         if (left is null || right is null)
         {
             return left is null && right is null;

@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql;
 
 /// <summary>Visits all expressions of a query, those of nested queries included.</summary>
@@ -6,7 +8,7 @@ public static class QueryWalker
     /// <summary>Calls <paramref name="visit"/> for every expression node of the query at any depth.</summary>
     public static void Visit(BoundQuery query, Action<BoundExpression> visit)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         foreach (BoundCte cte in query.Ctes)
         {
             if (cte.Query is BoundQuery inner)
@@ -61,6 +63,7 @@ public static class QueryWalker
     /// <summary>Calls <paramref name="visit"/> for every expression node of a FROM tree.</summary>
     public static void VisitSource(BoundSource source, Action<BoundExpression> visit)
     {
+        StackGuard.Check();
         switch (source)
         {
             case BoundJoin join:

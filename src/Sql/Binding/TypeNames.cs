@@ -129,22 +129,26 @@ public static partial class TypeNames
         new(SqlStates.InvalidParameterValue, message, position: name.Position);
 
     /// <summary>A type's name in messages, as format_type prints it: int8 is <c>bigint</c>.</summary>
-    public static string Display(SqlType type) => type.IsUserDefined ? type.DisplayName : type.IsArray && type.Name.StartsWith('_') ? Display(type.Element!) + "[]" : type.Name switch
+    public static string Display(SqlType type)
     {
-        "int8" => "bigint",
-        "int4" => "integer",
-        "int2" => "smallint",
-        "bool" => "boolean",
-        "float8" => "double precision",
-        "float4" => "real",
-        "varchar" => "character varying",
-        "bpchar" => "character",
-        "timestamptz" => "timestamp with time zone",
-        "timestamp" => "timestamp without time zone",
-        "varbit" => "bit varying",
-        "timetz" => "time with time zone",
-        "time" => "time without time zone",
-        "char" => "\"char\"",
-        _ => type.Name,
-    };
+        StackGuard.Check();
+        return type.IsUserDefined ? type.DisplayName : type.IsArray && type.Name.StartsWith('_') ? Display(type.Element!) + "[]" : type.Name switch
+        {
+            "int8" => "bigint",
+            "int4" => "integer",
+            "int2" => "smallint",
+            "bool" => "boolean",
+            "float8" => "double precision",
+            "float4" => "real",
+            "varchar" => "character varying",
+            "bpchar" => "character",
+            "timestamptz" => "timestamp with time zone",
+            "timestamp" => "timestamp without time zone",
+            "varbit" => "bit varying",
+            "timetz" => "time with time zone",
+            "time" => "time without time zone",
+            "char" => "\"char\"",
+            _ => type.Name,
+        };
+    }
 }

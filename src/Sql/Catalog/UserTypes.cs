@@ -87,6 +87,7 @@ internal sealed class UserTypes
     /// <summary>An attribute may be of a younger type than its own, which is then made first.</summary>
     private SqlType Stored(string name)
     {
+        StackGuard.Check();
         if (name.StartsWith('#') && rows.TryGetValue(uint.Parse(name.AsSpan(1), CultureInfo.InvariantCulture) & ~3u, out TypeRow? row))
         {
             Make(row);

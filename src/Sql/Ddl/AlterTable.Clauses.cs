@@ -185,6 +185,7 @@ internal sealed partial class AlterTable
     /// <summary>The index gives way to a constraint over the same columns.</summary>
     private void AddUsingIndex(TableUsingIndex existing)
     {
+        StackGuard.Check();
         TableIndex index = table.AllIndexes.FirstOrDefault(one => one.Name == existing.Index)
             ?? throw new DbException(SqlStates.UndefinedObject, $"index \"{existing.Index}\" does not exist", position: existing.Position);
         if (index.IsPrimary || index.IsConstraint)

@@ -380,6 +380,7 @@ internal sealed partial class AlterTable
 
     private void DropColumn(DropColumnAction drop)
     {
+        StackGuard.Check();
         int ordinal = table.FindColumn(drop.Column);
         if (ordinal < 0)
         {
@@ -570,6 +571,7 @@ internal sealed partial class AlterTable
 
     private void ConvertColumn(AlterTypeAction change, int ordinal, SqlType type, int modifier)
     {
+        StackGuard.Check();
         ColumnDef old = table.Columns[ordinal];
         bool isSameForm = change.Using is null && ColumnTypes.KeepsValues(context, table, ordinal, type, modifier);
         TableIndex[] indexes = isSameForm ? [] : [.. table.Indexes.Where(index => index.Parts.Any(part => part.Ordinal == ordinal))];

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql;
@@ -17,8 +18,11 @@ internal static class ColumnNames
         text, All(SqlParser.ParseExpression(text)).Where(found => found.Parts.Count > 1), found => (found.Position, found.Parts.Count),
         (_, _, column) => column);
 
-    private static IEnumerable<ColumnExpr> All(Expr? expression) =>
-        (expression is ColumnExpr column ? [column] : Enumerable.Empty<ColumnExpr>()).Concat(Children(expression).SelectMany(All));
+    private static IEnumerable<ColumnExpr> All(Expr? expression)
+    {
+        StackGuard.Check();
+        return (expression is ColumnExpr column ? [column] : Enumerable.Empty<ColumnExpr>()).Concat(Children(expression).SelectMany(All));
+    }
 
     private static IEnumerable<Expr> Children(Expr? expression) => expression switch
     {

@@ -89,6 +89,7 @@ internal static class DropDdl
     /// <summary>Drops a relation with all that depends on it. The caller has asked for the right.</summary>
     public static void Cascade(DdlContext context, Relation relation)
     {
+        StackGuard.Check();
         switch (relation)
         {
             case TableDef table:
@@ -168,6 +169,7 @@ internal static class DropDdl
     /// <summary>Views that read the relation, or one column of it: dropped with CASCADE, else 2BP01.</summary>
     public static void DropDependents(DdlContext context, Relation relation, bool isCascade, string kind, int? ordinal = null)
     {
+        StackGuard.Check();
         string what = ordinal is { } column ? $"column {relation.Columns[column].Name} of {kind} {relation.Name}" : $"{kind} {relation.Name}";
         foreach (ViewDef view in ViewDdl.Using(context, relation, ordinal))
         {

@@ -50,6 +50,7 @@ public sealed class ExecutablePlan
     /// <summary>Starts the statement: runs writes and locks to their end, opens a query. <c>Transaction.BeginStatement</c> was called.</summary>
     public StatementOutcome Execute(ExecutionContext context)
     {
+        StackGuard.Check();
         context.Start(program.Cells, program.Locals, program.States);
         if (program.Query is { } query)
         {

@@ -20,7 +20,7 @@ internal sealed partial class PlanCompiler
 
     private Evaluator Expression(BoundExpression expression)
     {
-        StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         depth++;
         Evaluator result = Make(expression);
         depth--;

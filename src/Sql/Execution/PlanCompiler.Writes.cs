@@ -9,6 +9,7 @@ internal sealed partial class PlanCompiler
     /// <summary>Compiles the root. One of the two results is not null: how to start the writes, or the query.</summary>
     private Func<ExecutionContext, WriteRun>? Write(PlanNode root, out CompiledNode? query)
     {
+        StackGuard.Check();
         query = null;
         switch (root)
         {
@@ -68,12 +69,16 @@ internal sealed partial class PlanCompiler
     }
 
     /// <summary>A scan of the table gives each row once; with joins above it a row may come up again.</summary>
-    private static bool MayRepeat(PlanNode source) => source switch
+    private static bool MayRepeat(PlanNode source)
     {
-        TableScanNode or FragmentNode => false,
-        FilterNode or ProjectNode or SortNode or TopNNode or LimitNode or MaterialiseNode => MayRepeat(source.Children[0]),
-        _ => true,
-    };
+        StackGuard.Check();
+        return source switch
+        {
+            TableScanNode or FragmentNode => false,
+            FilterNode or ProjectNode or SortNode or TopNNode or LimitNode or MaterialiseNode => MayRepeat(source.Children[0]),
+            _ => true,
+        };
+    }
 
     private Func<ExecutionContext, WriteRun> Update(UpdateNode update)
     {
@@ -159,8 +164,11 @@ internal sealed class WithWritesRun(
     /// <param name="Write">How to run it when it writes.</param>
     internal sealed record Step(CommonTableShape Table, Func<ExecutionContext, WriteRun>? Write, bool IsRead = true);
 
-    public override Task? Run() =>
-        Run(steps.Where(step => step.IsRead)) ?? (body is null ? Query() : Body(body(Context))) ?? Run(steps.Where(step => !step.IsRead).Reverse());
+    public override Task? Run()
+    {
+        StackGuard.Check();
+        return Run(steps.Where(step => step.IsRead)) ?? (body is null ? Query() : Body(body(Context))) ?? Run(steps.Where(step => !step.IsRead).Reverse());
+    }
 
     private Task? Run(IEnumerable<Step> some)
     {

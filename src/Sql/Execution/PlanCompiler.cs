@@ -20,6 +20,7 @@ internal sealed partial class PlanCompiler
     private readonly ExecutionContext folding = new(null!, FoldingContext, new StatementMemory(0));
     private readonly Dictionary<int, CommonTableShape> commonTables = [];
     private Scope scope = new();
+    private int planDepth;
     private int cells;
     private int states;
     private bool readsComputed;
@@ -47,10 +48,12 @@ internal sealed partial class PlanCompiler
     /// <param name="workTable">Recursive union that gives its rounds to the inner plan, or null.</param>
     private CompiledNode Inner(PlanNode node, IReadOnlyList<OuterBinding> bindings, int? workTable = null)
     {
-        StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         Scope outer = scope;
         scope = new Scope();
-        Func<ExecutionContext, RowSource> open = OpenInBatchesOrRows(node);
+        planDepth++;
+        Func<ExecutionContext, RowSource> plain = OpenInBatchesOrRows(node);
+        Func<ExecutionContext, RowSource> open = planDepth-- % GuardEvery == 0 ? context => StackGuardSource.Open(plain, context) : plain;
         var compiled = new CompiledNode(node, open, [.. scope.Cells.Order()], scope.IsVolatile, [.. scope.WorkTables]);
         outer.Cells.UnionWith(scope.Cells.Where(cell => bindings.All(binding => binding.Cell != cell)));
         outer.WorkTables.UnionWith(scope.WorkTables.Where(id => id != workTable));

@@ -22,6 +22,7 @@ internal sealed class RowIdentity : IEqualityComparer<Datum[]>
 
     public bool Equals(Datum[]? x, Datum[]? y)
     {
+        StackGuard.Check();
         bool isSame = x!.Length == y!.Length;
         for (int i = 0; isSame && i < x.Length; i++)
         {

@@ -68,6 +68,7 @@ internal static class ArrayShapes
 
         void Put(int dimension, long position)
         {
+            StackGuard.Check();
             if (dimension == dimensions)
             {
                 result.Elements[position] = next < values.Length ? values[next++] : throw Misfit("source array too small");

@@ -25,6 +25,7 @@ internal static class BitFunctions
     /// <summary>The lowest bits of an integer, or of each integer of an array. The sign fills the places that are left.</summary>
     public static Datum FromInteger(Datum value, int length)
     {
+        StackGuard.Check();
         if (value.Kind == DatumKind.Array)
         {
             BitString.RequireRoom((long)length * value.AsArray.Elements.Length);

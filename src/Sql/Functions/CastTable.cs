@@ -36,6 +36,7 @@ public static class CastTable
     /// <summary>The cast from <paramref name="source"/> to <paramref name="target"/> that the context allows, or null. Same type: a cast without Apply.</summary>
     public static Cast? Find(SqlType source, SqlType target, CastContext context)
     {
+        StackGuard.Check();
         if (source == target)
         {
             return new Cast(source, target, CastContext.Implicit, null);
@@ -129,8 +130,11 @@ public static class CastTable
         };
     }
 
-    private static bool DependsOnSession(SqlType type) =>
-        type.Category is 'D' or 'T' or 'E' or 'C' || type.Name.StartsWith("reg", StringComparison.Ordinal) || ((type.Element ?? RangeFamily.Of(type)?.Subtype) is { } element && DependsOnSession(element));
+    private static bool DependsOnSession(SqlType type)
+    {
+        StackGuard.Check();
+        return type.Category is 'D' or 'T' or 'E' or 'C' || type.Name.StartsWith("reg", StringComparison.Ordinal) || ((type.Element ?? RangeFamily.Of(type)?.Subtype) is { } element && DependsOnSession(element));
+    }
 
     private static Cast? DeriveArray(SqlType source, SqlType target)
     {
@@ -224,8 +228,11 @@ public static class CastTable
         };
     }
 
-    private static DatumArray FitElements(SqlType type, DatumArray array, int modifier, bool isExplicit) =>
-        array with { Elements = Array.ConvertAll(array.Elements, element => ApplyModifier(type, modifier, element, isExplicit)) };
+    private static DatumArray FitElements(SqlType type, DatumArray array, int modifier, bool isExplicit)
+    {
+        StackGuard.Check();
+        return array with { Elements = Array.ConvertAll(array.Elements, element => ApplyModifier(type, modifier, element, isExplicit)) };
+    }
 
     private static Numeric FitNumeric(Numeric value, int modifier)
     {

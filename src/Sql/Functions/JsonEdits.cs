@@ -60,6 +60,7 @@ internal static class JsonEdits
 
     private static JsonNode Changed(JsonNode node, Datum[] steps, int level, JsonNode? value, Edit edit)
     {
+        StackGuard.Check();
         if (steps[level].IsNull)
         {
             throw new DbException(SqlStates.NullValueNotAllowed, $"path element at position {level + 1} is null");

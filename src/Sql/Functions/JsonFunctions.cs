@@ -54,19 +54,24 @@ internal static class JsonFunctions
         return $"{minutes[..blank]}T{minutes[(blank + 1)..]}";
     }
 
-    private static JsonNode StripNulls(JsonNode node) => node.Kind switch
+    private static JsonNode StripNulls(JsonNode node)
     {
-        JsonKind.Object => new JsonNode
+        StackGuard.Check();
+        return node.Kind switch
         {
-            Kind = JsonKind.Object,
-            Members = [.. node.Members.Where(member => member.Value.Kind != JsonKind.Null).Select(member => (member.Key, StripNulls(member.Value)))],
-        },
-        JsonKind.Array => new JsonNode { Kind = JsonKind.Array, Items = [.. node.Items.Select(StripNulls)] },
-        _ => node,
-    };
+            JsonKind.Object => new JsonNode
+            {
+                Kind = JsonKind.Object,
+                Members = [.. node.Members.Where(member => member.Value.Kind != JsonKind.Null).Select(member => (member.Key, StripNulls(member.Value)))],
+            },
+            JsonKind.Array => new JsonNode { Kind = JsonKind.Array, Items = [.. node.Items.Select(StripNulls)] },
+            _ => node,
+        };
+    }
 
     internal static string Compact(JsonNode node, bool isBinary)
     {
+        StackGuard.Check();
         if (isBinary)
         {
             return node.ToNormalText();
@@ -183,6 +188,7 @@ internal static class JsonFunctions
 
     private static string WriteRecord(in Datum record, EvaluationContext context, string comma)
     {
+        StackGuard.Check();
         Datum[] fields = record.AsRecord;
         var text = new StringBuilder("{");
         for (int i = 0; i < fields.Length; i++)
@@ -195,6 +201,7 @@ internal static class JsonFunctions
 
     private static string WriteDimension(SqlType element, DatumArray array, int dimension, ref int next, EvaluationContext context, string comma = ",")
     {
+        StackGuard.Check();
         var text = new StringBuilder("[");
         for (int i = 0; i < array.Lengths[dimension]; i++)
         {
@@ -246,6 +253,7 @@ internal static class JsonFunctions
 
     private static void AppendPretty(StringBuilder text, JsonNode node, int depth)
     {
+        StackGuard.Check();
         if (node.Kind is not (JsonKind.Object or JsonKind.Array))
         {
             text.Append(node.ToNormalText());

@@ -221,7 +221,11 @@ internal static class MathFunctions
             return x > 90 ? -Quarter(x - 90) : Quarter(90 - x);
         }
 
-        public static double ArcSine(double x) => x < 0 ? -ArcSine(-x) : x > 0.5 ? 90 - ArcCosine(x) : Math.Asin(x) / Math.Asin(0.5) * 30;
+        public static double ArcSine(double x)
+        {
+            StackGuard.Check();
+            return x < 0 ? -ArcSine(-x) : x > 0.5 ? 90 - ArcCosine(x) : Math.Asin(x) / Math.Asin(0.5) * 30;
+        }
 
         public static double ArcCosine(double x) => x > 0.5 ? Math.Acos(x) / Math.Acos(0.5) * 60 : 90 - ArcSine(x);
 
@@ -255,6 +259,7 @@ internal static class MathFunctions
 
     private static long Bucket(double value, double low, double high, long count)
     {
+        StackGuard.Check();
         CheckBuckets(count, low == high, double.IsNaN(value) || double.IsNaN(low) || double.IsNaN(high), double.IsFinite(low) && double.IsFinite(high));
         if (double.IsInfinity(high - low))
         {

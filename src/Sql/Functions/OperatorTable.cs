@@ -75,11 +75,15 @@ public static class OperatorTable
         hint: "Could not choose a best candidate operator. You might need to add explicit type casts.");
 
     /// <summary>True when values of the type can be sorted, grouped and joined by =.</summary>
-    public static bool IsOrdered(SqlType type) => type.IsArray
-        ? IsOrdered(type.Element!)
-        : type.Definition is Types.CompositeType composite ? composite.Fields.All(field => IsOrdered(field.Type))
-        : Types.TypeCodec.For(type) is Types.CustomCodec custom ? custom.IsOrdered
-        : type.Kind != DatumKind.Null && type != SqlType.Json && type != SqlType.PgNodeTree && type != SqlType.AclItem;
+    public static bool IsOrdered(SqlType type)
+    {
+        StackGuard.Check();
+        return type.IsArray
+            ? IsOrdered(type.Element!)
+            : type.Definition is Types.CompositeType composite ? composite.Fields.All(field => IsOrdered(field.Type))
+            : Types.TypeCodec.For(type) is Types.CustomCodec custom ? custom.IsOrdered
+            : type.Kind != DatumKind.Null && type != SqlType.Json && type != SqlType.PgNodeTree && type != SqlType.AclItem;
+    }
 
     /// <summary>The operator with its operands exchanged (<c>&lt;</c> for <c>&gt;</c>), or null.</summary>
     public static string? Commutator(string name) => name switch

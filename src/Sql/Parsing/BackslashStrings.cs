@@ -1,4 +1,5 @@
 using System.Text;
+using Picodata.Core;
 
 namespace Picodata.Sql.Parsing;
 
@@ -49,6 +50,7 @@ internal static class BackslashStrings
     /// <summary>The value of a string; null when it may stay as it is written.</summary>
     private static string? Rewritten(string sql, Token token, bool isBody, int depth)
     {
+        StackGuard.Check();
         bool isPlain = token.Kind == TokenKind.String && sql[token.Start] is not ('u' or 'U');
         if (!isPlain && !isBody)
         {

@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql.Parsing;
 
 /// <summary>CREATE of everything but users.</summary>
@@ -5,6 +7,7 @@ public sealed partial class SqlParser
 {
     private Statement ParseCreate()
     {
+        StackGuard.Check();
         int position = Position;
         Expect(Keyword.Create);
         bool orReplace = Accept(Keyword.Or);

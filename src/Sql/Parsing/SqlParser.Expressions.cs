@@ -135,6 +135,7 @@ public sealed partial class SqlParser
     /// <summary>Eats an operator token or OPERATOR(schema.symbol).</summary>
     private string OperatorSymbol()
     {
+        StackGuard.Check();
         if (Word == Keyword.Operator)
         {
             _at++;

@@ -137,6 +137,7 @@ public sealed partial class SqlParser
     /// <summary>A chain of UNION and EXCEPT (level 0), or of INTERSECT, which binds tighter (level 1).</summary>
     private QueryBody ParseSetChain(QueryBody? first, int level)
     {
+        StackGuard.Check();
         QueryBody left = level == 0 ? ParseSetChain(first, 1) : first ?? ParseQueryPrimary();
         while (level == 0 ? Word is Keyword.Union or Keyword.Except : Word == Keyword.Intersect)
         {

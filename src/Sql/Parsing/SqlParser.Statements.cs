@@ -307,6 +307,7 @@ public sealed partial class SqlParser
     /// <summary>A word, string or number as text, folded when it is a word.</summary>
     private string OptionValue()
     {
+        StackGuard.Check();
         switch (Kind)
         {
             case TokenKind.Word or TokenKind.QuotedWord:

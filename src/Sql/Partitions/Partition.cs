@@ -19,6 +19,7 @@ internal sealed class Partition
     /// <param name="children">All partitions of the catalog, by the spaces of their parents.</param>
     public Partition(CatalogSnapshot catalog, TableDef table, Partition? parent, ILookup<uint, TableDef> children)
     {
+        StackGuard.Check();
         (this.catalog, Table, Parent, Root) = (catalog, table, parent, parent?.Root ?? this);
         ownOrdinals = OrdinalsIn(table, Root.Table);
         int[] visible = [.. Enumerable.Range(0, ownOrdinals.Length).Where(ordinal => ownOrdinals[ordinal] >= 0)];
@@ -42,10 +43,10 @@ internal sealed class Partition
     public bool IsLeaf => Table.PartitionKey is null;
 
     /// <summary>Itself and all below it, each before its partitions.</summary>
-    public IEnumerable<Partition> Tree => Children.SelectMany(child => child.Tree).Prepend(this);
+    public IEnumerable<Partition> Tree => StackGuard.Checked(Children).SelectMany(child => child.Tree).Prepend(this);
 
     /// <summary>Itself, its parent, and so on to the root.</summary>
-    public IEnumerable<Partition> Upwards => Parent is null ? [this] : Parent.Upwards.Prepend(this);
+    public IEnumerable<Partition> Upwards => Parent is null ? [this] : StackGuard.Checked(Parent).Upwards.Prepend(this);
 
     /// <summary>Of a table that has a parent.</summary>
     public PartitionBound Bound => field ??= PartitionBound.Decode(Table.PartitionLink!.Bound, Parent!.KeyTypes);
@@ -57,7 +58,7 @@ internal sealed class Partition
     public PartitionFinder Finder => field ??= new PartitionFinder(Children);
 
     /// <summary>The same for all tables of a tree.</summary>
-    public PartitionRouter Router => field ??= Parent is null ? new PartitionRouter(this) : Root.Router;
+    public PartitionRouter Router => field ??= Parent is null ? new PartitionRouter(this) : StackGuard.Checked(Root).Router;
 
     /// <summary>The table that statements reach by its name.</summary>
     public TableDef Reached => field ??= ReachedTables.Of(this);

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Plans;
 
 namespace Picodata.Sql;
@@ -14,16 +15,20 @@ internal static class BriefPlans
     public static bool IsTransactionControl(string sql) => sql.Length <= 100 && ControlWords.Any(word => sql.StartsWith(word, StringComparison.OrdinalIgnoreCase));
 
     /// <summary>True when every node is of the brief kinds.</summary>
-    public static bool IsBrief(PlanNode node) => node switch
+    public static bool IsBrief(PlanNode node)
     {
-        OneRowNode => true,
-        ProjectNode n => IsBrief(n.Input) && AreBrief(n.Outputs),
-        PointGetNode n => AreBrief(n.Key) && IsBrief(n.Filter),
-        InsertNode { Source: OneRowNode } n => AreBrief(n.Values) && IsBrief(n.Conflict) && AreBrief(n.Checks) && AreBrief(n.Returning),
-        PointUpdateNode n => AreBrief(n.Key) && IsBrief(n.Filter) && AreBrief(n.Assignments) && AreBrief(n.Checks) && AreBrief(n.Returning),
-        PointDeleteNode n => AreBrief(n.Key) && IsBrief(n.Filter) && AreBrief(n.Returning),
-        _ => false,
-    };
+        StackGuard.Check();
+        return node switch
+        {
+            OneRowNode => true,
+            ProjectNode n => IsBrief(n.Input) && AreBrief(n.Outputs),
+            PointGetNode n => AreBrief(n.Key) && IsBrief(n.Filter),
+            InsertNode { Source: OneRowNode } n => AreBrief(n.Values) && IsBrief(n.Conflict) && AreBrief(n.Checks) && AreBrief(n.Returning),
+            PointUpdateNode n => AreBrief(n.Key) && IsBrief(n.Filter) && AreBrief(n.Assignments) && AreBrief(n.Checks) && AreBrief(n.Returning),
+            PointDeleteNode n => AreBrief(n.Key) && IsBrief(n.Filter) && AreBrief(n.Returning),
+            _ => false,
+        };
+    }
 
     private static bool IsBrief(ConflictClause conflict) => AreBrief(conflict.Assignments) && IsBrief(conflict.Where);
 

@@ -9,6 +9,7 @@ internal static class Conditions
     /// <summary>Splits at AND into terms; TRUE falls away; NOT is pushed inwards where that is exact.</summary>
     public static void Split(BoundExpression? condition, List<BoundExpression> terms)
     {
+        StackGuard.Check();
         switch (condition)
         {
             case null:
@@ -144,29 +145,37 @@ internal static class Conditions
     public static bool HasSubquery(BoundExpression e) => ExpressionRewriter.Any(e, n => n is BoundSubquery);
 
     /// <summary>True when the condition cannot be true for a row whose columns of these ranges are all NULL.</summary>
-    public static bool RejectsNulls(BoundExpression e, Func<BoundRange, bool> ranges) => e switch
+    public static bool RejectsNulls(BoundExpression e, Func<BoundRange, bool> ranges)
     {
-        BoundComparison c => IsNullIfNull(c.Left, ranges) || IsNullIfNull(c.Right, ranges),
-        BoundAnd and => and.Operands.Any(o => RejectsNulls(o, ranges)),
-        BoundOr or => or.Operands.All(o => RejectsNulls(o, ranges)),
-        BoundIsNull { Negated: true } test => IsNullIfNull(test.Operand, ranges),
-        BoundIsBool { Negated: false, Value: not null } test => (test.Value == true && RejectsNulls(test.Operand, ranges)) || IsNullIfNull(test.Operand, ranges),
-        BoundInList { Negated: false } list => IsNullIfNull(list.Operand, ranges),
-        BoundQuantified { IsAll: false, Comparison: not null } q => IsNullIfNull(q.Left, ranges),
-        BoundNot not => IsNullIfNull(not.Operand, ranges),
-        BoundColumn or BoundCall => IsNullIfNull(e, ranges),
-        _ => false,
-    };
+        StackGuard.Check();
+        return e switch
+        {
+            BoundComparison c => IsNullIfNull(c.Left, ranges) || IsNullIfNull(c.Right, ranges),
+            BoundAnd and => and.Operands.Any(o => RejectsNulls(o, ranges)),
+            BoundOr or => or.Operands.All(o => RejectsNulls(o, ranges)),
+            BoundIsNull { Negated: true } test => IsNullIfNull(test.Operand, ranges),
+            BoundIsBool { Negated: false, Value: not null } test => (test.Value == true && RejectsNulls(test.Operand, ranges)) || IsNullIfNull(test.Operand, ranges),
+            BoundInList { Negated: false } list => IsNullIfNull(list.Operand, ranges),
+            BoundQuantified { IsAll: false, Comparison: not null } q => IsNullIfNull(q.Left, ranges),
+            BoundNot not => IsNullIfNull(not.Operand, ranges),
+            BoundColumn or BoundCall => IsNullIfNull(e, ranges),
+            _ => false,
+        };
+    }
 
-    private static bool IsNullIfNull(BoundExpression e, Func<BoundRange, bool> ranges) => e switch
+    private static bool IsNullIfNull(BoundExpression e, Func<BoundRange, bool> ranges)
     {
-        BoundColumn c => ranges(c.Range),
-        BoundCast c => IsNullIfNull(c.Operand, ranges),
-        BoundRelabel c => IsNullIfNull(c.Operand, ranges),
-        BoundCall { Function.IsStrict: true } c => c.Arguments.Any(a => IsNullIfNull(a, ranges)),
-        BoundComparison c => IsNullIfNull(c.Left, ranges) || IsNullIfNull(c.Right, ranges),
-        BoundNot n => IsNullIfNull(n.Operand, ranges),
-        BoundInList list => IsNullIfNull(list.Operand, ranges),
-        _ => false,
-    };
+        StackGuard.Check();
+        return e switch
+        {
+            BoundColumn c => ranges(c.Range),
+            BoundCast c => IsNullIfNull(c.Operand, ranges),
+            BoundRelabel c => IsNullIfNull(c.Operand, ranges),
+            BoundCall { Function.IsStrict: true } c => c.Arguments.Any(a => IsNullIfNull(a, ranges)),
+            BoundComparison c => IsNullIfNull(c.Left, ranges) || IsNullIfNull(c.Right, ranges),
+            BoundNot n => IsNullIfNull(n.Operand, ranges),
+            BoundInList list => IsNullIfNull(list.Operand, ranges),
+            _ => false,
+        };
+    }
 }

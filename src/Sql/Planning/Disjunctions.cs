@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql;
 
 /// <summary>What follows from an OR.</summary>
@@ -35,6 +37,7 @@ internal static class Disjunctions
 
     private static List<BoundExpression> Terms(BoundExpression branch, List<BoundExpression> terms)
     {
+        StackGuard.Check();
         if (branch is BoundAnd and)
         {
             return and.Operands.Aggregate(terms, (all, operand) => Terms(operand, all));

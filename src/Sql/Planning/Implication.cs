@@ -13,7 +13,7 @@ internal sealed class Implication
 
     private bool Follows(BoundExpression known, BoundExpression wanted)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         if (--stepsLeft < 0)
         {
             return false;
@@ -38,21 +38,25 @@ internal sealed class Implication
     }
 
     /// <summary>A condition that is true in the same rows. Where it is not, it may be NULL for false or the reverse.</summary>
-    private static BoundExpression Simplest(BoundExpression condition) => condition switch
+    private static BoundExpression Simplest(BoundExpression condition)
     {
-        BoundComparison { Left: BoundConstant, Right: not BoundConstant } c => Simplest(Turned(c)),
-        BoundComparison { Operator: ComparisonOperator.Equal or ComparisonOperator.NotEqual, Right: BoundConstant { Value.Kind: DatumKind.Bool } truth } c =>
-            Simplest(truth.Value.AsBool == (c.Operator == ComparisonOperator.Equal) ? c.Left : new BoundNot(c.Left)),
-        BoundIsBool { Value: { } value, Negated: false } test => Simplest(value ? test.Operand : new BoundNot(test.Operand)),
-        BoundIsBool { Value: { } value } test => new BoundOr([value ? new BoundNot(test.Operand) : test.Operand, new BoundIsNull(test.Operand, false)]),
-        BoundNot { Operand: BoundNot twice } => Simplest(twice.Operand),
-        BoundNot { Operand: BoundIsNull test } when IsScalar(test.Operand) => test with { Negated = !test.Negated },
-        BoundNot { Operand: BoundInList list } => list with { Negated = !list.Negated },
-        BoundNot { Operand: BoundComparison c } when IsScalar(c.Left) => Simplest(c with { Operator = Conditions.Opposite(c.Operator) }),
-        BoundNot { Operand: BoundOr or } => new BoundAnd([.. or.Operands.Select(branch => new BoundNot(branch))]),
-        BoundNot { Operand: BoundAnd and } => new BoundOr([.. and.Operands.Select(part => new BoundNot(part))]),
-        _ => condition,
-    };
+        StackGuard.Check();
+        return condition switch
+        {
+            BoundComparison { Left: BoundConstant, Right: not BoundConstant } c => Simplest(Turned(c)),
+            BoundComparison { Operator: ComparisonOperator.Equal or ComparisonOperator.NotEqual, Right: BoundConstant { Value.Kind: DatumKind.Bool } truth } c =>
+                Simplest(truth.Value.AsBool == (c.Operator == ComparisonOperator.Equal) ? c.Left : new BoundNot(c.Left)),
+            BoundIsBool { Value: { } value, Negated: false } test => Simplest(value ? test.Operand : new BoundNot(test.Operand)),
+            BoundIsBool { Value: { } value } test => new BoundOr([value ? new BoundNot(test.Operand) : test.Operand, new BoundIsNull(test.Operand, false)]),
+            BoundNot { Operand: BoundNot twice } => Simplest(twice.Operand),
+            BoundNot { Operand: BoundIsNull test } when IsScalar(test.Operand) => test with { Negated = !test.Negated },
+            BoundNot { Operand: BoundInList list } => list with { Negated = !list.Negated },
+            BoundNot { Operand: BoundComparison c } when IsScalar(c.Left) => Simplest(c with { Operator = Conditions.Opposite(c.Operator) }),
+            BoundNot { Operand: BoundOr or } => new BoundAnd([.. or.Operands.Select(branch => new BoundNot(branch))]),
+            BoundNot { Operand: BoundAnd and } => new BoundOr([.. and.Operands.Select(part => new BoundNot(part))]),
+            _ => condition,
+        };
+    }
 
     /// <summary>A short list as the comparisons that it stands for.</summary>
     private static BoundExpression Unfolded(BoundExpression condition)
@@ -106,14 +110,18 @@ internal sealed class Implication
     };
 
     /// <summary>True when the expression is NULL wherever the value is.</summary>
-    private static bool IsNullWith(BoundExpression expression, BoundExpression value) => expression.Equals(value) || expression switch
+    private static bool IsNullWith(BoundExpression expression, BoundExpression value)
     {
-        BoundComparison c => IsNullWith(c.Left, value) || IsNullWith(c.Right, value),
-        BoundCall { Function.IsStrict: true } call => call.Arguments.Any(argument => IsNullWith(argument, value)),
-        BoundCast cast => IsNullWith(cast.Operand, value),
-        BoundRelabel relabel => IsNullWith(relabel.Operand, value),
-        BoundNot not => IsNullWith(not.Operand, value),
-        BoundInList list => IsNullWith(list.Operand, value),
-        _ => false,
-    };
+        StackGuard.Check();
+        return expression.Equals(value) || expression switch
+        {
+            BoundComparison c => IsNullWith(c.Left, value) || IsNullWith(c.Right, value),
+            BoundCall { Function.IsStrict: true } call => call.Arguments.Any(argument => IsNullWith(argument, value)),
+            BoundCast cast => IsNullWith(cast.Operand, value),
+            BoundRelabel relabel => IsNullWith(relabel.Operand, value),
+            BoundNot not => IsNullWith(not.Operand, value),
+            BoundInList list => IsNullWith(list.Operand, value),
+            _ => false,
+        };
+    }
 }

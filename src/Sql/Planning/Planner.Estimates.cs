@@ -71,7 +71,7 @@ public sealed partial class Planner
     /// <summary>Share of the rows that pass a condition; null where statistics do not tell.</summary>
     private double? KnownShare(BoundExpression term, double rows)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         return term switch
         {
             _ when Statistics is null => null,

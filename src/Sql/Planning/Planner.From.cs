@@ -26,6 +26,7 @@ public sealed partial class Planner
 
     private FromPlan PlanFrom(BoundSource? from, IReadOnlyList<BoundExpression> conditions, OrderWish? wish, JoinSide side = JoinSide.None)
     {
+        StackGuard.Check();
         var block = new Block { Side = side, Leaves = CountLeaves(from) };
         foreach (BoundExpression condition in conditions)
         {
@@ -110,7 +111,7 @@ public sealed partial class Planner
 
     private void Flatten(BoundSource source, Block block)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         switch (source)
         {
             case BoundJoin { Kind: JoinKind.Inner or JoinKind.Cross } join:
@@ -211,6 +212,7 @@ public sealed partial class Planner
         var ranges = new List<BoundRange>();
         void Walk(BoundSource s)
         {
+            StackGuard.Check();
             if (s is BoundJoin join)
             {
                 Walk(join.Left);
@@ -264,6 +266,7 @@ public sealed partial class Planner
         long mask = 0;
         void Look(BoundExpression node)
         {
+            StackGuard.Check();
             if (node is not BoundColumn column)
             {
                 return;

@@ -326,6 +326,7 @@ public sealed partial class Planner
 
     private Built BuildPath(Block block, JoinPath path)
     {
+        StackGuard.Check();
         Unit unit = block.Units[path.Unit];
         if (path.Before is null)
         {

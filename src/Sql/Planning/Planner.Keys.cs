@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql;
 
 // What a condition says of one column holds for those that are joined to it: a.k = 7 AND a.k = b.k says b.k = 7. With spread tables that tells the one place where the rows of both are.
@@ -6,12 +8,16 @@ public sealed partial class Planner
     /// <summary>The plan may run as a direct statement, which has to name the distribution key of each table.</summary>
     public bool IsForOwner { get; init; }
 
-    private bool IsSpread(BoundSource? source) => source switch
+    private bool IsSpread(BoundSource? source)
     {
-        BoundTableSource table => isSpread?.Invoke(table.Table.SpaceId) ?? (IsForOwner && table.Table.Spread is not null),
-        BoundJoin join => IsSpread(join.Left) || IsSpread(join.Right),
-        _ => false,
-    };
+        StackGuard.Check();
+        return source switch
+        {
+            BoundTableSource table => isSpread?.Invoke(table.Table.SpaceId) ?? (IsForOwner && table.Table.Spread is not null),
+            BoundJoin join => IsSpread(join.Left) || IsSpread(join.Right),
+            _ => false,
+        };
+    }
 
     /// <summary>Adds what follows for inner joins.</summary>
     private void AddImplied(Block block)

@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql;
 
 // A LEFT JOIN that only adds columns waits until the inner joins around it are done, so that those can be put in any order:
@@ -8,20 +10,24 @@ public sealed partial class Planner
     /// <param name="where">Terms that hold for the whole tree.</param>
     private BoundSource PostponeLeftJoins(BoundSource source, List<BoundExpression> where)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         return source is BoundJoin { Kind: JoinKind.Inner or JoinKind.Cross } join && !IsSpread(join)
             ? JoinBelow(join, PostponeLeftJoins(join.Left, where), PostponeLeftJoins(join.Right, where), where)
             : source;
     }
 
-    private BoundJoin JoinBelow(BoundJoin inner, BoundSource left, BoundSource right, List<BoundExpression> where) => (left, right) switch
+    private BoundJoin JoinBelow(BoundJoin inner, BoundSource left, BoundSource right, List<BoundExpression> where)
     {
-        (BoundJoin first, _) when CanWait(first, right, inner.Condition, where) =>
-            new BoundJoin(JoinKind.Left, JoinBelow(inner, first.Left, right, where), first.Right, first.Condition),
-        (_, BoundJoin second) when CanWait(second, left, inner.Condition, where) =>
-            new BoundJoin(JoinKind.Left, JoinBelow(inner, left, second.Left, where), second.Right, second.Condition),
-        _ => new BoundJoin(inner.Kind, left, right, inner.Condition),
-    };
+        StackGuard.Check();
+        return (left, right) switch
+        {
+            (BoundJoin first, _) when CanWait(first, right, inner.Condition, where) =>
+                new BoundJoin(JoinKind.Left, JoinBelow(inner, first.Left, right, where), first.Right, first.Condition),
+            (_, BoundJoin second) when CanWait(second, left, inner.Condition, where) =>
+                new BoundJoin(JoinKind.Left, JoinBelow(inner, left, second.Left, where), second.Right, second.Condition),
+            _ => new BoundJoin(inner.Kind, left, right, inner.Condition),
+        };
+    }
 
     /// <summary>True for a LEFT JOIN of a table that nothing ties to <paramref name="other"/>.</summary>
     private bool CanWait(BoundJoin join, BoundSource other, BoundExpression? on, List<BoundExpression> where)

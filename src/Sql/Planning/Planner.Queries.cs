@@ -28,7 +28,7 @@ public sealed partial class Planner
 
     private PlanNode PlanSetOperation(BoundQuery query, BoundSetOperation operation, Func<int, bool>? needed, Restriction? restriction)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         PlanNode node;
         if (operation.Operator == SetOperator.Union)
         {
@@ -61,6 +61,7 @@ public sealed partial class Planner
     /// <summary>A chain of UNION ALL becomes one append; below a UNION (distinct) all duplicates go at the end.</summary>
     private static void AddUnionInputs(BoundQuery side, bool isAll, List<BoundQuery> inputs)
     {
+        StackGuard.Check();
         if (side.Body is BoundSetOperation { Operator: SetOperator.Union } inner && (inner.IsAll || !isAll) && side.Limit is null && side.Offset is null && side.Ctes.Count == 0 && side.OrderBy.Count == 0)
         {
             AddUnionInputs(inner.Left, isAll, inputs);

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Plans;
 
 namespace Picodata.Sql;
@@ -50,8 +51,11 @@ public sealed partial class Planner
         };
     }
 
-    private static int CountLeaves(BoundSource? source) =>
-        source is BoundJoin join ? CountLeaves(join.Left) + CountLeaves(join.Right) : source is null ? 0 : 1;
+    private static int CountLeaves(BoundSource? source)
+    {
+        StackGuard.Check();
+        return source is BoundJoin join ? CountLeaves(join.Left) + CountLeaves(join.Right) : source is null ? 0 : 1;
+    }
 
     /// <summary>The ranges of a FROM tree, and those that merging of its subqueries may bring up.</summary>
     private static List<BoundRange> RangesWithin(BoundSource? from)
@@ -85,6 +89,7 @@ public sealed partial class Planner
     /// <summary>True when an expression reads such a range: itself, in a subquery, or through a merged column.</summary>
     private bool Reads(BoundExpression expression, Func<BoundRange, bool> isWanted)
     {
+        StackGuard.Check();
         bool found = false;
         QueryWalker.VisitExpression(expression, node => found = found || (node is BoundColumn column
             && (isWanted(column.Range)

@@ -9,6 +9,7 @@ public sealed partial class Planner
     /// <summary>Replaces columns of pulled-up subqueries by what they stand for.</summary>
     private BoundExpression Substitute(BoundExpression e)
     {
+        StackGuard.Check();
         if (substitutions.Count == 0)
         {
             return e;
@@ -23,6 +24,7 @@ public sealed partial class Planner
     /// <summary>The expression over rows of a layout.</summary>
     private BoundExpression Translate(BoundExpression e, Layout layout)
     {
+        StackGuard.Check();
         if (e is BoundConstant or BoundParameter)
         {
             int kept = layout.KeepsConstants ? layout.Find(e) : -1;

@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql;
 
 // Which columns of every range are read, and how often: scans decode only those. A condition that an index answers is
@@ -45,7 +47,7 @@ public sealed partial class Planner
     /// <param name="needed">Output columns that somebody reads; null for all.</param>
     private void CollectUsage(BoundQuery query, Func<int, bool>? needed)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         CollectOptional(query.Limit);
         CollectOptional(query.Offset);
         lockedTables = [.. lockedTables, .. query.LockedTables];
@@ -115,6 +117,7 @@ public sealed partial class Planner
 
     private void CollectJoins(BoundSource source)
     {
+        StackGuard.Check();
         if (source is BoundJoin join)
         {
             CollectOptional(join.Condition);
@@ -126,6 +129,7 @@ public sealed partial class Planner
     /// <summary>From right to left: a lateral item reads columns of those before it.</summary>
     private void CollectLeaves(BoundSource source)
     {
+        StackGuard.Check();
         switch (source)
         {
             case BoundJoin join:

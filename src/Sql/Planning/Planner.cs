@@ -81,12 +81,17 @@ public sealed partial class Planner
     }
 
     /// <summary>The first node from the top that has no input, or several.</summary>
-    private static PlanNode OnlyLeaf(PlanNode node) => node.Children is [var input] ? OnlyLeaf(input) : node;
+    private static PlanNode OnlyLeaf(PlanNode node)
+    {
+        StackGuard.Check();
+        return node.Children is [var input] ? OnlyLeaf(input) : node;
+    }
 
     private static bool MayBeStreamed(BoundCte cte) => cte is { IsRecursive: true, References: 1, IsVolatile: false };
 
     private CommonTable? PlanCte(BoundCte cte)
     {
+        StackGuard.Check();
         if (cte.Query is not BoundQuery query)
         {
             return PlanWritingCte(cte);

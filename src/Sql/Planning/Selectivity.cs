@@ -19,22 +19,26 @@ internal static class Selectivity
     public const double OfRange = 0.33;
 
     /// <summary>Share of rows that pass, between 0 and 1.</summary>
-    public static double Of(BoundExpression condition, double rows) => condition switch
+    public static double Of(BoundExpression condition, double rows)
     {
-        BoundComparison { Operator: ComparisonOperator.Equal } => OfEqual(rows),
-        BoundComparison { Operator: ComparisonOperator.NotEqual } => 0.95,
-        BoundComparison => OfRange,
-        BoundAnd and => and.Operands.Aggregate(1.0, (share, o) => share * Of(o, rows)),
-        BoundOr or => Math.Min(1, or.Operands.Sum(o => Of(o, rows))),
-        BoundNot not => 1 - Math.Min(0.95, Of(not.Operand, rows)),
-        BoundIsNull { Negated: true } => 0.95,
-        BoundIsNull => 0.05,
-        BoundInList { Negated: false } list => Math.Min(1, list.Items.Count * OfEqual(rows)),
-        BoundInList => 0.9,
-        BoundQuantified { IsAll: false, Comparison: ComparisonOperator.Equal } => Math.Min(1, 10 * OfEqual(rows)),
-        BoundConstant { Value: { Kind: DatumKind.Bool, AsBool: true } } => 1,
-        BoundConstant => 0,
-        BoundCall { Operator: "~~" or "~~*" or "~" or "~*" } => 0.1,
-        _ => 0.5,
-    };
+        StackGuard.Check();
+        return condition switch
+        {
+            BoundComparison { Operator: ComparisonOperator.Equal } => OfEqual(rows),
+            BoundComparison { Operator: ComparisonOperator.NotEqual } => 0.95,
+            BoundComparison => OfRange,
+            BoundAnd and => and.Operands.Aggregate(1.0, (share, o) => share * Of(o, rows)),
+            BoundOr or => Math.Min(1, or.Operands.Sum(o => Of(o, rows))),
+            BoundNot not => 1 - Math.Min(0.95, Of(not.Operand, rows)),
+            BoundIsNull { Negated: true } => 0.95,
+            BoundIsNull => 0.05,
+            BoundInList { Negated: false } list => Math.Min(1, list.Items.Count * OfEqual(rows)),
+            BoundInList => 0.9,
+            BoundQuantified { IsAll: false, Comparison: ComparisonOperator.Equal } => Math.Min(1, 10 * OfEqual(rows)),
+            BoundConstant { Value: { Kind: DatumKind.Bool, AsBool: true } } => 1,
+            BoundConstant => 0,
+            BoundCall { Operator: "~~" or "~~*" or "~" or "~*" } => 0.1,
+            _ => 0.5,
+        };
+    }
 }

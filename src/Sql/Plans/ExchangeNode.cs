@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql.Plans;
 
 /// <summary>
@@ -16,11 +18,11 @@ public sealed record ExchangeNode(FragmentNode Query, ExchangedRelation Relation
     public bool IsForGroups { get; init; }
 
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => Query.Columns;
+    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Query).Columns;
 
     /// <inheritdoc/>
     public override string Title => $"Send {(Key.Count == 0 ? "to all places" : "by hash")} as {Relation.Name}";
 
     /// <inheritdoc/>
-    public override IEnumerable<string> Details => [.. Query.Details, .. Lines(("Hash Key", string.Join(", ", Key.Select(column => Relation.Columns[column].Name))))];
+    public override IEnumerable<string> Details => [.. StackGuard.Checked(Query).Details, .. Lines(("Hash Key", string.Join(", ", Key.Select(column => Relation.Columns[column].Name))))];
 }

@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql.Plans;
 
 /// <summary>A parameter of a fragment: a value that is known when it starts (parameters, constants, outer cells), under the type that the text wants.</summary>
@@ -40,7 +42,7 @@ public sealed record FragmentNode(IReadOnlyList<TableScanNode> Scans, string Sql
 public sealed record TogetherNode(PlanNode Plan, IReadOnlyList<PlanNode> Brought, PlanNode Apart) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => Plan.Columns;
+    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Plan).Columns;
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Plan, .. Brought, .. Exchanges];

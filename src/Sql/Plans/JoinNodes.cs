@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql.Plans;
 
 /// <summary>Base of joins. Semi and anti joins give the left row alone; all others the left columns, then the right ones. Cross is Inner.</summary>
@@ -91,7 +93,7 @@ public sealed record IndexLookupJoinNode(
 public sealed record AppendNode(IReadOnlyList<PlanNode> Inputs) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => Inputs[0].Columns;
+    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Inputs[0]).Columns;
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => Inputs;
@@ -107,7 +109,7 @@ public enum SetOperationKind { Intersect, Except }
 public sealed record SetOperationNode(SetOperationKind Kind, bool All, PlanNode Left, PlanNode Right) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => Left.Columns;
+    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Left).Columns;
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Left, Right];
@@ -129,7 +131,7 @@ public sealed record CommonTable(int Id, string Name, PlanNode Plan, bool IsRead
 public sealed record WithNode(IReadOnlyList<CommonTable> Tables, PlanNode Body) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => Body.Columns;
+    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Body).Columns;
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [.. Tables.Select(table => table.Plan), Body];
@@ -155,7 +157,7 @@ public sealed record CteScanNode(int Id, string Name, IReadOnlyList<PlanColumn> 
 public sealed record RecursiveUnionNode(int Id, PlanNode Initial, PlanNode Step, bool Distinct) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => Initial.Columns;
+    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Initial).Columns;
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Initial, Step];

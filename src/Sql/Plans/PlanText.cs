@@ -8,7 +8,7 @@ internal static class PlanText
 {
     public static string Of(BoundExpression expression)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         return Simple(expression);
     }
 

@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Sql.Plans;
 
 /// <summary>
@@ -103,7 +105,7 @@ public sealed record LockRowsNode(PlanNode Input, IReadOnlyList<LockTarget> Targ
     public Storage.RowLockMode Mode { get; init; } = Storage.RowLockMode.Update;
 
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => [.. Input.Columns.Take(OutputCount)];
+    public override IReadOnlyList<PlanColumn> Columns => [.. StackGuard.Checked(Input).Columns.Take(OutputCount)];
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Input];

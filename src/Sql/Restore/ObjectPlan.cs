@@ -106,7 +106,7 @@ internal sealed class ObjectPlan
     /// <summary>Restores or links an object. Returns the object whose absence keeps it out, or null.</summary>
     private CatalogObject? Obtain(CatalogObject one)
     {
-        System.Runtime.CompilerServices.RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         if (obstacles.TryAdd(one.Oid, null))
         {
             obstacles[one.Oid] = Place(one);

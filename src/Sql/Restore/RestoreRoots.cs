@@ -61,6 +61,7 @@ internal sealed class RestoreRoots
 
     private void Add(CatalogObject one, ObjectWish wish)
     {
+        StackGuard.Check();
         if (one.Kind == CatalogKind.Partition && Past.Catalog.PartitionOf((TableDef)one.Definition!)!.Root.Table is var top
             && !Has(top.Oid))
         {

@@ -142,6 +142,7 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
 
     private Datum ConvertFields(Datum record, VariableType to)
     {
+        StackGuard.Check();
         Datum[] given = record.AsRecord;
         var fields = new Datum[to.Shape!.Types.Count];
         for (int i = 0; i < fields.Length; i++)

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
@@ -93,7 +92,7 @@ internal sealed class BlockPlan
 
     private List<BlockStep> BindBody(IReadOnlyList<BlockStatement> body, bool isConditional)
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         var steps = new List<BlockStep>();
         var variables = new Dictionary<string, SqlType>(StringComparer.Ordinal);
         foreach (BlockStatement source in body)

@@ -25,15 +25,19 @@ internal static class CursorMove
     /// pg_cursors.is_scrollable without SCROLL or NO SCROLL. PostgreSQL can go back in what is sorted, or read from one source as it is there; clients that ask are told the same,
     /// though such a cursor can always go back here.
     /// </summary>
-    public static bool IsScrollable(BoundQuery? query) => query is null || (query.LockedTables.Count == 0 && query.Body switch
+    public static bool IsScrollable(BoundQuery? query)
     {
-        BoundSelect { From: null } or BoundSelect { IsGrouped: true, GroupBy.Count: 0 } => false,
-        _ when query.OrderBy.Count > 0 => true,
-        BoundSelect { IsGrouped: false, IsDistinct: false, DistinctOn.Count: 0, HasWindows: false, HasSetReturning: false, From: BoundLeaf from } =>
-            from is not BoundSubquerySource inner || IsScrollable(inner.Query),
-        BoundValues values => values.Rows.Count > 1,
-        _ => false,
-    });
+        StackGuard.Check();
+        return query is null || (query.LockedTables.Count == 0 && query.Body switch
+        {
+            BoundSelect { From: null } or BoundSelect { IsGrouped: true, GroupBy.Count: 0 } => false,
+            _ when query.OrderBy.Count > 0 => true,
+            BoundSelect { IsGrouped: false, IsDistinct: false, DistinctOn.Count: 0, HasWindows: false, HasSetReturning: false, From: BoundLeaf from } =>
+                from is not BoundSubquerySource inner || IsScrollable(inner.Query),
+            BoundValues values => values.Rows.Count > 1,
+            _ => false,
+        });
+    }
 
     /// <summary>The rows that are given, and where the cursor stands afterwards.</summary>
     public static (List<Datum[]> Rows, int At) Run(FetchStatement fetch, List<Datum[]> rows, int at) => fetch.Direction switch

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
 using Picodata.Core;
 using Picodata.Sql.Execution;
@@ -66,7 +65,7 @@ public sealed partial class SqlSession
     /// <param name="held">Counts the rows of all statements together.</param>
     private async ValueTask RunStepsAsync(IReadOnlyList<BlockStep> steps, Datum[] values, List<Datum[]> returned, StatementMemory held)
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         foreach (BlockStep step in steps)
         {
             UtilityResult result = step.Error is null ? await CollectAsync(step.Planned, values).ConfigureAwait(false) : throw step.Error;
@@ -113,7 +112,7 @@ public sealed partial class SqlSession
     /// <summary>Each statement under a heading with its number: <c>2.1</c> is the first one inside of the second.</summary>
     private void ExplainSteps(ExplainStatement explain, IEnumerable<BlockStep> steps, Datum[] values, string outer, List<Datum[]> lines)
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         foreach ((int index, BlockStep step) in steps.Index().Where(numbered => numbered.Item.Source is not BlockRaise))
         {
             CachedPlan plan = PlanOf(step.Planned);

@@ -121,6 +121,7 @@ public sealed partial class SqlSession
 
     private async ValueTask<string> CopyInAsync(CopyStatement copy, CopySettings form, ISessionOutput output)
     {
+        StackGuard.Check();
         TableDef table = CopyTarget(copy);
         int[] ordinals = CopyColumns(copy, table);
         var insert = new InsertStatement(copy.Table!, null, [.. ordinals.Select(ordinal => new Identifier(table.Columns[ordinal].Name, 0))],

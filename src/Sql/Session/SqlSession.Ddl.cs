@@ -114,35 +114,39 @@ public sealed partial class SqlSession
         Notice = (state, message) => AddNotice(NoticeSeverity.Notice, state, message),
     };
 
-    private ValueTask<string>? TryRunDdl(Statement statement) => TryRunOnNamespaces(statement) ?? statement switch
+    private ValueTask<string>? TryRunDdl(Statement statement)
     {
-        CreateTableStatement { AsQuery: null } create => RunDdlAsync(statement, context => Done("CREATE TABLE", () => CreateTable(context, create))),
-        DropStatement { Kind: ObjectKind.User or ObjectKind.Role } => RunUsersAsync(statement),
-        DropStatement { Kind: ObjectKind.Type or ObjectKind.Domain } drop => RunDdlAsync(statement, context => TypeDdl.Drop(context, drop)),
-        CreateTypeStatement type => RunDdlAsync(statement, context => TypeDdl.Create(context, type)),
-        AlterTypeStatement type => RunDdlAsync(statement, context => TypeDdl.Alter(context, type)),
-        DropStatement drop => RunDdlAsync(statement, context => DropDdl.Run(context, drop)),
-        AlterTableStatement alter => RunDdlAsync(statement, context => AlterTable.Run(context, alter)),
-        CreatePolicyStatement policy => RunDdlAsync(statement, context => Done("CREATE POLICY", () => PolicyDdl.Create(context, policy))),
-        AlterPolicyStatement policy => RunDdlAsync(statement, context => Done("ALTER POLICY", () => PolicyDdl.Alter(context, policy))),
-        DropPolicyStatement policy => RunDdlAsync(statement, context => Done("DROP POLICY", () => PolicyDdl.Drop(context, policy))),
-        CreateIndexStatement index => RunDdlAsync(statement, context => Done("CREATE INDEX", () => IndexDdl.Create(context, index))),
-        CreateViewStatement view => RunDdlAsync(statement, context => Done("CREATE VIEW", () => ViewDdl.Create(context, view))),
-        CreateSequenceStatement sequence => RunDdlAsync(statement, context => Done("CREATE SEQUENCE", () => SequenceDdl.Create(context, sequence))),
-        AlterSequenceStatement sequence => RunDdlAsync(statement, context => Done("ALTER SEQUENCE", () => SequenceDdl.Alter(context, sequence))),
-        CreateProcedureStatement procedure => RunDdlAsync(statement, context => Done("CREATE PROCEDURE", () => RoutineDdl.Create(context, procedure))),
-        CreateUserStatement or AlterUserStatement or GrantStatement or DefaultPrivilegesStatement => RunUsersAsync(statement),
-        AlterSystemStatement alter when SystemParameter.TryFind(alter.Name) is { IsOfCluster: true } => RequireInSyncAsync(alter),
-        AlterSystemStatement alter => RunDdlAsync(statement, context => AlterSystem(context, alter)),
-        AuditPolicyStatement policy => RunDdlAsync(statement, context => SetAuditPolicy(context, policy)),
-        CommentStatement comment => RunDdlAsync(statement, context => Done("COMMENT", () => CommentDdl.Run(context, comment))),
-        ReindexStatement reindex when IndexDdl.ToReindex(Catalog.Catalog, reindex).Length > 0 => RunDdlAsync(statement, context => Done("REINDEX", () => IndexDdl.Reindex(context, reindex))),
-        ReindexStatement => new ValueTask<string>(Done("REINDEX", () => AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, UnusedClauses.Notices[UnusedClause.Reindex]))),
-        DropAbsentStatement drop => new ValueTask<string>(Done("DROP " + drop.Kind, () =>
-            AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"no {drop.Kind.ToLowerInvariant()} can be made here, skipping"))),
-        SetConstraintsStatement set => SetConstraintsAsync(set),
-        _ => null,
-    };
+        StackGuard.Check();
+        return TryRunOnNamespaces(statement) ?? statement switch
+        {
+            CreateTableStatement { AsQuery: null } create => RunDdlAsync(statement, context => Done("CREATE TABLE", () => CreateTable(context, create))),
+            DropStatement { Kind: ObjectKind.User or ObjectKind.Role } => RunUsersAsync(statement),
+            DropStatement { Kind: ObjectKind.Type or ObjectKind.Domain } drop => RunDdlAsync(statement, context => TypeDdl.Drop(context, drop)),
+            CreateTypeStatement type => RunDdlAsync(statement, context => TypeDdl.Create(context, type)),
+            AlterTypeStatement type => RunDdlAsync(statement, context => TypeDdl.Alter(context, type)),
+            DropStatement drop => RunDdlAsync(statement, context => DropDdl.Run(context, drop)),
+            AlterTableStatement alter => RunDdlAsync(statement, context => AlterTable.Run(context, alter)),
+            CreatePolicyStatement policy => RunDdlAsync(statement, context => Done("CREATE POLICY", () => PolicyDdl.Create(context, policy))),
+            AlterPolicyStatement policy => RunDdlAsync(statement, context => Done("ALTER POLICY", () => PolicyDdl.Alter(context, policy))),
+            DropPolicyStatement policy => RunDdlAsync(statement, context => Done("DROP POLICY", () => PolicyDdl.Drop(context, policy))),
+            CreateIndexStatement index => RunDdlAsync(statement, context => Done("CREATE INDEX", () => IndexDdl.Create(context, index))),
+            CreateViewStatement view => RunDdlAsync(statement, context => Done("CREATE VIEW", () => ViewDdl.Create(context, view))),
+            CreateSequenceStatement sequence => RunDdlAsync(statement, context => Done("CREATE SEQUENCE", () => SequenceDdl.Create(context, sequence))),
+            AlterSequenceStatement sequence => RunDdlAsync(statement, context => Done("ALTER SEQUENCE", () => SequenceDdl.Alter(context, sequence))),
+            CreateProcedureStatement procedure => RunDdlAsync(statement, context => Done("CREATE PROCEDURE", () => RoutineDdl.Create(context, procedure))),
+            CreateUserStatement or AlterUserStatement or GrantStatement or DefaultPrivilegesStatement => RunUsersAsync(statement),
+            AlterSystemStatement alter when SystemParameter.TryFind(alter.Name) is { IsOfCluster: true } => RequireInSyncAsync(alter),
+            AlterSystemStatement alter => RunDdlAsync(statement, context => AlterSystem(context, alter)),
+            AuditPolicyStatement policy => RunDdlAsync(statement, context => SetAuditPolicy(context, policy)),
+            CommentStatement comment => RunDdlAsync(statement, context => Done("COMMENT", () => CommentDdl.Run(context, comment))),
+            ReindexStatement reindex when IndexDdl.ToReindex(Catalog.Catalog, reindex).Length > 0 => RunDdlAsync(statement, context => Done("REINDEX", () => IndexDdl.Reindex(context, reindex))),
+            ReindexStatement => new ValueTask<string>(Done("REINDEX", () => AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, UnusedClauses.Notices[UnusedClause.Reindex]))),
+            DropAbsentStatement drop => new ValueTask<string>(Done("DROP " + drop.Kind, () =>
+                AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"no {drop.Kind.ToLowerInvariant()} can be made here, skipping"))),
+            SetConstraintsStatement set => SetConstraintsAsync(set),
+            _ => null,
+        };
+    }
 
     private static string Done(string tag, Action action)
     {

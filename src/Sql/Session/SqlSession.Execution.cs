@@ -37,6 +37,7 @@ public sealed partial class SqlSession
     /// <summary>The statement's plan for the present catalog.</summary>
     private CachedPlan PlanOf(PlannedStatement planned)
     {
+        StackGuard.Check();
         CatalogState catalog = Catalog;
         if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(Reader) && !kept.IsStale(RowsOf))
         {
@@ -138,6 +139,7 @@ public sealed partial class SqlSession
     /// </summary>
     private async ValueTask<(CachedPlan Plan, StatementOutcome Outcome)> StartAsync(PlannedStatement planned, Datum[] parameters, ExecutionContext context)
     {
+        StackGuard.Check();
         while (true)
         {
             Transaction current = BeginStatement();

@@ -180,6 +180,7 @@ public sealed partial class SqlSession : IRoutineSession
 
     private async ValueTask<UtilityResult> RunInsideAsync(PlannedStatement planned, Datum[] parameters, long mostRows)
     {
+        StackGuard.Check();
         RefuseInsideDirect(when: !IsData(planned.Statement));
         if (planned.Statement is PrepareStatement or DeallocateStatement or DiscardStatement or ListenStatement or UnlistenStatement
             or DeclareCursorStatement { IsHold: true })

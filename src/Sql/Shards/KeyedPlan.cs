@@ -101,13 +101,17 @@ internal sealed class KeyedPlan
         && table.Distribution.Columns.All(ordinal => KeepsValues(table.Columns[ordinal]));
 
     /// <summary>The sequence whose next value this is, as an integer of any width; 0 for other expressions.</summary>
-    private static uint SequenceOf(BoundExpression? value) => value switch
+    private static uint SequenceOf(BoundExpression? value)
     {
-        BoundCall { Function: { Name: "nextval", Definition.Stored: null }, Arguments: [BoundConstant { Value.IsNull: false } sequence] } => (uint)sequence.Value.AsInt,
-        BoundRelabel relabel => SequenceOf(relabel.Operand),
-        BoundCast cast when cast.Type == SqlType.Int4 || cast.Type == SqlType.Int2 => SequenceOf(cast.Operand),
-        _ => 0,
-    };
+        StackGuard.Check();
+        return value switch
+        {
+            BoundCall { Function: { Name: "nextval", Definition.Stored: null }, Arguments: [BoundConstant { Value.IsNull: false } sequence] } => (uint)sequence.Value.AsInt,
+            BoundRelabel relabel => SequenceOf(relabel.Operand),
+            BoundCast cast when cast.Type == SqlType.Int4 || cast.Type == SqlType.Int2 => SequenceOf(cast.Operand),
+            _ => 0,
+        };
+    }
 
     /// <summary>No row gets another distribution key, no child has to be looked for, no parent in another bucket, and no trigger may wait for the commit.</summary>
     private static bool StaysInBucket(WriteNode write, CatalogSnapshot catalog)

@@ -21,26 +21,35 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     public static List<KeyedUse>? Of(PlanNode root, BoundExpression? drawn = null) => new KeyedUses(drawn) is var found && found.Add(root) ? found.uses : null;
 
     /// <summary>Of a value of a key.</summary>
-    public static Datum ValueOf(BoundExpression value, Datum[] parameters, EvaluationContext evaluation) => value switch
+    public static Datum ValueOf(BoundExpression value, Datum[] parameters, EvaluationContext evaluation)
     {
-        BoundParameter parameter => parameters[parameter.Index],
-        BoundField field => ValueOf(field.Record, parameters, evaluation) is { IsNull: false } row ? row.AsRecord[field.Field] : Datum.Null,
-        BoundRelabel relabel => ValueOf(relabel.Operand, parameters, evaluation),
-        BoundCast cast => ValueOf(cast.Operand, parameters, evaluation) is { IsNull: false } operand ? cast.Cast.Convert(operand, evaluation) : Datum.Null,
-        _ => ((BoundConstant)value).Value,
-    };
+        StackGuard.Check();
+        return value switch
+        {
+            BoundParameter parameter => parameters[parameter.Index],
+            BoundField field => ValueOf(field.Record, parameters, evaluation) is { IsNull: false } row ? row.AsRecord[field.Field] : Datum.Null,
+            BoundRelabel relabel => ValueOf(relabel.Operand, parameters, evaluation),
+            BoundCast cast => ValueOf(cast.Operand, parameters, evaluation) is { IsNull: false } operand ? cast.Cast.Convert(operand, evaluation) : Datum.Null,
+            _ => ((BoundConstant)value).Value,
+        };
+    }
 
-    private static bool IsKnownBeforeRun(BoundExpression value) => value switch
+    private static bool IsKnownBeforeRun(BoundExpression value)
     {
-        BoundConstant or BoundParameter or BoundField { Record: BoundParameter } => true,
-        BoundRelabel relabel => IsKnownBeforeRun(relabel.Operand),
-        BoundCast { Cast.Volatility: Volatility.Immutable } cast =>
-            (cast.TypeModifier < 0 || (cast.Type == SqlType.Varchar && !cast.IsExplicit)) && IsKnownBeforeRun(cast.Operand),
-        _ => false,
-    };
+        StackGuard.Check();
+        return value switch
+        {
+            BoundConstant or BoundParameter or BoundField { Record: BoundParameter } => true,
+            BoundRelabel relabel => IsKnownBeforeRun(relabel.Operand),
+            BoundCast { Cast.Volatility: Volatility.Immutable } cast =>
+                (cast.TypeModifier < 0 || (cast.Type == SqlType.Varchar && !cast.IsExplicit)) && IsKnownBeforeRun(cast.Operand),
+            _ => false,
+        };
+    }
 
     private bool Add(PlanNode node)
     {
+        StackGuard.Check();
         (node as NestedLoopJoinNode)?.Bindings.ToList().ForEach(binding => cells[binding.Cell] = Known(binding.Value, node.Children[0]));
         PlanNode? row = node is ProjectNode or FilterNode ? node.Children[0] : node as TableScanNode;
         return DirectNodes.ExpressionsOf(node)?.All(expression => Add(expression, row)) == true && AddTable(node) && node.Children.All(child => child is not WriteNode && Add(child));
@@ -53,6 +62,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
 
     private bool Add(SubPlanExpression inner, PlanNode? row)
     {
+        StackGuard.Check();
         inner.Bindings.ToList().ForEach(binding => cells[binding.Cell] = Known(binding.Value, row));
         return inner.Bindings.Select(binding => binding.Value).Concat(inner.Left).Append(inner.Condition).All(part => Add(part, row)) && inner.Plan is not WriteNode && Add(inner.Plan);
     }
@@ -113,16 +123,20 @@ internal sealed class KeyedUses(BoundExpression? drawn)
         _ => null,
     };
 
-    private BoundExpression? SlotOf(PlanNode node, int slot) => node switch
+    private BoundExpression? SlotOf(PlanNode node, int slot)
     {
-        TableScanNode scan => KeyColumnOf(scan, scan.Table, scan.Ordinals[slot]),
-        ProjectNode project => Known(project.Outputs[slot].Expression, project.Input),
-        FilterNode or SortNode or TopNNode or LimitNode or MaterialiseNode => SlotOf(node.Children[0], slot),
-        JoinNode or IndexLookupJoinNode when slot < node.Children[0].Columns.Count => SlotOf(node.Children[0], slot),
-        JoinNode join => SlotOf(join.Right, slot - join.Left.Columns.Count),
-        IndexLookupJoinNode join => KeyColumnOf(join, join.Table, join.Ordinals[slot - join.Left.Columns.Count]),
-        _ => null,
-    };
+        StackGuard.Check();
+        return node switch
+        {
+            TableScanNode scan => KeyColumnOf(scan, scan.Table, scan.Ordinals[slot]),
+            ProjectNode project => Known(project.Outputs[slot].Expression, project.Input),
+            FilterNode or SortNode or TopNNode or LimitNode or MaterialiseNode => SlotOf(node.Children[0], slot),
+            JoinNode or IndexLookupJoinNode when slot < node.Children[0].Columns.Count => SlotOf(node.Children[0], slot),
+            JoinNode join => SlotOf(join.Right, slot - join.Left.Columns.Count),
+            IndexLookupJoinNode join => KeyColumnOf(join, join.Table, join.Ordinals[slot - join.Left.Columns.Count]),
+            _ => null,
+        };
+    }
 
     /// <summary>Other columns may be equal to a value without being the same.</summary>
     private BoundExpression? KeyColumnOf(PlanNode node, TableDef table, int ordinal) => table.Distribution.Columns.Contains(ordinal) ? ColumnOf(node, ordinal) : null;

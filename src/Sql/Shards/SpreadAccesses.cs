@@ -140,6 +140,7 @@ internal sealed class SpreadAccesses
 
     private static void Collect(PlanNode node, List<Use> uses)
     {
+        StackGuard.Check();
         switch (node)
         {
             case FragmentNode fragment:
@@ -245,12 +246,16 @@ internal sealed class SpreadAccesses
         return keys;
     }
 
-    private static Datum ValueOf(BoundExpression value, Datum[] parameters) => value switch
+    private static Datum ValueOf(BoundExpression value, Datum[] parameters)
     {
-        BoundParameter parameter => parameters[parameter.Index],
-        BoundField field => ValueOf(field.Record, parameters) is { IsNull: false } row ? row.AsRecord[field.Field] : Datum.Null,
-        _ => ((BoundConstant)value).Value,
-    };
+        StackGuard.Check();
+        return value switch
+        {
+            BoundParameter parameter => parameters[parameter.Index],
+            BoundField field => ValueOf(field.Record, parameters) is { IsNull: false } row ? row.AsRecord[field.Field] : Datum.Null,
+            _ => ((BoundConstant)value).Value,
+        };
+    }
 
     private static ReadOnlyMemory<byte> Write(TableDef table, Datum[] key)
     {

@@ -55,6 +55,7 @@ internal sealed partial class ExpressionText
 
     private Part Binary(string name, Expr left, Expr right)
     {
+        StackGuard.Check();
         if (Pairs(left, right) is not { } pairs)
         {
             (Part first, Part second) = Operands(name, left, right);
@@ -83,6 +84,7 @@ internal sealed partial class ExpressionText
 
     private Part Distinct(Expr left, Expr right)
     {
+        StackGuard.Check();
         if (Pairs(left, right) is { } pairs)
         {
             return Chain(Precedence.Or, [.. pairs.Select(pair => Distinct(pair.Left, pair.Right))]);
@@ -171,7 +173,11 @@ internal sealed partial class ExpressionText
         bool isQuery = IsSubquery(array) && items.Text.EndsWith(')');
         return Quantified(As(x.Left, left), x.Operator, x.IsAll, isQuery ? new Part($"{(array is CastExpr ? Operand(items) : items.Text)}::{NameOf(TypeOf(array))}") : items);
 
-        static bool IsSubquery(Expr e) => e is SubqueryExpr || (e is CastExpr cast && IsSubquery(cast.Operand));
+        static bool IsSubquery(Expr e)
+        {
+            StackGuard.Check();
+            return e is SubqueryExpr || (e is CastExpr cast && IsSubquery(cast.Operand));
+        }
     }
 
     private Part Quantified(Part left, string name, bool isAll, Part array) => Group($"{Operand(left)} {name} {(isAll ? "ALL" : "ANY")} ({array.Text})", Precedence.Loose);

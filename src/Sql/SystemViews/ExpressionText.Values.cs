@@ -64,15 +64,19 @@ internal sealed partial class ExpressionText
     private (SqlType Type, int Modifier) Declared(TypeName name) => TypeNames.Declared(name, bound) is var (type, modifier) && !type.IsUserDefined ? (type, modifier) : (type, -1);
 
     /// <summary>Of its values, before it is converted for its place.</summary>
-    private SqlType TypeOf(Expr e) => e switch
+    private SqlType TypeOf(Expr e)
     {
-        RowExpr => SqlType.Record,
-        CollateExpr x => TypeOf(x.Operand),
+        StackGuard.Check();
+        return e switch
+        {
+            RowExpr => SqlType.Record,
+            CollateExpr x => TypeOf(x.Operand),
 
-        // PostgreSQL has these for text alone
-        FunctionCallExpr { Name: { Schema: null, Name: "min" or "max" or "nullif" } } when notes.Values.GetValueOrDefault(e)?.Type == SqlType.Varchar => SqlType.Text,
-        _ => notes.Values.GetValueOrDefault(e)?.Type ?? (e as LiteralExpr)?.Type ?? (e is DefaultExpr ? SqlType.Unknown : throw Unprintable()),
-    };
+            // PostgreSQL has these for text alone
+            FunctionCallExpr { Name: { Schema: null, Name: "min" or "max" or "nullif" } } when notes.Values.GetValueOrDefault(e)?.Type == SqlType.Varchar => SqlType.Text,
+            _ => notes.Values.GetValueOrDefault(e)?.Type ?? (e as LiteralExpr)?.Type ?? (e is DefaultExpr ? SqlType.Unknown : throw Unprintable()),
+        };
+    }
 
     /// <summary>The same, but the domain of a table's column or of a cast.</summary>
     private SqlType DeclaredTypeOf(Expr e) => e is CastExpr cast ? Declared(cast.Type).Type
@@ -81,17 +85,21 @@ internal sealed partial class ExpressionText
     private RangeColumn? OriginOf(Expr e) => e is ColumnExpr && notes.Values.GetValueOrDefault(e) is BoundColumn column ? column.Range.Columns[column.Column] : null;
 
     /// <summary>An expression where a type is wanted. A pseudo-type takes what it gets.</summary>
-    private Part As(Expr e, SqlType type, bool isShown = true) => e switch
+    private Part As(Expr e, SqlType type, bool isShown = true)
     {
-        CollateExpr x => Collated(As(x.Operand, type, isShown), x),
-        _ when type == SqlType.Unknown || e is DefaultExpr => Print(e),
-        _ when type.Category == 'P' => Untouched(e),
-        RowExpr row when type.Definition is CompositeType composite => Row(row, composite),
-        ColumnExpr or StarExpr when notes.Values.GetValueOrDefault(e) is BoundRow => Print(e),
-        LiteralExpr literal when literal.Type == SqlType.Unknown => Typed(literal, isShown ? type : DomainType.BaseOf(type), -1),
-        ArrayExpr array when type.IsArray && !notes.Values.ContainsKey(e) => ArrayOf(array.Items, type),
-        _ => !isShown || DeclaredTypeOf(e) == type ? Print(e) : Converted(Print(e), DeclaredTypeOf(e), type),
-    };
+        StackGuard.Check();
+        return e switch
+        {
+            CollateExpr x => Collated(As(x.Operand, type, isShown), x),
+            _ when type == SqlType.Unknown || e is DefaultExpr => Print(e),
+            _ when type.Category == 'P' => Untouched(e),
+            RowExpr row when type.Definition is CompositeType composite => Row(row, composite),
+            ColumnExpr or StarExpr when notes.Values.GetValueOrDefault(e) is BoundRow => Print(e),
+            LiteralExpr literal when literal.Type == SqlType.Unknown => Typed(literal, isShown ? type : DomainType.BaseOf(type), -1),
+            ArrayExpr array when type.IsArray && !notes.Values.ContainsKey(e) => ArrayOf(array.Items, type),
+            _ => !isShown || DeclaredTypeOf(e) == type ? Print(e) : Converted(Print(e), DeclaredTypeOf(e), type),
+        };
+    }
 
     /// <summary>The same for a built-in function. It may take wider integers here than in PostgreSQL, so casts between those are left out.</summary>
     private Part AsArgument(Expr e, SqlType type) => As(e, type.IsInteger && TypeOf(e).IsInteger ? TypeOf(e) : type);
@@ -122,6 +130,7 @@ internal sealed partial class ExpressionText
     /// <summary>A quoted literal or NULL, as a value of a type. It is cut to a length when it is used; only an interval is read by its modifier.</summary>
     private Part Typed(LiteralExpr x, SqlType type, int modifier)
     {
+        StackGuard.Check();
         if (DomainType.BaseOf(type) is var values && values != type)
         {
             return Converted(Typed(x, values, -1), values, type);
@@ -152,25 +161,33 @@ internal sealed partial class ExpressionText
         : type == SqlType.Unknown ? Untouched(x.Operand)
         : throw Unprintable();
 
-    private Part Cast(Expr operand, SqlType type, int modifier) => operand switch
+    private Part Cast(Expr operand, SqlType type, int modifier)
     {
-        CollateExpr x when type.Category == 'S' => Collated(Cast(x.Operand, type, modifier), x),
-        LiteralExpr literal when literal.Type == SqlType.Unknown => Typed(literal, type, modifier),
-        ArrayExpr array when type.IsArray => ArrayOf(array.Items, type, modifier),
-        ArrayExpr array when DomainType.BaseOf(type) is { IsArray: true } values => Converted(ArrayOf(array.Items, values), values, type),
-        RowExpr row when type.Definition is CompositeType composite => new Part($"{Row(row, composite).Text}::{NameOf(type)}"),
-        StarExpr or ColumnExpr when notes.Values.GetValueOrDefault(operand) is BoundRow && type == SqlType.Record => new Part(Print(operand).Text + "::record"),
-        _ when DeclaredTypeOf(operand) == type && modifier == ModifierOf(operand) => Print(operand),
-        LiteralExpr literal when TypeOf(operand) == type => Constant(literal.Value, type, modifier),
-        _ => Converted(Print(operand), DeclaredTypeOf(operand), type, modifier),
-    };
+        StackGuard.Check();
+        return operand switch
+        {
+            CollateExpr x when type.Category == 'S' => Collated(Cast(x.Operand, type, modifier), x),
+            LiteralExpr literal when literal.Type == SqlType.Unknown => Typed(literal, type, modifier),
+            ArrayExpr array when type.IsArray => ArrayOf(array.Items, type, modifier),
+            ArrayExpr array when DomainType.BaseOf(type) is { IsArray: true } values => Converted(ArrayOf(array.Items, values), values, type),
+            RowExpr row when type.Definition is CompositeType composite => new Part($"{Row(row, composite).Text}::{NameOf(type)}"),
+            StarExpr or ColumnExpr when notes.Values.GetValueOrDefault(operand) is BoundRow && type == SqlType.Record => new Part(Print(operand).Text + "::record"),
+            _ when DeclaredTypeOf(operand) == type && modifier == ModifierOf(operand) => Print(operand),
+            LiteralExpr literal when TypeOf(operand) == type => Constant(literal.Value, type, modifier),
+            _ => Converted(Print(operand), DeclaredTypeOf(operand), type, modifier),
+        };
+    }
 
     private int ModifierOf(Expr e) => e is CastExpr cast ? Declared(cast.Type).Modifier : DeclaredTypeOf(e).IsUserDefined ? -1 : OriginOf(e)?.TypeModifier ?? -1;
 
     /// <summary>The items give the array its type.</summary>
-    private Part ArrayOf(IReadOnlyList<Expr> items, SqlType type, int modifier = -1) => new(items.Count == 0
-        ? $"ARRAY[]::{NameOf(type, modifier)}"
-        : $"ARRAY[{Joined(items.Select(item => item is ArrayExpr inner ? ArrayOf(inner.Items, type, modifier) : Item(item, TypeOf(item).IsArray ? type : type.Element!, modifier)))}]");
+    private Part ArrayOf(IReadOnlyList<Expr> items, SqlType type, int modifier = -1)
+    {
+        StackGuard.Check();
+        return new(items.Count == 0
+            ? $"ARRAY[]::{NameOf(type, modifier)}"
+            : $"ARRAY[{Joined(items.Select(item => item is ArrayExpr inner ? ArrayOf(inner.Items, type, modifier) : Item(item, TypeOf(item).IsArray ? type : type.Element!, modifier)))}]");
+    }
 
     private Part Item(Expr item, SqlType type, int modifier) =>
         modifier >= 0 || (item is RowExpr && type.IsUserDefined) ? Cast(item, type, modifier) : As(item, type);

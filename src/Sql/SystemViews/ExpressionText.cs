@@ -107,7 +107,7 @@ internal sealed partial class ExpressionText(QueryText queries, CatalogSnapshot 
 
     private Part Print(Expr e)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         RunningStatement.ThrowIfCancelled();
         Part part = PrintNode(e);
         return (characters += part.Text.Length) <= MostCharacters ? part : throw Unprintable();

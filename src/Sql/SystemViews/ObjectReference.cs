@@ -49,6 +49,7 @@ internal static partial class ObjectReference
     /// <summary>The error for a name that <see cref="Find"/> has not found.</summary>
     public static DbException Missing(SqlType type, string text, IObjectNames? names)
     {
+        StackGuard.Check();
         if (type.Name is "regproc" or "regoper" && Candidates(type, text, names).Length > 1)
         {
             return new DbException(SqlStates.AmbiguousFunction, $"more than one {(IsOperator(type) ? "operator" : "function")} named \"{text}\"");

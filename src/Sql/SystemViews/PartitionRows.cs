@@ -152,7 +152,7 @@ internal static class PartitionRows
             : Index is null ? new Member(parent, null)
             : Partition.ParentIndexes.GetValueOrDefault(Index) is { } above ? new Member(parent, above) : null;
 
-        public IEnumerable<Member> Upwards => (Parent?.Upwards ?? []).Prepend(this);
+        public IEnumerable<Member> Upwards => (StackGuard.Checked(Parent)?.Upwards ?? []).Prepend(this);
 
         public IEnumerable<Member> Children => Partition.Children.Select(child => new Member(child, Index is null ? null : IndexShapes.Below(child, Index)))
             .Where(child => Index is null || child.Index is not null);

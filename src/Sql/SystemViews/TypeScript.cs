@@ -27,7 +27,7 @@ internal static class TypeScript
         IEnumerable<SqlType?> named = texts.OfType<string>().SelectMany(TextNames.In).Where(name => name.Kind == NameKind.Type).Select(name => catalog.FindUserType(name.Schema, name.Name));
         foreach (UserType type in types.Concat(named.OfType<SqlType>()).Select(UserType.Of).OfType<UserType>().Where(seen.Add))
         {
-            Execution.StackGuardEvaluator.Ensure();
+            StackGuard.Check();
             Collect(catalog, type.Parts, type.Row.Checks.Select(one => one.Check.Text).Append(type.Row.DefaultText), seen, needed);
             needed.Add(type);
         }

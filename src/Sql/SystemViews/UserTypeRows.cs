@@ -67,13 +67,17 @@ internal static class UserTypeRows
     }
 
     /// <summary>attbyval, attalign and attstorage of a type of a user or of its array.</summary>
-    public static (bool ByValue, string Align, string Storage) Physical(SqlType type) => type.Definition switch
+    public static (bool ByValue, string Align, string Storage) Physical(SqlType type)
     {
-        EnumType => (true, "i", "p"),
-        DomainType domain => TypeRows.Physical(domain.Over),
-        CompositeType => (false, "d", "x"),
-        _ => (false, TypeRows.Physical(type.Element!).Align == "d" ? "d" : "i", "x"),
-    };
+        StackGuard.Check();
+        return type.Definition switch
+        {
+            EnumType => (true, "i", "p"),
+            DomainType domain => TypeRows.Physical(domain.Over),
+            CompositeType => (false, "d", "x"),
+            _ => (false, TypeRows.Physical(type.Element!).Align == "d" ? "d" : "i", "x"),
+        };
+    }
 
     private static IEnumerable<(uint Class, uint Oid, int Column, string? Text)> Comments(CatalogSnapshot catalog) =>
     [

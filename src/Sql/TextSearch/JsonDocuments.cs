@@ -35,14 +35,18 @@ internal static class JsonDocuments
     private static Datum ToVector(SearchConfiguration by, Datum json, HashSet<string> kinds) =>
         Datum.Custom(by.ToVector(Parts(JsonOperators.Parse(json)).Where(part => kinds.Contains(part.Kind) || kinds.Contains("all")).Select(part => part.Text)));
 
-    private static (string Kind, string Text)[] Parts(JsonNode node) => node.Kind switch
+    private static (string Kind, string Text)[] Parts(JsonNode node)
     {
-        JsonKind.String => [("string", node.Text)],
-        JsonKind.Number => [("numeric", node.Text)],
-        JsonKind.Bool => [("boolean", node.ToNormalText())],
-        JsonKind.Object => [.. node.Members.SelectMany(member => Parts(member.Value).Prepend(("key", member.Key)))],
-        _ => [.. node.Items.SelectMany(Parts)],
-    };
+        StackGuard.Check();
+        return node.Kind switch
+        {
+            JsonKind.String => [("string", node.Text)],
+            JsonKind.Number => [("numeric", node.Text)],
+            JsonKind.Bool => [("boolean", node.ToNormalText())],
+            JsonKind.Object => [.. node.Members.SelectMany(member => Parts(member.Value).Prepend(("key", member.Key)))],
+            _ => [.. node.Items.SelectMany(Parts)],
+        };
+    }
 
     private static Datum Highlight(SearchConfiguration by, Datum[] arguments)
     {
@@ -50,12 +54,16 @@ internal static class JsonDocuments
         bool isBinary = arguments[0].Kind == DatumKind.Custom;
         return JsonFunctions.Finish(JsonFunctions.Compact(Marked(JsonOperators.Parse(arguments[0])), isBinary), isBinary);
 
-        JsonNode Marked(JsonNode node) => node.Kind switch
+        JsonNode Marked(JsonNode node)
         {
-            JsonKind.String => JsonNode.OfString(Headline.Of(by, node.Text, arguments[1].As<TsQuery>(), options)),
-            JsonKind.Array => JsonNode.OfItems(node.Items.ConvertAll(Marked)),
-            JsonKind.Object => JsonNode.OfMembers(node.Members.ConvertAll(member => (member.Key, Marked(member.Value)))),
-            _ => node,
-        };
+            StackGuard.Check();
+            return node.Kind switch
+            {
+                JsonKind.String => JsonNode.OfString(Headline.Of(by, node.Text, arguments[1].As<TsQuery>(), options)),
+                JsonKind.Array => JsonNode.OfItems(node.Items.ConvertAll(Marked)),
+                JsonKind.Object => JsonNode.OfMembers(node.Members.ConvertAll(member => (member.Key, Marked(member.Value)))),
+                _ => node,
+            };
+        }
     }
 }

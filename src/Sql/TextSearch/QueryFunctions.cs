@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Sql.Functions;
 
@@ -38,7 +37,7 @@ internal static class QueryFunctions
     /// <summary>What a document must contain to match; null when it need contain nothing.</summary>
     private static QueryNode? Positive(QueryNode node)
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         if (node is not QueryOperation { Left: not null } operation)
         {
             return node as QueryTerm;

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 
 namespace Picodata.Sql.TextSearch;
@@ -33,7 +32,7 @@ internal sealed class QueryMatch(Func<QueryTerm, IEnumerable<int>?> positionsOf)
 
     private static void Enter()
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         RunningStatement.ThrowIfCancelled();
     }
 

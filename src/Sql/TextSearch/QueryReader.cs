@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 
 namespace Picodata.Sql.TextSearch;
@@ -51,6 +50,7 @@ internal sealed class QueryReader
 
     private Part Expression(int least)
     {
+        StackGuard.Check();
         Part left = isWeb ? WebOperand() : Operand();
         next = isWeb ? WebOperator() : Operator();
         while (next is var (kind, distance) && QueryOperation.Precedence(kind) >= least)
@@ -63,7 +63,7 @@ internal sealed class QueryReader
 
     private Part Operand()
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         if (!scanner.SkipSpaces())
         {
             throw scanner.Error("no operand");
@@ -113,7 +113,7 @@ internal sealed class QueryReader
 
     private Part WebOperand()
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         if (!scanner.SkipSpaces(Signs))
         {
             return default;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Sql.Types;
 
@@ -152,7 +151,7 @@ internal sealed class TsQueryCodec() : SearchCodec(SqlType.TsQuery)
 
     private QueryNode ReadNode(ref ReadOnlySpan<byte> bytes, TypeContext context)
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         int tag = ReadNumber(ref bytes, 1, OperatorTag), second = ReadNumber(ref bytes, 1, 0b1111);
         if (tag == TermTag)
         {

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using System.Text;
 using Picodata.Core;
 
@@ -130,7 +129,7 @@ internal sealed class TsQuery(QueryNode? root) : CustomValue
 
     private static void Write(QueryNode? node, int least, StringBuilder text)
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         if (node is not QueryOperation operation)
         {
             text.Append(node);
@@ -153,7 +152,7 @@ internal sealed class TsQuery(QueryNode? root) : CustomValue
 
     private static int Compare(QueryNode? first, QueryNode? second)
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         return (first, second) switch
         {
             (QueryTerm a, QueryTerm b) => (Checksum(b.Text), DatumComparer.CompareText(a.Text, b.Text)).CompareTo((Checksum(a.Text), 0)),

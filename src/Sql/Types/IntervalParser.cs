@@ -161,6 +161,7 @@ internal sealed class IntervalParser
 
     private void Add(DateTimeUnit unit, long whole, double fraction)
     {
+        StackGuard.Check();
         long size = unit switch
         {
             DateTimeUnit.Microsecond or DateTimeUnit.Day or DateTimeUnit.Month or DateTimeUnit.Year => 1,

@@ -24,6 +24,7 @@ public static class NarrowIntegers
     /// <summary>True when the value, or each of its elements, is NULL or in the range of the narrow type.</summary>
     public static bool Fits(in Datum value, SqlType type)
     {
+        StackGuard.Check();
         if (value.Kind != DatumKind.Array)
         {
             return value.IsNull || value.AsInt == (type.Length == 2 ? (short)value.AsInt : (int)value.AsInt);

@@ -174,9 +174,12 @@ internal sealed class UserCatalog
     public bool WouldLoop(uint role, uint grantee) => role == grantee || Memberships(role, inheritedOnly: false).Contains(grantee);
 
     /// <summary>Whether the user, or a role whose rights he has, holds a fitting privilege. Roles have the rights of public without being its members.</summary>
-    public bool Reaches(uint userId, Func<PrivilegeEntry, bool> fits) =>
-        byGrantee[userId].Any(fits) || Memberships(userId, inheritedOnly: true).Any(role => byGrantee[role].Any(fits))
-        || (userId != Public && Find(userId) is { IsRole: true } && Reaches(Public, fits));
+    public bool Reaches(uint userId, Func<PrivilegeEntry, bool> fits)
+    {
+        StackGuard.Check();
+        return byGrantee[userId].Any(fits) || Memberships(userId, inheritedOnly: true).Any(role => byGrantee[role].Any(fits))
+            || (userId != Public && Find(userId) is { IsRole: true } && Reaches(Public, fits));
+    }
 
     /// <summary>All roles that a user has, directly or through other roles.</summary>
     /// <param name="inheritedOnly">Not those that NOINHERIT keeps for SET ROLE.</param>

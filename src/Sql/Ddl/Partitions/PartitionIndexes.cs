@@ -36,6 +36,7 @@ internal static class PartitionIndexes
     /// <summary>Gives an index to the partitions that lack it.</summary>
     public static void PassDown(DdlContext context, TableDef parent, string name)
     {
+        StackGuard.Check();
         foreach (Partition child in PartitionDdl.Now(context, parent).Children)
         {
             Give(context, parent, name, child.Table);
@@ -73,12 +74,15 @@ internal static class PartitionIndexes
     }
 
     /// <summary>The indexes below an index that stand for it, the lowest first.</summary>
-    public static IEnumerable<(TableDef Table, TableIndex Index)> Below(Partition parent, TableIndex index) =>
-        from child in parent.Children
-        let own = IndexShapes.Below(child, index)
-        where own is not null
-        from found in Below(child, own).Append((child.Table, own))
-        select found;
+    public static IEnumerable<(TableDef Table, TableIndex Index)> Below(Partition parent, TableIndex index)
+    {
+        StackGuard.Check();
+        return from child in parent.Children
+               let own = IndexShapes.Below(child, index)
+               where own is not null
+               from found in Below(child, own).Append((child.Table, own))
+               select found;
+    }
 
     /// <summary>Before DROP INDEX on any table: 2BP01 for one that stands for an index of the parent, or works for partitions.</summary>
     public static void RequireOwn(DdlContext context, TableDef table, TableIndex index)

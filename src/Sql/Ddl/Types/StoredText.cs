@@ -11,13 +11,16 @@ namespace Picodata.Sql;
 internal sealed record StoredText(string What, string Text, Action<Binder> Bind, Action<string?> Put)
 {
     /// <summary>All that the catalog has now.</summary>
-    public static IEnumerable<StoredText> All(DdlContext context) =>
-    [
-        .. context.Catalog.Relations.OfType<TableDef>().OrderBy(table => table.Oid).SelectMany(table => OfColumns(context, table).Concat(OfRules(context, table)).Concat(OfIndexes(context, table))),
-        .. context.Catalog.Relations.OfType<ViewDef>().OrderBy(view => view.Oid).Select(view => OfView(context, view)),
-        .. context.Catalog.UserTypes.OfType<DomainType>().SelectMany(domain => OfDomain(context, domain)),
-        .. FunctionMembers.Texts(context),
-    ];
+    public static IEnumerable<StoredText> All(DdlContext context)
+    {
+        StackGuard.Check();
+        return [
+            .. context.Catalog.Relations.OfType<TableDef>().OrderBy(table => table.Oid).SelectMany(table => OfColumns(context, table).Concat(OfRules(context, table)).Concat(OfIndexes(context, table))),
+            .. context.Catalog.Relations.OfType<ViewDef>().OrderBy(view => view.Oid).Select(view => OfView(context, view)),
+            .. context.Catalog.UserTypes.OfType<DomainType>().SelectMany(domain => OfDomain(context, domain)),
+            .. FunctionMembers.Texts(context),
+        ];
+    }
 
     /// <summary>What it says of types; null when it cannot be bound.</summary>
     public TypeUses? Uses(DdlContext context)
@@ -64,6 +67,7 @@ internal sealed record StoredText(string What, string Text, Action<Binder> Bind,
 
         void PutColumn(int ordinal, Func<ColumnDef, ColumnDef>? change)
         {
+            StackGuard.Check();
             TableDef now = Locked(context, table);
             if (change is null)
             {

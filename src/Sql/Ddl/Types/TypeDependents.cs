@@ -37,6 +37,7 @@ internal static class TypeDependents
 
     private static IEnumerable<(string What, Action Drop)> Of(DdlContext context, UserType type)
     {
+        StackGuard.Check();
         foreach ((TableDef table, ColumnDef column) in Columns(context.Catalog, type).Where(found => IsIt(found.Column.DeclaredType)))
         {
             yield return ($"column {column.Name} of table {table.Name}", () => AlterTable.DropColumn(context, table, column.Name));

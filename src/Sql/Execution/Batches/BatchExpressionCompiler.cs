@@ -48,22 +48,27 @@ internal sealed class BatchExpressionCompiler(BatchExpression[] slots, Func<Boun
         or BoundCast { Cast.Volatility: not Volatility.Immutable }
         or BoundCast { Type: { Definition: not null } or { Element.Definition: not null } };
 
-    private BatchExpression Compound(BoundExpression expression) => expression switch
+    private BatchExpression Compound(BoundExpression expression)
     {
-        BoundCast { Cast.Apply: null, TypeModifier: < 0 } cast => Value(cast.Operand),
-        BoundCast { Operand.Type.IsInteger: true, TypeModifier: < 0 } cast when cast.Type == SqlType.Numeric => new IntegerAsNumericExpression(Value(cast.Operand)),
-        BoundCall { Function: { Name: "+" or "-" or "*", Definition.Stored: null } function, Arguments: [var left, var right] } call
-            when function.Intrinsic is Intrinsic.IntAdd or Intrinsic.IntSubtract or Intrinsic.IntMultiply
-                || (call.Type == SqlType.Numeric && left.Type.Kind == DatumKind.Numeric && right.Type.Kind == DatumKind.Numeric) =>
-            calls.GetValueOrDefault(call) ?? (calls[call] = new ArithmeticExpression(function, Value(left), Value(right))),
-        BoundCase { Operand: null, Whens.Count: <= MostItems } choice => new CaseExpression(
-            choice.Type.Kind, [.. choice.Whens.Select(when => (Condition(when.Condition), Value(when.Result))), (null, Value(choice.Else ?? BoundConstant.NullOf(choice.Type)))]),
-        _ => RowByRow(expression),
-    };
+        StackGuard.Check();
+        return expression switch
+        {
+            BoundCast { Cast.Apply: null, TypeModifier: < 0 } cast => Value(cast.Operand),
+            BoundCast { Operand.Type.IsInteger: true, TypeModifier: < 0 } cast when cast.Type == SqlType.Numeric => new IntegerAsNumericExpression(Value(cast.Operand)),
+            BoundCall { Function: { Name: "+" or "-" or "*", Definition.Stored: null } function, Arguments: [var left, var right] } call
+                when function.Intrinsic is Intrinsic.IntAdd or Intrinsic.IntSubtract or Intrinsic.IntMultiply
+                    || (call.Type == SqlType.Numeric && left.Type.Kind == DatumKind.Numeric && right.Type.Kind == DatumKind.Numeric) =>
+                calls.GetValueOrDefault(call) ?? (calls[call] = new ArithmeticExpression(function, Value(left), Value(right))),
+            BoundCase { Operand: null, Whens.Count: <= MostItems } choice => new CaseExpression(
+                choice.Type.Kind, [.. choice.Whens.Select(when => (Condition(when.Condition), Value(when.Result))), (null, Value(choice.Else ?? BoundConstant.NullOf(choice.Type)))]),
+            _ => RowByRow(expression),
+        };
+    }
 
     /// <param name="wanted">False: the condition that holds where the expression is false.</param>
     private BatchCondition Test(BoundExpression expression, bool wanted)
     {
+        StackGuard.Check();
         depth++;
         BatchCondition? test = depth > MostDepth || IsConstant(expression) ? null : Special(expression, wanted);
         depth--;
@@ -115,20 +120,24 @@ internal sealed class BatchExpressionCompiler(BatchExpression[] slots, Func<Boun
         Look(expression);
         return new RowByRowExpression(expression.Type.Kind, compile(expression), [.. read.Select(slot => (slot, slots[slot]))], isSerial);
 
-        void Look(BoundExpression? root) => ExpressionRewriter.Visit(root ?? BoundConstant.True, part =>
+        void Look(BoundExpression? root)
         {
-            isSerial |= IsSerial(part);
-            if (part is BoundSlot slot)
+            StackGuard.Check();
+            ExpressionRewriter.Visit(root ?? BoundConstant.True, part =>
             {
-                read.Add(slot.Slot);
-            }
+                isSerial |= IsSerial(part);
+                if (part is BoundSlot slot)
+                {
+                    read.Add(slot.Slot);
+                }
 
-            if (part is SubPlanExpression plan)
-            {
-                Array.ForEach([.. plan.Bindings.Select(binding => binding.Value), .. plan.Left, plan.Condition], Look);
-            }
+                if (part is SubPlanExpression plan)
+                {
+                    Array.ForEach([.. plan.Bindings.Select(binding => binding.Value), .. plan.Left, plan.Condition], Look);
+                }
 
-            return part is not SubPlanExpression;
-        });
+                return part is not SubPlanExpression;
+            });
+        }
     }
 }

@@ -26,7 +26,7 @@ internal sealed class PipelineCompiler(
     {
         if (!made.TryGetValue(node, out Pipeline? pipeline))
         {
-            StackGuardEvaluator.Ensure();
+            StackGuard.Check();
             made[node] = pipeline = Make(node) is { Stages.Length: <= MostStages } found ? found with { Rows = node.Estimate.Rows } : null;
         }
 

@@ -310,6 +310,7 @@ internal sealed class SliceEvaluator(Evaluator array, (Evaluator? Lower, Evaluat
 
     private static void Copy(DatumArray source, int[] first, int[] lengths, int dimension, int position, List<Datum> output)
     {
+        StackGuard.Check();
         for (int i = 0; i < lengths[dimension]; i++)
         {
             int next = (position * source.Lengths[dimension]) + first[dimension] + i;

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 
 namespace Picodata.Sql.Execution;
@@ -135,15 +134,7 @@ internal sealed class StackGuardEvaluator(Evaluator inner) : Evaluator
 {
     public override Datum Evaluate(Datum[] row, ExecutionContext context)
     {
-        Ensure();
+        StackGuard.Check();
         return inner.Evaluate(row, context);
-    }
-
-    public static void Ensure()
-    {
-        if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
-        {
-            throw new DbException(SqlStates.StatementTooComplex, "stack depth limit exceeded", hint: "write the expression with less nesting");
-        }
     }
 }

@@ -301,6 +301,7 @@ internal sealed class QuantifiedSubPlan(CompiledNode plan, CellBinding[] binding
 
     private bool Decides(ReadOnlySpan<Datum> inner, Datum[] row, ExecutionContext context, ref bool unknown)
     {
+        StackGuard.Check();
         context.CheckCancelled();
         for (int i = 0; i < comparison.Locals.Length; i++)
         {

@@ -7,6 +7,7 @@ internal sealed class InnerWritesRun(WriteRun root, ExecutionContext context) : 
 {
     public override Task? Run()
     {
+        StackGuard.Check();
         Context.ChangedRows = [];
         try
         {

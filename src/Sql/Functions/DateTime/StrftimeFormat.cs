@@ -145,6 +145,7 @@ internal static class StrftimeFormat
 
         private void Field(char code)
         {
+            StackGuard.Check();
             string? composed = code switch { 'F' => "%Y-%m-%d", 'T' or 'X' => "%H:%M:%S", 'R' => "%H:%M", 'D' or 'x' => "%m/%d/%y", _ => null };
             if (composed is not null)
             {

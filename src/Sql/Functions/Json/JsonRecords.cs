@@ -37,6 +37,7 @@ internal sealed class JsonRecords(string function, IReadOnlyList<RangeColumn> co
     /// <param name="before">What the column held. A nested record keeps the fields that the object does not name.</param>
     private Datum Read(JsonNode node, SqlType type, RangeColumn column, Datum before = default)
     {
+        StackGuard.Check();
         if (node.Kind == JsonKind.Null)
         {
             return Datum.Null;

@@ -26,6 +26,7 @@ internal static class JsonSubscripts
 
     private static JsonNode Changed(JsonNode? node, string[] path, int level, JsonNode value)
     {
+        StackGuard.Check();
         if (level == path.Length)
         {
             return value;

@@ -34,6 +34,7 @@ internal sealed class PathRun(PathValue path, JsonNode root, JsonNode? variables
 
     private IEnumerable<JsonNode> Items(PathNode node, Scope scope)
     {
+        StackGuard.Check();
         PathNode.CheckStack();
         return node.Kind switch
         {
@@ -108,6 +109,7 @@ internal sealed class PathRun(PathValue path, JsonNode root, JsonNode? variables
 
     private static List<JsonNode> Descend(JsonNode item, int level, (int From, int To) levels, List<JsonNode> found)
     {
+        StackGuard.Check();
         PathNode.CheckStack();
         if (level >= levels.From || (levels == (PathNode.LastLevel, PathNode.LastLevel) && level > 0 && !item.IsContainer))
         {
@@ -170,6 +172,7 @@ internal sealed class PathRun(PathValue path, JsonNode root, JsonNode? variables
     /// <summary>The truth of a predicate; null is unknown.</summary>
     private bool? Test(PathNode node, Scope scope)
     {
+        StackGuard.Check();
         PathNode.CheckStack();
         try
         {

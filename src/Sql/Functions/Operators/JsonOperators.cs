@@ -94,7 +94,7 @@ internal static class JsonOperators
             return node;
         }
 
-        System.Runtime.CompilerServices.RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         if (step.IsNull)
         {
             return null;
@@ -121,6 +121,7 @@ internal static class JsonOperators
 
     private static bool Contains(JsonNode whole, JsonNode part, bool isTop)
     {
+        StackGuard.Check();
         RunningStatement.ThrowIfCancelled();
         if (whole.Kind == JsonKind.Array && part.Kind == JsonKind.Array)
         {

@@ -133,6 +133,7 @@ internal sealed class RegexAutomaton
     /// <summary>Adds the steps of a node that go on at <paramref name="next"/>, and returns the first.</summary>
     private int Compile(RegexNode node, int next, bool hasConstraints)
     {
+        StackGuard.Check();
         RegexPattern.CheckStack();
         owner.CountCompiled();
         switch (node.Kind)

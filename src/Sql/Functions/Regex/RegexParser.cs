@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 using static Picodata.Sql.Functions.RegexNeighbour;
 using static Picodata.Sql.Functions.RegexPattern;
 
@@ -201,6 +203,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
 
     private RegexNode Enclosed()
     {
+        StackGuard.Check();
         RegexNode inner = Alternation();
         return reader.Accept(IsBasic ? "\\)" : ")") ? inner : throw Invalid(Unbalanced);
     }

@@ -53,6 +53,7 @@ internal sealed class RegexSearch(RegexPattern pattern, string text)
     /// <summary>Where an automaton accepts, in rising order.</summary>
     private List<int> Positions(RegexAutomaton automaton, int from, int to)
     {
+        StackGuard.Check();
         var positions = new List<int>();
         automaton.Scan(this, from, to, wantsFirst: false, positions);
         if (from > to)
@@ -100,6 +101,7 @@ internal sealed class RegexSearch(RegexPattern pattern, string text)
     /// <summary>Sets the groups of a node whose automaton covers a range. When that fails, none of them is set.</summary>
     private bool Divide(RegexNode node, int start, int end)
     {
+        StackGuard.Check();
         RegexPattern.CheckStack();
         CountStep();
         bool fits = node.IsPlain || node.Kind switch
@@ -121,6 +123,7 @@ internal sealed class RegexSearch(RegexPattern pattern, string text)
 
     private bool DivideSequence(RegexNode sequence, int index, int start, int end)
     {
+        StackGuard.Check();
         RegexNode part = sequence.Children[index];
         if (index == sequence.Children.Length - 1)
         {
@@ -202,6 +205,7 @@ internal sealed class RegexSearch(RegexPattern pattern, string text)
 
     private void Forget(RegexNode node)
     {
+        StackGuard.Check();
         if (node.Kind == RegexKind.Group)
         {
             groups[node.Number] = null;

@@ -76,6 +76,7 @@ internal sealed class UnicodeForms
     /// <summary>Appends the parts of a character. Marks are kept in the order of their classes.</summary>
     private void Decompose(int code, bool isCompatible, List<int> codes)
     {
+        StackGuard.Check();
         (int combiningClass, int[]? parts, bool needsCompatible) = characters.GetValueOrDefault(code);
         if (parts is not null && (isCompatible || !needsCompatible))
         {

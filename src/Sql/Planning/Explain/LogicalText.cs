@@ -116,7 +116,7 @@ internal sealed class LogicalText(Movement? movement)
 
     private void Query(BoundQuery query, int depth)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         if (query.Limit is not null)
         {
             Line(depth++, query.Limit is BoundConstant { Value: { Kind: DatumKind.Int } count } ? $"limit {count.AsInt}" : $"limit {Of(query.Limit)}");
@@ -205,17 +205,22 @@ internal sealed class LogicalText(Movement? movement)
     /// <summary>The places where a source's rows are, or are joined; null for at home.</summary>
     private Movement.Site? SiteOf(BoundSource? source) => movement is null || source is null ? null : movement.SiteOf(Ranges(source));
 
-    private static List<string> Ranges(BoundSource source) => source switch
+    private static List<string> Ranges(BoundSource source)
     {
-        BoundJoin join => [.. Ranges(join.Left), .. Ranges(join.Right)],
-        BoundSubquerySource { Query.Body: BoundSelect { From: { } from } } => Ranges(from),
-        BoundLeaf leaf => [leaf.Range.Alias],
-        _ => [],
-    };
+        StackGuard.Check();
+        return source switch
+        {
+            BoundJoin join => [.. Ranges(join.Left), .. Ranges(join.Right)],
+            BoundSubquerySource { Query.Body: BoundSelect { From: { } from } } => Ranges(from),
+            BoundLeaf leaf => [leaf.Range.Alias],
+            _ => [],
+        };
+    }
 
     /// <summary>One side of a join, with its movement to where the join is made.</summary>
     private void Side(BoundSource side, Movement.Site? join, int depth)
     {
+        StackGuard.Check();
         Movement.Site? own = SiteOf(side);
         bool isMoved = join is null ? own is not null : !Ranges(side).Exists(join.Stays.Contains);
         if (isMoved)
@@ -273,7 +278,7 @@ internal sealed class LogicalText(Movement? movement)
 
     private string Of(BoundExpression e)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         return Simple(e);
     }
 
@@ -340,28 +345,36 @@ internal sealed class LogicalText(Movement? movement)
         _ => ">=",
     };
 
-    private static string Literal(in Datum value) => value.Kind switch
+    private static string Literal(in Datum value)
     {
-        DatumKind.Null => "null",
-        DatumKind.Bool => value.AsBool ? "true" : "false",
-        DatumKind.Int => value.AsInt.ToString(CultureInfo.InvariantCulture),
-        DatumKind.Double => value.AsDouble.ToString("R", CultureInfo.InvariantCulture),
-        DatumKind.Numeric => value.ToString(),
-        DatumKind.Text => $"'{value.AsText.Replace("'", "''", StringComparison.Ordinal)}'",
-        DatumKind.Custom => Literal(Datum.Text(Types.CustomCodec.TextOf(value))),
-        _ => $"'{value}'",
-    };
+        StackGuard.Check();
+        return value.Kind switch
+        {
+            DatumKind.Null => "null",
+            DatumKind.Bool => value.AsBool ? "true" : "false",
+            DatumKind.Int => value.AsInt.ToString(CultureInfo.InvariantCulture),
+            DatumKind.Double => value.AsDouble.ToString("R", CultureInfo.InvariantCulture),
+            DatumKind.Numeric => value.ToString(),
+            DatumKind.Text => $"'{value.AsText.Replace("'", "''", StringComparison.Ordinal)}'",
+            DatumKind.Custom => Literal(Datum.Text(Types.CustomCodec.TextOf(value))),
+            _ => $"'{value}'",
+        };
+    }
 
     /// <summary>Picodata's names of types.</summary>
-    private static string TypeOf(SqlType type) => type.IsArray && type.Name.StartsWith('_') ? TypeOf(type.Element!) + "[]" : type.Name switch
+    private static string TypeOf(SqlType type)
     {
-        "int8" or "int4" or "int2" => "int",
-        "float8" or "float4" => "double",
-        "numeric" => "decimal",
-        "text" or "varchar" or "bpchar" => "string",
-        "timestamptz" => "datetime",
-        _ => type.Name,
-    };
+        StackGuard.Check();
+        return type.IsArray && type.Name.StartsWith('_') ? TypeOf(type.Element!) + "[]" : type.Name switch
+        {
+            "int8" or "int4" or "int2" => "int",
+            "float8" or "float4" => "double",
+            "numeric" => "decimal",
+            "text" or "varchar" or "bpchar" => "string",
+            "timestamptz" => "datetime",
+            _ => type.Name,
+        };
+    }
 
     /// <summary>A name, in quotes only when it needs them.</summary>
     private static string Name(string name) =>

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Plans;
 
 namespace Picodata.Sql;
@@ -36,6 +37,7 @@ internal sealed class Movement
 
     private void Add(PlanNode node, HashSet<string> comes)
     {
+        StackGuard.Check();
         switch (node)
         {
             case TogetherNode together:
@@ -68,6 +70,7 @@ internal sealed class Movement
 
     private static void AddRanges(PlanNode node, HashSet<string> ranges)
     {
+        StackGuard.Check();
         ranges.UnionWith(node switch
         {
             TableScanNode scan => [scan.Alias],

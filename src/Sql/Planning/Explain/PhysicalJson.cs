@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Plans;
 
@@ -50,6 +51,7 @@ internal static class PhysicalJson
 
     private static JsonObject Node(PlanNode node, string? relationship, bool costs, PlanStatistics? statistics)
     {
+        StackGuard.Check();
         (string type, (string Key, string Value)[] traits) = Describe(node);
         var json = new JsonObject { ["Node Type"] = type };
         if (relationship is not null)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Plans;
 
@@ -16,6 +17,7 @@ internal static class PhysicalText
 
     private static void Add(PlanNode node, int indent, string label, bool costs, PlanStatistics? statistics, List<string> lines)
     {
+        StackGuard.Check();
         string margin = new(' ', indent);
         string arrow = indent == 0 ? "" : "->  ";
         if (label.Length > 0)

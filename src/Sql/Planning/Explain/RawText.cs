@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Plans;
 
 namespace Picodata.Sql;
@@ -40,10 +41,14 @@ internal static class RawText
         var (asked, all) => $"CONST-FILTERED STORAGE, {asked}/{all}",
     };
 
-    private static IEnumerable<FragmentNode> Fragments(PlanNode node) => node switch
+    private static IEnumerable<FragmentNode> Fragments(PlanNode node)
     {
-        FragmentNode fragment => [fragment],
-        TogetherNode together => together.Brought.Concat(together.Exchanges.Select(exchange => exchange.Query)).Append(together.Plan).SelectMany(Fragments),
-        _ => node.Children.Concat(PlanExpressions.SubPlans(node).Select(inner => inner.Plan)).SelectMany(Fragments),
-    };
+        StackGuard.Check();
+        return node switch
+        {
+            FragmentNode fragment => [fragment],
+            TogetherNode together => together.Brought.Concat(together.Exchanges.Select(exchange => exchange.Query)).Append(together.Plan).SelectMany(Fragments),
+            _ => node.Children.Concat(PlanExpressions.SubPlans(node).Select(inner => inner.Plan)).SelectMany(Fragments),
+        };
+    }
 }

@@ -26,20 +26,24 @@ internal sealed partial class FragmentFrom(FragmentText text, Func<uint, bool> i
     /// <summary>Inputs whose rows are brought to each place.</summary>
     public IReadOnlyList<PlanNode> Brought => brought;
 
-    public PlacedRows? Of(PlanNode node) => node switch
+    public PlacedRows? Of(PlanNode node)
     {
-        TableScanNode scan => IsSpread(scan.Table) && Scan(scan) is { Rest.Count: 0 } rows ? rows : null,
-        MaterialiseNode kept => Of(kept.Input),
-        FilterNode filter => Of(filter.Input) is { } input && Write([filter.Condition], input.Row) is { } conditions ? input with { Conditions = [.. input.Conditions, .. conditions] } : null,
-        ProjectNode project => Of(project.Input) is { } input ? input with { Row = [.. project.Outputs.Select(output => input.Over(output.Expression))] } : null,
-        HashJoinNode { IsNullAware: false } join => Join(new Joint(
-            join.Left, join.Right, join.Kind, [.. join.LeftKeys.Zip(join.RightKeys, (left, right) => Equal(left, Behind(right, join.Left.Columns.Count))), .. Terms(join.Residual)], join.Right.Columns.Count)),
-        NestedLoopJoinNode { Bindings.Count: 0 } join => Join(new Joint(join.Left, join.Right, join.Kind, Terms(join.Condition), join.Right.Columns.Count)),
-        IndexLookupJoinNode join => Lookup(join),
-        AggregateNode { GroupingSets.Count: 0 } groups => Groups(groups, [.. groups.Keys.Select(key => key.Expression)], groups.Aggregates),
-        DistinctNode distinct => Groups(distinct, [.. distinct.Columns.Select((column, i) => new BoundSlot(i, column.Type))], []),
-        _ => null,
-    };
+        StackGuard.Check();
+        return node switch
+        {
+            TableScanNode scan => IsSpread(scan.Table) && Scan(scan) is { Rest.Count: 0 } rows ? rows : null,
+            MaterialiseNode kept => Of(kept.Input),
+            FilterNode filter => Of(filter.Input) is { } input && Write([filter.Condition], input.Row) is { } conditions ? input with { Conditions = [.. input.Conditions, .. conditions] } : null,
+            ProjectNode project => Of(project.Input) is { } input ? input with { Row = [.. project.Outputs.Select(output => input.Over(output.Expression))] } : null,
+            HashJoinNode { IsNullAware: false } join => Join(new Joint(
+                join.Left, join.Right, join.Kind, [.. join.LeftKeys.Zip(join.RightKeys, (left, right) => Equal(left, Behind(right, join.Left.Columns.Count))), .. Terms(join.Residual)], join.Right.Columns.Count)),
+            NestedLoopJoinNode { Bindings.Count: 0 } join => Join(new Joint(join.Left, join.Right, join.Kind, Terms(join.Condition), join.Right.Columns.Count)),
+            IndexLookupJoinNode join => Lookup(join),
+            AggregateNode { GroupingSets.Count: 0 } groups => Groups(groups, [.. groups.Keys.Select(key => key.Expression)], groups.Aggregates),
+            DistinctNode distinct => Groups(distinct, [.. distinct.Columns.Select((column, i) => new BoundSlot(i, column.Type))], []),
+            _ => null,
+        };
+    }
 
     /// <summary>A scan of a spread table, alone, with the conditions that could not be written.</summary>
     public PlacedRows Scan(TableScanNode scan)

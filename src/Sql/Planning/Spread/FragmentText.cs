@@ -146,7 +146,7 @@ internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderM
 
     private bool Write(BoundExpression expression, StringBuilder text)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         switch (expression)
         {
             case BoundColumn column:

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Plans;
 
 namespace Picodata.Sql;
@@ -24,7 +25,11 @@ internal sealed partial class PushDown
     public double LeastExchanged { get; init; } = UsualLeastExchanged;
 
     /// <summary>The node below conditions and projections.</summary>
-    private static PlanNode Source(PlanNode node) => node is FilterNode or ProjectNode ? Source(node.Children[0]) : node;
+    private static PlanNode Source(PlanNode node)
+    {
+        StackGuard.Check();
+        return node is FilterNode or ProjectNode ? Source(node.Children[0]) : node;
+    }
 
     /// <summary>The node's rows by way of exchanges; null when that cannot be done, or does not pay.</summary>
     private PlanNode? Exchanged(PlanNode node, bool isOrdered)
@@ -86,7 +91,7 @@ internal sealed partial class PushDown
     /// <summary>A quick look, so that plans over few rows are not written twice.</summary>
     private bool IsLarge(PlanNode node)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         double rows = node switch
         {
             JoinNode join => join.Left.Estimate.Rows + join.Right.Estimate.Rows,

@@ -23,17 +23,21 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     /// <summary>The whole plan of a statement. A join whose order nobody asks for is not put in order by the places: that could need more memory than they have.</summary>
     public PlanNode Rewrite(PlanNode root, BoundStatement bound) => Rewrite(root, isOrdered: !IsJoin(root) || bound is not BoundQuery query || AsksForOrder(query));
 
-    private static bool AsksForOrder(BoundQuery query) => query.OrderBy.Count > 0 || (query.Body as BoundSelect)?.From switch
+    private static bool AsksForOrder(BoundQuery query)
     {
-        BoundSubquerySource subquery => AsksForOrder(subquery.Query),
-        BoundCteSource { Cte.Query: BoundQuery inner } => AsksForOrder(inner),
-        _ => false,
-    };
+        StackGuard.Check();
+        return query.OrderBy.Count > 0 || (query.Body as BoundSelect)?.From switch
+        {
+            BoundSubquerySource subquery => AsksForOrder(subquery.Query),
+            BoundCteSource { Cte.Query: BoundQuery inner } => AsksForOrder(inner),
+            _ => false,
+        };
+    }
 
     /// <param name="isOrdered">Somebody above may rely on the order of the node's rows.</param>
     private PlanNode Rewrite(PlanNode node, bool isOrdered)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         return Exchanged(node, isOrdered) ?? RewriteNode(node, isOrdered);
     }
 
@@ -55,15 +59,23 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
     private PlanNode Placed(PlanNode node, TableDef table, string places) => table.Spread is not null && isSpread(table.SpaceId) ? node with { Places = places } : node;
 
     /// <summary>True for a join, under conditions and projections.</summary>
-    private static bool IsJoin(PlanNode node) => node switch
+    private static bool IsJoin(PlanNode node)
     {
-        FilterNode filter => IsJoin(filter.Input),
-        ProjectNode project => IsJoin(project.Input),
-        _ => node is JoinNode or IndexLookupJoinNode,
-    };
+        StackGuard.Check();
+        return node switch
+        {
+            FilterNode filter => IsJoin(filter.Input),
+            ProjectNode project => IsJoin(project.Input),
+            _ => node is JoinNode or IndexLookupJoinNode,
+        };
+    }
 
     /// <summary>The join that a node stands on.</summary>
-    private static PlanNode JoinOf(PlanNode node) => node is JoinNode or IndexLookupJoinNode ? node : JoinOf(node.Children[0]);
+    private static PlanNode JoinOf(PlanNode node)
+    {
+        StackGuard.Check();
+        return node is JoinNode or IndexLookupJoinNode ? node : JoinOf(node.Children[0]);
+    }
 
     private FragmentQuery? Query(PlanNode node) => node switch
     {
@@ -222,24 +234,28 @@ internal sealed partial class PushDown(CatalogSnapshot catalog, Func<uint, bool>
         _ => LargeInputs(node, isOrdered),
     };
 
-    private PlanNode LargeInputs(PlanNode node, bool isOrdered) => node switch
+    private PlanNode LargeInputs(PlanNode node, bool isOrdered)
     {
-        HashJoinNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, isOrdered) },
-        NestedLoopJoinNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, isOrdered) },
-        IndexLookupJoinNode n => Placed(n with { Left = Rewrite(n.Left, isOrdered) }, n.Table, "asked for each row"),
-        AppendNode n => n with { Inputs = [.. n.Inputs.Select(input => Rewrite(input, isOrdered))] },
-        SetOperationNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, false) },
-        WithNode n => n with { Tables = [.. n.Tables.Select(table => table with { Plan = Rewrite(table.Plan, true) })], Body = Rewrite(n.Body, isOrdered) },
-        RecursiveUnionNode n => n with { Initial = Rewrite(n.Initial, true), Step = Rewrite(n.Step, true) },
-        // rows that are skipped do not count: nobody else can know which are the first
-        LockRowsNode { Wait: RowLockWait.SkipLocked } n => n with { Input = Inputs(n.Input, true) },
-        LockRowsNode n => n with { Input = Rewrite(n.Input, true) },
-        InsertNode n => Placed(n with { Source = Rewrite(n.Source, true) }, n.Table, "each row's"),
-        UpdateNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
-        DeleteNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
-        MergeNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
-        PointUpdateNode n => Placed(n, n.Table, "by the key"),
-        PointDeleteNode n => Placed(n, n.Table, "by the key"),
-        _ => node,
-    };
+        StackGuard.Check();
+        return node switch
+        {
+            HashJoinNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, isOrdered) },
+            NestedLoopJoinNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, isOrdered) },
+            IndexLookupJoinNode n => Placed(n with { Left = Rewrite(n.Left, isOrdered) }, n.Table, "asked for each row"),
+            AppendNode n => n with { Inputs = [.. n.Inputs.Select(input => Rewrite(input, isOrdered))] },
+            SetOperationNode n => n with { Left = Rewrite(n.Left, isOrdered), Right = Rewrite(n.Right, false) },
+            WithNode n => n with { Tables = [.. n.Tables.Select(table => table with { Plan = Rewrite(table.Plan, true) })], Body = Rewrite(n.Body, isOrdered) },
+            RecursiveUnionNode n => n with { Initial = Rewrite(n.Initial, true), Step = Rewrite(n.Step, true) },
+            // rows that are skipped do not count: nobody else can know which are the first
+            LockRowsNode { Wait: RowLockWait.SkipLocked } n => n with { Input = Inputs(n.Input, true) },
+            LockRowsNode n => n with { Input = Rewrite(n.Input, true) },
+            InsertNode n => Placed(n with { Source = Rewrite(n.Source, true) }, n.Table, "each row's"),
+            UpdateNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
+            DeleteNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
+            MergeNode n => Placed(n with { Source = Rewrite(n.Source, false) }, n.Table, "each row's"),
+            PointUpdateNode n => Placed(n, n.Table, "by the key"),
+            PointDeleteNode n => Placed(n, n.Table, "by the key"),
+            _ => node,
+        };
+    }
 }

@@ -133,18 +133,22 @@ internal sealed partial class PlInterpreter
         }
     }
 
-    private string? TextItem(string item) => item switch
+    private string? TextItem(string item)
     {
-        "pg_context" => caller is null ? Where : $"{Where}\n{caller.TextItem(item)}",
-        "returned_sqlstate" => caught!.SqlState,
-        "message_text" => caught!.Message,
-        "pg_exception_detail" => caught!.Detail,
-        "pg_exception_hint" => caught!.Hint,
-        "pg_exception_context" => caught!.Where,
-        "column_name" => caught!.ColumnName,
-        "constraint_name" => caught!.ConstraintName,
-        "pg_datatype_name" => caught!.DataTypeName,
-        "table_name" => caught!.TableName,
-        _ => caught!.SchemaName,
-    };
+        StackGuard.Check();
+        return item switch
+        {
+            "pg_context" => caller is null ? Where : $"{Where}\n{caller.TextItem(item)}",
+            "returned_sqlstate" => caught!.SqlState,
+            "message_text" => caught!.Message,
+            "pg_exception_detail" => caught!.Detail,
+            "pg_exception_hint" => caught!.Hint,
+            "pg_exception_context" => caught!.Where,
+            "column_name" => caught!.ColumnName,
+            "constraint_name" => caught!.ConstraintName,
+            "pg_datatype_name" => caught!.DataTypeName,
+            "table_name" => caught!.TableName,
+            _ => caught!.SchemaName,
+        };
+    }
 }

@@ -36,6 +36,7 @@ internal sealed partial class PlInterpreter
     /// <summary>Gives a variable its type and its first value. A cursor that is declared with its query is named as its variable.</summary>
     private void Begin(PlVariable variable)
     {
+        StackGuard.Check();
         VariableType type = frame.Types[variable.Slot] = TypeOf(variable);
         followsValue[variable.Slot] = type.Type == SqlType.Record;
         frame.Values[variable.Slot] = variable.Cursor is null ? Datum.Null : Datum.Text(variable.Name);
@@ -110,6 +111,7 @@ internal sealed partial class PlInterpreter
     /// <summary>A copy of a row with one field changed: others may hold the same row. A row that is NULL becomes one of NULLs first.</summary>
     private Datum WithField(Datum row, VariableType type, PlTarget target, int step, (Datum Value, SqlType Type) given)
     {
+        StackGuard.Check();
         int place = type.FindField(step == 0 ? body.Variables[target.Slot].Name : target.Fields[step - 1], target.Fields[step]);
         Datum[] fields = row.IsNull ? new Datum[type.Shape!.Types.Count] : [.. row.AsRecord];
         fields[place] = step == target.Fields.Count - 1

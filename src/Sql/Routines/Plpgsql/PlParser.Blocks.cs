@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Sql.Parsing;
 
@@ -146,7 +145,7 @@ internal sealed partial class PlParser
 
     private List<PlStatement> ParseStatements()
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         var body = new List<PlStatement>();
         while (!IsAny(["end", "else", "elsif", "elseif", "when", "exception"]) || IsAssignment())
         {

@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Sql.Parsing;
 
@@ -235,7 +234,7 @@ internal sealed partial class PlParser
     /// <param name="change">Makes the statement that runs of the one that was read.</param>
     private RoutineSql Sql(string sql, string? shown = null, Func<Statement, Statement>? change = null)
     {
-        RuntimeHelpers.EnsureSufficientExecutionStack();
+        StackGuard.Check();
         var parsed = new RoutineSql(statements.Count, shown ?? sql, new EmptyStatement(), names);
         try
         {

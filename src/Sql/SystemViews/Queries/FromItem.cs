@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql.SystemViews;
@@ -65,7 +66,7 @@ internal sealed class FromItem(TableSource source, string? writtenName, IReadOnl
     /// <summary>The items inside of it from left to right, each join behind its sides, and last itself.</summary>
     public List<FromItem> AddAllTo(List<FromItem> all)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         Sides?.Left.AddAllTo(all);
         Sides?.Right.AddAllTo(all);
         all.Add(this);
@@ -75,7 +76,7 @@ internal sealed class FromItem(TableSource source, string? writtenName, IReadOnl
     /// <summary>The item and the column by which a value is named; null when it is none of this item.</summary>
     public (FromItem Item, FromColumn Column)? Find(BoundExpression value)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         if (Sides is not var (left, right) || (Alias is not null && !IsOpen))
         {
             return Columns.FirstOrDefault(column => value.Equals(column.Value)) is { } own ? (this, own) : null;

@@ -55,7 +55,7 @@ internal sealed class FromNames
 
     private void NameMerged(FromItem item, IReadOnlyList<string> above)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         mergedAbove[item] = above;
         if (item.Sides is not var (left, right))
         {

@@ -66,6 +66,7 @@ internal sealed partial class QueryText
     /// <summary>Whether an expression reads a column of the innermost query.</summary>
     public bool ReadsOwnColumns(Expr e)
     {
+        StackGuard.Check();
         // the binder does not take all calls in FROM, or the rows of a comparison, as expressions
         if (e is FunctionCallExpr or RowExpr)
         {
@@ -104,7 +105,7 @@ internal sealed partial class QueryText
 
     private FromItem ItemOf(TableSource source)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         if (source is JoinSource join)
         {
             return JoinItem(join);
@@ -128,6 +129,7 @@ internal sealed partial class QueryText
     /// <summary>The relation that a source reads, also through the subqueries that keep its columns as the view knew them; null for other sources.</summary>
     private Read? ReadBy(TableSource source)
     {
+        StackGuard.Check();
         if (RelationOf(notes.Sources[source]) is { } relation)
         {
             return new Read(relation, ((NamedSource)source).Name.IsOnly);

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Sql.Parsing;
 using static Picodata.Sql.SystemViews.Deparser;
 using static Picodata.Sql.SystemViews.ExpressionText;
@@ -16,7 +17,7 @@ internal sealed partial class QueryText
 
     private string Source(FromItem item)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         string columns = IsRenamed(item) || (item is { Relation: null, Sides: null } && item.Source.ColumnAliases.Count > 0) ? ColumnList(item) : "";
         return item switch
         {

@@ -69,16 +69,24 @@ internal sealed partial class QueryText
         IEnumerable<string> texts = items.SelectMany(item => item is RowExpr row ? row.Items.Select(key) : [Item(item, isSet: false)]);
         return items.Any(item => item is GroupingSetExpr) ? texts : texts.Distinct();
 
-        string Item(Expr item, bool isSet) => item switch
+        string Item(Expr item, bool isSet)
         {
-            GroupingSetExpr { Items.Count: 0 } => "()",
-            GroupingSetExpr { Kind: "sets" } sets => $"GROUPING SETS ({string.Join(", ", Members(sets).Select(member => Item(member, isSet: true)))})",
-            GroupingSetExpr set => $"{set.Kind.ToUpperInvariant()}({string.Join(", ", set.Items.Select(member => Item(member, isSet: false)))})",
-            RowExpr row => $"({string.Join(", ", row.Items.Select(key).Distinct())})",
-            _ => isSet ? $"({key(item)})" : key(item),
-        };
+            StackGuard.Check();
+            return item switch
+            {
+                GroupingSetExpr { Items.Count: 0 } => "()",
+                GroupingSetExpr { Kind: "sets" } sets => $"GROUPING SETS ({string.Join(", ", Members(sets).Select(member => Item(member, isSet: true)))})",
+                GroupingSetExpr set => $"{set.Kind.ToUpperInvariant()}({string.Join(", ", set.Items.Select(member => Item(member, isSet: false)))})",
+                RowExpr row => $"({string.Join(", ", row.Items.Select(key).Distinct())})",
+                _ => isSet ? $"({key(item)})" : key(item),
+            };
+        }
 
-        static IEnumerable<Expr> Members(GroupingSetExpr sets) => sets.Items.SelectMany(member => member is GroupingSetExpr { Kind: "sets" } inner ? Members(inner) : [member]);
+        static IEnumerable<Expr> Members(GroupingSetExpr sets)
+        {
+            StackGuard.Check();
+            return sets.Items.SelectMany(member => member is GroupingSetExpr { Kind: "sets" } inner ? Members(inner) : [member]);
+        }
     }
 
     private string OrderBy(IReadOnlyList<OrderItem> order, Func<Expr, string> key) => order.Count == 0 ? "" : layout.Clause(" ORDER BY ", 1) + Ordered(order, key);

@@ -100,7 +100,7 @@ internal sealed partial class QueryText
     /// <summary>Prints a statement behind its WITH, with its FROM items in sight.</summary>
     private string Within(IReadOnlyList<FromItem> roots, WithClause? with, Func<Level, string> print)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         int indent = layout.Indent;
         Level level = Open(roots, with);
         string text = With(with) + print(level);
@@ -154,7 +154,7 @@ internal sealed partial class QueryText
 
     private string SetOperation(Parsing.SetBody set, Outputs outputs)
     {
-        Execution.StackGuardEvaluator.Ensure();
+        StackGuard.Check();
         outputs = outputs with { Types = [.. notes.SetOperations[set].Targets.Select(target => target.Column.Type)] };
         (Query left, Query right) = (AsQuery(set.Left), AsQuery(set.Right));
         string text = Inner(left) switch

@@ -298,6 +298,7 @@ internal sealed class ArrayTextReader(string text, TypeCodec element, TypeContex
 
     private void ReadDimension(int depth)
     {
+        StackGuard.Check();
         if (depth >= 6)
         {
             throw new DbException(SqlStates.ProgramLimitExceeded, "number of array dimensions exceeds the maximum allowed (6)");

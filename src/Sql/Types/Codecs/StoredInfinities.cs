@@ -23,6 +23,7 @@ internal static class StoredInfinities
     /// <summary>True for such a numeric, and for an array with one.</summary>
     public static bool AreIn(in Datum value)
     {
+        StackGuard.Check();
         if (value.Kind != DatumKind.Array || value.AsArray.ElementType.Kind != DatumKind.Numeric)
         {
             return value.Kind == DatumKind.Numeric && !value.AsNumeric.IsFinite;

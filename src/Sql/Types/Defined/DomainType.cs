@@ -21,13 +21,14 @@ internal sealed class DomainType : UserType
     public SqlType Over { get; }
 
     /// <summary>The modifier of its values, -1 for none.</summary>
-    public int Modifier => Of(Over) is DomainType inner ? inner.Modifier : Row.Modifier;
+    public int Modifier => Of(Over) is DomainType inner ? StackGuard.Checked(inner).Modifier : Row.Modifier;
 
     public override IEnumerable<SqlType> Parts => [Over];
 
     /// <summary>The type of the values: what is under a domain, or an array of that; any other type is its own.</summary>
     public static SqlType BaseOf(SqlType declared)
     {
+        StackGuard.Check();
         if (Of(declared) is not DomainType domain)
         {
             return declared;
@@ -40,7 +41,11 @@ internal sealed class DomainType : UserType
     }
 
     /// <summary>True when a domain is in the type at any depth.</summary>
-    public static bool IsIn(SqlType declared) => Of(declared) is { } type && (type is DomainType || type.Parts.Any(IsIn));
+    public static bool IsIn(SqlType declared)
+    {
+        StackGuard.Check();
+        return Of(declared) is { } type && (type is DomainType || type.Parts.Any(IsIn));
+    }
 
     protected override TypeCodec MakeCodec() => TypeCodec.For(BaseOf(Type));
 

@@ -35,13 +35,25 @@ internal abstract class UserType(TypeRow row, string schema) : ITypeDefinition
     public static UserType? Of(SqlType type) => (UserType?)(type.Element ?? type).Definition;
 
     /// <summary>True when a type is this one, or is made of it at any depth.</summary>
-    public bool IsWithin(SqlType type) => Of(type) is { } other && (other == this || other.Parts.Any(IsWithin));
+    public bool IsWithin(SqlType type)
+    {
+        StackGuard.Check();
+        return Of(type) is { } other && (other == this || other.Parts.Any(IsWithin));
+    }
 
     /// <param name="type">This type or its array.</param>
-    public TypeCodec CodecOf(SqlType type) => type.IsArray ? arrayCodec ??= new ArrayCodec(type, CodecOf(Type)) : codec ??= MakeCodec();
+    public TypeCodec CodecOf(SqlType type)
+    {
+        StackGuard.Check();
+        return type.IsArray ? arrayCodec ??= new ArrayCodec(type, CodecOf(Type)) : codec ??= MakeCodec();
+    }
 
     /// <param name="type">This type or its array.</param>
-    public ColumnCodec ColumnOf(SqlType type) => type.IsArray ? arrayColumn ??= new ArrayColumn(type, ColumnOf(Type)) : column ??= MakeColumn();
+    public ColumnCodec ColumnOf(SqlType type)
+    {
+        StackGuard.Check();
+        return type.IsArray ? arrayColumn ??= new ArrayColumn(type, ColumnOf(Type)) : column ??= MakeColumn();
+    }
 
     protected abstract TypeCodec MakeCodec();
 

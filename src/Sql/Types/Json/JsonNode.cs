@@ -77,6 +77,7 @@ public class JsonNode
 
     private void AppendNormal(StringBuilder text, int depth)
     {
+        StackGuard.Check();
         if (depth >= JsonText.MaxDepth && IsContainer)
         {
             throw JsonText.TooDeep();
@@ -158,11 +159,15 @@ public class JsonNode
     /// <summary>Equality of jsonb values: numbers by value, objects without regard to order and earlier duplicates.</summary>
     public bool ValueEquals(JsonNode other) => Kind == other.Kind && ToNormalKey() == other.ToNormalKey();
 
-    private string ToNormalKey() => Kind switch
+    private string ToNormalKey()
     {
-        JsonKind.Number => Numeric.Parse(Text).TrimScale().ToString(),
-        JsonKind.Array => "[" + string.Join(",", Items.Select(item => item.ToNormalKey())) + "]",
-        JsonKind.Object => "{" + string.Join(",", SortedMembers().Select(member => JsonText.Quote(member.Key) + ":" + member.Value.ToNormalKey())) + "}",
-        _ => ToNormalText(),
-    };
+        StackGuard.Check();
+        return Kind switch
+        {
+            JsonKind.Number => Numeric.Parse(Text).TrimScale().ToString(),
+            JsonKind.Array => "[" + string.Join(",", Items.Select(item => item.ToNormalKey())) + "]",
+            JsonKind.Object => "{" + string.Join(",", SortedMembers().Select(member => JsonText.Quote(member.Key) + ":" + member.Value.ToNormalKey())) + "}",
+            _ => ToNormalText(),
+        };
+    }
 }

@@ -107,6 +107,7 @@ public static class JsonText
 
         private JsonNode ReadValue()
         {
+            StackGuard.Check();
             SkipBlanks();
             if (at >= text.Length)
             {

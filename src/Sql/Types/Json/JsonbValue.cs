@@ -64,6 +64,7 @@ internal sealed class JsonbValue(string text) : CustomValue
 
     private static void Write(JsonNode node, ArrayBufferWriter<byte> key)
     {
+        StackGuard.Check();
         switch (node.Kind)
         {
             case JsonKind.String:

@@ -91,6 +91,7 @@ internal sealed class PathParser(string source)
 
     private PathNode ParseCondition()
     {
+        StackGuard.Check();
         if (Accept("!"))
         {
             return new PathNode(PathKind.Not, Left: Is("exists") ? ParseCondition() : Predicate(ParseParenthesized()));
@@ -146,6 +147,7 @@ internal sealed class PathParser(string source)
 
     private PathNode ParseSigned()
     {
+        StackGuard.Check();
         PathNode.CheckStack();
         if (Is("+") || Is("-"))
         {

@@ -39,6 +39,7 @@ internal sealed class PathValue(PathNode root, bool isStrict) : CustomValue
 
     private static string Print(PathNode node, bool inParentheses = false)
     {
+        StackGuard.Check();
         PathNode.CheckStack();
         PathNode left = node.Left!, right = node.Right!;
         string text = node.Kind switch

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Picodata.Core;
 
 namespace Picodata.Storage.Files.Inspection;
 
@@ -40,6 +41,7 @@ public static class MsgPackText
     {
         public void Append(ref MsgPackReader reader)
         {
+            StackGuard.Check();
             switch (reader.PeekKind())
             {
                 case MsgPackKind.Nil:

@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Storage.Files;
 
 /// <summary>An array whose elements are changed; each element is MessagePack bytes.</summary>
@@ -89,6 +91,7 @@ internal sealed class UpdateArray
     /// <summary>Carries out an operation inside a value, at the end of a path.</summary>
     public static string? ApplyPath(UpdateOperation operation, byte[] value, List<UpdatePath.Step> steps, int next, out byte[] changed)
     {
+        StackGuard.Check();
         changed = value;
         UpdatePath.Step step = steps[next];
         bool isLast = next == steps.Count - 1;
