@@ -27,10 +27,15 @@ internal sealed class BatchRing(long maxBytes)
     {
         byte[] copy = ArrayPool<byte>.Shared.Rent(rows.Length);
         rows.CopyTo(copy);
+        Add(new Batch(afterLsn, lastLsn, copy.AsMemory(0, rows.Length), copy));
+    }
+
+    public void Add(Batch batch)
+    {
         lock (sync)
         {
-            batches.Add(new Batch(afterLsn, lastLsn, copy, rows.Length));
-            bytes += rows.Length;
+            batches.Add(batch);
+            bytes += batch.Length;
             while (bytes > maxBytes && batches.Count - oldest > 1)
                 Drop();
             if (oldest > 64 && oldest > batches.Count / 2)
@@ -83,7 +88,8 @@ internal sealed class BatchRing(long maxBytes)
     }
 
     /// <summary>Rows of one batch.</summary>
-    internal sealed class Batch(long afterLsn, long lastLsn, byte[] buffer, int length)
+    /// <param name="rented">The array of the pool that holds them; null when they are in another.</param>
+    internal sealed class Batch(long afterLsn, long lastLsn, ReadOnlyMemory<byte> rows, byte[]? rented)
     {
         private int holders = 1;
 
@@ -91,16 +97,16 @@ internal sealed class BatchRing(long maxBytes)
 
         public long LastLsn => lastLsn;
 
-        public int Length => length;
+        public int Length => rows.Length;
 
-        public ReadOnlyMemory<byte> Rows => buffer.AsMemory(0, length);
+        public ReadOnlyMemory<byte> Rows => rows;
 
         public void Hold() => Interlocked.Increment(ref holders);
 
         public void Return()
         {
-            if (Interlocked.Decrement(ref holders) == 0)
-                ArrayPool<byte>.Shared.Return(buffer);
+            if (Interlocked.Decrement(ref holders) == 0 && rented is not null)
+                ArrayPool<byte>.Shared.Return(rented);
         }
     }
 }

@@ -148,15 +148,41 @@ internal sealed class PrimaryReign : IDisposable
     }
 
     /// <summary>From the log thread: a batch is written, not yet synced.</summary>
-    public void TakeWritten(long afterLsn, long lastLsn, ReadOnlySpan<byte> rows)
+    public void TakeWritten(long afterLsn, long lastLsn, ReadOnlySpan<byte> rows) => TakeWritten(afterLsn, lastLsn, rows, owned: default);
+
+    /// <summary>The same for a large commit. When the ring does not get it, whoever needs it reads it from the files.</summary>
+    public void TakeWrittenLarge(long afterLsn, long lastLsn, Func<ReadOnlyMemory<byte>> copy)
+    {
+        bool isWanted;
+        lock (sync)
+            isWanted = HasReaders;
+        ReadOnlyMemory<byte> owned = default;
+        try
+        {
+            owned = isWanted ? copy() : default;
+        }
+        catch (OutOfMemoryException)
+        {
+            // the commit is in the file already, and the log must go on
+        }
+        TakeWritten(afterLsn, lastLsn, rows: default, owned);
+    }
+
+    /// <summary>Under the lock.</summary>
+    private bool HasReaders => (replicas.Count > 0 || watchers.Count > 0) && !frozen;
+
+    private void TakeWritten(long afterLsn, long lastLsn, ReadOnlySpan<byte> rows, ReadOnlyMemory<byte> owned)
     {
         List<IReplicaFeed> feeds = [];
         lock (sync)
         {
             Volatile.Write(ref written, lastLsn);
-            if ((replicas.Count == 0 && watchers.Count == 0) || frozen)
+            if (!HasReaders)
                 return;
-            Ring.Add(afterLsn, lastLsn, rows);
+            if (!rows.IsEmpty)
+                Ring.Add(afterLsn, lastLsn, rows);
+            else if (!owned.IsEmpty)
+                Ring.Add(new BatchRing.Batch(afterLsn, lastLsn, owned, rented: null));
             long now = time.GetTimestamp();
             foreach (ReplicaState replica in replicas.Values)
             {

@@ -94,6 +94,8 @@ public sealed partial class ReplicationNode
 
     public void Written(long afterLsn, long lastLsn, ReadOnlySpan<byte> rows) => primary?.TakeWritten(afterLsn, lastLsn, rows);
 
+    public void WrittenLarge(long afterLsn, long lastLsn, Func<ReadOnlyMemory<byte>> copy) => primary?.TakeWrittenLarge(afterLsn, lastLsn, copy);
+
     public void Synced(long lsn)
     {
         primary?.TakeSynced(lsn);

@@ -182,7 +182,7 @@ public sealed partial class Database : IAsyncDisposable
         {
             ReceivedSnapshot.FinishInterrupted(environment, options.Directory);
             var report = new RecoveryReport(options.ForceRecovery, environment.Log);
-            engine = new Engine(options.MemtxMemory, options.MaxTupleSize) { SystemMemory = options.SystemMemory };
+            engine = new Engine(options.MemtxMemory, options.MaxTupleSize) { SystemMemory = options.SystemMemory, WorkMemory = environment.WorkMemory };
             InstanceDirectory directory = InstanceDirectory.Read(files, options.Directory, report);
             RecoveredState state = directory.NewestSnapshot() is { } snapshot
                 ? new DirectoryRecovery(engine, options, environment, report, cancel).Run(directory, snapshot)

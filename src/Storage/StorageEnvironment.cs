@@ -14,6 +14,9 @@ public sealed record StorageEnvironment(IFileSystem Files)
 
     public ILogger Log { get; init; } = NullLogger.Instance;
 
+    /// <summary>What the locks, journals and undo records of large transactions count against.</summary>
+    public MemoryShare WorkMemory { get; init; } = MemoryShare.Free;
+
     /// <summary>
     /// Called when the instance can no longer promise anything (a failed fsync). Writers already get errors; the host is
     /// expected to end the process with the reason. Never returns to pretend.

@@ -51,7 +51,7 @@ public sealed record ColumnDef(string Name, SqlType Type)
     public const string DroppedPrefix = "........pg.dropped.";
 
     /// <summary>What the name of a field begins with that holds a key of an index (<see cref="KeyFields"/>).</summary>
-    public const string KeyFieldPrefix = "........index.key.";
+    public const string KeyFieldPrefix = Storage.ComputedKeys.FieldPrefix;
 
     public bool IsKeyField => IsHidden && Name.StartsWith(KeyFieldPrefix, StringComparison.Ordinal);
 

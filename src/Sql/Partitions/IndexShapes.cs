@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Picodata.Core;
 using Picodata.Sql.SystemViews;
 
 namespace Picodata.Sql;
@@ -11,7 +12,7 @@ namespace Picodata.Sql;
 internal static class IndexShapes
 {
     /// <summary>What the name of a hidden index begins with.</summary>
-    public const string HiddenPrefix = "........partition.index.";
+    public const string HiddenPrefix = Storage.ComputedKeys.PartitionIndexPrefix;
 
     /// <summary>The leaf of a row, as hidden indexes write it in their keys and predicates.</summary>
     public const string LeafKey = "tableoid::int8";
@@ -52,11 +53,18 @@ internal static class IndexShapes
     public static TableIndex? Below(Partition partition, TableIndex above) => partition.ParentIndexes.FirstOrDefault(pair => pair.Value == above).Key;
 
     /// <summary>False while a partition lacks the index.</summary>
-    public static bool IsComplete(Partition partition, TableIndex index) => partition.Children.All(child => Below(child, index) is { } own && IsComplete(child, own));
+    public static bool IsComplete(Partition partition, TableIndex index)
+    {
+        StackGuard.Check();
+        return partition.Children.All(child => Below(child, index) is { } own && IsComplete(child, own));
+    }
 
     /// <summary>The root's index that an index stands for; null when there is none.</summary>
-    public static TableIndex? Inherited(Partition partition, TableIndex index) =>
-        partition.Parent is null ? index : partition.ParentIndexes.GetValueOrDefault(index) is { } above ? Inherited(partition.Parent, above) : null;
+    public static TableIndex? Inherited(Partition partition, TableIndex index)
+    {
+        StackGuard.Check();
+        return partition.Parent is null ? index : partition.ParentIndexes.GetValueOrDefault(index) is { } above ? Inherited(partition.Parent, above) : null;
+    }
 
     /// <summary>The name of the hidden index for an index of a leaf. Leaves share it.</summary>
     public static string HiddenName(Partition leaf, TableIndex index) =>

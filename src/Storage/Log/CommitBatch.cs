@@ -10,6 +10,9 @@ internal sealed class CommitBatch : IDisposable
 
     public BlockEncoder Rows { get; } = new(new BlockEncoderOptions { TargetPayload = int.MaxValue });
 
+    /// <summary>A large commit has a batch of its own, and <see cref="Rows"/> stays empty.</summary>
+    public StreamedCommit? Streamed { get; set; }
+
     /// <summary>In commit order, with those of commits without logged rows behind the one that they follow: an empty batch has none.</summary>
     public List<CommitUndo> Undos { get; } = [];
 
@@ -62,6 +65,7 @@ internal sealed class CommitBatch : IDisposable
         Commits = 0;
         HasLocalRows = false;
         Rotation = null;
+        Streamed = null;
     }
 
     public void Dispose() => Rows.Dispose();

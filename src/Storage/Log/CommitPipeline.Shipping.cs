@@ -116,6 +116,12 @@ internal sealed partial class CommitPipeline
         }
     }
 
+    private void TellWritten(CommitBatch batch, StreamedCommit large)
+    {
+        if (batch.End.Own != written.Own)
+            listener?.WrittenLarge(written.Own, batch.End.Own, () => large.CopySharedRows(clock.Component));
+    }
+
     private void TellWritten(CommitBatch batch, ReadOnlySpan<byte> rows)
     {
         if (batch.End.Own == written.Own)

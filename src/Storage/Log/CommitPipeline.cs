@@ -8,6 +8,7 @@ namespace Picodata.Storage.Log;
 /// Takes applied commits and makes them durable in their order, many with one sync. Specification:
 ///
 /// C1 Commits come under the engine's gate, get consecutive LSNs and are encoded into the open batch; nothing here waits for the disk.
+///    A large one gets a batch of its own, and is encoded while it is written (<see cref="StreamedCommit"/>).
 /// C2 One log thread takes the open batch whole, writes it as one block and syncs; while it does, the next batch gathers. No timers. A lone client's thread may take its turn (<see cref="TryTakeTurn"/>).
 /// C3 <see cref="DurableNumber"/> moves only behind a good sync and, when there is a gate (<see cref="SetGate"/>), not beyond it; then the waiters are
 ///    completed, each on the pool. Those who said that they are brief are completed several on one thread, the first of them on the one
@@ -38,6 +39,7 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
     private readonly Func<bool> freeSpace;
     private readonly Queue<CommitBatch> sealedBatches = new();
     private readonly Stack<CommitBatch> spare = new();
+    private readonly MsgPackWriter deletedKey = new(64);
     private readonly TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private CommitBatch open;
@@ -100,15 +102,15 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
             throw refuse();
     }
 
-    public long Append(ReadOnlySpan<LoggedRow> rows, CommitUndo undo)
+    public long Append(CommitUndo undo)
     {
         lock (sync)
         {
             EnsureWritable();
             if (mode == WalMode.None)
-                CountRows(rows);
+                clock.Assigned = new LogPosition(clock.Assigned.Own + undo.SharedRows, clock.Assigned.Local + undo.LocalRows);
             else
-                Encode(rows);
+                Encode(undo);
             engine.StopLending(); // by the loan rule: from here on the commit may reach the disk and the replicas
             return Queue(undo);
         }
@@ -218,28 +220,40 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
             synced = number;
             Volatile.Write(ref durable, number);
         }
-        if (open.Rows.Length >= CommitBatch.FullSize)
+        if (open.Rows.Length >= CommitBatch.FullSize || open.Streamed is not null)
             SealOpen();
         if (idle && !isTurnTaken)
             Monitor.Pulse(sync);
         return number;
     }
 
-    private void CountRows(ReadOnlySpan<LoggedRow> rows)
+    private void Encode(CommitUndo undo)
     {
-        LogPosition next = clock.Assigned;
-        foreach (ref readonly LoggedRow row in rows)
-            next = row.IsLocal ? next with { Local = next.Local + 1 } : next with { Own = next.Own + 1 };
-        clock.Assigned = next;
+        double now = environment.Time.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0;
+        var encoder = new TransactionEncoder(clock.Assigned, undo.SharedRows, undo.LocalRows, clock.Component, now);
+        if (StreamedCommit.IsLarge(undo))
+        {
+            var large = new StreamedCommit(undo, encoder);
+            large.CheckLength();
+            if (!open.IsEmpty)
+                SealOpen();
+            open.Streamed = large;
+        }
+        else
+        {
+            EncodeIntoOpen(undo, encoder);
+        }
+        clock.Assigned = encoder.End;
+        open.HasLocalRows |= undo.LocalRows > 0;
     }
 
-    private void Encode(ReadOnlySpan<LoggedRow> rows)
+    private void EncodeIntoOpen(CommitUndo undo, TransactionEncoder encoder)
     {
         open.Rows.BeginTransaction();
         try
         {
-            double now = environment.Time.GetUtcNow().ToUnixTimeMilliseconds() / 1000.0;
-            clock.Assigned = TransactionEncoder.Encode(open.Rows.Rows, rows, clock.Assigned, clock.Component, now);
+            foreach (LoggedRow row in new LoggedRows(undo, deletedKey))
+                encoder.Write(open.Rows.Rows, row);
         }
         catch
         {
@@ -247,7 +261,6 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
             throw;
         }
         open.Rows.EndTransaction();
-        open.HasLocalRows |= clock.Assigned.Local != clock.Applied.Local;
     }
 
     private void SealOpen()
@@ -346,8 +359,15 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
     {
         try
         {
+            LogSegment segment = writer.SegmentFor(clock.At(written));
+            if (batch.Streamed is { } large)
+            {
+                segment.Append(large, () => TellWritten(batch, large));
+                Interlocked.Add(ref bytes, large.Length);
+                return true;
+            }
             ReadOnlyMemory<byte> block = batch.Rows.Seal();
-            writer.Append(block.Span, clock.At(written), listener is null ? null : () => TellWritten(batch, block.Span[BlockFormat.FixheaderSize..]));
+            segment.Append(block.Span, listener is null ? null : () => TellWritten(batch, block.Span[BlockFormat.FixheaderSize..]));
             Interlocked.Add(ref bytes, block.Length);
             return true;
         }

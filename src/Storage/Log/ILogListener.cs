@@ -12,6 +12,10 @@ public interface ILogListener
     /// <param name="rows">Whole transactions as they stand in the file, without rows of replica-local spaces; valid during the call.</param>
     void Written(long afterLsn, long lastLsn, ReadOnlySpan<byte> rows);
 
+    /// <summary>As <see cref="Written"/>, for a commit whose encoded rows are not in memory.</summary>
+    /// <param name="copy">Encodes them into an array that the listener may keep. That takes long; valid during the call.</param>
+    void WrittenLarge(long afterLsn, long lastLsn, Func<ReadOnlyMemory<byte>> copy);
+
     /// <summary>Everything up to this LSN is synced here.</summary>
     void Synced(long lsn);
 

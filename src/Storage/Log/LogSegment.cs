@@ -4,10 +4,10 @@ using Picodata.Storage.Files;
 namespace Picodata.Storage.Log;
 
 /// <summary>
-/// The log file that is being written. Specification (chapter 11.1 of the format, made stricter):
+/// The log file that is being written. Specification (stricter than Tarantool's):
 ///
 /// G1 The file gets its <c>.xlog</c> name only when its complete header is synced, and the name is synced before the first row.
-/// G2 One batch is one block, one write. A block is written only when the one before it is synced (wal_mode fsync): so at most
+/// G2 One batch is one block, written in order. A block is written only when the one before it is synced (wal_mode fsync): so at most
 ///    the last block of a file can be torn, and a valid block proves all before it.
 /// G3 A failed write leaves nothing: the file is cut back to the last good position, durably, before anybody is told.
 /// G4 Finished means: EOF marker written, unused reservation given back, synced. A finished file never changes.
@@ -72,11 +72,15 @@ internal sealed class LogSegment : IDisposable
     {
         Reserve(block.Length);
         file.Write(Position, block);
-        written?.Invoke();
-        if (Syncs)
-            SyncOrFail(file.Sync, Path);
-        Position += block.Length;
-        HasRows = true;
+        Complete(block.Length, written);
+    }
+
+    /// <summary>The same for a block that comes in pieces.</summary>
+    public void Append(StreamedCommit block, Action written)
+    {
+        Reserve(block.Length);
+        block.WriteTo(file, Position);
+        Complete(block.Length, written);
     }
 
     /// <summary>Takes back a failed write (G3). Any failure here means that the end of the file is unknown: <see cref="SyncFailedException"/>.</summary>
@@ -113,7 +117,16 @@ internal sealed class LogSegment : IDisposable
         }
     }
 
-    private void Reserve(int length)
+    private void Complete(long length, Action? written)
+    {
+        written?.Invoke();
+        if (Syncs)
+            SyncOrFail(file.Sync, Path);
+        Position += length;
+        HasRows = true;
+    }
+
+    private void Reserve(long length)
     {
         if (!reserves || Position + length <= reservedTo)
             return;

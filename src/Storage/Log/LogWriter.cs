@@ -15,19 +15,17 @@ internal sealed class LogWriter(StorageEnvironment environment, Func<StorageOpti
 
     public string? Path => segment?.Path;
 
-    /// <summary>
-    /// Writes one block; <paramref name="start"/> is the clock before its first row. <paramref name="written"/> is called behind the write and before the sync.
-    /// </summary>
-    public void Append(ReadOnlySpan<byte> block, VClock start, Action? written = null)
+    /// <summary>The segment that takes the next block; <paramref name="start"/> is the clock before its first row.</summary>
+    public LogSegment SegmentFor(VClock start)
     {
         if (segment is { HasRows: true } && segment.Position >= options().WalMaxSize)
             TryFinish();
         segment ??= Create(start);
         segment.Syncs = options().WalMode == WalMode.Fsync;
-        segment.Append(block, written);
+        return segment;
     }
 
-    /// <summary>Takes back what a failed <see cref="Append"/> left.</summary>
+    /// <summary>Takes back what a failed write left.</summary>
     public void CutBack() => segment?.CutBack();
 
     /// <summary>

@@ -3,7 +3,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Storage.Recovery;
 
 /// <summary>
-/// Transactions of synchronous spaces that wait for their CONFIRM or ROLLBACK row, and everything behind them (chapter 7.1).
+/// Transactions of synchronous spaces that wait for their CONFIRM or ROLLBACK row, and everything behind them.
 /// A confirmed transaction is applied in its place; a rolled-back one is dropped whole, with all that was queued behind it.
 /// What still waits at the end of the logs is applied: visible, as Tarantool shows it.
 /// </summary>

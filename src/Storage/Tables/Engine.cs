@@ -65,6 +65,9 @@ internal sealed partial class Engine : IDisposable
     /// <summary>Bytes that system tables may use when users have taken all of <see cref="MemoryLimit"/>: without them nobody could drop a table, or hear of the cluster.</summary>
     public long SystemMemory { get; init; }
 
+    /// <inheritdoc cref="StorageEnvironment.WorkMemory"/>
+    public MemoryShare WorkMemory { get; init; } = MemoryShare.Free;
+
     /// <inheritdoc cref="Database.NameReplicaset"/>
     public string? Replicaset { get; set; }
 
@@ -131,7 +134,7 @@ internal sealed partial class Engine : IDisposable
     /// <summary>The commit is durable: what it replaced may go. Cheap, takes no lock; any thread.</summary>
     public void Release(CommitUndo undo)
     {
-        Interlocked.Add(ref releasedSteps, undo.Steps.Count);
+        Interlocked.Add(ref releasedSteps, undo.Count);
         released.Enqueue(undo);
     }
 
@@ -347,7 +350,7 @@ internal sealed partial class Engine : IDisposable
     {
         while (budget > 0 && (draining is not null || released.TryDequeue(out draining)))
         {
-            List<CommitUndo.Step> steps = draining.Steps;
+            CommitUndo steps = draining;
             while (drained < steps.Count && budget-- > 0)
             {
                 CommitUndo.Step step = steps[drained++];

@@ -1,22 +1,18 @@
 using System.Runtime.InteropServices;
 using Picodata.Core;
-using Picodata.Storage.Files;
 
 namespace Picodata.Storage;
 
 /// <summary>Applying commits to the tables and taking them back. All under the gate.</summary>
 internal sealed unsafe partial class Engine
 {
-    private readonly List<LoggedRow> logged = [];
-    private readonly List<nint> loggedKeys = [];
-    private readonly MsgPackWriter keyWriter = new(64);
     private CommitUndo applying = new();
 
     /// <summary>
     /// Applies what a transaction wrote and hands it to the log: all of it or, when an exception leaves, nothing. Rows of the journal
     /// belong to the tables afterwards.
     /// </summary>
-    internal long Commit(ReadOnlySpan<JournalEntry> journal)
+    internal long Commit(Journal journal)
     {
         log!.EnsureWritable();
         RefuseShared(journal);
@@ -26,13 +22,12 @@ internal sealed unsafe partial class Engine
             if (IsLargeAndPlain(journal))
             {
                 BeginLoan();
-                applying.Steps.EnsureCapacity(journal.Length);
-                logged.EnsureCapacity(journal.Length);
             }
 
-            foreach (ref readonly JournalEntry entry in journal)
+            applying.EnsureCapacity(journal.Count);
+            for (int i = 0; i < journal.Count; i++)
             {
-                Apply(in entry);
+                Apply(journal[i]);
             }
 
             return FinishCommit();
@@ -47,7 +42,6 @@ internal sealed unsafe partial class Engine
         finally
         {
             EndLoan();
-            ClearLogged();
         }
     }
 
@@ -57,7 +51,9 @@ internal sealed unsafe partial class Engine
         nint row = Arena.AllocateRow(tuple);
         try
         {
-            return Commit([new JournalEntry(JournalKind.Put, spaceId, row, 0, null)]);
+            var journal = new Journal();
+            journal.Add(spaceId, row, previous: 0);
+            return Commit(journal);
         }
         catch
         {
@@ -77,15 +73,15 @@ internal sealed unsafe partial class Engine
     {
         long lsn = appliedLsn;
         CommitUndo undo = applying;
-        bool isLocal = IsLocal(CollectionsMarshal.AsSpan(logged));
+        bool isLocal = undo is { SharedRows: 0, LocalRows: > 0 };
         if (touchesAll)
         {
             TouchShared();
         }
 
-        if (logged.Count > 0)
+        if (undo.SharedRows + undo.LocalRows > 0)
         {
-            lsn = log!.Append(CollectionsMarshal.AsSpan(logged), undo);
+            lsn = log!.Append(undo);
         }
         else
         {
@@ -105,11 +101,10 @@ internal sealed unsafe partial class Engine
     /// <summary>Notes which keys the commit changed, for DDL and large commits the tables as wholes; and the tables' last.</summary>
     private void Note(CommitUndo undo, long lsn)
     {
-        Span<CommitUndo.Step> steps = CollectionsMarshal.AsSpan(undo.Steps);
-        bool isWhole = touchesAll || steps.Length > KeyLsns.MostChanges;
-        for (int i = 0; i < steps.Length && !isWhole; i++)
+        bool isWhole = touchesAll || undo.Count > KeyLsns.MostChanges;
+        for (int i = 0; i < undo.Count && !isWhole; i++)
         {
-            ref readonly CommitUndo.Step step = ref steps[i];
+            CommitUndo.Step step = undo[i];
             if (step.Kind == CommitUndo.StepKind.Schema)
             {
                 isWhole = true;
@@ -125,21 +120,6 @@ internal sealed unsafe partial class Engine
         {
             space.WholeLsn = isWhole ? lsn : space.WholeLsn;
             space.LastLsn = lsn;
-        }
-    }
-
-    private void ClearLogged()
-    {
-        foreach (nint key in loggedKeys)
-        {
-            Arena.FreeRow(key);
-        }
-
-        loggedKeys.Clear();
-        logged.Clear();
-        if (logged.Capacity > 65536)
-        {
-            logged.Capacity = 0;
         }
     }
 
@@ -179,31 +159,15 @@ internal sealed unsafe partial class Engine
     private void ApplyPut(Space space, nint row)
     {
         RowArena.SetBirth(row, epochs.WriteEpoch);
-        nint old = PutInTrees(space, row);
-        applying.Steps.Add(new CommitUndo.Step(CommitUndo.StepKind.Put, space, old, row));
-        if (!space.Def.IsTemporary)
-        {
-            LoggedOperation operation = old == 0 ? LoggedOperation.Insert : LoggedOperation.Replace;
-            logged.Add(new LoggedRow(operation, space.Id, space.Def.IsLocal, RowArena.Data(row), RowArena.Length(row)));
-        }
+        applying.Add(space, PutInTrees(space, row), row);
     }
 
     private void ApplyDelete(Space space, nint tombstone)
     {
         nint old = RemoveFromTrees(space, RowArena.Data(tombstone));
-        if (old == 0)
+        if (old != 0)
         {
-            return;
-        }
-
-        applying.Steps.Add(new CommitUndo.Step(CommitUndo.StepKind.Delete, space, old, 0));
-        if (!space.Def.IsTemporary)
-        {
-            keyWriter.Clear();
-            space.Primary!.Key.WriteKey(RowArena.Data(old), keyWriter);
-            nint key = Arena.AllocateRow(keyWriter.WrittenSpan);
-            loggedKeys.Add(key);
-            logged.Add(new LoggedRow(LoggedOperation.Delete, space.Id, space.Def.IsLocal, RowArena.Data(key), RowArena.Length(key)));
+            applying.Add(space, old, row: 0);
         }
     }
 
@@ -332,14 +296,14 @@ internal sealed unsafe partial class Engine
         }
 
         Adopt(change.SpaceId, change.After);
-        applying.Steps.Add(new CommitUndo.Step(CommitUndo.StepKind.Schema, change.After, 0, 0, change));
+        applying.Add(change);
     }
 
     private bool IsChangedInThisCommit(SpaceState state)
     {
-        foreach (ref readonly CommitUndo.Step step in CollectionsMarshal.AsSpan(applying.Steps))
+        for (int i = 0; i < applying.Count; i++)
         {
-            if (step.Kind != CommitUndo.StepKind.Schema && ReferenceEquals(step.Space!.State, state))
+            if (ReferenceEquals(applying[i].Space?.State, state))
             {
                 return true;
             }
@@ -351,9 +315,9 @@ internal sealed unsafe partial class Engine
     /// <summary>Undoes one commit; all later ones have been undone before.</summary>
     private void TakeBack(CommitUndo undo, bool buriesRows)
     {
-        for (int i = undo.Steps.Count - 1; i >= 0; i--)
+        for (int i = undo.Count - 1; i >= 0; i--)
         {
-            CommitUndo.Step step = undo.Steps[i];
+            CommitUndo.Step step = undo[i];
             switch (step.Kind)
             {
                 case CommitUndo.StepKind.Put:

@@ -99,10 +99,10 @@ internal sealed partial class Engine
     }
 
     /// <summary>Readers plan by definitions and users without any lock, so a commit that changes those is not worked on beside them.</summary>
-    private static bool IsLargeAndPlain(ReadOnlySpan<JournalEntry> journal)
+    private static bool IsLargeAndPlain(Journal journal)
     {
-        bool isPlain = journal.Length >= LargeCommit;
-        for (int i = 0; isPlain && i < journal.Length; i++)
+        bool isPlain = journal.Count >= LargeCommit;
+        for (int i = 0; isPlain && i < journal.Count; i++)
         {
             isPlain = journal[i].SpaceId >= SystemSpaces.FirstUserSpace;
         }

@@ -93,10 +93,6 @@ internal sealed unsafe partial class Engine
             TakeBack(applying, buriesRows: true);
             throw;
         }
-        finally
-        {
-            ClearLogged();
-        }
     }
 
     /// <summary>
@@ -131,10 +127,6 @@ internal sealed unsafe partial class Engine
             TakeBack(applying, buriesRows: true);
             throw;
         }
-        finally
-        {
-            ClearLogged();
-        }
     }
 
     private void TellNews(long lsn)
@@ -146,27 +138,14 @@ internal sealed unsafe partial class Engine
         }
     }
 
-    private static bool IsLocal(ReadOnlySpan<LoggedRow> rows)
-    {
-        foreach (ref readonly LoggedRow row in rows)
-        {
-            if (!row.IsLocal)
-            {
-                return false;
-            }
-        }
-
-        return rows.Length > 0;
-    }
-
-    private void RefuseShared(ReadOnlySpan<JournalEntry> journal)
+    private void RefuseShared(Journal journal)
     {
         if (SharedRefusal is not { } refuse)
         {
             return;
         }
 
-        foreach (ref readonly JournalEntry entry in journal)
+        foreach (JournalEntry entry in journal.Entries)
         {
             if (catalog.Find(entry.SpaceId) is not { Def: { IsLocal: true } or { IsTemporary: true } })
             {

@@ -3,7 +3,7 @@ namespace Picodata.Storage;
 /// <summary>A row of a log that recovery applies; the values are the request types of the files.</summary>
 internal enum RecoveredOperation : byte { Insert = 2, Replace = 3, Update = 4, Delete = 5, Upsert = 9, Nop = 12 }
 
-/// <summary>One logical row of a recovered transaction; chapter 5 of the format says what is required.</summary>
+/// <summary>One logical row of a recovered transaction. Its operation decides which of the fields it has.</summary>
 /// <param name="Operation">Request type.</param>
 /// <param name="SpaceId">Space; 0 for Nop.</param>
 /// <param name="Tuple">Insert, Replace, Upsert: the tuple.</param>

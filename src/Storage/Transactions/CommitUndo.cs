@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Picodata.Storage;
 
 /// <summary>
@@ -6,10 +8,18 @@ namespace Picodata.Storage;
 /// </summary>
 internal sealed class CommitUndo
 {
+    private readonly ChunkedList<Packed> steps = new();
+
+    /// <summary>The subjects of the steps. A large commit has millions of steps, and few subjects.</summary>
+    private readonly List<object> subjects = [];
+
     internal enum StepKind : byte { Put, Delete, Schema }
 
+    /// <summary>The number of steps.</summary>
+    internal int Count => steps.Count;
+
     /// <summary>Steps in the order in which they were applied.</summary>
-    internal List<Step> Steps { get; } = [];
+    internal Step this[int position] => new(subjects[steps[position].Subject], steps[position].Old, steps[position].New);
 
     /// <summary>Spaces that were changed, with the LSN of the change before.</summary>
     internal List<(SpaceState Space, long LastLsn)> Touched { get; } = [];
@@ -17,23 +27,70 @@ internal sealed class CommitUndo
     /// <summary>Newest commit before this one.</summary>
     internal long PreviousLsn { get; set; }
 
-    internal void Clear()
+    /// <summary>Logged rows that the replicaset shares.</summary>
+    internal int SharedRows { get; private set; }
+
+    /// <summary>Logged rows of replica-local spaces.</summary>
+    internal int LocalRows { get; private set; }
+
+    /// <summary>Bytes of the logged rows. A deleted row counts whole, although only its key is logged.</summary>
+    internal long LoggedBytes { get; private set; }
+
+    /// <summary>Notes that a row has replaced another. Either may be 0.</summary>
+    internal void Add(Space space, nint old, nint row)
     {
-        Steps.Clear();
-        Touched.Clear();
-        if (Steps.Capacity > 1024)
+        steps.Add(new Packed(old, row, PositionOf(space)));
+        if (!space.Def.IsTemporary)
         {
-            Steps.Capacity = 0;
+            LocalRows += space.Def.IsLocal ? 1 : 0;
+            SharedRows += space.Def.IsLocal ? 0 : 1;
+            LoggedBytes += RowArena.Length(row == 0 ? old : row);
         }
     }
 
+    internal void Add(SchemaStep change) => steps.Add(new Packed(0, 0, PositionOf(change)));
+
+    /// <inheritdoc cref="ChunkedList{T}.EnsureCapacity"/>
+    internal void EnsureCapacity(int count) => steps.EnsureCapacity(count);
+
+    internal void Clear()
+    {
+        steps.Truncate(0);
+        subjects.Clear();
+        Touched.Clear();
+        (SharedRows, LocalRows, LoggedBytes) = (0, 0, 0);
+    }
+
+    private int PositionOf(object subject)
+    {
+        const int recent = 16;
+        for (int i = subjects.Count - 1; i >= Math.Max(0, subjects.Count - recent); i--)
+        {
+            if (ReferenceEquals(subjects[i], subject))
+            {
+                return i;
+            }
+        }
+
+        subjects.Add(subject);
+        return subjects.Count - 1;
+    }
+
+    [StructLayout(LayoutKind.Sequential, Pack = 4)]
+    private readonly record struct Packed(nint Old, nint New, int Subject);
+
     /// <summary>One change.</summary>
-    /// <param name="Kind">Put: <paramref name="New"/> stands where <paramref name="Old"/> (0: nothing) stood. Delete: Old went.</param>
-    /// <param name="Space">Put, Delete: the space. Schema: the new version, null when it was dropped.</param>
-    /// <param name="Old">Row that went.</param>
-    /// <param name="New">Row that came.</param>
-    /// <param name="Change">Schema: what was changed.</param>
-    internal readonly record struct Step(StepKind Kind, Space? Space, nint Old, nint New, SchemaStep? Change = null);
+    /// <param name="Subject">The space of a row, or the change of a schema.</param>
+    /// <param name="Old">Row that went, or 0.</param>
+    /// <param name="New">Row that came, or 0.</param>
+    internal readonly record struct Step(object Subject, nint Old, nint New)
+    {
+        public StepKind Kind => New != 0 ? StepKind.Put : Old != 0 ? StepKind.Delete : StepKind.Schema;
+
+        public Space? Space => Subject as Space;
+
+        public SchemaStep? Change => Subject as SchemaStep;
+    }
 }
 
 /// <summary>A new version of a space.</summary>

@@ -3,33 +3,18 @@ namespace Picodata.Storage;
 /// <summary>What a logged row does; the values are the request types of the files.</summary>
 public enum LoggedOperation : byte { Insert = 2, Replace = 3, Delete = 5 }
 
-/// <summary>
-/// One row of a commit as the log must write it. Points into memory of the engine that is valid only during the call of
-/// <see cref="ICommitLog.Append"/>: the log encodes or copies it at once.
-/// </summary>
-public readonly unsafe struct LoggedRow
+/// <summary>One row of a commit as the log must write it.</summary>
+internal readonly ref struct LoggedRow(LoggedOperation operation, uint spaceId, bool isLocal, ReadOnlySpan<byte> bytes)
 {
-    private readonly byte* bytes;
-    private readonly int length;
+    public LoggedOperation Operation { get; } = operation;
 
-    internal LoggedRow(LoggedOperation operation, uint spaceId, bool isLocal, byte* bytes, int length)
-    {
-        Operation = operation;
-        SpaceId = spaceId;
-        IsLocal = isLocal;
-        this.bytes = bytes;
-        this.length = length;
-    }
-
-    public LoggedOperation Operation { get; }
-
-    public uint SpaceId { get; }
+    public uint SpaceId { get; } = spaceId;
 
     /// <summary>Row of a replica-local space (group 1).</summary>
-    public bool IsLocal { get; }
+    public bool IsLocal { get; } = isLocal;
 
     /// <summary>Insert, Replace: the tuple. Delete: the primary key. A MessagePack array.</summary>
-    public ReadOnlySpan<byte> Bytes => new(bytes, length);
+    public ReadOnlySpan<byte> Bytes { get; } = bytes;
 }
 
 /// <summary>
@@ -42,12 +27,12 @@ internal interface ICommitLog
     void EnsureWritable();
 
     /// <summary>
-    /// Takes one applied transaction: assigns its LSNs, encodes the rows, queues them. Returns the number that
+    /// Takes one applied transaction: assigns its LSNs, and queues its <see cref="LoggedRows"/>. Returns the number that
     /// <c>WaitDurableAsync</c> waits for (the LSN of its last row). Numbers only grow. The log hands
     /// <paramref name="undo"/> back to exactly one of <see cref="Engine.Release"/> (durable) or <see cref="Engine.Undo"/> (taken back).
     /// When it throws, the engine takes the commit back itself and the log keeps nothing.
     /// </summary>
-    long Append(ReadOnlySpan<LoggedRow> rows, CommitUndo undo);
+    long Append(CommitUndo undo);
 
     /// <summary>
     /// Takes one applied transaction that has nothing to log. It may rest on the newest commit before it, whose number it shares, so it is durable or taken back with that one;

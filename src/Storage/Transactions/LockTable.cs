@@ -10,6 +10,8 @@ namespace Picodata.Storage;
 ///    holds it. L2 A transaction waits for at most one lock at a time. L3 The waiter whose request would close a circle gets 40P01
 ///    at once and does not wait; so there is never a circle among waiters.
 /// L4 A transaction holds each mode of a lock once, however often it is granted or given. Its end takes that one off.
+/// L5 A transaction with many row locks takes further ones privately (<see cref="HeldRows"/>). Such a lock has one holder and no entry
+///    here. It gets its entry when another transaction asks for it.
 /// </summary>
 internal sealed class LockTable
 {
@@ -21,12 +23,13 @@ internal sealed class LockTable
 
     private readonly Dictionary<LockKey, RowLock>?[] rows = new Dictionary<LockKey, RowLock>?[RowTables];
     private readonly List<Transaction> holders = [];
+    private readonly List<Transaction> privateHolders = [];
 
     /// <summary>Transactions that hold or wait for locks.</summary>
     public IReadOnlyList<Transaction> Holders => holders;
 
     /// <summary>Row locks that are held or waited for.</summary>
-    public int RowCount => rows.Sum(table => table?.Count ?? 0);
+    public int RowCount => rows.Sum(table => table?.Count ?? 0) + privateHolders.Sum(holder => holder.HeldRows.PrivateCount);
 
     public void Register(Transaction transaction)
     {
@@ -37,6 +40,11 @@ internal sealed class LockTable
     /// <summary>Takes a row lock; the task to wait for, or null when the lock is held.</summary>
     public Task? AcquireRow(Transaction transaction, in LockKey key, RowLockMode mode)
     {
+        if ((privateHolders.Count > 0 || transaction.HeldRows.Count >= Engine.LargeCommit) && TryAcquirePrivately(transaction, key, mode))
+        {
+            return null;
+        }
+
         ref RowLock slot = ref CollectionsMarshal.GetValueRefOrAddDefault(RowsAround(key), key, out _);
         return slot.ModeOf(transaction) >= mode || TryGrant(ref slot, in key, transaction, mode)
             ? null
@@ -66,15 +74,17 @@ internal sealed class LockTable
         return false;
     }
 
-    public RowLockMode ModeOf(Transaction transaction, in LockKey key) => RowsAround(key).GetValueOrDefault(key).ModeOf(transaction);
+    public RowLockMode ModeOf(Transaction transaction, in LockKey key) =>
+        RowsAround(key).TryGetValue(key, out RowLock slot) ? slot.ModeOf(transaction) : transaction.HeldRows.PrivateModeOf(key);
 
     /// <summary>Gives a row lock back to who had it in another process, whoever else holds it.</summary>
     public void Give(Transaction transaction, in LockKey key, RowLockMode mode)
     {
+        ListPrivateLock(key, except: null);
         RowLockMode before = ModeOf(transaction, key);
         if (mode > before)
         {
-            transaction.HeldRows.Add(new HeldRow(key, before, 0));
+            transaction.HeldRows.AddListed(key, before, 0);
             CollectionsMarshal.GetValueRefOrAddDefault(RowsAround(key), key, out _).Set(transaction, mode);
         }
     }
@@ -92,6 +102,7 @@ internal sealed class LockTable
     /// <summary>When another was given a row lock that the transaction holds for a change, it keeps what goes with that, and waits. The task to wait for, or null.</summary>
     public Task? Yield(Transaction transaction, in LockKey key)
     {
+        ListPrivateLock(key, except: null);
         RowLockMode mode = ModeOf(transaction, key);
         if (mode < RowLockMode.NoKeyUpdate || RowsAround(key)[key].CanGrant(transaction, mode))
         {
@@ -99,7 +110,7 @@ internal sealed class LockTable
         }
 
         ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(RowsAround(key), key);
-        slot.Set(transaction, slot.CanGrant(transaction, RowLockMode.NoKeyUpdate) ? RowLockMode.NoKeyUpdate : ForgetChange(transaction.HeldRows, key, mode));
+        slot.Set(transaction, slot.CanGrant(transaction, RowLockMode.NoKeyUpdate) ? RowLockMode.NoKeyUpdate : transaction.HeldRows.ForgetChange(key, mode));
         if (slot.Waiters is not null)
         {
             GrantRow(key);
@@ -136,8 +147,10 @@ internal sealed class LockTable
     /// <summary>Frees all row locks of a transaction that does not wait. Touches nothing that is lent.</summary>
     public void ReleaseAllRows(Transaction transaction)
     {
-        foreach (ref readonly LockKey key in transaction.CommittedDeletions)
+        ChunkedList<LockKey>? deleted = transaction.CommittedDeletions;
+        for (int i = 0; i < deleted?.Count; i++)
         {
+            LockKey key = deleted[i];
             foreach (LockWait wait in CollectionsMarshal.AsSpan(RowsAround(key).GetValueOrDefault(key).Waiters))
             {
                 wait.Transaction.NoteDeletedMeanwhile(key);
@@ -178,14 +191,13 @@ internal sealed class LockTable
     /// <summary>Takes back all but the first entries of <see cref="Transaction.HeldRows"/>. The transaction does not wait.</summary>
     public void ReleaseRows(Transaction transaction, int kept)
     {
-        List<HeldRow> held = transaction.HeldRows;
+        HeldRows held = transaction.HeldRows;
 
         // waiters are looked at when the last step is undone, so that they are served in their order
         List<LockKey>? wanted = null;
         for (int i = held.Count - 1; i >= kept; i--)
         {
-            (LockKey key, RowLockMode before, _) = held[i];
-            if (key == default)
+            if (!held.IsListed(i, out LockKey key, out RowLockMode before))
             {
                 continue;
             }
@@ -202,8 +214,13 @@ internal sealed class LockTable
             }
         }
 
-        bool wereMany = held.Count - kept > RowTables * KeptCapacity;
-        held.RemoveRange(kept, held.Count - kept);
+        bool wereMany = held.Count - held.PrivateCount - kept > RowTables * KeptCapacity;
+        held.Truncate(kept);
+        if (held.PrivateCount == 0 && privateHolders.Count > 0)
+        {
+            privateHolders.Remove(transaction);
+        }
+
         wanted?.ForEach(GrantRow);
         if (wereMany)
         {
@@ -229,20 +246,6 @@ internal sealed class LockTable
 
             GrantTable(space.Lock);
         }
-    }
-
-    /// <summary>Takes out the steps by which a lock became one for a change; gives the mode before them. The others keep their places: savepoints count them.</summary>
-    private static RowLockMode ForgetChange(List<HeldRow> held, LockKey key, RowLockMode mode)
-    {
-        for (int i = held.Count - 1; mode >= RowLockMode.NoKeyUpdate; i--)
-        {
-            if (held[i].Key == key)
-            {
-                (mode, held[i]) = (held[i].Before, held[i] with { Key = default });
-            }
-        }
-
-        return mode;
     }
 
     /// <summary>The only place where a table gets a holder (L4).</summary>
@@ -277,9 +280,53 @@ internal sealed class LockTable
         }
 
         RowLockMode before = slot.ModeOf(transaction);
-        transaction.HeldRows.Add(new HeldRow(key, before, transaction.WriteCount));
+        transaction.HeldRows.AddListed(key, before, transaction.WriteCount);
         slot.Set(transaction, mode > before ? mode : before);
         return true;
+    }
+
+    /// <summary>False when the lock needs an entry. It has one then if anybody holds it (L5).</summary>
+    private bool TryAcquirePrivately(Transaction transaction, in LockKey key, RowLockMode mode)
+    {
+        if (RowsAround(key).ContainsKey(key) || ListPrivateLock(key, except: transaction))
+        {
+            return false;
+        }
+
+        HeldRows held = transaction.HeldRows;
+        RowLockMode before = held.PrivateModeOf(key);
+        if (before == RowLockMode.None && held.Count < Engine.LargeCommit)
+        {
+            return false;
+        }
+
+        if (before < mode)
+        {
+            if (held.PrivateCount == 0 && !privateHolders.Contains(transaction))
+            {
+                privateHolders.Add(transaction);
+            }
+
+            held.AddPrivate(key, before, mode, transaction.WriteCount);
+        }
+
+        return true;
+    }
+
+    /// <summary>Makes the entry of a lock that is held privately. False when nobody holds it that way.</summary>
+    private bool ListPrivateLock(in LockKey key, Transaction? except)
+    {
+        foreach (Transaction holder in privateHolders)
+        {
+            if (!ReferenceEquals(holder, except) && holder.HeldRows.PrivateModeOf(key) is not RowLockMode.None and var mode)
+            {
+                CollectionsMarshal.GetValueRefOrAddDefault(RowsAround(key), key, out _).Set(holder, mode);
+                holder.HeldRows.NoteListed(key);
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private Dictionary<LockKey, RowLock> RowsAround(in LockKey key) => rows[(key.Hash ^ (key.Hash >> 32)) % RowTables] ??= [];

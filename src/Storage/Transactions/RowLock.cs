@@ -18,12 +18,6 @@ public enum RowLockMode : byte
     Update,
 }
 
-/// <summary>A row lock that a transaction has got, or made stronger.</summary>
-/// <param name="Key">The default when it has yielded the lock.</param>
-/// <param name="Before">What it held until then.</param>
-/// <param name="Writes">How many writes it had made.</param>
-internal readonly record struct HeldRow(LockKey Key, RowLockMode Before, int Writes);
-
 /// <summary>Holders and waiters of the lock on one row or unique key. Used under the gate by <see cref="LockTable"/> only.</summary>
 internal struct RowLock
 {

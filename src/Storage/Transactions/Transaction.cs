@@ -66,7 +66,7 @@ public sealed unsafe partial class Transaction : IDisposable
 
     private readonly Engine engine;
     private readonly IsolationLevel isolation;
-    private readonly List<JournalEntry> journal = [];
+    private readonly Journal journal = new();
     private ReadView? view;
     private StatementVersions? versions;
     private Dictionary<uint, SpaceOverlay>? overlays;
@@ -244,12 +244,13 @@ public sealed unsafe partial class Transaction : IDisposable
     {
         CheckNotOver();
         EndScans();
-        for (int i = journal.Count - 1; i >= savepoint; i--)
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(savepoint, journal.Count);
+        while (journal.Count > savepoint)
         {
-            TakeBack(journal[i]);
+            TakeBack(journal.RemoveLast());
         }
 
-        journal.RemoveRange(savepoint, journal.Count - savepoint);
+        memory.Shrink(engine.WorkMemory, MemoryNeeded);
         statementStart = Math.Min(statementStart, savepoint);
         NextStatement();
     }
@@ -299,6 +300,11 @@ public sealed unsafe partial class Transaction : IDisposable
             }
 
             CompleteReadWriteSet();
+            if (journal.Count >= Engine.LargeCommit)
+            {
+                FreeOverlays(); // the commit reads only the journal, and uses this memory for the nodes that it copies
+            }
+
             lock (engine.Gate)
             {
                 Certify(isPart: false);
@@ -306,8 +312,14 @@ public sealed unsafe partial class Transaction : IDisposable
                 if (journal.Count > 0)
                 {
                     CheckStillValid();
+                    if (!keepsLocks && heldRows is { PrivateCount: > 0 })
+                    {
+                        // nobody takes a row lock before the gate is free again, and the undo record can use this memory
+                        heldRows.ReleasePrivate();
+                    }
+
                     hasTurn = mayWrite && engine.Log!.TryTakeTurn();
-                    lsn = engine.Commit(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(journal));
+                    lsn = engine.Commit(journal);
                 }
 
                 // a part that has only read shows nowhere yet: its reads are guarded until the locks go
@@ -555,6 +567,12 @@ public sealed unsafe partial class Transaction : IDisposable
 
         scans = null;
         FreeWrites(rowsWereApplied);
+        memory.Shrink(engine.WorkMemory, needed: 0);
+        if (HolderIndex < 0)
+        {
+            deletions?.Truncate(0);
+        }
+
         versions?.FreeRetired();
         CloseView();
         engine.FreeGarbage(null);
@@ -589,6 +607,13 @@ public sealed unsafe partial class Transaction : IDisposable
             }
         }
 
+        FreeOverlays();
+        journal.Clear();
+        memory.Shrink(engine.WorkMemory, MemoryNeeded);
+    }
+
+    private void FreeOverlays()
+    {
         if (overlays is not null)
         {
             foreach (SpaceOverlay overlay in overlays.Values)
@@ -596,8 +621,6 @@ public sealed unsafe partial class Transaction : IDisposable
                 overlay.Free(engine.Arena);
             }
         }
-
-        journal.Clear();
     }
 }
 

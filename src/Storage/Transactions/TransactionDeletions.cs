@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace Picodata.Storage;
 
 /// <summary>
@@ -8,16 +6,16 @@ namespace Picodata.Storage;
 /// </summary>
 public sealed unsafe partial class Transaction
 {
-    private List<LockKey>? deletions;
+    private ChunkedList<LockKey>? deletions;
     private HashSet<LockKey>? deletedMeanwhile;
 
     /// <summary>How many deletions were made by statements that have ended.</summary>
     private int statementDeletions;
 
-    internal ReadOnlySpan<LockKey> CommittedDeletions => isCommitted ? CollectionsMarshal.AsSpan(deletions) : default;
+    internal ChunkedList<LockKey>? CommittedDeletions => isCommitted ? deletions : null;
 
     /// <summary>The running statement has deleted a row, here or in another database, whose lock is held here.</summary>
-    public void NoteDeleted(uint spaceId, ReadOnlySpan<byte> primaryKey) => (deletions ??= []).Add(LockKeyOf(spaceId, primaryKey));
+    public void NoteDeleted(uint spaceId, ReadOnlySpan<byte> primaryKey) => (deletions ??= new()).Add(LockKeyOf(spaceId, primaryKey));
 
     /// <summary>READ COMMITTED: an earlier run of this statement waited for the row, and who held it has deleted it and committed.</summary>
     public bool WasDeletedMeanwhile(uint spaceId, ReadOnlySpan<byte> primaryKey) => deletedMeanwhile?.Contains(LockKeyOf(spaceId, primaryKey)) == true;
@@ -33,7 +31,7 @@ public sealed unsafe partial class Transaction
 
     private void ForgetDeletions(int kept)
     {
-        deletions?.RemoveRange(kept, deletions.Count - kept);
+        deletions?.Truncate(kept);
         statementDeletions = kept;
     }
 

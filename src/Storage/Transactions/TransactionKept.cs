@@ -57,7 +57,7 @@ public sealed unsafe partial class Transaction
             target.WriteInt64(modes);
         }
 
-        foreach (LockKey[] keys in HeldRows.Select(held => held.Key).Distinct().Chunk(1024))
+        foreach (LockKey[] keys in HeldRows.Keys.Distinct().Chunk(1024))
         {
             lock (engine.Gate)
             {
@@ -199,7 +199,7 @@ public sealed unsafe partial class Transaction
 
         public override bool MoveNext()
         {
-            List<JournalEntry> journal = owner.journal;
+            Journal journal = owner.journal;
             if (next == journal.Count)
             {
                 return false;

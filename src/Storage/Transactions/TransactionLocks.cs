@@ -5,7 +5,8 @@ namespace Picodata.Storage;
 /// <summary>Locks of a transaction. What is not public is used under the gate by <see cref="LockTable"/>.</summary>
 public sealed unsafe partial class Transaction
 {
-    private List<HeldRow>? heldRows;
+    private HeldRows? heldRows;
+    private TransactionMemory memory;
     private List<(SpaceState Space, int Modes)>? heldTables;
 
     /// <summary>Place in the list of transactions with locks; -1 when it has none.</summary>
@@ -14,7 +15,7 @@ public sealed unsafe partial class Transaction
     /// <summary>Order in which transactions began to hold locks.</summary>
     internal long HolderSequence { get; set; }
 
-    internal List<HeldRow> HeldRows => heldRows ??= [];
+    internal HeldRows HeldRows => heldRows ??= new HeldRows();
 
     internal List<(SpaceState Space, int Modes)> HeldTables => heldTables ??= [];
 
@@ -27,6 +28,8 @@ public sealed unsafe partial class Transaction
     /// <summary>Gets the id of the first table that another transaction waits for because of this one. Its continuations must run asynchronously.</summary>
     public TaskCompletionSource<uint>? InTheWay { get; set; }
 
+    private long MemoryNeeded => TransactionMemory.Needed(journal, heldRows?.Count ?? 0);
+
     private bool HoldsTablesOnly => !HasWaited && heldRows is not { Count: > 0 } && deletions is null;
 
     /// <summary>
@@ -35,6 +38,7 @@ public sealed unsafe partial class Transaction
     /// </summary>
     public WriteResult LockRow(uint spaceId, ReadOnlySpan<byte> primaryKey, RowLockMode mode = RowLockMode.NoKeyUpdate)
     {
+        MakeRoom();
         lock (engine.Gate)
         {
             BeginChange();
@@ -120,6 +124,7 @@ public sealed unsafe partial class Transaction
     /// <param name="old">The row that goes, whose keys others have to wait for; empty when there is none, or its keys are not given up.</param>
     public WriteResult LockKeys(uint spaceId, ReadOnlySpan<byte> tuple, ReadOnlySpan<byte> old)
     {
+        MakeRoom();
         lock (engine.Gate)
         {
             BeginChange();
@@ -152,6 +157,7 @@ public sealed unsafe partial class Transaction
     /// </summary>
     public Task? ShareKey(uint spaceId, ReadOnlySpan<byte> primaryKey)
     {
+        MakeRoom();
         lock (engine.Gate)
         {
             BeginChange();
@@ -236,21 +242,18 @@ public sealed unsafe partial class Transaction
         HeldTables.Add((space, TableLock.Bit(mode)));
     }
 
-    /// <summary>Before a large transaction takes the gate once more: its lists take milliseconds to grow, and readers go first.</summary>
+    /// <summary>Before a write or a row lock. A large transaction counts its memory (53200), and lets readers go first.</summary>
     private void MakeRoom()
     {
         const int oneWrite = 16, mostSpins = 20;
+        CheckNotOver();
+        memory.Adjust(engine.WorkMemory, MemoryNeeded);
         if (journal.Count < Engine.LargeCommit)
         {
             return;
         }
 
         journal.EnsureCapacity(journal.Count + oneWrite);
-        if (!HasWaited)
-        {
-            heldRows?.EnsureCapacity(heldRows.Count + oneWrite);
-        }
-
         for (SpinWait pause = default; engine.HasWaitingReaders && pause.Count < mostSpins;)
         {
             pause.SpinOnce(sleep1Threshold: -1);

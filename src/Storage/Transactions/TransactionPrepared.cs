@@ -37,7 +37,7 @@ public sealed unsafe partial class Transaction
             return 0;
         }
 
-        bool addsRows = journal.Exists(entry => entry.Kind != JournalKind.Delete);
+        bool addsRows = journal.Entries.Any(entry => entry.Kind != JournalKind.Delete);
         List<RecoveredRow> record = PreparedRecord.Rows(id, WritesToKeep(), engine.MaxTupleSize);
         if (!note.IsEmpty)
         {
@@ -105,7 +105,7 @@ public sealed unsafe partial class Transaction
     {
         var writes = new MsgPackWriter();
         var key = new MsgPackWriter(32);
-        foreach (JournalEntry entry in journal)
+        foreach (JournalEntry entry in journal.Entries)
         {
             Space space = overlays![entry.SpaceId].Space;
             if (entry.Change is not null || space.Def.IsLocal || space.Def.IsTemporary)

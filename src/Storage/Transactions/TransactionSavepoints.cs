@@ -74,7 +74,7 @@ public sealed partial class Transaction
         lock (engine.Gate)
         {
             engine.Locks.StopWaiting(this);
-            engine.Locks.ReleaseRows(this, Math.Max(keptRows, HeldRows.FindLastIndex(held => held.Writes < journal.Count) + 1));
+            engine.Locks.ReleaseRows(this, Math.Max(keptRows, HeldRows.CountBefore(journal.Count)));
         }
     }
 

@@ -271,8 +271,7 @@ public sealed unsafe partial class Transaction
             overlays?.Remove(step.SpaceId);
         }
 
-        JournalEntry row = journal[^1];
-        journal[^1] = row with { Change = new PendingChange(step, wasPending, overlay) };
+        journal.NoteChange(new PendingChange(step, wasPending, overlay));
     }
 
     /// <summary>A table that is new is this transaction's alone.</summary>

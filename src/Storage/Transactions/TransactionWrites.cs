@@ -251,7 +251,8 @@ public sealed unsafe partial class Transaction
                 continue;
             }
 
-            if (old != null && LockKey(space, 0, space.Primary!.Key.HashRow(old), RowLockMode.Update) is { } waitForRow)
+            if (old != null && ComputedKeys.CanBeReferred(space.Def, index.Def)
+                && LockKey(space, 0, space.Primary!.Key.HashRow(old), RowLockMode.Update) is { } waitForRow)
             {
                 return MustWait(waitForRow);
             }
@@ -300,8 +301,8 @@ public sealed unsafe partial class Transaction
     private void Put(SpaceOverlay overlay, nint row, JournalKind kind)
     {
         overlay.BeginWrite(Statement);
-        nint previous = overlay.Put(kind == JournalKind.Delete ? row | 1 : row);
-        journal.Add(new JournalEntry(kind, overlay.Space.Id, kind == JournalKind.Delete ? row | 1 : row, previous, null));
+        nint marked = kind == JournalKind.Delete ? row | 1 : row;
+        journal.Add(overlay.Space.Id, marked, overlay.Put(marked));
     }
 
     /// <summary>A row in which only the primary key of another counts.</summary>

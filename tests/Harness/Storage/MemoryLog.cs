@@ -37,7 +37,7 @@ internal sealed class MemoryLog(Engine engine) : ICommitLog
         }
     }
 
-    public long Append(ReadOnlySpan<LoggedRow> rows, CommitUndo undo)
+    public long Append(CommitUndo undo)
     {
         Appending?.Invoke();
         if (FailsAppend)
@@ -46,12 +46,12 @@ internal sealed class MemoryLog(Engine engine) : ICommitLog
         }
 
         var copy = new List<(LoggedOperation, uint, byte[])>();
-        foreach (ref readonly LoggedRow row in rows)
+        foreach (LoggedRow row in new LoggedRows(undo, new Picodata.Storage.Files.MsgPackWriter()))
         {
             copy.Add((row.Operation, row.SpaceId, row.Bytes.ToArray()));
         }
 
-        lsn += rows.Length;
+        lsn += copy.Count;
         pending.Add((lsn, undo, copy));
         if (IsImmediate)
         {

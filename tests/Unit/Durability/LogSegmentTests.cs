@@ -99,15 +99,13 @@ public sealed class LogSegmentTests
         }
     }
 
-    private static unsafe LogPosition Encode(BlockEncoder encoder, string kinds, byte[] tuple, LogPosition before)
+    private static LogPosition Encode(BlockEncoder encoder, string kinds, byte[] tuple, LogPosition before)
     {
-        fixed (byte* bytes = tuple)
-        {
-            var rows = new LoggedRow[kinds.Length];
-            for (int i = 0; i < kinds.Length; i++)
-                rows[i] = new LoggedRow(i % 2 == 0 ? LoggedOperation.Insert : LoggedOperation.Replace, 600, kinds[i] == 'l', bytes, tuple.Length);
-            return TransactionEncoder.Encode(encoder.Rows, rows, before, 1, 1.5);
-        }
+        int local = kinds.Count(kind => kind == 'l');
+        var rows = new TransactionEncoder(before, kinds.Length - local, local, 1, 1.5);
+        for (int i = 0; i < kinds.Length; i++)
+            rows.Write(encoder.Rows, new LoggedRow(i % 2 == 0 ? LoggedOperation.Insert : LoggedOperation.Replace, 600, kinds[i] == 'l', tuple));
+        return rows.End;
     }
 
     private static LogHeader Header() => new(LogFileKind.Xlog, Instance, VClock.Of(1, 4));

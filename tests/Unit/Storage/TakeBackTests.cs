@@ -101,10 +101,13 @@ public sealed class TakeBackTests
         // what checks and locks forbid, put past them: the second row takes the key of the first, behind good changes of the same transaction
         nint good = world.Engine.Arena.AllocateRow(Tuple(3, 30, "thirty"));
         nint bad = world.Engine.Arena.AllocateRow(Tuple(replaces ? 2 : 4, 1, "again"));
+        var journal = new Journal();
+        journal.Add(T, good, previous: 0);
+        journal.Add(T, bad, previous: 0);
         Assert.Throws<InvalidOperationException>(() =>
         {
             lock (world.Engine.Gate)
-                world.Engine.Commit([new JournalEntry(JournalKind.Put, T, good, 0, null), new JournalEntry(JournalKind.Put, T, bad, 0, null)]);
+                world.Engine.Commit(journal);
         });
         world.Engine.Arena.FreeRow(good);
         world.Engine.Arena.FreeRow(bad);

@@ -1,0 +1,92 @@
+using Picodata.Core;
+using Picodata.Storage.Files;
+
+namespace Picodata.Storage.Log;
+
+/// <summary>
+/// A large commit as one block of the log. The block is never whole in memory: it is encoded from the rows piece by piece, once for the
+/// length and checksum in its header, and once for the file. Used by one thread at a time.
+/// </summary>
+/// <param name="start">The encoder before the first row.</param>
+internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start)
+{
+    private const int PieceSize = 1 << 20, LeastSize = 4 * PieceSize;
+
+    /// <summary>A row's header and the keys of its body are never longer.</summary>
+    private const int RowOverhead = 64;
+
+    /// <summary>Recovery and replicas hold a block in one array.</summary>
+    private const long LongestPayload = 2000L << 20;
+
+    private (long Length, uint Checksum)? payload;
+
+    private delegate void PieceAction(ReadOnlySpan<byte> rows);
+
+    /// <summary>Bytes of the block with its header.</summary>
+    public long Length => BlockFormat.FixheaderSize + Payload.Length;
+
+    private (long Length, uint Checksum) Payload => payload ??= Measure();
+
+    public static bool IsLarge(CommitUndo undo) => MostBytes(undo) >= LeastSize;
+
+    /// <summary>Throws 54000 for a commit that nobody could read again.</summary>
+    public void CheckLength()
+    {
+        if (MostBytes(undo) > LongestPayload && Payload.Length > LongestPayload)
+        {
+            throw new DbException(
+                SqlStates.ProgramLimitExceeded,
+                $"transaction is too large: its log record would take {Payload.Length >> 20} MB, the limit is {LongestPayload >> 20} MB",
+                hint: "commit in smaller transactions");
+        }
+    }
+
+    /// <summary>Writes the block from its first byte to its last, so that an interrupted write leaves a beginning of it.</summary>
+    public void WriteTo(IFile file, long position)
+    {
+        Span<byte> header = stackalloc byte[BlockFormat.FixheaderSize];
+        BlockFormat.WriteFixheader(header, false, (uint)Payload.Length, Payload.Checksum);
+        file.Write(position, header);
+        position += header.Length;
+        ForEachPiece(rows =>
+        {
+            file.Write(position, rows);
+            position += rows.Length;
+        });
+    }
+
+    /// <summary>The encoded rows that the replicaset shares, as <see cref="SharedRows"/> gives them.</summary>
+    public ReadOnlyMemory<byte> CopySharedRows(int component)
+    {
+        var shared = new MsgPackWriter((int)Payload.Length);
+        ForEachPiece(undo.LocalRows == 0 ? rows => shared.WriteRaw(rows) : rows => SharedRows.Copy(rows, component, shared));
+        return shared.WrittenMemory;
+    }
+
+    private static long MostBytes(CommitUndo undo) => undo.LoggedBytes + ((long)(undo.SharedRows + undo.LocalRows + 1) * RowOverhead);
+
+    private (long Length, uint Checksum) Measure()
+    {
+        (long length, uint checksum) = (0, 0);
+        ForEachPiece(rows => (length, checksum) = (length + rows.Length, Crc32C.Continue(checksum, rows)));
+        return (length, checksum);
+    }
+
+    private void ForEachPiece(PieceAction take)
+    {
+        TransactionEncoder encoder = start;
+        var piece = new MsgPackWriter(2 * PieceSize);
+        foreach (LoggedRow row in new LoggedRows(undo, new MsgPackWriter()))
+        {
+            if (piece.Length >= PieceSize)
+            {
+                take(piece.WrittenSpan);
+                piece.Clear();
+            }
+
+            encoder.Write(piece, row);
+        }
+
+        take(piece.WrittenSpan);
+    }
+}

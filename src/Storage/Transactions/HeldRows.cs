@@ -1,0 +1,218 @@
+using System.Numerics;
+
+namespace Picodata.Storage;
+
+/// <summary>
+/// The row locks of one transaction, as steps in the order in which it took them or made them stronger. Changed under the gate.
+///
+/// A step is <em>listed</em> when <see cref="LockTable"/> has an entry for its lock. It is <em>private</em> when this list is the only
+/// record of the lock, which takes a fifth of the memory. Private steps are found by a chained hash table that grows one bucket at a
+/// time (linear hashing). All steps of one lock are listed, or all are private.
+/// </summary>
+internal sealed class HeldRows
+{
+    /// <summary>Bytes of a private step with its bucket, rounded up.</summary>
+    public const int StepSize = 32;
+
+    private const int End = -1;
+
+    private readonly ChunkedList<Step> steps = new();
+
+    /// <summary>The first step of each chain.</summary>
+    private ChunkedList<int>? buckets;
+
+    public int Count => steps.Count;
+
+    public int PrivateCount { get; private set; }
+
+    /// <summary>The keys of all steps. That of a yielded lock is the default.</summary>
+    public IEnumerable<LockKey> Keys => Enumerable.Range(0, Count).Select(position => steps[position].Key);
+
+    /// <summary>False for a private step, and for one whose lock was yielded.</summary>
+    /// <param name="before">The mode that the transaction held until this step.</param>
+    public bool IsListed(int position, out LockKey key, out RowLockMode before)
+    {
+        ref readonly Step step = ref steps[position];
+        (key, before) = (step.Key, step.Before);
+        return step.PrivateMode == RowLockMode.None && key != default;
+    }
+
+    /// <summary>The number of steps up to the last one that was taken before the transaction had so many writes.</summary>
+    public int CountBefore(int writes)
+    {
+        int count = Count;
+        while (count > 0 && steps[count - 1].Writes >= writes)
+        {
+            count--;
+        }
+
+        return count;
+    }
+
+    public void AddListed(in LockKey key, RowLockMode before, int writes) => steps.Add(new Step(key, before, writes));
+
+    public void AddPrivate(in LockKey key, RowLockMode before, RowLockMode mode, int writes)
+    {
+        buckets ??= new ChunkedList<int>();
+        if (PrivateCount >= buckets.Count)
+        {
+            AddBucket();
+        }
+
+        steps.Add(new Step(key, before, writes) { PrivateMode = mode });
+        Link(steps.Count - 1);
+        PrivateCount++;
+    }
+
+    /// <summary>The mode in which a lock is held privately.</summary>
+    public RowLockMode PrivateModeOf(in LockKey key)
+    {
+        RowLockMode mode = RowLockMode.None;
+        for (int position = PrivateCount == 0 ? End : BucketOf(key); position != End; position = steps[position].Next)
+        {
+            ref readonly Step step = ref steps[position];
+            mode = step.PrivateMode > mode && step.Key == key ? step.PrivateMode : mode;
+        }
+
+        return mode;
+    }
+
+    /// <summary>Turns the private steps of a lock into listed ones. The caller has made the entry of the lock table.</summary>
+    public void NoteListed(in LockKey key) => Unlink(key, from: 0);
+
+    /// <summary>
+    /// Takes out the steps by which a listed lock became one for a change, and returns the mode before them. The other steps keep their
+    /// positions, because savepoints count them.
+    /// </summary>
+    public RowLockMode ForgetChange(in LockKey key, RowLockMode mode)
+    {
+        for (int position = Count - 1; mode >= RowLockMode.NoKeyUpdate; position--)
+        {
+            ref Step step = ref steps[position];
+            if (step.Key == key)
+            {
+                mode = step.Before;
+                step = new Step(default, step.Before, step.Writes);
+            }
+        }
+
+        return mode;
+    }
+
+    /// <summary>Keeps the first steps. That frees the private locks of the others.</summary>
+    public void Truncate(int kept)
+    {
+        for (int position = Count - 1; kept > 0 && PrivateCount > 0 && position >= kept; position--)
+        {
+            if (steps[position].PrivateMode != RowLockMode.None)
+            {
+                Unlink(steps[position].Key, from: kept);
+            }
+        }
+
+        steps.Truncate(kept);
+        if (kept == 0 || PrivateCount == 0)
+        {
+            ForgetPrivate();
+        }
+    }
+
+    /// <summary>Frees the private locks. The other steps change their positions, so no savepoint is valid afterwards.</summary>
+    public void ReleasePrivate()
+    {
+        int kept = 0;
+        for (int position = 0; position < Count; position++)
+        {
+            if (steps[position].PrivateMode == RowLockMode.None)
+            {
+                steps[kept++] = steps[position];
+            }
+        }
+
+        steps.Truncate(kept);
+        ForgetPrivate();
+    }
+
+    private void ForgetPrivate()
+    {
+        buckets?.Truncate(0);
+        (buckets, PrivateCount) = (null, 0);
+    }
+
+    private ref int BucketOf(in LockKey key)
+    {
+        int hash = (int)((uint)key.GetHashCode() * 0x9E3779B97F4A7C15UL >> 33);
+        int half = 1 << BitOperations.Log2((uint)buckets!.Count);
+        int bucket = hash & ((half * 2) - 1);
+        return ref buckets[bucket < buckets.Count ? bucket : bucket - half];
+    }
+
+    /// <summary>Splits the one chain that the new bucket takes steps from.</summary>
+    private void AddBucket()
+    {
+        int added = buckets!.Count;
+        buckets.Add(End);
+        if (added == 0)
+        {
+            return;
+        }
+
+        ref int split = ref buckets[added - (1 << BitOperations.Log2((uint)added))];
+        int position = split;
+        split = End;
+        while (position != End)
+        {
+            int next = steps[position].Next;
+            Link(position);
+            position = next;
+        }
+    }
+
+    private void Link(int position)
+    {
+        ref Step step = ref steps[position];
+        ref int head = ref BucketOf(step.Key);
+        (step.Next, head) = (head, position);
+    }
+
+    /// <summary>The steps of a lock from a position on stop being private.</summary>
+    private void Unlink(in LockKey key, int from)
+    {
+        ref int link = ref BucketOf(key);
+        while (link != End)
+        {
+            ref Step step = ref steps[link];
+            if (link >= from && step.Key == key)
+            {
+                (link, step.PrivateMode) = (step.Next, RowLockMode.None);
+                PrivateCount--;
+            }
+            else
+            {
+                link = ref step.Next;
+            }
+        }
+    }
+
+    /// <summary>24 bytes.</summary>
+    private struct Step(LockKey key, RowLockMode before, int writes)
+    {
+        private readonly ulong hash = key.Hash;
+        private readonly uint space = key.Space;
+
+        /// <summary>How many writes the transaction had made.</summary>
+        public readonly int Writes = writes;
+
+        /// <summary>The next private step of the same bucket.</summary>
+        public int Next;
+
+        private readonly ushort index = (ushort)key.Index;
+
+        public readonly RowLockMode Before = before;
+
+        /// <summary>None for a listed step.</summary>
+        public RowLockMode PrivateMode;
+
+        public readonly LockKey Key => new(space, index, hash);
+    }
+}
