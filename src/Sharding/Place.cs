@@ -14,6 +14,7 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     private DbException? failure;
     private int writesBefore;
     private bool isPrepared;
+    private Task? opening;
     private (int Writes, Task<int> Savepoint) marked = (0, Task.FromResult(0));
 
     public Owner Owner => owner;
@@ -28,6 +29,9 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
 
     /// <summary>The running statement may read here.</summary>
     public bool HasView { get; private set; }
+
+    /// <summary>The owner has answered the newest <see cref="OpenViewAsync"/> with success.</summary>
+    public bool HasOpenedView => opening is { IsCompletedSuccessfully: true };
 
     /// <summary>A statement has read, locked or written here.</summary>
     public bool IsUsed { get; set; }
@@ -65,7 +69,7 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     public Task OpenViewAsync(int statement, CancellationToken cancel, ReadScope scope = default)
     {
         Begin(statement, hasView: true);
-        return AskAsync(async branch =>
+        return opening = AskAsync(async branch =>
         {
             await branch.BeginStatementAsync(opensView: true, cancel, scope).ConfigureAwait(false);
             return true;

@@ -167,6 +167,13 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         hasTriedLife = true;
         LeavePlaces(); // of an attempt that was cancelled
         await OpenTogetherAsync(() => coordinator.Maps.Owners(home)).ConfigureAwait(false);
+
+        // a branch without a view would open one at its first write, and miss the conflicts with all that was committed until then
+        foreach ((string owner, Place place) in places.Where(pair => !pair.Value.HasOpenedView).ToArray())
+        {
+            _ = place.RollbackAsync();
+            places.Remove(owner);
+        }
         hasLifeViews = true;
     }
 

@@ -79,6 +79,30 @@ public sealed class LostCallTests
         Assert.Equal(Accounts, (await ScanAsync(session)).Count);
     }
 
+    /// <summary>The transaction has its branch at the owner already when the owner fails to answer, and so gets no view there.</summary>
+    [Fact]
+    public async Task A_repeatable_transaction_does_not_write_where_it_has_no_view()
+    {
+        await using TestShards shards = await TestShards.StartAsync(1, "east");
+        await FillAsync(shards);
+        await shards.SpreadEvenlyAsync();
+        int calls = 0;
+        shards.Coordinator.Owner("east").FallSilent();
+        shards.Owners.FateOf = (_, call) => call == "statement" && Interlocked.Increment(ref calls) == 1 ? (Fate)1 : Fate.Arrives;
+        using TestSession early = shards.Begin(IsolationLevel.RepeatableRead);
+        await early.RunAsync(new ShardAccess(TestShards.Spread, default, NeedsView: true), readsHome: false, _ => null);
+        await InTransactionAsync(shards, IsolationLevel.ReadCommitted, async later =>
+        {
+            for (int account = 0; account < Accounts; account++)
+                await SetAsync(later, account, 1);
+        });
+
+        var states = new SortedSet<string>();
+        for (int account = 0; account < Accounts; account++)
+            states.Add((await Assert.ThrowsAsync<DbException>(() => AddAsync(early, account, 1))).SqlState);
+        Assert.Equal([SqlStates.ConnectionFailure, SqlStates.SerializationFailure], states);
+    }
+
     private static async Task UntilDecidedAsync(TestShards shards, int count)
     {
         while (Count() != count)
