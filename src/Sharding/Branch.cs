@@ -307,7 +307,7 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     private ValueTask WaitAcknowledgedAsync()
     {
         long number = transaction.ReadLsn;
-        return database.MayAnswer(number) ? default : database.WaitDurableAsync(number, statement);
+        return database.MayAnswer(number) ? default : ReadWait.Retriable(database.WaitDurableAsync(number, statement));
     }
 
     /// <summary>Length of the first of some values.</summary>

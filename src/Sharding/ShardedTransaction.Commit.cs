@@ -37,6 +37,8 @@ internal sealed partial class ShardedTransaction
         }
     }
 
+    public bool HasWrites => places.Values.Any(place => place.Writes > 0);
+
     private async ValueTask<long> CommitWritesAsync(Place[] written)
     {
         if (written.Length == 0)
@@ -63,7 +65,7 @@ internal sealed partial class ShardedTransaction
     /// <summary>One owner has all that was written: its commit is the transaction's.</summary>
     private async Task CommitOneAsync(Place place)
     {
-        await coordinator.Database.WaitDurableAsync(home.RestsOnLsn, CancellationToken.None).ConfigureAwait(false);
+        await ReadWait.Retriable(coordinator.Database.WaitDurableAsync(home.RestsOnLsn, CancellationToken.None)).ConfigureAwait(false);
         Task<Task> applying;
         await coordinator.Gate.EnterAsync(GateSide.Commits, CancellationToken.None).ConfigureAwait(false);
         try

@@ -44,6 +44,9 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     /// <summary>LSN that a commit of ours has to become durable at.</summary>
     private long committedLsn;
 
+    /// <summary>The newest transaction has committed something, or may have. Otherwise a failed wait can be answered with 40001.</summary>
+    private bool mayHaveCommitted;
+
     /// <summary>What the client is told next is what the cluster has decided, and nothing of this database's rows: true whatever becomes of this instance.</summary>
     private bool restsOnClusterOnly;
 
@@ -157,6 +160,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
             evaluation.TransactionTimestamp = evaluation.StatementTimestamp;
         }
 
+        mayHaveCommitted = committedLsn != 0 || restsOnClusterOnly;
         restsOnClusterOnly = false;
         Number++;
         Storage = engine.Database.BeginTransaction(Isolation, IsReadOnly);
@@ -402,6 +406,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         (Storage, Elsewhere) = (null, null);
         (bool hasDdl, bool hasChangedParameters) = (HasDdl, HasChangedParameters);
         AuditEvent[] changes = [.. auditedChanges];
+        mayHaveCommitted |= here?.HasWrites == true || elsewhere?.HasWrites == true || Channels.Mark != 0;
         try
         {
             if (here is not null)
@@ -444,6 +449,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     /// <summary>Commits a direct statement. False when its permit has not held: it is still to be rolled back.</summary>
     public async ValueTask<bool> TryCommitAsync(IDirectTicket ticket)
     {
+        mayHaveCommitted |= Storage!.HasWrites;
         if (await ticket.CommitAsync(Storage!).ConfigureAwait(false) is not { } lsn)
         {
             return false;
@@ -527,16 +533,17 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     // ---- what the client may be told
 
     /// <summary>Something was committed beside the transaction that the answer has to wait for.</summary>
-    public void AwaitToo(long lsn) => committedLsn = Math.Max(committedLsn, lsn);
+    /// <param name="lsn">0 when the caller waits for it itself.</param>
+    public void AwaitToo(long lsn) => (committedLsn, mayHaveCommitted) = (Math.Max(committedLsn, lsn), true);
 
     /// <summary>The answer is the cluster's, and rests on no rows of this database.</summary>
-    public void RestOnClusterOnly() => restsOnClusterOnly = true;
+    public void RestOnClusterOnly() => (restsOnClusterOnly, mayHaveCommitted) = (true, true);
 
     /// <summary>Waits until all that was shown and committed is durable. Nothing ends this wait early: a commit must not be doubted.</summary>
     public ValueTask WaitDurableAsync()
     {
         long lsn = TakeUnsaid();
-        return MayAnswer(lsn) ? ValueTask.CompletedTask : engine.Database.WaitDurableAsync(lsn, CancellationToken.None);
+        return MayAnswer(lsn) ? ValueTask.CompletedTask : Explained(engine.Database.WaitDurableAsync(lsn, CancellationToken.None));
     }
 
     /// <summary>
@@ -545,18 +552,20 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     public ValueTask WaitDurableLastAsync()
     {
         long lsn = TakeUnsaid();
-        return MayAnswer(lsn) ? ValueTask.CompletedTask : engine.Database.WaitDurableBrieflyAsync(lsn);
+        return MayAnswer(lsn) ? ValueTask.CompletedTask : Explained(engine.Database.WaitDurableBrieflyAsync(lsn));
     }
 
     /// <summary>Waits until what was shown is durable; commits are waited for by <see cref="WaitDurableAsync"/>.</summary>
     public ValueTask WaitShownAsync(CancellationToken cancel)
     {
         long lsn = Math.Max(shownLsn, Storage?.ReadLsn ?? 0);
-        return MayAnswer(lsn) ? ValueTask.CompletedTask : engine.Database.WaitDurableAsync(lsn, cancel);
+        return MayAnswer(lsn) ? ValueTask.CompletedTask : Explained(engine.Database.WaitDurableAsync(lsn, cancel));
     }
 
     /// <summary>Waits for all that an error may have shown or read.</summary>
-    public ValueTask WaitReadAsync() => engine.Database.WaitDurableAsync(Math.Max(shownLsn, Storage?.RestsOnLsn ?? 0), CancellationToken.None);
+    public ValueTask WaitReadAsync() => Explained(engine.Database.WaitDurableAsync(Math.Max(shownLsn, Storage?.RestsOnLsn ?? 0), CancellationToken.None));
+
+    private ValueTask Explained(ValueTask wait) => mayHaveCommitted ? wait : ReadWait.Retriable(wait);
 
     private long TakeUnsaid()
     {

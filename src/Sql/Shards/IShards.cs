@@ -190,6 +190,9 @@ public interface IShardedTransaction : IDisposable
     /// <summary>A number for <see cref="RollbackTo"/>: of the writes elsewhere, beside <see cref="Transaction.Savepoint"/>. 0 stands before all of them.</summary>
     int Savepoint();
 
+    /// <summary>True when something was written at another replicaset.</summary>
+    bool HasWrites { get; }
+
     /// <summary>Takes back all writes elsewhere since the savepoint.</summary>
     void RollbackTo(int savepoint);
 

@@ -120,7 +120,7 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
             {
                 return await ReadOnceAsync(instances[directory]);
             }
-            catch (NpgsqlException failed) when (watch.Elapsed < InSyncPatience && failed.SqlState is null or "40003" or "57P01" or "57P03")
+            catch (NpgsqlException failed) when (watch.Elapsed < InSyncPatience && failed.SqlState is null or "40001" or "40003" or "57P01" or "57P03")
             {
                 if ((await UntilServingAsync(directory, StartPatience)).Outcome == Outcome.Waits)
                 {

@@ -34,7 +34,8 @@ public sealed class ScenarioCutOffTests : IDisposable
         var watch = Stopwatch.StartNew();
         // how it ends is not known to anybody: the code says so, or the end of the session does
         string?[] codes = await Task.WhenAll(CodeAsync(writer, "INSERT INTO rows VALUES (2)"), CodeAsync(idle, "SELECT count(*) FROM rows"));
-        Assert.All(codes, code => Assert.Contains(code, new[] { "57P01", "40003" }));
+        Assert.Contains(codes[0], new[] { "57P01", "40001", "40003" });
+        Assert.Contains(codes[1], new[] { "57P01", "40001" });
         Assert.True(watch.Elapsed < Limit, $"sessions ended after {watch.Elapsed}");
         watch.Restart();
         // whoever comes while the sessions end is treated as they are

@@ -54,7 +54,7 @@ public sealed class UsersOnInstancesTests : IDisposable
             {
                 return await ask();
             }
-            catch (PostgresException lost) when (lost.SqlState == "40003" && Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(30))
+            catch (PostgresException lost) when (lost.SqlState is "40001" or "40003" && Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(30))
             {
                 await Task.Delay(100, TestContext.Current.CancellationToken);
             }

@@ -165,6 +165,7 @@ public sealed partial class SqlSession
     /// <summary>When the wait fails the record was taken back, or nobody knows yet: the locks stay as long as it is there.</summary>
     private async ValueTask AwaitPreparedAsync(NamedTransaction named, long number)
     {
+        transaction.AwaitToo(0);
         try
         {
             await engine.Database.WaitDurableAsync(number, CancellationToken.None).ConfigureAwait(false);
@@ -209,6 +210,7 @@ public sealed partial class SqlSession
                 end.Write(work.Token);
             }
 
+            transaction.AwaitToo(0);
             await end.CommitAsync().ConfigureAwait(false);
             engine.Named.End(named, commits);
         }

@@ -36,6 +36,22 @@ public sealed class ClusterRowsTests
         Assert.Equal(DeposingCluster.Refusal, refused.Message);
     }
 
+    [Theory]
+    [InlineData("SELECT * FROM t", SqlStates.SerializationFailure)]
+    [InlineData("BEGIN; INSERT INTO t VALUES (1)", SqlStates.SerializationFailure)]
+    [InlineData("INSERT INTO t VALUES (1)", SqlStates.StatementCompletionUnknown)]
+    [InlineData("BEGIN; INSERT INTO t VALUES (1); COMMIT; SELECT 1", SqlStates.StatementCompletionUnknown)]
+    public async Task A_deposed_primary_says_40003_only_for_a_commit(string sql, string state)
+    {
+        Database? database = null;
+        await using SqlBench bench = await SqlBench.OpenAsync(makeCluster: opened => new DeposingCluster(database = opened));
+        await using ISqlSession session = bench.Session();
+        await session.SimpleQueryAsync("CREATE TABLE t (id int PRIMARY KEY)", new TextOutput(session), CancellationToken.None);
+        database!.SetAnswerGate(new DeposingCluster(database));
+        DbException refused = await Assert.ThrowsAsync<DbException>(() => session.SimpleQueryAsync(sql, new TextOutput(session), CancellationToken.None).AsTask());
+        Assert.Equal(state, refused.SqlState);
+    }
+
     private static async Task RunExtendedAsync(ISqlSession session, TextOutput output)
     {
         await session.ParseAsync("", Change, [], CancellationToken.None);

@@ -77,6 +77,8 @@ internal sealed class HomeShards(Database database) : IShards
 
     private sealed class Part(HomeShards owner, Transaction home) : IShardedTransaction
     {
+        public bool HasWrites => false;
+
         private readonly Stack<IReadOnlyList<ShardAccess>?> suspended = [];
         private IReadOnlyList<ShardAccess>? running;
 
