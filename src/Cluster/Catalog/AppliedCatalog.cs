@@ -61,8 +61,9 @@ public sealed class AppliedCatalog(Database database, ILogger log) : IAppliedIma
         {
             Task? blocked = null;
             long lsn = 0;
-            using (Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))
+            try
             {
+                using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
                 transaction.BeginStatement();
                 blocked = Write(transaction, image);
                 if (blocked is null)
@@ -74,6 +75,12 @@ public sealed class AppliedCatalog(Database database, ILogger log) : IAppliedIma
                 {
                     transaction.RollbackStatement();
                 }
+            }
+            catch (DbException outdated) when (outdated.SqlState == SqlStates.SerializationFailure)
+            {
+                // an instance that becomes primary ends all open transactions, and this image may be the one that made it primary
+                cancel.ThrowIfCancellationRequested();
+                continue;
             }
             if (blocked is null)
             {
@@ -131,7 +138,7 @@ public sealed class AppliedCatalog(Database database, ILogger log) : IAppliedIma
             refused.Remove(row.Table + "/" + row.Key);
             return blocked;
         }
-        catch (Exception unfit) when (unfit is DbException or InvalidDataException)
+        catch (Exception unfit) when (unfit is DbException { SqlState: not SqlStates.SerializationFailure } or InvalidDataException)
         {
             transaction.RollbackTo(start);
             if (refused.Add(row.Table + "/" + row.Key))

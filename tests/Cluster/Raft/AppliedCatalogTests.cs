@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Cluster;
 using Picodata.Core;
@@ -111,6 +112,34 @@ public sealed class AppliedCatalogTests
 
     private static void AssertEqual(CatalogImage expected, CatalogImage found) =>
         Assert.Equal(Convert.ToHexString(CatalogSnapshot.Encode(expected, [])), Convert.ToHexString(CatalogSnapshot.Encode(found, [])));
+
+    /// <summary>Each new term ends the open transactions, and the image that names the new primary is saved at just that time.</summary>
+    [Fact]
+    public async Task An_image_is_saved_while_the_instance_becomes_primary()
+    {
+        var machine = new CatalogMachine();
+        await using Database database = await OpenAsync(new ModelledDisk(1));
+        await MakeSpacesAsync(database);
+        var log = new PromotingLog(database);
+        var applied = new AppliedCatalog(database, log);
+
+        // a row that does not fit its system table is logged in the middle of the transaction
+        await applied.SaveAsync(Apply(machine, new CatalogChange("_pico_tier", "a", new byte[] { 0x91, 1 }), new CatalogChange("_pico_tier", "b", Tuple("b", 2))), default);
+        Assert.Equal(1, log.Warnings);
+        Assert.Equal(["b=2"], Rows(database, TableId));
+        AssertEqual(machine.Image, applied.Load());
+    }
+
+    private sealed class PromotingLog(Database database) : ILogger
+    {
+        public int Warnings { get; private set; }
+
+        public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) => database.BeginReign(++Warnings);
+    }
 
     [Fact]
     public async Task What_was_saved_is_found_by_every_copy_of_the_directory_and_stands_in_the_system_tables()
