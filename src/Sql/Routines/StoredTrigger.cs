@@ -33,6 +33,9 @@ internal sealed record StoredTrigger
     /// <summary>As pg_trigger.tgenabled: O fires unless session_replication_role is replica, R only then, A always, D never.</summary>
     public char Firing { get; init; } = 'O';
 
+    /// <summary>A partition's copy of a trigger above it, of which only <see cref="Firing"/> counts. It never fires itself.</summary>
+    public bool IsInherited { get; init; }
+
     /// <summary>The names of REFERENCING; null for none.</summary>
     public string? OldRows { get; init; }
 
@@ -64,10 +67,11 @@ internal sealed record StoredTrigger
 
     public ReadOnlyMemory<byte> ToRow()
     {
-        RowBuilder row = new RowBuilder(2).Text($"{Prefix}{Id}").Map(13)
+        RowBuilder row = new RowBuilder(2).Text($"{Prefix}{Id}").Map(IsInherited ? 14 : 13)
             .Text("id").Number(Id).Text("name").Text(Name).Text("relation").Number(RelationOid).Text("function").Number(FunctionId).Text("kind").Number((int)Kind)
             .Text("when").TextOrNil(When).Text("firing").Text(Firing.ToString()).Text("old").TextOrNil(OldRows).Text("new").TextOrNil(NewRows)
             .Text("deferral").TextOrNil(Deferral?.ToString()).Text("comment").TextOrNil(Comment);
+        row = IsInherited ? row.Text("inherited").Number(1) : row;
         row = Columns.Aggregate(row.Text("columns").Array(Columns.Count), (list, column) => list.Text(column));
         return Arguments.Aggregate(row.Text("arguments").Array(Arguments.Count), (list, argument) => list.Text(argument)).Row();
     }
@@ -87,6 +91,7 @@ internal sealed record StoredTrigger
                 "kind" => trigger with { Kind = (TriggerKind)row.ReadUInt32() },
                 "when" => trigger with { When = TableExtras.ReadNullable(ref row) },
                 "firing" => trigger with { Firing = row.ReadString()[0] },
+                "inherited" => trigger with { IsInherited = row.ReadUInt32() != 0 },
                 "old" => trigger with { OldRows = TableExtras.ReadNullable(ref row) },
                 "new" => trigger with { NewRows = TableExtras.ReadNullable(ref row) },
                 "deferral" => trigger with { Deferral = TableExtras.ReadNullable(ref row) is { } word ? Enum.Parse<Deferral>(word) : null },

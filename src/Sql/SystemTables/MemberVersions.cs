@@ -16,6 +16,9 @@ public static class MemberVersions
     /// <summary>The first version that archives every replicaset, loads stored rows and settles a lost replicaset.</summary>
     public static Version WithClusterRestores { get; } = new(0, 3, 0);
 
+    /// <summary>An older member would fire a partition's copy of a trigger beside its origin.</summary>
+    public static Version WithTriggerCopies { get; } = new(0, 3, 0);
+
     /// <summary>0A000 while a member does not know the type of one of the columns.</summary>
     internal static void RequireTypes(Transaction transaction, IEnumerable<ColumnDef> columns)
     {

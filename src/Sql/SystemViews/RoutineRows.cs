@@ -108,9 +108,13 @@ internal static class RoutineRows
         .Set("extversion", "1.0")
         .Done();
 
+    private static StoredTrigger? OriginOf(SystemScan scan, TableDef table, StoredTrigger trigger) =>
+        trigger.IsInherited ? InheritedTriggers.Origins(scan.Catalog.PartitionOf(table)).FirstOrDefault(origin => origin.Name == trigger.Name) : null;
+
     private static Datum[] Trigger(SystemScan scan, TableDef table, StoredTrigger trigger) => scan.Row()
         .Set("oid", trigger.Oid)
         .Set("tgrelid", table.Oid)
+        .Set("tgparentid", OriginOf(scan, table, trigger)?.Oid ?? 0)
         .Set("tgname", trigger.Name)
         .Set("tgfoid", trigger.Function.Oid)
         .Set("tgtype", (int)trigger.Kind)
@@ -133,6 +137,10 @@ internal static class RoutineRows
         {
             yield return Row(OfTriggers, trigger.Oid, OfRelations, table.Oid, "a");
             yield return Row(OfTriggers, trigger.Oid, OfFunctions, trigger.Function.Oid, "n");
+            if (OriginOf(scan, table, trigger) is { } origin)
+            {
+                yield return Row(OfTriggers, trigger.Oid, OfTriggers, origin.Oid, "P");
+            }
         }
 
         foreach (StoredFunction function in scan.Catalog.StoredFunctions)

@@ -254,6 +254,35 @@ create function shift() returns trigger language plpgsql as $$ begin new.a = new
 create trigger shift before insert on moved_1 for each row execute function shift();
 insert into {{moved|moved_1}} values (1);
 
+-- triggers of a partitioned table, switched in one partition
+create table ev (k int, v int) partition by list (k);
+create table ev_1 partition of ev for values in (1);
+create table ev_2 partition of ev for values in (2, 3) partition by list (k);
+create table ev_2a partition of ev_2 for values in (2);
+create function stamp() returns trigger language plpgsql as $$ begin new.v := 99; return new; end $$;
+create trigger stamp before insert on ev for each row execute function stamp();
+alter table ev_1 disable trigger {{user|all|stamp}};
+insert into ev values (1, 0), (2, 0) returning *;
+insert into ev_1 values (1, 0) returning *;
+select tgname, tgenabled, tgparentid <> 0 from pg_trigger where tgrelid = 'ev_1'::regclass;
+drop trigger stamp on ev_1;
+alter table ev_2 disable trigger stamp;
+create table ev_2b partition of ev_2 for values in (3);
+alter table ev_2a enable trigger stamp;
+insert into ev values (1, 0), (2, 0), (3, 0) returning *;
+alter trigger stamp on ev rename to mark;
+insert into ev values (1, 0), (2, 0), (3, 0) returning *;
+alter table ev detach partition ev_1;
+select count(*) from pg_trigger where tgrelid = 'ev_1'::regclass;
+alter table ev attach partition ev_1 for values in (1);
+insert into ev values (1, 0) returning *;
+alter table ev {{enable|disable}} trigger mark; insert into ev values (1, 0), (2, 0), (3, 0) returning *;
+alter table ev_1 enable trigger all;
+insert into ev values (1, 0), (2, 0) returning *;
+drop function stamp() cascade;
+insert into ev values (1, 0), (2, 0) returning *;
+select count(*) from pg_trigger where tgname = 'mark';
+
 reset search_path;
 reset timezone;
 drop schema parts cascade;

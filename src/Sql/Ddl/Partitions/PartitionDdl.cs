@@ -133,6 +133,8 @@ internal static class PartitionDdl
         TableDef root = parent.Root.Table;
         KeyDependents.RequireNoneWaiting(context, root, "ALTER TABLE");
         PartitionForeignKeys.RequireUnreferenced(context, Now(context, table));
+        InheritedTriggers.Detach(context, Now(context, table));
+        table = Now(context, table).Table;
         PartitionContent.Copy(context, Now(context, table).Reached, table);
         PartitionContent.Delete(context, Now(context, table));
         Unlink(context, Now(context, table));

@@ -16,10 +16,10 @@ internal static class PartitionRules
             throw new DbException(SqlStates.WrongObjectType, "cannot add column to a partition", position: action.Position);
         }
 
-        if (action is SwitchAllTriggersAction && (partition.Root.Table.HasKeys || partition.Parent.Upwards.Any(above => above.Table.Triggers.Any(trigger => trigger.Kind.HasFlag(TriggerKind.Row)))))
+        if (action is SwitchAllTriggersAction && partition.Root.Table.HasKeys)
         {
             throw new DbException(
-                SqlStates.FeatureNotSupported, "switching the triggers or foreign keys of a partitioned table for one partition is not supported",
+                SqlStates.FeatureNotSupported, "switching the foreign keys of a partitioned table for one partition is not supported",
                 hint: "switch them on the partitioned table, or SET session_replication_role = replica");
         }
 

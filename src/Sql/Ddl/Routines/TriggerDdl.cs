@@ -34,11 +34,12 @@ internal static class TriggerDdl
         if (old is not null)
         {
             Begin(context, statement.Table);
+            DeleteCopies(context, table, InheritedTriggers.RequireOwn(table, old));
         }
 
         var trigger = new StoredTrigger
         {
-            Id = old?.Id ?? context.Catalog.StoredRoutines.Triggers.Select(other => other.Id + 1).DefaultIfEmpty(StoredTrigger.FirstId).Max(),
+            Id = old?.Id ?? NextId(context),
             Name = DdlContext.NewName(new ObjectName([statement.Name])),
             RelationOid = table.Oid,
             Kind = statement.Kind,
@@ -58,8 +59,13 @@ internal static class TriggerDdl
     public static void Rename(DdlContext context, RenameTriggerStatement statement)
     {
         TableDef table = Begin(context, statement.Table);
-        StoredTrigger trigger = Get(table, statement.Name);
-        Put(context, trigger with { Name = Find(table, statement.NewName) is null ? statement.NewName : throw Duplicate(table, statement.NewName) });
+        StoredTrigger trigger = InheritedTriggers.RequireOwn(table, Get(table, statement.Name));
+        string name = Find(table, statement.NewName) is null ? statement.NewName : throw Duplicate(table, statement.NewName);
+        foreach (StoredTrigger renamed in InheritedTriggers.CopiesBelow(context, table, trigger).Append(trigger).ToArray())
+        {
+            Put(context, renamed with { Name = name });
+        }
+
         context.AuditRename("trigger", trigger.Name, statement.NewName);
     }
 
@@ -84,7 +90,7 @@ internal static class TriggerDdl
             return;
         }
 
-        Delete(context, Get(table, statement.Name));
+        Delete(context, InheritedTriggers.RequireOwn(table, Get(table, statement.Name)));
 
         string Skipping() => $"trigger \"{statement.Name}\" for relation \"{statement.Table}\" does not exist, skipping";
     }
@@ -94,9 +100,21 @@ internal static class TriggerDdl
     {
         (string? name, char firing) = action is SwitchTriggerAction one ? (one.Name, one.Firing) : (null, ((SwitchAllTriggersAction)action).IsEnabled ? 'O' : 'D');
         context.Gate.Require(AccessCommand.ChangeTriggers, table);
-        foreach (StoredTrigger trigger in name is null ? table.Triggers : [Get(table, name)])
+        IEnumerable<StoredTrigger> all = table.Triggers.Where(trigger => !trigger.IsInherited)
+            .Concat(InheritedTriggers.Origins(table.IsInTree ? context.Catalog.PartitionOf(table) : null));
+        foreach (StoredTrigger trigger in name is null ? all.ToArray() : [all.FirstOrDefault(one => one.Name == name) ?? Get(table, name)])
         {
-            Put(context, trigger with { Firing = firing });
+            if (trigger.RelationOid == table.Oid)
+            {
+                DeleteCopies(context, table, trigger);
+                Put(context, trigger with { Firing = firing });
+            }
+            else
+            {
+                context.Reload();
+                InheritedTriggers.Switch(context, PartitionDdl.Now(context, table), trigger, firing);
+            }
+
             Audit(context, "change", firing == 'D' ? "disabled" : "enabled", table, trigger);
         }
     }
@@ -110,9 +128,21 @@ internal static class TriggerDdl
 
     public static void Delete(DdlContext context, StoredTrigger trigger)
     {
-        Audit(context, "drop", "dropped", Renew(context, trigger), trigger);
-        context.Writer.Delete(SystemSpaces.Schema, trigger.Key);
+        TableDef table = DeleteRow(context, trigger);
+        DeleteCopies(context, table, trigger);
+        Audit(context, "drop", "dropped", table, trigger);
     }
+
+    /// <summary>Deletes one stored trigger, and returns its table.</summary>
+    public static TableDef DeleteRow(DdlContext context, StoredTrigger trigger)
+    {
+        TableDef table = Renew(context, trigger);
+        context.Writer.Delete(SystemSpaces.Schema, trigger.Key);
+        return table;
+    }
+
+    public static uint NextId(DdlContext context) =>
+        context.Catalog.StoredRoutines.Triggers.Select(other => other.Id + 1).DefaultIfEmpty(StoredTrigger.FirstId).Max();
 
     public static string Describe(CatalogSnapshot catalog, StoredTrigger trigger) =>
         $"trigger {trigger.Name} on {(catalog.FindRelation(trigger.RelationOid) is ViewDef ? "view" : "table")} {catalog.Written(catalog.FindRelation(trigger.RelationOid)!)}";
@@ -194,6 +224,14 @@ internal static class TriggerDdl
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
         context.PutTable(table, table.Name, table.Columns);
         return table;
+    }
+
+    private static void DeleteCopies(DdlContext context, TableDef table, StoredTrigger origin)
+    {
+        foreach (StoredTrigger copy in InheritedTriggers.CopiesBelow(context, table, origin).ToArray())
+        {
+            DeleteRow(context, copy);
+        }
     }
 
     private static StoredTrigger? Find(TableDef table, string name) => table.Triggers.FirstOrDefault(trigger => trigger.Name == name);

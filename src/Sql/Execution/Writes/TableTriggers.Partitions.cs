@@ -58,7 +58,7 @@ internal sealed partial class TableTriggers
             return true;
         }
 
-        throw leaf.Table.Triggers.Any(trigger => trigger.Kind.HasFlag(TriggerKind.Row | TriggerKind.Before | TriggerKind.Insert))
+        throw leaf.Table.Triggers.Any(trigger => !trigger.IsInherited && trigger.Kind.HasFlag(TriggerKind.Row | TriggerKind.Before | TriggerKind.Insert))
             ? new DbException(SqlStates.CheckViolation, $"new row for relation \"{leaf.Table.Name}\" violates partition constraint")
             : new DbException(
                 SqlStates.FeatureNotSupported, "moving row to another partition during a BEFORE FOR EACH ROW trigger is not supported",

@@ -30,7 +30,8 @@ internal sealed class PendingTriggers(EvaluationContext evaluation, StatementMem
     /// <summary>The one that is writing.</summary>
     public ExecutionContext? Execution { get; set; }
 
-    public bool Fires(StoredTrigger trigger) => trigger.Firing == 'A' || trigger.Firing == (isReplica ? 'R' : 'O');
+    /// <param name="firing">As <see cref="StoredTrigger.Firing"/>.</param>
+    public bool Fires(char firing) => firing == 'A' || firing == (isReplica ? 'R' : 'O');
 
     public void Charge(long bytes)
     {
@@ -47,6 +48,9 @@ internal sealed partial class TableTriggers
     private readonly TableDef table;
     private readonly TriggerCall[] calls;
 
+    /// <summary>Some trigger is switched for a partition (<see cref="InheritedTriggers"/>).</summary>
+    private readonly bool hasCopies;
+
     /// <summary>The ordinal of each field of NEW and OLD.</summary>
     private readonly int[] visible;
 
@@ -54,7 +58,8 @@ internal sealed partial class TableTriggers
     {
         this.table = table;
         this.route = route;
-        calls = [.. table.Triggers.Select(trigger => new TriggerCall(trigger, (Relation?)table.View ?? table))];
+        hasCopies = table.Triggers.Any(trigger => trigger.IsInherited);
+        calls = [.. table.Triggers.Where(trigger => !trigger.IsInherited).Select(trigger => new TriggerCall(trigger, (Relation?)table.View ?? table))];
         visible = [.. Enumerable.Range(0, table.Columns.Count).Where(ordinal => !table.Columns[ordinal].IsHidden)];
     }
 
@@ -77,7 +82,7 @@ internal sealed partial class TableTriggers
             return;
         }
 
-        foreach (TriggerCall call in calls.Where(call => !call.Trigger.Kind.HasFlag(TriggerKind.Row) && Concerns(call.Trigger, kind, assigned, pending)))
+        foreach (TriggerCall call in calls.Where(call => !call.Trigger.Kind.HasFlag(TriggerKind.Row) && Concerns(call.Trigger, kind, assigned, pending, leaf: null)))
         {
             var cause = new TriggerEvent(call, kind, Datum.Null, Datum.Null, pending.Begun[(table.Oid, kind)]);
             if (!pending.Calls.Holds(cause))
@@ -108,7 +113,7 @@ internal sealed partial class TableTriggers
         foreach (TriggerCall call in calls)
         {
             if (!call.Trigger.Kind.HasFlag(TriggerKind.Row | (table.View is null ? TriggerKind.Before : TriggerKind.Instead))
-                || !Concerns(call.Trigger, kind, assigned, pending) || !IsFor(leaf, call.Trigger))
+                || !Concerns(call.Trigger, kind, assigned, pending, leaf))
             {
                 continue;
             }
@@ -151,7 +156,7 @@ internal sealed partial class TableTriggers
     {
         foreach (TriggerCall call in calls)
         {
-            if ((call.Trigger.Kind & (TriggerKind.Row | TriggerKind.Before)) != TriggerKind.Row || !Concerns(call.Trigger, kind, assigned, pending) || !IsFor(leaf, call.Trigger))
+            if ((call.Trigger.Kind & (TriggerKind.Row | TriggerKind.Before)) != TriggerKind.Row || !Concerns(call.Trigger, kind, assigned, pending, leaf))
             {
                 continue;
             }
@@ -172,8 +177,8 @@ internal sealed partial class TableTriggers
         return (Record(old, calls[0]), Record(row, calls[0]));
     }
 
-    private bool Concerns(StoredTrigger trigger, TriggerKind kind, AssignmentShape[] assigned, PendingTriggers pending) =>
-        trigger.Kind.HasFlag(kind) && pending.Fires(trigger)
+    private bool Concerns(StoredTrigger trigger, TriggerKind kind, AssignmentShape[] assigned, PendingTriggers pending, Partition? leaf) =>
+        trigger.Kind.HasFlag(kind) && IsFor(leaf, trigger) && pending.Fires(hasCopies && leaf is not null ? InheritedTriggers.FiringIn(leaf, trigger) : trigger.Firing)
         && (kind != TriggerKind.Update || trigger.Columns.Count == 0 || assigned.Any(assignment => trigger.Columns.Contains(table.Columns[assignment.Ordinal].Name)));
 
     private Datum Record(Datum[]? row, TriggerCall call) => row is null ? Datum.Null : Datum.Record(Array.ConvertAll(visible, ordinal => row[ordinal]), call.Row.Shape);

@@ -1,0 +1,85 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Routines;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// ENABLE and DISABLE TRIGGER on a partition, for the row triggers of the tables above it. Those triggers are stored once, at their own
+/// table. A partition in which one fires differently has a copy of it (<see cref="StoredTrigger.IsInherited"/>), which holds for the
+/// partitions below it too. A copy goes with its origin.
+/// </summary>
+internal static class InheritedTriggers
+{
+    /// <summary>The row triggers that a table inherits.</summary>
+    public static IEnumerable<StoredTrigger> Origins(Partition? partition) => (partition?.Parent?.Upwards ?? [])
+        .SelectMany(above => above.Table.Triggers).Where(trigger => !trigger.IsInherited && trigger.Kind.HasFlag(TriggerKind.Row));
+
+    /// <summary>How a trigger fires in a partition at or below its table, as <see cref="StoredTrigger.Firing"/>.</summary>
+    public static char FiringIn(Partition partition, StoredTrigger origin)
+    {
+        for (Partition? at = partition; at is not null && at.Table.Oid != origin.RelationOid; at = at.Parent)
+        {
+            if (CopyIn(at, origin) is { } copy)
+            {
+                return copy.Firing;
+            }
+        }
+
+        return origin.Firing;
+    }
+
+    /// <summary>The copies of a trigger in the partitions below a table.</summary>
+    public static IEnumerable<StoredTrigger> CopiesBelow(DdlContext context, TableDef table, StoredTrigger origin) =>
+        (table.IsInTree ? context.Catalog.PartitionOf(table)?.Tree.Skip(1) ?? [] : [])
+            .Select(below => CopyIn(below, origin)).OfType<StoredTrigger>();
+
+    /// <summary>Makes an inherited trigger fire in the given way in a partition and in all below it.</summary>
+    public static void Switch(DdlContext context, Partition partition, StoredTrigger origin, char firing)
+    {
+        bool differs = firing != FiringIn(partition.Parent!, origin);
+        foreach (StoredTrigger copy in partition.Tree.Select(below => CopyIn(below, origin)).OfType<StoredTrigger>())
+        {
+            TriggerDdl.DeleteRow(context, copy);
+        }
+
+        if (differs)
+        {
+            MemberVersions.Require(
+                context.Transaction, "switching an inherited trigger in one partition", MemberVersions.WithTriggerCopies);
+            context.Reload();
+            TriggerDdl.Put(context, origin with
+            {
+                Id = TriggerDdl.NextId(context),
+                RelationOid = partition.Table.Oid,
+                Firing = firing,
+                IsInherited = true,
+                Comment = null,
+            });
+        }
+
+        context.Reload();
+    }
+
+    /// <summary>Before a partition is detached: the triggers above it stop concerning it.</summary>
+    public static void Detach(DdlContext context, Partition partition)
+    {
+        foreach (StoredTrigger origin in Origins(partition))
+        {
+            foreach (StoredTrigger copy in partition.Tree.Select(below => CopyIn(below, origin)).OfType<StoredTrigger>())
+            {
+                TriggerDdl.DeleteRow(context, copy);
+            }
+        }
+
+        context.Reload();
+    }
+
+    /// <summary>Throws 2BP01 for a copy: only its origin can be dropped, renamed or replaced.</summary>
+    public static StoredTrigger RequireOwn(TableDef table, StoredTrigger trigger) => !trigger.IsInherited ? trigger : throw new DbException(
+        SqlStates.DependentObjectsStillExist, $"trigger \"{trigger.Name}\" on table \"{table.Name}\" is inherited from a partitioned table",
+        hint: "change the trigger on the partitioned table");
+
+    private static StoredTrigger? CopyIn(Partition partition, StoredTrigger origin) =>
+        partition.Table.Triggers.FirstOrDefault(trigger => trigger.IsInherited && trigger.Name == origin.Name);
+}
