@@ -19,14 +19,23 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
     /// <summary>Bytes; 0: any number.</summary>
     public long Limit => limit;
 
+    /// <summary>For the error: what takes the memory.</summary>
+    public string Holds { get; init; } = "statements, messages and results";
+
+    /// <summary>For the error: what to do.</summary>
+    public string Hint { get; init; } = "send less at once, COPY for many rows; or give the instance more: instance.client_memory";
+
+    /// <summary>Told of the bytes that this share has granted, on the thread that is about to allocate them.</summary>
+    public Action<long>? OnTaken { get; init; }
+
     /// <summary>Throws 53200, and counts nothing, when this share or one above has no room for so many bytes.</summary>
     public void Take(long bytes)
     {
         if (Refusal(bytes) is { } full)
         {
             throw new DbException(
-                SqlStates.OutOfMemory, $"out of memory: statements, messages and results of {full.Whose} would take more than {full.Limit >> 20} MB",
-                hint: "send less at once, COPY for many rows; or give the instance more: instance.client_memory");
+                SqlStates.OutOfMemory, $"out of memory: {full.Holds} of {full.Whose} would take more than {full.Limit >> 20} MB",
+                hint: full.Hint);
         }
     }
 
@@ -55,6 +64,10 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
         if (full is not null)
         {
             Interlocked.Add(ref used, -bytes);
+        }
+        else
+        {
+            OnTaken?.Invoke(bytes);
         }
 
         return full;

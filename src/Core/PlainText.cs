@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Picodata.Core;
 
@@ -30,6 +31,10 @@ public static class PlainText
 
         return result.ToString();
     }
+
+    /// <summary>As <see cref="Of"/>, and different texts stay different: a backslash that looks like the start of an escape is escaped too.</summary>
+    public static string Distinct(string text) =>
+        Of(text.Contains("\\u", StringComparison.Ordinal) ? Regex.Replace(text, @"\\(?=u[0-9a-f]{4})", @"\u005c") : text);
 
     /// <summary>As <see cref="Of"/>, with the ends of lines and the tabs of a value that a person reads.</summary>
     public static string ForTerminal(string text) => string.Join('\n', text.Split('\n').Select(line => string.Join('\t', line.Split('\t').Select(Of))));

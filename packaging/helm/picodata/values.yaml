@@ -16,14 +16,15 @@ replicationFactor: 3
 # false lets instances share a node, as for a trial on one machine: the loss of that node may then take all copies.
 onePerNode: true
 
-# For rows and indexes. Give the container about twice as much.
+# For rows and indexes. The container needs twice as much plus 256 MiB (docs/operate/sizing.md).
+# Empty: the instance derives it from resources.limits.memory, which must then be set.
 memtxMemory: 1G
 resources:
   requests:
     cpu: "1"
-    memory: 2Gi
+    memory: 2304Mi
   limits:
-    memory: 2Gi
+    memory: 2304Mi
 
 storage:
   size: 10Gi

@@ -70,7 +70,7 @@ public static class SqlStates
     public const string InvalidTransactionState = "25000";
     public const string ActiveSqlTransaction = "25001";
 
-    /// <summary>The session only reads, the primary is changing, or fewer members are in sync than `min_in_sync` asks for. Nothing was written.</summary>
+    /// <summary>The session only reads, or fewer members are in sync than `min_in_sync` asks for. Nothing was written.</summary>
     public const string ReadOnlySqlTransaction = "25006";
 
     public const string NoActiveSqlTransaction = "25P01";
@@ -94,7 +94,7 @@ public static class SqlStates
     public const string InvalidCatalogName = "3D000";
     public const string InvalidSchemaName = "3F000";
 
-    /// <summary>The transaction was rolled back. Run it again.</summary>
+    /// <summary>The transaction was rolled back, by a conflict or by a change of the primary. Run it again.</summary>
     public const string SerializationFailure = "40001";
 
     /// <summary>Nobody knows yet whether the commit counts. Look for its effects before you run it again.</summary>
@@ -147,7 +147,7 @@ public static class SqlStates
     /// <summary>The disk is full, and the transaction was rolled back. Free some space; writing goes on without a restart.</summary>
     public const string DiskFull = "53100";
 
-    /// <summary>Rows have filled `memtx_memory`, or a statement has passed `sql_statement_memory_max` or its share of `instance.client_memory`. The message tells which.</summary>
+    /// <summary>Rows have filled `memtx_memory`, a statement has passed `sql_statement_memory_max` or its share of `instance.client_memory`, or open transactions have filled the work memory. The message tells which.</summary>
     public const string OutOfMemory = "53200";
 
     /// <summary>The instance, the user or the database has no connection left. Close some, or use a pool.</summary>

@@ -399,31 +399,8 @@ internal sealed class ConfigLoader
             .Concat(name is "instance_id" ? ["name"] : name is "cluster_id" ? ["name"] : name is "replicaset_id" ? ["replicaset_name"] : [])
             .Distinct();
         string? renamed = name switch { "instance_id" or "cluster_id" => "name", "replicaset_id" => "replicaset_name", "data_dir" => "instance_dir", _ => null };
-        string? best = renamed ?? candidates
-            .Select(candidate => (candidate, distance: EditDistance(candidate, name.ToLowerInvariant())))
-            .Where(pair => pair.distance * 2 < name.Length)
-            .OrderBy(pair => pair.distance)
-            .Select(pair => pair.candidate)
-            .FirstOrDefault();
+        string? best = renamed ?? NearestName.Among(candidates, name);
         return best is null ? "" : $" (did you mean `{best}`?)";
-    }
-
-    private static int EditDistance(string left, string right)
-    {
-        int[] row = Enumerable.Range(0, right.Length + 1).ToArray();
-        for (int i = 1; i <= left.Length; i++)
-        {
-            int diagonal = row[0];
-            row[0] = i;
-            for (int j = 1; j <= right.Length; j++)
-            {
-                int above = row[j];
-                row[j] = Math.Min(Math.Min(above, row[j - 1]) + 1, diagonal + (left[i - 1] == right[j - 1] ? 0 : 1));
-                diagonal = above;
-            }
-        }
-
-        return row[right.Length];
     }
 }
 

@@ -159,9 +159,14 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         {
             Flags = ["--traces-sample-ratio"], Environment = ["PICODATA_TRACES_SAMPLE_RATIO"], Help = "Share of the statements without a traceparent that are traced, 0 to 1",
         },
-        new("instance.memtx.memory", ConfigKind.Size, "64M")
+        new("instance.memory_limit", ConfigKind.Size, null)
         {
-            Flags = ["--memtx-memory"], Environment = ["PICODATA_MEMTX_MEMORY"], Help = "Memory for rows and indexes of users, SIZE with K, M, G or T",
+            Flags = ["--memory-limit"], Environment = ["PICODATA_MEMORY_LIMIT"],
+            Help = "Memory for the whole process, SIZE with K, M, G or T (default: that of the container or machine)",
+        },
+        new("instance.memtx.memory", ConfigKind.Size, null)
+        {
+            Flags = ["--memtx-memory"], Environment = ["PICODATA_MEMTX_MEMORY"], Help = "Memory for rows and indexes of users, SIZE with K, M, G or T (default: half of the memory limit after 256M, at least 64M)",
         },
         new("instance.memtx.system_memory", ConfigKind.Size, "256M")
         {
@@ -174,7 +179,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("instance.client_memory", ConfigKind.Size, null)
         {
             Flags = ["--client-memory"], Environment = ["PICODATA_CLIENT_MEMORY"],
-            Help = "Memory for what clients send and get, and for what their statements hold, SIZE with K, M, G or T (default: half of what rows leave)",
+            Help = "Memory for what clients send and get, and for what their statements hold, SIZE with K, M, G or T (default: half of the work memory)",
         },
         new("instance.iproto.enabled", ConfigKind.Bool, "true") { Help = "Only true is accepted: instances need the port" },
         new("instance.iproto.listen", ConfigKind.Address, "127.0.0.1:3301")

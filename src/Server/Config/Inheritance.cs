@@ -16,7 +16,7 @@ internal sealed record Inheritance(IReadOnlyDictionary<string, string> Values, I
         "instance.group_access", "instance.backup_signing_key", "instance.backup_encryption_key", "instance.share_dir",
         "instance.boot_timeout", "instance.log.level", "instance.log.format", "instance.traces.sample_ratio", "instance.memtx",
         "instance.client_memory", "instance.iproto.tls", "instance.http.enabled", "instance.http.kubernetes_probes", "instance.http.page",
-        "instance.http.table_metrics", "instance.http.tls", "instance.pgproto.enabled", "instance.pgproto.tls",
+        "instance.http.table_metrics", "instance.http.tls", "instance.pgproto.enabled", "instance.pgproto.tls", "instance.memory_limit",
     ];
 
     /// <summary>The catalog in the directory holds these, so they need no mention.</summary>

@@ -8,7 +8,7 @@ namespace Picodata.Server;
 /// <summary>The configuration of one instance, checked: typed access to what <see cref="ConfigLoader"/> collected.</summary>
 internal sealed class InstanceConfig
 {
-    private const long MemoryMin = 32L << 20;
+    private const long MemoryMin = 32L << 20, MemoryLimitMin = 384L << 20;
 
     private readonly IReadOnlyDictionary<string, ConfigValue> values;
     private readonly IReadOnlyDictionary<string, Dictionary<string, string>> tiers;
@@ -61,8 +61,13 @@ internal sealed class InstanceConfig
     /// <summary>Working directory, absolute.</summary>
     public string InstanceDir => Path.GetFullPath(values["instance.instance_dir"].Text);
 
-    /// <summary>Bytes; null: what the machine has decides.</summary>
-    public long? ClientMemory => Text("instance.client_memory") is { Length: > 0 } said ? ConfigText.Size("instance.client_memory", said) : null;
+    /// <summary>Bytes; null: what the container or machine has decides.</summary>
+    public long? MemoryLimit => Size("instance.memory_limit");
+
+    /// <summary>The sizes that are configured, and defaults for the others.</summary>
+    public MemoryBudget Memory => field ??= MemoryBudget.Divide(
+        Math.Min(MemoryLimit ?? long.MaxValue, MachineMemory.Own.Limit), GC.GetGCMemoryInfo().TotalAvailableMemoryBytes,
+        Size("instance.memtx.memory"), Size("instance.client_memory"));
 
     /// <summary>Whether the group may read the instance's files; null: where it could before.</summary>
     public bool? GroupAccess => Text("instance.group_access") is { Length: > 0 } said ? said == "true" : null;
@@ -117,7 +122,7 @@ internal sealed class InstanceConfig
         ? ratio
         : throw new ConfigException($"invalid value '{text}' for `instance.traces.sample_ratio`: expected a number between 0 and 1");
 
-    public long MemtxMemory => ConfigText.Size("instance.memtx.memory", values["instance.memtx.memory"].Text);
+    public long MemtxMemory => Memory.Rows;
 
     public long SystemMemory => ConfigText.Size("instance.memtx.system_memory", values["instance.memtx.system_memory"].Text);
 
@@ -253,15 +258,30 @@ internal sealed class InstanceConfig
 
         foreach (string path in new[] { "instance.memtx.memory", "instance.memtx.system_memory" })
         {
-            if (ConfigText.Size(path, values[path].Text) < MemoryMin)
+            if (Size(path) < MemoryMin)
             {
                 throw new ConfigException($"invalid value '{values[path].Text}' for `{path}`: the minimum is 32M");
+            }
+        }
+
+        if (MemoryLimit < MemoryLimitMin)
+        {
+            throw new ConfigException($"invalid value '{Text("instance.memory_limit")}' for `instance.memory_limit`: the minimum is 384M");
+        }
+
+        foreach (string path in new[] { "instance.name", "instance.replicaset_name" })
+        {
+            if (Text(path) is { } name && Core.PlainText.Of(name) is var shown && shown != name)
+            {
+                throw new ConfigException($"invalid value '{shown}' for `{path}`: a name cannot have control characters");
             }
         }
 
         _ = (IprotoTls, HttpTls, BackupDir, ArchiveDir, Buckets, TracesEndpoint, TraceRatio);
         CheckListeners();
     }
+
+    private long? Size(string path) => Text(path) is { Length: > 0 } text ? ConfigText.Size(path, text) : null;
 
     private void CheckListeners()
     {

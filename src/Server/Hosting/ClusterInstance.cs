@@ -63,6 +63,11 @@ internal sealed class ClusterInstance : IAsyncDisposable
     public ClusterInstance(InstanceConfig config, RecoveryChoice choice, ILoggerFactory loggers, InstanceMetrics metrics, Action<string> die, AuditLog audit)
     {
         ILogger log = loggers.CreateLogger("Cluster");
+        if (config.MemoryLimit is { } limit)
+        {
+            ProcessMemory.LimitHeap(limit);
+        }
+
         var files = new InstanceFiles(config, choice, loggers, metrics, die);
         ConfigPath.RequireNoBrokenLink(files.Directory);
         Directory.CreateDirectory(files.Directory);
@@ -79,7 +84,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
             Time = TimeProvider.System,
             Chance = new Chance(new Random()),
             Reloading = new Reloading(log),
-            ClientMemory = ClientMemory.Of(config),
+            ClientMemory = files.Memory.Clients,
             Ending = ending.Token,
         };
 

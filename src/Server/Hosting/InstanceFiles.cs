@@ -54,8 +54,10 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
 
     public string Directory => config.InstanceDir;
 
+    public ProcessMemory Memory { get; } = new(config.Memory);
+
     /// <summary>What storage reaches the world with.</summary>
-    public StorageEnvironment Environment => field ??= new StorageEnvironment(new RealFileSystem { KeepsFree = static total => Math.Min(KeptFree, total / 50) }) { Log = loggers.CreateLogger("Storage"), OnFatal = die, OnAcknowledged = TellAcknowledged };
+    public StorageEnvironment Environment => field ??= new StorageEnvironment(new RealFileSystem { KeepsFree = static total => Math.Min(KeptFree, total / 50) }) { Log = loggers.CreateLogger("Storage"), WorkMemory = Memory.Work, OnFatal = die, OnAcknowledged = TellAcknowledged };
 
     /// <summary>Completes with the next commit that is acknowledged. For one who waits.</summary>
     public Task NextCommit()

@@ -101,7 +101,10 @@ internal sealed class InstanceHost
             log.LogWarning("{Warning}", warning);
         }
 
-        if (MachineMemory.Own.Warn(config.MemtxMemory) is { } tooMuch)
+        MemoryBudget memory = config.Memory;
+        log.LogInformation(
+            "memory: {Limit} MiB for the process, {Rows} MiB for rows, {Work} MiB for transactions and clients", memory.Limit >> 20, memory.Rows >> 20, memory.Work >> 20);
+        if (memory.Warning is { } tooMuch)
         {
             log.LogWarning("{Warning}", tooMuch);
         }

@@ -17,11 +17,6 @@ internal sealed class MachineMemory(Func<string, string?> read)
     /// <summary>The most that it can ever have, in bytes; <see cref="long.MaxValue"/> where nobody tells.</summary>
     public long Limit => Math.Min(OfMachine("MemTotal:"), OfGroups(countsUsed: false));
 
-    /// <summary>What is to be said about a limit for rows, or null.</summary>
-    /// <param name="rows">In bytes.</param>
-    public string? Warn(long rows) => rows <= Limit ? null : string.Create(
-        CultureInfo.InvariantCulture, $"`instance.memtx.memory` is {rows >> 20} MiB, but the machine or container has {Limit >> 20} MiB: before the rows reach that limit the system ends the process; lower it, or give more memory");
-
     private long OfMachine(string name) => Number(read("/proc/meminfo"), name) is { } kibibytes ? kibibytes << 10 : long.MaxValue;
 
     /// <summary>Each group above counts, too.</summary>

@@ -34,6 +34,13 @@ internal sealed class MemoryReturn(MemoryShare clients)
         }
     }
 
+    /// <summary>Stops all threads, collects all garbage, and gives the free memory to the system.</summary>
+    public static void CollectAll()
+    {
+        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        TrimNativeHeap();
+    }
+
     private static void TrimNativeHeap()
     {
         try
@@ -87,8 +94,7 @@ internal sealed class MemoryReturn(MemoryShare clients)
     private void Collect()
     {
         FunctionCaches.Clear();
-        GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        TrimNativeHeap();
+        CollectAll();
         settledHeap = GC.GetGCMemoryInfo().TotalCommittedBytes;
     }
 }

@@ -32,6 +32,8 @@ internal sealed class InstanceGauges(InstanceContext here, Membership member, In
         scrape.Set("pico_audit_events_lost_total", here.Audit.Lost);
         scrape.Set("pico_client_memory_bytes", here.ClientMemory.Used);
         scrape.Set("pico_client_memory_limit_bytes", here.ClientMemory.Limit);
+        scrape.Set("pico_work_memory_bytes", here.Files.Memory.Work.Used);
+        scrape.Set("pico_work_memory_limit_bytes", here.Files.Memory.Work.Limit);
         if (member.SelfIfKnown is { } self)
         {
             scrape.Instance = (self.Name, self.Tier, self.ReplicasetName);

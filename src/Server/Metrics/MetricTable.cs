@@ -79,6 +79,8 @@ internal static class MetricTable
             Count("pico_pgproto_portals_closed_total", Instance, "Portals and cursors that were closed"),
             Gauge("pico_client_memory_bytes", None, "Memory that messages, statements and results of clients take"),
             Gauge("pico_client_memory_limit_bytes", None, "Most that messages, statements and results of clients may take"),
+            Gauge("pico_work_memory_bytes", None, "Memory that open transactions and clients take, without rows"),
+            Gauge("pico_work_memory_limit_bytes", None, "Most that open transactions and clients may take"),
         ]),
         ("Memory and tables",
         [

@@ -30,5 +30,5 @@ internal sealed class Scrape
         series.ToLookup(one => one.Metric, one => (Complete(one.Metric, one.Labels), one.Value));
 
     private string[] Complete(Metric metric, string[] labels) =>
-        [.. labels.Concat([Instance.Name, Instance.Tier, Instance.Replicaset]).Take(metric.AllLabels.Length).Select(PlainText.Of)];
+        [.. labels.Concat([Instance.Name, Instance.Tier, Instance.Replicaset]).Take(metric.AllLabels.Length).Select(PlainText.Distinct)];
 }

@@ -219,7 +219,7 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
             case InsufficientExecutionStackException:
                 return new DbException(SqlStates.StatementTooComplex, "stack depth limit exceeded", cause: error);
             case OutOfMemoryException:
-                return new DbException(SqlStates.OutOfMemory, "out of memory", cause: error);
+                return new DbException(SqlStates.OutOfMemory, "out of memory: the process has reached its limit", hint: "commit in smaller transactions, read less at once, or give the instance more memory", cause: error);
             default:
                 return error is DbException { Position: > 0 } located && sql is not null && Parsing.TextPosition.InCharacters(sql, located.Position) is int position && position != located.Position
                     ? Moved(located, position)

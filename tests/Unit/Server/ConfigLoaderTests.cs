@@ -48,7 +48,7 @@ public sealed class ConfigLoaderTests : IDisposable
     {
         InstanceConfig config = Load();
         Assert.Equal("demo", config.ClusterName);
-        Assert.Equal(64L << 20, config.MemtxMemory);
+        Assert.InRange(config.MemtxMemory, (MachineMemory.Own.Limit / 2) - (129L << 20), MachineMemory.Own.Limit / 2);
         Assert.Equal(("127.0.0.1", 4327), config.PgListen);
         Assert.Equal(("127.0.0.1", 5327), config.HttpListen);
         Assert.Equal(1, config.ReplicationFactor);

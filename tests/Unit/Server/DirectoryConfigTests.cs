@@ -6,7 +6,9 @@ namespace Picodata.Unit.Server;
 public sealed class DirectoryConfigTests : IDisposable
 {
     private const string Memory = "instance.memtx.memory=333M";
-    private const long Default = 64 << 20, Configured = 333 << 20;
+    private const long Configured = 333 << 20;
+
+    private static readonly long Default = MemoryBudget.Divide(MachineMemory.Own.Limit, long.MaxValue, rows: null, clients: null).Rows;
 
     private readonly string root = Directory.CreateTempSubdirectory("pico-directory-config-").FullName;
     private IReadOnlyList<string> warnings = [];

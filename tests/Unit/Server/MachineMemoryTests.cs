@@ -50,15 +50,14 @@ public sealed class MachineMemoryTests
 
     /// <summary>More for rows than there is ends the process one day, by the system's hand.</summary>
     [Fact]
-    public void A_limit_for_rows_that_the_machine_or_container_does_not_have_is_warned_of()
+    public void The_limit_is_the_least_of_the_machine_and_the_groups()
     {
-        Assert.Null(new MachineMemory(files.GetValueOrDefault).Warn(16 * GiB));
-        Assert.Contains("has 16384 MiB", new MachineMemory(files.GetValueOrDefault).Warn((16 * GiB) + 1), StringComparison.Ordinal);
+        Assert.Equal(16 * GiB, new MachineMemory(files.GetValueOrDefault).Limit);
         files["/proc/self/cgroup"] = "0::/system.slice/database.service\n";
         files["/sys/fs/cgroup/system.slice/memory.max"] = $"{2 * GiB}\n";
         files["/sys/fs/cgroup/system.slice/database.service/memory.max"] = "max\n";
         Assert.Equal(2 * GiB, new MachineMemory(files.GetValueOrDefault).Limit);
         files.Clear();
-        Assert.Null(new MachineMemory(files.GetValueOrDefault).Warn(GiB));
+        Assert.Equal(long.MaxValue, new MachineMemory(files.GetValueOrDefault).Limit);
     }
 }

@@ -82,7 +82,11 @@ spec:
             - --instance-name=$(POD_NAME)
             - --failure-domain={{ ternary "node=$(NODE_NAME)" "pod=$(POD_NAME)" .Values.onePerNode }}
             - --peer={{ include "picodata.peers" . }}
+            {{- if .Values.memtxMemory }}
             - --memtx-memory={{ .Values.memtxMemory }}
+            {{- else if not (dig "limits" "memory" "" .Values.resources) }}
+            {{- fail "set memtxMemory or resources.limits.memory: without both, the instance would plan with the whole node's memory" }}
+            {{- end }}
             - --iproto-listen=0.0.0.0:3301
             - --iproto-advertise={{ $host }}:3301
             - --pg-advertise={{ $host }}:4327
