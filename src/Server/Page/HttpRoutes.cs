@@ -21,7 +21,7 @@ internal static class HttpRoutes
     public static IReadOnlyList<HttpRoute> OfPicodata() =>
     [
         Get("/api/v1/config", Anybody, "Whether a log-in is needed: always.", _ => Task.FromResult(new ConfigAnswer(true))),
-        Post("/api/v1/session", Anybody, "Logs in. Failures count towards `auth_login_attempt_max`.", (HttpCall call, Credentials said) => call.Page.Sessions.LogInAsync(said, call.Address, call.Cancel)),
+        Post("/api/v1/session", Anybody, "Logs in. After `auth_login_attempt_max` failures the user is locked out of HTTP, but not of SQL.", (HttpCall call, Credentials said) => call.Page.Sessions.LogInAsync(said, call.Address, call.Cancel)),
         Get("/api/v1/session", Token, "New tokens for the `refresh` token.", async call => (await call.Page.Sessions.UseAsync(call.Authorization, TokenPurpose.Refresh, call.Cancel)).Tokens!),
         Get("/api/v1/cluster", User, "Counts and memory of the cluster. Memory is that of the primaries, in bytes; `capacityUsage` is percent.", call => call.Page.Original.ClusterAsync(call.Cancel)),
         Get("/api/v1/tiers", User, "Tiers, replicasets and instances. `isLeader` is the primary of a replicaset, `state` is that of its primary.", call => call.Page.Original.TiersAsync(call.Cancel)),
@@ -49,7 +49,7 @@ internal static class HttpRoutes
         Post(
             "/api/v1/backups/{name}/verify", Admin, "Begins to verify a backup; with `restore` it is restored on trial too.",
             async (HttpCall call, VerifyRequest wish) => (await AskAsync(call, call.Order(wish.Restore ? HomeWork.RestoreOnTrial : HomeWork.Verify) with { Backup = call.Part })).Job!),
-        Get("/api/v1/activity", User, "`pg_stat_activity` of the home's primary, as the user sees it in SQL.", async call => (await AskAsync(call, call.Order(HomeWork.ListSessions))).Sessions!),
+        Get("/api/v1/activity", User, "`pg_stat_activity` of the home's primary, as the user sees it in SQL. Another user's session has an empty `state`, and its times are 0.", async call => (await AskAsync(call, call.Order(HomeWork.ListSessions))).Sessions!),
         Post(
             "/api/v1/activity/{pid}/cancel", User, "`pg_cancel_backend`. With `start`, only when that is the session's `statementStart` still.",
             (HttpCall call, SignalWish wish) => SignalAsync(call, HomeWork.Cancel, wish)),

@@ -16,7 +16,7 @@ public sealed class PagedInstance : IAsyncLifetime
     internal InstanceProcess Process { get; private set; } = null!;
 
     public async ValueTask InitializeAsync() =>
-        Process = await InstanceProcess.StartAsync(directory.Sub("i1"), [.. PageClient.Listening(port), "--failure-domain", "zone=a", "--audit", $"file:{AuditFile}"]);
+        Process = await InstanceProcess.StartAsync(directory.Sub("i1"), [.. PageClient.Listening(port), "--memtx-memory", "64M", "--failure-domain", "zone=a", "--audit", $"file:{AuditFile}"]);
 
     public ValueTask DisposeAsync()
     {
@@ -126,7 +126,7 @@ public sealed class PageRoutesTests(PagedInstance instance) : IClassFixture<Page
     }
 
     [Fact]
-    public async Task Wrong_passwords_lock_a_user_out_of_both_ports_and_are_audited()
+    public async Task Wrong_passwords_lock_a_user_out_of_HTTP_alone_and_are_audited()
     {
         using PageClient client = await instance.VisitAsync("careless");
         string unknown = (await client.LogInAsync("nobody")).Body.ToJsonString();
@@ -135,10 +135,10 @@ public sealed class PageRoutesTests(PagedInstance instance) : IClassFixture<Page
             Assert.Equal(unknown, (await client.LogInAsync("careless", "wrong")).Body.ToJsonString());
         }
 
-        Assert.Equal(401, await client.StatusAsync("GET", "picture"));
+        Assert.Equal(200, await client.StatusAsync("GET", "picture"));
         Assert.Equal(unknown, (await client.LogInAsync("careless")).Body.ToJsonString());
         await PageClient.UntilAsync("it is audited", () => Task.FromResult(File.ReadLines(instance.AuditFile).Count(line => line.Contains("auth_fail") && line.Contains("careless")) == 5));
-        Assert.Equal("28P01", (await Assert.ThrowsAsync<PostgresException>(() => ConnectAsync("careless"))).SqlState);
+        await (await ConnectAsync("careless")).DisposeAsync();
         await instance.Process.ScalarAsync("ALTER USER careless LOGIN");
         Assert.Equal(200, (await client.LogInAsync("careless")).Status);
     }
@@ -155,6 +155,7 @@ public sealed class PageRoutesTests(PagedInstance instance) : IClassFixture<Page
         await PageClient.UntilAsync("it runs", async () => await SeenByAsync(owner) is var row && $"{row["state"]} {row["query"]}" == "active SELECT pg_sleep(600)");
 
         Assert.Equal("<insufficient privilege>", (string?)(await SeenByAsync(other))["query"]);
+        Assert.Equal("", (string?)(await SeenByAsync(other))["state"]);
         Assert.Equal(403, await other.StatusAsync("POST", $"{route}/cancel"));
         Assert.Equal(403, await other.StatusAsync("POST", "backups"));
         Assert.Null((await other.AskAsync("backups"))["directory"]);

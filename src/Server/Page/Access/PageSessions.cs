@@ -25,7 +25,7 @@ internal sealed record TokenVerdict(Visitor Visitor, TokenPair? Tokens);
 /// <summary>
 /// Log-in and sessions of HTTP. A token is good at every instance, as behind a load balancer it must be: the others ask the one that gave it. Thread-safe.
 ///
-/// A session ends when its user is dropped, may not log in, has expired, is locked out or has another password. Each request asks the users that this instance has.
+/// A session ends when its user is dropped, may not log in, has expired, is locked out of SQL or has another password. Each request asks the users that this instance has.
 /// The home's primary counts failed log-ins, and is asked beside the request, so that the picture never waits for a primary that is gone.
 /// </summary>
 internal sealed class PageSessions(InstanceContext here, Membership member, PageUsers users, HomeCalls home)

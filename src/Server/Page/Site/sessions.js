@@ -50,8 +50,8 @@ function row(session) {
   const kind = session.waitsForLock || session.state.startsWith('idle in') ? 'Behind' : session.state === 'active' && 'InSync';
   return h('tr', { key: session.pid, 'data-pid': session.pid },
     cell(t.client, h('b', null, session.user), h('small', null, [`#${session.pid}`, session.database, session.application, session.address].filter(Boolean).join(' · '))),
-    cell(t.state, h('span.tag', { class: kind }, session.waitsForLock ? t.waitsForLock : t.sessionStates[session.state] ?? session.state)),
-    cell(t.time, h(isSlow ? 'b.warn' : 'span', null, duration(session.seconds))),
+    cell(t.state, !isHidden && h('span.tag', { class: kind }, session.waitsForLock ? t.waitsForLock : t.sessionStates[session.state] ?? session.state)),
+    cell(t.time, !isHidden && h(isSlow ? 'b.warn' : 'span', null, duration(session.seconds))),
     cell(t.statement, isHidden ? h('span.quiet', null, t.notYours) : h('code.statement', { tabindex: session.query.length > 150 || session.query.includes('\n') ? 0 : null }, session.query)),
     h('td.buttons', null, !isHidden && [
       session.state === 'active' && h('button', { key: 'cancel', onclick: () => stop(session, 'cancel') }, t.cancel),

@@ -6,7 +6,7 @@ namespace Picodata.Server;
 /// <param name="Sessions">Those that work first, the slowest at the top.</param>
 internal sealed record SessionsAnswer(string Instance, SessionAnswer[] Sessions);
 
-/// <summary>A row of <c>pg_stat_activity</c>.</summary>
+/// <summary>A row of <c>pg_stat_activity</c>. For the session of another user, the state is empty and the times are 0.</summary>
 /// <param name="Seconds">Since its statement began; in an idle transaction since that began; else since it is idle.</param>
 /// <param name="SessionStart">Microseconds since 1970, as <paramref name="StatementStart"/>.</param>
 /// <param name="Query">Its beginning, when it is long.</param>
@@ -38,6 +38,6 @@ internal static class SessionActivity
 
     private static SessionAnswer Read(string?[] row) => new(
         int.Parse(row[0]!, CultureInfo.InvariantCulture), row[1] ?? "", row[2] ?? "", row[3] ?? "", row[4], row[5] ?? "", row[6] == "Lock",
-        Math.Max(0, double.Parse(row[7]!, CultureInfo.InvariantCulture)), long.Parse(row[8]!, CultureInfo.InvariantCulture),
+        Math.Max(0, double.Parse(row[7] ?? "0", CultureInfo.InvariantCulture)), long.Parse(row[8] ?? "0", CultureInfo.InvariantCulture),
         row[9] is { } start ? long.Parse(start, CultureInfo.InvariantCulture) : null, row[10] ?? "");
 }
