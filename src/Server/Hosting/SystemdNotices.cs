@@ -96,6 +96,18 @@ internal sealed class SystemdNotices
         Own?.SendIfServing(_ => $"RELOADING=1\nMONOTONIC_USEC={(long)Stopwatch.GetElapsedTime(0).TotalMicroseconds}");
         bool isDone = reload();
         Own?.SendIfServing(status => $"READY=1\nSTATUS={status}{(isDone ? "" : "; the last reload failed, and the log says why")}");
+        if (Environment.GetEnvironmentVariable("RUNTIME_DIRECTORY") is { Length: > 0 } directories)
+        {
+            try
+            {
+                // ExecReload of picodata.service waits for this file, and fails unless it says "ok"
+                File.WriteAllText(Path.Combine(directories.Split(':')[0], "reloaded"), isDone ? "ok\n" : "failed\n");
+            }
+            catch (Exception unwritable) when (unwritable is IOException or UnauthorizedAccessException)
+            {
+                // systemd reports the reload as timed out
+            }
+        }
     }
 
     /// <summary>The process was told to end.</summary>
