@@ -4,6 +4,12 @@ using Picodata.Server;
 using Picodata.Sql.Types;
 
 CultureInfo.DefaultThreadCurrentCulture = CultureInfo.InvariantCulture;
+if (!OperatingSystem.IsLinux())
+{
+    Console.Error.WriteLine("picodata: Picodata.NET runs on Linux only; use a container or a virtual machine");
+    return 1;
+}
+
 FileRights.CloseAll();
 ZoneDatabase.Current = new ZoneDatabase(new SystemZoneFiles());
 return CommandEnd.HasEnoughFiles() ? await CommandEnd.RunAsync(() => Commands.RunAsync(args)) : 1;
@@ -17,6 +23,7 @@ internal static class Commands
         root.Subcommands.Add(RunCommand.Create());
         root.Subcommands.Add(AdminCommand.Create());
         root.Subcommands.Add(StatusCommand.Create());
+        TopologyCommands.Create().ToList().ForEach(root.Subcommands.Add);
         root.Subcommands.Add(ExpelCommand.Create());
         root.Subcommands.Add(RecoverCommand.Create());
         root.Subcommands.Add(SettleCommand.Create());
@@ -47,7 +54,7 @@ internal static class Commands
             throw new ConfigException(unreadable.Message); // a check has asked for the value of an option that has none
         }
 
-        return parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
+        return CommandLineErrors.Describe(parsed) is { } wrong ? throw new ConfigException(wrong) : parsed.InvokeAsync(new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
     }
 
     /// <summary>Templates of containers make an empty variable of one that has no value.</summary>

@@ -104,7 +104,7 @@ public sealed class OperatorTests : IDisposable
         Assert.True(exitCode == 0, errors);
         Assert.Equal(
             """
-            1
+            CREATE TABLE
             2
             +---+------+
             | a | b    |
@@ -123,6 +123,8 @@ public sealed class OperatorTests : IDisposable
         Assert.Equal("a;b\n1;\"x;y\"\n2;\n", csv);
         (_, string tuples, _) = await AdminAsync(instance, "SELECT * FROM t ORDER BY a;", "-t");
         Assert.Equal("1\tx;y\n2\t\n", tuples);
+        Assert.Equal((0, "public\tt\tadmin\n", ""), await AdminAsync(instance, "\\dt\nexit\nSELECT 1/0;\n", "-t"));
+        Assert.Contains("list the tables", (await AdminAsync(instance, "help\n\\q\n")).Output);
     }
 
     [Fact]

@@ -18,6 +18,10 @@ public sealed class WhatPeopleReadTests : IDisposable
     [InlineData("--timeout takes seconds", "status", "--timeout", "NaN")]
     [InlineData("'x' for option '--keep'", "backup", "prune", "{}", "--keep", "x")]
     [InlineData("manifest.json: it does not end with its own checksum", "backup", "cat", "{}/torn", "x")]
+    [InlineData("unknown option '--instnce-dir'; did you mean '--instance-dir'?", "run", "--instnce-dir", "{}/new")]
+    [InlineData("unknown command 'stauts'; did you mean 'status'?", "stauts")]
+    [InlineData("a name cannot have control characters", "run", "--instance-dir", "{}/new", "--instance-name", "db1\nFORGED")]
+    [InlineData("that is a directory; name the socket in it", "admin", "{}/torn")]
     [InlineData("there is none", "admin", "{}/nothing.sock")]
     [InlineData("nobody listens there", "admin", "{}/file")]
     [InlineData("nobody listens there", "backup", "create", "{}/file")]
@@ -74,6 +78,7 @@ public sealed class WhatPeopleReadTests : IDisposable
     [Theory]
     [InlineData("INT", 130)]
     [InlineData("TERM", 143)]
+    [Trait("speed", "slow")]
     public async Task An_interrupted_backup_leaves_a_word_and_nothing_else(string signal, int expected)
     {
         using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), "--memtx-memory", "512M");

@@ -17,15 +17,21 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
     private const string Help =
         """
         Statements end with ; (or what \set delimiter says).
+            \dt                           list the tables
             \e                            edit the statement in $EDITOR
-            \help                         this text
+            \help, help                   this text
+            \q, exit, quit                end the console
             \sql                          the language is SQL already
             \lua                          not available: this instance has no Lua
             \set delimiter X              end statements with X
             \set delimiter default        end statements with ;
             \set delimiter enter          end statements with the line
-        Ctrl-D ends the console.
+        Ctrl-D ends the console too.
         """;
+
+    private const string Tables =
+        "SELECT schemaname AS schema, tablename AS name, tableowner AS owner FROM pg_catalog.pg_tables "
+        + "WHERE schemaname NOT IN ('pg_catalog', 'information_schema') ORDER BY 1, 2";
 
     private readonly StatementReader reader = new();
     private readonly ResultFormat format = new(options.Format, options.Separator);
@@ -68,6 +74,8 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
             }
 
             string? line = await input.ReadLineAsync(cancel);
+            string? word = reader.IsOpen ? null : line?.Trim().TrimEnd(';');
+            line = word is "\\q" or "exit" or "quit" ? null : word is "help" or "\\?" ? "\\help" : line;
             IEnumerable<string> statements = line is null ? [reader.TakeRest()]
                 : !reader.IsOpen && line.TrimStart().StartsWith('\\') ? ConsoleCommand(line.Trim())
                 : reader.Add(line);
@@ -107,6 +115,11 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
         catch (PgServerException problem)
         {
             errors.WriteLine($"ERROR {problem.SqlState}: {PlainText.ForTerminal(problem.Message)}");
+            if (problem.SqlState == SqlStates.SyntaxError && statement.TrimStart().Split('.')[0] is "pico" or "box")
+            {
+                errors.WriteLine("HINT: the console speaks SQL, not Lua. See SELECT * FROM _pico_instance, _pico_replicaset or _raft_state, and `picodata status`");
+            }
+
             return false;
         }
     }
@@ -129,6 +142,8 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
                 reader.Delimiter = delimiter switch { "default" => ";", "enter" => "", _ => delimiter };
                 output.WriteLine($"Delimiter changed to '{delimiter}'");
                 break;
+            case ["\\dt"]:
+                return [Tables];
             case ["\\e"]:
                 return [Edited()];
             default:

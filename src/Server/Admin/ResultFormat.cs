@@ -24,7 +24,7 @@ internal sealed class ResultFormat(AdminFormat format, char separator)
         {
             if (AffectedRows(result.Tag) is { } affected)
             {
-                output.WriteLine(affected);
+                output.WriteLine(format == AdminFormat.Table && !char.IsAsciiDigit(result.Tag[^1]) ? result.Tag : affected);
             }
 
             return;

@@ -38,6 +38,9 @@ internal static class ClusterSession
     /// <summary>UUID of the cluster that is reached.</summary>
     public static async Task<Guid> FindUuidAsync(PeerReach reach, CancellationToken cancel) => (await LookAsync(reach, cancel)).Model.ClusterUuid;
 
+    /// <summary>The catalog as the instance that is reached knows it.</summary>
+    public static async Task<ClusterModel> ReadCatalogAsync(PeerReach reach, CancellationToken cancel) => (await LookAsync(reach, cancel)).Model;
+
     private static async Task<PgClient> BeginAsync(PeerReach reach, string address, string database, CancellationToken cancel)
     {
         PeerLine line = await PeerLine.ConnectAsync(address, reach.Proof, PeerIdentity.Tool, reach.Limit, cancel);

@@ -150,7 +150,8 @@ internal sealed class PgClient : IDisposable
 
     private static string Describe(SocketException refused, string socketPath) => $"can't connect to the admin socket '{socketPath}': " + refused.SocketErrorCode switch
     {
-        SocketError.AccessDenied => "it belongs to another user; say it as the one whom the instance runs as",
+        SocketError.AccessDenied => "it belongs to another user; run the command as the user of the instance",
+        _ when Directory.Exists(socketPath) => $"that is a directory; name the socket in it: {Path.Combine(socketPath, "admin.sock")}",
         _ when !File.Exists(socketPath) => "there is none; name the admin.sock of an instance that runs on this machine",
         SocketError.ConnectionRefused => "nobody listens there; start the instance",
         _ => refused.Message,

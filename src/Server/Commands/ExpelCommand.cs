@@ -3,32 +3,38 @@ using Picodata.Cluster;
 
 namespace Picodata.Server;
 
-/// <summary><c>picodata expel INSTANCE_UUID</c>: takes an instance out of the cluster for ever.</summary>
+/// <summary><c>picodata expel INSTANCE</c>: takes an instance out of the cluster for ever.</summary>
 internal static class ExpelCommand
 {
     public static Command Create()
     {
         var command = new Command("expel", "Take an instance out of the cluster for ever");
-        var uuid = new Argument<Guid>("INSTANCE_UUID") { Description = "UUID of the instance, as `picodata status` shows it" };
+        var instance = new Argument<string>("INSTANCE") { Description = "Name or UUID of the instance, as `picodata status` shows it" };
         var force = new Option<bool>("--force", "-f") { Description = "Also when the instance is online, or primary of its replicaset" };
-        command.Arguments.Add(uuid);
+        command.Arguments.Add(instance);
         command.Options.Add(force);
         var peer = new PeerOptions(command, "--password-file", "PICODATA_PASSWORD_FILE", 60);
         command.SetAction(async (parsed, cancel) =>
         {
+            PeerReach reach = peer.Reach(parsed);
+            string named = parsed.GetValue(instance)!;
+            bool isUuid = Guid.TryParse(named, out Guid uuid);
+            uuid = isUuid ? uuid : UuidOf(await ClusterSession.ReadCatalogAsync(reach, cancel), named);
             try
             {
-                await peer.CallAsync(
-                    parsed, ExpelDesk.Procedure, limit => new ExpelRequest(Guid.Empty, parsed.GetValue(uuid), parsed.GetValue(force), limit).Encode(), cancel);
+                await reach.CallFirstAsync(ExpelDesk.Procedure, new ExpelRequest(Guid.Empty, uuid, parsed.GetValue(force), reach.Limit).Encode(), cancel);
             }
             catch (ConfigException refused) when (!parsed.GetValue(force) && refused.Message.Contains("attempt to expel", StringComparison.Ordinal))
             {
                 throw new ConfigException($"{refused.Message}\nrerun with --force if you still want to expel the instance");
             }
 
-            Console.Out.WriteLine($"instance {parsed.GetValue(uuid):D} is expelled");
+            Console.Out.WriteLine($"instance {(isUuid ? $"{uuid:D}" : named)} is expelled");
             return 0;
         });
         return command;
     }
+
+    private static Guid UuidOf(ClusterModel model, string name) => model.Instances.GetValueOrDefault(name)?.Uuid
+        ?? throw new ConfigException($"the cluster has no instance '{name}'; `picodata status` lists names and UUIDs");
 }

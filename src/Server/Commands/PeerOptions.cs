@@ -46,18 +46,11 @@ internal sealed class PeerOptions
     /// <summary>Option with the directory of an instance, for commands that have it: the addresses and the password in it count where no others are given.</summary>
     public Option<string?>? Directory { get; init; }
 
-    /// <summary>Calls one procedure of the first peer and gives its answer. What goes wrong is a <see cref="ConfigException"/> with the peer's address.</summary>
-    public async Task<ReadOnlyMemory<byte>> CallAsync(ParseResult parsed, string procedure, Func<TimeSpan, byte[]> arguments, CancellationToken cancel)
+    /// <inheritdoc cref="PeerReach.CallFirstAsync"/>
+    public Task<ReadOnlyMemory<byte>> CallAsync(ParseResult parsed, string procedure, Func<TimeSpan, byte[]> arguments, CancellationToken cancel)
     {
         PeerReach reach = Reach(parsed);
-        try
-        {
-            return await reach.CallAsync(reach.Addresses[0], procedure, arguments(reach.Limit), cancel);
-        }
-        catch (PeerException failed)
-        {
-            throw new ConfigException(failed.Failure == PeerFailure.Refused || failed.Message.Contains(reach.Addresses[0], StringComparison.Ordinal) ? failed.Message : $"{reach.Addresses[0]}: {failed.Message}");
-        }
+        return reach.CallFirstAsync(procedure, arguments(reach.Limit), cancel);
     }
 
     /// <summary>Whom to call, and how, as the options say; asks for the password where they do not.</summary>
@@ -67,7 +60,7 @@ internal sealed class PeerOptions
         string peers = parsed.GetValue(peer) ?? (directory is null ? null : VotersIn(directory)) ?? Environment.GetEnvironmentVariable("PICODATA_PEER") ?? "127.0.0.1:3301";
         TimeSpan limit = TimeSpan.FromSeconds(parsed.GetValue(timeout) ?? Seconds(Environment.GetEnvironmentVariable("PICODATA_CONNECT_TIMEOUT")) ?? defaultSeconds);
         string[] addresses = [.. peers.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(AddressOf)];
-        return addresses.Length > 0 ? new PeerReach(addresses, Proof(parsed, directory), limit) : throw new ConfigException("--peer names nobody: say HOST:PORT of an instance");
+        return addresses.Length > 0 ? new PeerReach(addresses, Proof(parsed, directory), limit) { PasswordFlag = passwordFile.Name } : throw new ConfigException("--peer names nobody: say HOST:PORT of an instance");
     }
 
     private static Option<string?> Tls(string flag, string what, string variable) => new(flag) { HelpName = "PATH", Description = $"{what} [env: {variable}]" };
@@ -128,20 +121,43 @@ internal sealed class PeerOptions
 /// <param name="Limit">For each call.</param>
 internal sealed record PeerReach(IReadOnlyList<string> Addresses, PeerProof Proof, TimeSpan Limit)
 {
+    /// <summary>The option that names the file with the service password.</summary>
+    public string PasswordFlag { get; init; } = "--service-password-file";
+
+    /// <summary>Calls one procedure of the first peer and gives its answer. What goes wrong is a <see cref="ConfigException"/> with the peer's address.</summary>
+    public async Task<ReadOnlyMemory<byte>> CallFirstAsync(string procedure, byte[] arguments, CancellationToken cancel)
+    {
+        try
+        {
+            return await CallAsync(Addresses[0], procedure, arguments, cancel);
+        }
+        catch (PeerException failed)
+        {
+            throw new ConfigException(failed.Failure == PeerFailure.Refused || failed.Message.Contains(Addresses[0], StringComparison.Ordinal) ? failed.Message : $"{Addresses[0]}: {failed.Message}");
+        }
+    }
+
     /// <summary>Calls one procedure. Throws <see cref="PeerException"/>, also when time runs out.</summary>
     public async Task<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, byte[] arguments, CancellationToken cancel)
     {
         using var limit = new CancellationTokenSource(Limit);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel, limit.Token);
+        bool isConnected = false;
         try
         {
             await using PeerLine line = await PeerLine.ConnectAsync(address, Proof, PeerIdentity.Tool, Limit, either.Token);
+            isConnected = true;
             line.Listen(Limit);
             return await line.CallAsync(procedure, arguments, either.Token);
         }
         catch (OperationCanceledException) when (limit.IsCancellationRequested && !cancel.IsCancellationRequested)
         {
-            throw new PeerException(PeerFailure.Unknown, $"no answer within {Limit.TotalSeconds} s");
+            throw new PeerException(PeerFailure.Unknown, $"no answer within {Limit.TotalSeconds} s{(isConnected ? "" : $"; {PeerLine.PortHint}")}");
+        }
+        catch (PeerException refused) when (refused.Message == Iproto.WrongPassword)
+        {
+            throw new PeerException(
+                refused.Failure, $"the cluster's service password is missing or wrong: give {PasswordFlag} with the file {ServiceCookie.FileName} of an instance's directory", refused.Code);
         }
     }
 }

@@ -18,7 +18,7 @@ public sealed class RealFileSystem : IFileSystem
     public RealFileSystem()
     {
         if (!OperatingSystem.IsLinux())
-            throw new PlatformNotSupportedException("the disk layer knows the durability calls of Linux only");
+            throw new PlatformNotSupportedException("Picodata.NET runs on Linux only");
     }
 
     /// <summary>

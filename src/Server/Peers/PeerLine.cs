@@ -15,6 +15,9 @@ namespace Picodata.Server;
 /// </summary>
 internal sealed class PeerLine : IAsyncDisposable
 {
+    /// <summary>A PostgreSQL or HTTP port waits for its client to speak first.</summary>
+    public const string PortHint = "check that this is the iproto port, not the PostgreSQL or HTTP one";
+
     /// <summary>A line that owes an answer is looked at so many times within the patience; each look asks for a sign of life.</summary>
     private const int Looks = 3;
 
@@ -59,7 +62,7 @@ internal sealed class PeerLine : IAsyncDisposable
 
             bool isSilent = failed is OperationCanceledException && !cancel.IsCancellationRequested;
             throw failed is SocketException or IOException || isSilent
-                ? new PeerException(PeerFailure.Unreachable, $"{address} cannot be reached: {(isSilent ? $"no greeting within {patience.TotalSeconds:0.#} s" : failed is EndOfStreamException ? "it closes the connection" : failed.Message)}", cause: failed)
+                ? new PeerException(PeerFailure.Unreachable, $"{address} cannot be reached: {(isSilent ? $"no greeting within {patience.TotalSeconds:0.#} s; {PortHint}" : failed is EndOfStreamException ? "it closes the connection" : failed.Message)}", cause: failed)
                 : failed;
         }
     }

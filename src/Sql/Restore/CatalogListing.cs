@@ -207,7 +207,8 @@ internal sealed class CatalogListing
                 : entry.ObjectId == UserCatalog.AllObjects ? $"every {entry.ObjectType}"
                 : entry.ObjectType == "universe" ? "the cluster"
                 : $"{entry.ObjectType} {users.Find((uint)entry.ObjectId)?.Name}";
-            string? column = entry.Column == 0 ? null : (wholes[target].Definition as Relation)?.Columns.ElementAtOrDefault(entry.Column - 1)?.Name;
+            string? column =
+                entry.Column == 0 ? null : (wholes[target].Definition as Relation)?.Columns.ElementAtOrDefault(entry.Column - 1)?.Name;
             on = column is null ? on : $"column {column} of {on}";
             string name = $"{entry.Privilege}{(entry.IsOption ? " (grant option)" : "")} ON {on} FOR {users.Find(entry.GranteeId)?.Name}";
             objects.Add(new(isDefault ? CatalogKind.DefaultPrivilege : CatalogKind.Privilege, name)

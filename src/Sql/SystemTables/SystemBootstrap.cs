@@ -197,7 +197,15 @@ internal sealed class SystemBootstrap
         UserEntry admin = UserCatalog.Load(writer.Transaction).Get("admin");
         if (admin.Secret.Length == 0)
         {
-            Passwords.Check(password, PasswordPolicy.Default);
+            try
+            {
+                Passwords.Check(password, PasswordPolicy.Default);
+            }
+            catch (Core.DbException weak)
+            {
+                throw new Core.DbException(weak.SqlState, $"PICODATA_ADMIN_PASSWORD: {weak.Message}");
+            }
+
             UserRows.Put(writer.Transaction, admin with { Method = "scram-sha256", Secret = Passwords.Scram(password, options.ClusterUuid.ToByteArray()) }, 0);
         }
     }
