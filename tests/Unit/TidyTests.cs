@@ -147,7 +147,7 @@ public sealed partial class TidyTests
     [Fact]
     public void Paths_in_documents_exist()
     {
-        IEnumerable<string> documents = Directory.EnumerateFiles(Path.Combine(Root, "docs"), "*.md", SearchOption.AllDirectories).Append(Path.Combine(Root, "README.md"));
+        IEnumerable<string> documents = Directory.EnumerateFiles(Path.Combine(Root, "docs"), "*.md", SearchOption.AllDirectories).Append(Path.Combine(Root, "README.md")).Append(Path.Combine(Root, "CONTRIBUTING.md"));
         IEnumerable<string> missing = documents.SelectMany(file => PathInDocument().Matches(File.ReadAllText(file)).Select(match => (file, path: match.Groups[1].Value)))
             .Where(found => !File.Exists(Path.Combine(Root, found.path)) && !Directory.Exists(Path.Combine(Root, found.path)))
             .Select(found => $"{Name(found.file)}: {found.path}");
