@@ -13,6 +13,7 @@ public sealed class AuditTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task All_instances_tell_what_a_user_has_changed_and_files_can_be_rotated()
     {
         string first = directory.Sub("i1.audit"), second = directory.Sub("i2.audit"), shelf = directory.Sub("shelf");

@@ -15,6 +15,7 @@ public sealed class BackupTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_backup_under_load_restores_to_another_cluster_and_boots_tarantool()
     {
         string full, backup, keys = directory.Sub("keys");

@@ -19,6 +19,7 @@ public sealed class StrictStorageTests : IDisposable
 
     /// <summary>As Kubernetes exchanges a mounted secret: the file that is named stays the same link.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Keys_may_be_exchanged_while_a_server_writes()
     {
         string secrets = directory.Sub("secrets"), file = Path.Combine(secrets, "credentials");
@@ -109,6 +110,7 @@ public sealed class StrictStorageTests : IDisposable
     [InlineData(403, "SignatureDoesNotMatch", null, "does not accept the credentials")]
     [InlineData(403, "AccessDenied", null, "allow them to list it")]
     [InlineData(501, "NotImplemented", null, "the storage says no (NotImplemented, HTTP 501)")]
+    [Trait("speed", "slow")]
     public async Task A_refusal_names_the_cause_in_one_line(int status, string code, string? region, string expected)
     {
         storage.Refusal = (status, code, region);

@@ -57,6 +57,7 @@ public sealed class WholeDirectoryTests : IDisposable
 
     /// <summary>What it has given up it had acknowledged: it must not answer for the rows before it has them again.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_member_that_gave_up_its_logs_gets_the_rows_from_the_others()
     {
         using var cluster = new ScenarioCluster();

@@ -19,6 +19,7 @@ public sealed class WhoseBackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Each_of_two_clusters_comes_back_with_its_own_rows()
     {
         foreach (string name in new[] { "shop", "bank" })
@@ -48,6 +49,7 @@ public sealed class WhoseBackupTests : IDisposable
 
     /// <summary>All machines of a cluster are lost; on the new ones somebody says the same, in whatever order.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task The_same_command_on_new_machines_makes_one_cluster()
     {
         InstanceProcess first = Planned("i1", "shop", replicationFactor: 2), second = Planned("i2", "shop", replicationFactor: 2, peer: first);
@@ -95,6 +97,7 @@ public sealed class WhoseBackupTests : IDisposable
 
     /// <summary>An administrator takes a mistake back by a hot copy and goes on; later the machine is lost.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task What_was_committed_behind_a_copy_that_was_put_back_comes_back()
     {
         InstanceProcess instance = await BeginAsync("i1", "demo");

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Picodata.ClusterUnit;
 
-/// <summary>Who should own which bucket: 10.6 of docs/internals/scenarios.md.</summary>
+/// <summary>Who should own which bucket: docs/internals/scenarios.md.</summary>
 public sealed class BucketAssignmentTests
 {
     private readonly ClusterBuilder builder = new(1);

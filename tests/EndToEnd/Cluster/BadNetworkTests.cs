@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd;
 
-/// <summary>Issue 3 point 4: networks that are slow or lose packets, and a primary that stands still. Nothing acknowledged is lost, nothing stale is read, and service goes on.</summary>
+/// <summary>Networks that are slow or lose packets, and a primary that stands still. Nothing acknowledged is lost, nothing stale is read, and service goes on.</summary>
 [Trait("speed", "long")]
 [Trait("peer", "ip")]
 public sealed class BadNetworkTests : IDisposable

@@ -12,6 +12,7 @@ public sealed class FailoverPlannedTests : IDisposable
 
     /// <summary>SIGTERM hands over first: writers go on elsewhere, nothing is left unknown but what a connection had in flight when its session ended.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_stopped_primary_hands_over()
     {
         await using ClusterProcesses cluster = await StartAsync(2);

@@ -4,7 +4,7 @@ using Xunit;
 namespace Picodata.EndToEnd;
 
 /// <summary>
-/// Issue 3 point 3: instances are killed under writers, again and again. Somebody else takes over by himself, in time; nothing that was acknowledged is lost;
+/// Instances are killed under writers, again and again. Somebody else takes over by himself, in time; nothing that was acknowledged is lost;
 /// the killed one comes back and is in sync again.
 /// </summary>
 public sealed class FailoverTests : IDisposable
@@ -19,6 +19,7 @@ public sealed class FailoverTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public Task Nothing_acknowledged_is_lost_when_the_primary_or_the_leader_is_killed() => KillAsync(instances: 3, replicationFactor: 3, rounds: 2);
 
     [Fact]

@@ -15,6 +15,7 @@ public sealed class GlobalRowsTests : IDisposable
     public void Dispose() => cluster.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Whoever_reads_elsewhere_finds_what_was_acknowledged_before()
     {
         InstanceProcess home = await cluster.StartAsync("i1"), other = await cluster.StartAsync("i2");
@@ -48,6 +49,7 @@ public sealed class GlobalRowsTests : IDisposable
 
     /// <summary>Npgsql goes by <c>in_hot_standby</c>, other drivers and monitoring by <c>pg_is_in_recovery()</c>: both tell what the session may do, not where it came in.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Clients_with_several_hosts_find_the_one_they_want()
     {
         InstanceProcess home = await cluster.StartAsync("i1", "--init-replication-factor", "2"), replica = await cluster.StartAsync("i2");

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd;
 
-/// <summary>Issue 3 point 6: what clients of real processes see under faults is linearizable.</summary>
+/// <summary>What clients of real processes see under faults is linearizable.</summary>
 public sealed class HistoryTests : IDisposable
 {
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(30);

@@ -41,6 +41,7 @@ public sealed partial class MovedClusterTests : IDisposable
     public void Dispose() => cluster.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Stopped_cleanly_it_goes_on_by_itself_as_a_cluster_of_its_own()
     {
         InstanceProcess[] instances = await BeginAsync(3, 1);

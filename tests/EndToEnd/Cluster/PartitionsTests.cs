@@ -4,7 +4,7 @@ using Xunit;
 namespace Picodata.EndToEnd;
 
 /// <summary>
-/// Issue 3 point 4: links between instances are cut while clients read and write through all of them. Nothing acknowledged is lost, nothing stale is read, and whoever can
+/// Links between instances are cut while clients read and write through all of them. Nothing acknowledged is lost, nothing stale is read, and whoever can
 /// reach a majority that holds the rows is served; after the cuts are mended everything is whole again.
 /// </summary>
 [Trait("peer", "ip")]

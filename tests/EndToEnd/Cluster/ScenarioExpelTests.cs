@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>Leaving for ever: 10.5 of docs/internals/scenarios.md through real processes.</summary>
+/// <summary>Leaving for ever: docs/internals/scenarios.md through real processes.</summary>
 public sealed class ScenarioExpelTests : IDisposable
 {
     private const string States = "SELECT name, CAST(current_state AS TEXT) LIKE '%Expelled%' FROM _pico_instance ORDER BY name";

@@ -129,6 +129,7 @@ public sealed class ScenarioFullTests : IDisposable
 
     /// <summary>Parameters that govern an instance's files are heard by replicas, too, and by the other replicasets.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Parameters_of_alter_system_reach_replicas_at_once()
     {
         InstanceProcess first = await cluster.StartAsync("i1", "--init-replication-factor", "2", "--failure-domain", "zone=a");

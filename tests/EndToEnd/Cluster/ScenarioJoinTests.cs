@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>Joining under difficulties: what 10.1, 10.2 and 10.5 of docs/internals/scenarios.md try with real processes.</summary>
+/// <summary>Joining under difficulties: the cases of docs/internals/scenarios.md, with real processes.</summary>
 public sealed class ScenarioJoinTests : IDisposable
 {
     private const string Uuids = "SELECT uuid FROM _pico_instance ORDER BY raft_id";
@@ -51,6 +51,7 @@ public sealed class ScenarioJoinTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_join_that_was_cut_off_can_be_ended_after_a_try_with_other_options()
     {
         InstanceProcess first = await cluster.StartAsync("i1", "--init-replication-factor", "2", "--failure-domain", "zone=a");

@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>Who goes where: 10.1 (4, 5, 6, 9, 10, 11, 12, 15, 16, 21, 24) of docs/internals/scenarios.md through real processes.</summary>
+/// <summary>Who goes where: docs/internals/scenarios.md through real processes.</summary>
 public sealed class ScenarioPlacementTests : IDisposable
 {
     private readonly ScenarioCluster cluster = new();
@@ -10,6 +10,7 @@ public sealed class ScenarioPlacementTests : IDisposable
     public void Dispose() => cluster.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task The_first_command_of_the_documentation_begins_a_cluster_whose_pairs_stand_in_different_domains()
     {
         InstanceProcess first = await cluster.StartAsync("i1", "--init-replication-factor", "2", "--failure-domain", "region=us,zone=us-west-1");

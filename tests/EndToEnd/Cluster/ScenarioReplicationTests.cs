@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>10.4 (2, 12) of docs/internals/scenarios.md: what differs in how far rows have come when they are acknowledged.</summary>
+/// <summary>docs/internals/scenarios.md: what differs in how far rows have come when they are acknowledged.</summary>
 public sealed class ScenarioReplicationTests : IDisposable
 {
     private readonly ScenarioCluster cluster = new();

@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>Coming back: 10.1 (1-3), 10.2 and 10.3 of docs/internals/scenarios.md, and beginning anew when a majority is lost, through real processes.</summary>
+/// <summary>Coming back: docs/internals/scenarios.md, and beginning anew when a majority is lost, through real processes.</summary>
 public sealed class ScenarioRestartTests : IDisposable
 {
     private const string Master = "SELECT current_master_name FROM _pico_replicaset WHERE name = 'default_1'";

@@ -131,7 +131,7 @@ public sealed class SpreadTablesTests : IDisposable
         Assert.Contains("was given up by its operator", (await cluster[lost[1]].RefusesAsync()).Output);
     }
 
-    /// <summary>10.4 (15), 10.5 (3) and 10.6 (1, 2, 4) of docs/internals/scenarios.md.</summary>
+    /// <summary>docs/internals/scenarios.md.</summary>
     [Fact]
     [Trait("speed", "long")]
     public async Task A_replicaset_is_drained_before_it_leaves_and_meanwhile_nothing_pretends_to_be_whole()

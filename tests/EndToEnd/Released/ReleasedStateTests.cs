@@ -51,6 +51,7 @@ public sealed partial class ReleasedStateTests : IDisposable
 
     /// <summary>All machines of a cluster with spread tables are put back from copies: the operator says that there is nothing newer, and it goes on.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_cluster_opens()
     {
         await ReleasedState.UnpackAsync(ReleasedState.Cluster, directory.Path);

@@ -1,7 +1,7 @@
 using Picodata.Core;
 using Picodata.Sql;
-using Picodata.Unit.Sql.Execution;
 using Picodata.Unit.Golden;
+using Picodata.Unit.Sql.Execution;
 using Xunit;
 
 namespace Picodata.Unit.Sql.Session;
@@ -33,7 +33,8 @@ public sealed class SessionBoundsTests
         Assert.Equal(10, Datum.Record([.. Enumerable.Repeat(row, 10)]).AsRecord.Length);
         Datum[] many = [.. Enumerable.Repeat(row, 11)];
         Assert.Equal(SqlStates.ProgramLimitExceeded, Assert.Throws<DbException>(() => Datum.Record(many)).SqlState);
-        Assert.Equal(SqlStates.ProgramLimitExceeded, Assert.Throws<DbException>(() => Datum.Array(DatumArray.Of(SqlType.Record, many))).SqlState);
+        Assert.Equal(
+            SqlStates.ProgramLimitExceeded, Assert.Throws<DbException>(() => Datum.Array(DatumArray.Of(SqlType.Record, many))).SqlState);
     }
 
     [Theory]
