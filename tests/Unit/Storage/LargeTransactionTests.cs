@@ -132,6 +132,7 @@ public sealed class LargeTransactionTests
         });
         await database.WaitDurableAsync(Commit(database, rows => TestTables.Put(rows, Table, 7, 77)), CancellationToken.None);
 
+        Assert.Empty(listener.Failures);
         (long after, long last, ReadOnlyMemory<byte> rows) = Assert.Single(listener.Large);
         var shipped = new Picodata.Storage.Log.ShippedTransactions(rows, component: 1, after);
         Assert.True(shipped.MoveNext());
@@ -204,6 +205,8 @@ public sealed class LargeTransactionTests
 
     private sealed class Listener : ILogListener
     {
+        public List<string> Failures { get; } = [];
+
         public List<(long After, long Last, ReadOnlyMemory<byte> Rows)> Large { get; } = [];
 
         public void WrittenLarge(long afterLsn, long lastLsn, Func<ReadOnlyMemory<byte>> copy) => Large.Add((afterLsn, lastLsn, copy()));
@@ -216,8 +219,8 @@ public sealed class LargeTransactionTests
         {
         }
 
-        public void TakenBack(long lsn, string reason) => Assert.Fail(reason);
+        public void TakenBack(long lsn, string reason) => Failures.Add(reason);
 
-        public void Stopped(string reason) => Assert.Fail(reason);
+        public void Stopped(string reason) => Failures.Add(reason);
     }
 }
