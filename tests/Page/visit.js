@@ -59,16 +59,16 @@ async function loseZone() {
   assert.ok(times.at(-1) < 1000);
   await sees('.verdict', /Clients are served.*default_1: 1 of 2 copies in sync.*Would not survive the loss of: zone B, zone C/s);
   await page.hover('[data-domain=B]');
-  await sees('.loss', /Service would stop.*The last copy in sync of default_1/s);
+  await sees('.loss', /Service would stop.*The last in-sync copy of default_1/s);
   await look(page, 'zone-lost');
 }
 
 async function backUp() {
   await go('Backups');
   await press('Back up now');
-  await sees('.notice', 'The backup is made');
+  await sees('.notice', 'The backup is complete');
   await press('Verify');
-  await sees('.notice', 'The backup is whole');
+  await sees('.notice', 'The backup is intact');
   await press('Test restore');
   await sees('.notice', 'all rows compared');
   await sees('tr[data-backup]', /took \d/);
@@ -113,7 +113,7 @@ async function onTelephone() {
 async function loseAll() {
   await go('Cluster');
   await order('kill', 'i2');
-  await sees('.verdict', /No majority. Clients are not served.*They are with i2.*picodata recover --plan/s);
+  await sees('.verdict', /No majority. Clients are not served.*They are on i2.*picodata recover --plan/s);
   await look(page, 'no-majority');
   await page.reload();
   await press('admin · Log out');

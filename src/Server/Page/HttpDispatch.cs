@@ -45,13 +45,13 @@ internal sealed class HttpDispatch(ClusterPage page, string? whyOff, RequestDele
         }
         catch (Exception ended) when (ended is OperationCanceledException or ObjectDisposedException)
         {
-            await RefuseAsync(call, HttpRefusal.Unavailable("the instance stops, or its rows are being replaced"));
+            await RefuseAsync(call, HttpRefusal.Unavailable("the instance is stopping, or its rows are being replaced"));
         }
         catch (Exception failure) when (!context.RequestAborted.IsCancellationRequested)
         {
             // the root of a request, as the session loop is of a statement
             log.LogError(failure, "{Method} {Path} failed", context.Request.Method, path);
-            await RefuseAsync(call, new HttpRefusal(500, "error", "internal error: the instance's log tells more"));
+            await RefuseAsync(call, new HttpRefusal(500, "error", "internal error: see the instance's log"));
         }
     }
 
@@ -90,13 +90,13 @@ internal sealed class HttpDispatch(ClusterPage page, string? whyOff, RequestDele
         if (known.FirstOrDefault(route => route.Method == method) is not { } found)
         {
             call.Context.Response.Headers.Allow = known.Length == 0 ? default : string.Join(", ", known.Select(route => route.Method));
-            throw known.Length == 0 ? HttpRefusal.NotFound("there is no such route") : new HttpRefusal(405, "badRequest", $"this route does not take {method}");
+            throw known.Length == 0 ? HttpRefusal.NotFound("there is no such route") : new HttpRefusal(405, "badRequest", $"this route does not support {method}");
         }
 
         bool needsCluster = found.Access != RouteAccess.Anybody || found.Takes is not null;
         if (needsCluster && !page.HasCluster)
         {
-            throw HttpRefusal.Unavailable("the instance is starting: it reads its files, or looks for its cluster");
+            throw HttpRefusal.Unavailable("the instance is starting: it is reading its files or looking for its cluster");
         }
 
         Visitor? visitor = found.Access is RouteAccess.User or RouteAccess.Admin ? (await page.Sessions.UseAsync(call.Authorization, TokenPurpose.Enter, call.Cancel)).Visitor : null;

@@ -84,7 +84,7 @@ internal sealed record HttpCall(HttpContext Context, ClusterPage Page, string Pa
         }
         catch (JsonException unreadable)
         {
-            throw HttpRefusal.BadRequest($"the body is not the JSON object that this route takes (at {unreadable.Path ?? "$"})");
+            throw HttpRefusal.BadRequest($"the body is not the JSON object that this route expects (at {unreadable.Path ?? "$"})");
         }
     }
 }

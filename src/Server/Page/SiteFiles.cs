@@ -8,7 +8,7 @@ internal static class SiteFiles
     /// <summary>404 when there is none of this name.</summary>
     public static async Task WriteAsync(HttpContext context, string name)
     {
-        await using Stream file = typeof(SiteFiles).Assembly.GetManifestResourceStream("site/" + name) ?? throw HttpRefusal.NotFound("the page has no such file");
+        await using Stream file = typeof(SiteFiles).Assembly.GetManifestResourceStream("site/" + name) ?? throw HttpRefusal.NotFound("the web UI has no such file");
         context.Response.ContentType = Path.GetExtension(name) switch
         {
             ".html" => "text/html; charset=utf-8",

@@ -45,7 +45,7 @@ internal sealed class PageSessions(InstanceContext here, Membership member, Page
     {
         if (said is not { Username: { Length: > 0 } user, Password: { } password })
         {
-            throw HttpRefusal.BadRequest("a log-in needs \"username\" and \"password\"");
+            throw HttpRefusal.BadRequest("a login needs \"username\" and \"password\"");
         }
 
         IPasswordLogins known = users.Current ?? throw HttpRefusal.Unavailable($"{member.Self.Name} has no copy of the users yet: log in at another instance");
@@ -65,7 +65,7 @@ internal sealed class PageSessions(InstanceContext here, Membership member, Page
 
         if (!await proving)
         {
-            here.Loggers.CreateLogger("Http").LogWarning("log-in of user {User} from {Address} was refused: password authentication failed", user, address);
+            here.Loggers.CreateLogger("Http").LogWarning("login of user {User} from {Address} was refused: password authentication failed", user, address);
             throw new HttpRefusal(401, "wrongCredentials", "invalid credentials");
         }
 
@@ -102,7 +102,7 @@ internal sealed class PageSessions(InstanceContext here, Membership member, Page
         catch (PeerException failed)
         {
             // one that is only slow has the session still
-            const string Why = "the instance at which the session began does not answer";
+            const string Why = "the instance that created the session does not answer";
             throw failed.Failure == PeerFailure.Unknown ? HttpRefusal.Unavailable(Why) : HttpRefusal.SessionEnded(Why);
         }
     }

@@ -104,7 +104,7 @@ internal sealed class OriginalRoutes(InstanceContext here, Membership member, Pi
         }
         catch (PeerException silent)
         {
-            throw HttpRefusal.Unavailable($"instance {row.Name} does not tell its settings: {silent.Message}");
+            throw HttpRefusal.Unavailable($"instance {row.Name} did not return its settings: {silent.Message}");
         }
     }
 }

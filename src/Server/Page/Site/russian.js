@@ -73,7 +73,7 @@ export const russian = {
   async: 'асинхронный',
   noBuckets: 'без бакетов',
   noInstances: 'инстансов пока нет',
-  home: 'выполняет сессии',
+  home: 'выполняет SQL-сессии',
   copies: (part, all) => `копий: ${part} из ${all}`,
   buckets: number => `бакетов: ${number}`,
   coming: number => `прибывает ${number}`,

@@ -48,7 +48,7 @@ internal sealed class BackupJobs(InstanceContext here, TrialRestore trial, Shelf
         bool restores = order.Work == HomeWork.RestoreOnTrial;
         if (restores && trial.WhyNot() is { } reason)
         {
-            throw new HttpRefusal(409, "conflict", $"backup {name} cannot be restored on trial here: {reason}");
+            throw new HttpRefusal(409, "conflict", $"a test restore of backup {name} cannot run here: {reason}");
         }
 
         string directory = Path.Combine(here.Config.BackupDir, name);
@@ -79,7 +79,7 @@ internal sealed class BackupJobs(InstanceContext here, TrialRestore trial, Shelf
         {
             if (last is { Ended: null } running)
             {
-                throw new HttpRefusal(409, "conflict", $"a {running.Kind} job is running: wait for its end");
+                throw new HttpRefusal(409, "conflict", $"a {running.Kind} job is running: wait until it finishes");
             }
 
             BackupJob job = last = new BackupJob(here.Chance.NextUuid(), kind, backup, here.Time.GetUtcNow(), null, null, null, []);
@@ -99,7 +99,7 @@ internal sealed class BackupJobs(InstanceContext here, TrialRestore trial, Shelf
         {
             // the root of the job: whatever it was, the page tells it
             error = (failed.InnerException as PgServerException ?? failed).Message;
-            here.Log.LogError("the {Kind} job of the page FAILED: {Reason}", kind, error);
+            here.Log.LogError("the {Kind} job started from the web UI FAILED: {Reason}", kind, error);
         }
 
         shelf.Forget();

@@ -23,7 +23,7 @@ internal sealed class HomeCalls(InstanceContext here, Membership member, HomeDes
         }
         catch (PeerException failed)
         {
-            throw HttpRefusal.Unavailable($"the primary of {member.Model.DataReplicaset} does not serve the page: {failed.Message}");
+            throw HttpRefusal.Unavailable($"the primary of {member.Model.DataReplicaset} did not answer the web UI's request: {failed.Message}");
         }
     }
 

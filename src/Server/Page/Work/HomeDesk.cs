@@ -33,7 +33,7 @@ internal sealed class HomeDesk(InstanceContext here, Membership member, Instance
     {
         if (!IsPrimary || users.Current is not { } known)
         {
-            throw HttpRefusal.Unavailable("no instance runs sessions at this moment");
+            throw HttpRefusal.Unavailable("no instance can run SQL sessions right now");
         }
 
         if (WhyEnded(known.StandingOf(order.Visitor.User), order.Visitor) is { } refusal)
@@ -49,7 +49,7 @@ internal sealed class HomeDesk(InstanceContext here, Membership member, Instance
             HomeWork.ListBackups => new HomeAnswer(Backups: await shelf.TellAsync(order.Visitor, isPrimary: true, jobs.Last, cancel)),
             HomeWork.BackUp or HomeWork.BackUpChanges => new HomeAnswer(Job: jobs.BackUp(order, limit => ConnectAsync(order, limit))),
             HomeWork.Verify or HomeWork.RestoreOnTrial => new HomeAnswer(Job: jobs.Verify(order)),
-            _ => throw HttpRefusal.Unavailable($"{member.Self.Name} runs version {ProgramVersion.Text}, which does not know this order"),
+            _ => throw HttpRefusal.Unavailable($"{member.Self.Name} runs version {ProgramVersion.Text}, which does not support this request"),
         };
     }
 
