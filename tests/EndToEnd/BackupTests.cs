@@ -42,10 +42,10 @@ public sealed class BackupTests : IDisposable
             Assert.Equal(0, await instance.StopAsync());
         }
 
-        Assert.Contains("were not looked at", await Peer.PicodataAsync(0, "backup", "verify", full), StringComparison.Ordinal);
+        Assert.Contains("rows were not checked", await Peer.PicodataAsync(0, "backup", "verify", full), StringComparison.Ordinal);
         Assert.Contains(" tables, signed", await Peer.PicodataAsync(0, ["backup", "verify", full, .. read]), StringComparison.Ordinal);
         Assert.Contains(" tables, signed", await Peer.PicodataAsync(0, ["backup", "verify", backup, .. read]), StringComparison.Ordinal);
-        Assert.Contains($"incremental, continues {Path.GetFileName(full)}", await Peer.PicodataAsync(0, "backup", "list", Path.GetDirectoryName(full)!), StringComparison.Ordinal);
+        Assert.Contains($"incremental, based on {Path.GetFileName(full)}", await Peer.PicodataAsync(0, "backup", "list", Path.GetDirectoryName(full)!), StringComparison.Ordinal);
         Assert.Contains("was not removed", await Peer.PicodataAsync(1, "backup", "delete", full), StringComparison.Ordinal);
         Assert.Contains("the private key is needed", await Peer.PicodataAsync(1, "restore", "--path", backup, "--instance-dir", directory.Sub("r1")), StringComparison.Ordinal);
         await Peer.PicodataAsync(0, ["restore", "--path", backup, "--instance-dir", directory.Sub("r1"), .. read]);
@@ -77,7 +77,7 @@ public sealed class BackupTests : IDisposable
             cluster.Kill(await cluster.PrimaryAsync());
             await writers.FirstAfterAsync(killed, TimeSpan.FromSeconds(60));
             string later = (string)(await cluster.AskAsync("BACKUP INCREMENTAL"))!;
-            Assert.Contains($"{later}  ", (await Peer.PicodataAsync(0, "backup", "list", shelf)).Split('\n').Single(line => line.Contains("incremental, continues", StringComparison.Ordinal)), StringComparison.Ordinal);
+            Assert.Contains($"{later}  ", (await Peer.PicodataAsync(0, "backup", "list", shelf)).Split('\n').Single(line => line.Contains("incremental, based on", StringComparison.Ordinal)), StringComparison.Ordinal);
             await Peer.PicodataAsync(0, "backup", "verify", Path.Combine(shelf, later));
             await writers.StopAsync();
             before = [.. writers.Acks];
@@ -90,7 +90,7 @@ public sealed class BackupTests : IDisposable
         string log = await Peer.PicodataAsync(0, "backup", "log", shelf, "--archive", archive);
         string drop = log.Split('\n').Single(line => line.Contains($"DROP {AckedWriters.Table}", StringComparison.Ordinal));
         string lsn = drop.Split("LSN ")[1].Split('-', ' ')[0];
-        Assert.Contains($"behind LSN {named} ", await Peer.PicodataAsync(0, "restore", "--path", shelf, "--archive", archive, "--before-transaction", lsn, "--instance-dir", directory.Sub("r1")), StringComparison.Ordinal);
+        Assert.Contains($"after LSN {named}, ", await Peer.PicodataAsync(0, "restore", "--path", shelf, "--archive", archive, "--before-transaction", lsn, "--instance-dir", directory.Sub("r1")), StringComparison.Ordinal);
         using InstanceProcess restored = await InstanceProcess.StartAsync(directory.Sub("r1"));
         string[] present = await Tarantool.RowsAsync(restored, $"SELECT id FROM {AckedWriters.Table}");
         Assert.Empty(before.Select(ack => ack.Id.ToString()).Except(present));

@@ -31,11 +31,11 @@ public sealed class ObjectStorageTests : IDisposable
         string log = await File.ReadAllTextAsync(instance.LogFile);
         Assert.DoesNotContain(ObjectStorage.Secret, log + await ReadConfigurationAsync(storage), StringComparison.Ordinal);
 
-        Assert.Contains($"incremental, continues {full}", await Peer.PicodataAsync(0, ["backup", "list", Shelf, .. Reach(storage)]), StringComparison.Ordinal);
+        Assert.Contains($"incremental, based on {full}", await Peer.PicodataAsync(0, ["backup", "list", Shelf, .. Reach(storage)]), StringComparison.Ordinal);
         Assert.Contains("compared with the backup's own count", await Peer.PicodataAsync(0, ["restore", "--path", $"{Shelf}/{last}", "--instance-dir", directory.Sub("r1"), .. Reach(storage)]), StringComparison.Ordinal);
         Assert.Contains("there is no bucket gone: create it", (await Assert.ThrowsAsync<PostgresException>(() => instance.ScalarAsync("BACKUP TO 's3://gone/night'"))).MessageText, StringComparison.Ordinal);
         await File.WriteAllTextAsync(storage.CredentialsFile, "[default]\naws_access_key_id = somebody\naws_secret_access_key = else\n");
-        Assert.Contains("does not accept the credentials", await Peer.PicodataAsync(1, ["backup", "list", Shelf, .. Reach(storage)]), StringComparison.Ordinal);
+        Assert.Contains("the credentials were rejected", await Peer.PicodataAsync(1, ["backup", "list", Shelf, .. Reach(storage)]), StringComparison.Ordinal);
     }
 
     /// <summary>The log is in the bucket a moment after each commit: so the loss of the machine costs that moment, and a mistake nothing.</summary>
@@ -85,14 +85,14 @@ public sealed class ObjectStorageTests : IDisposable
         await instance.StartAgainAsync();
         string next = (string)(await instance.ScalarAsync("BACKUP"))!;
         Assert.Empty(await storage.UploadsAsync());
-        Assert.Contains(" is whole: ", await Peer.PicodataAsync(0, ["backup", "verify", $"{Shelf}/{next}", .. Reach(storage)]), StringComparison.Ordinal);
+        Assert.Contains(" is intact: ", await Peer.PicodataAsync(0, ["backup", "verify", $"{Shelf}/{next}", .. Reach(storage)]), StringComparison.Ordinal);
         Assert.Single((await storage.KeysAsync()).Select(key => key.Split('/')[1]).Distinct());
 
         await instance.ScalarAsync("DELETE FROM t WHERE id > 100");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_keep = 1");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_full_every = 1");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = '* * * * * *'");
-        await UntilAsync(instance, () => Task.FromResult(instance.LogLines().Count(line => line.Contains("was restored on trial", StringComparison.Ordinal)) >= 2));
+        await UntilAsync(instance, () => Task.FromResult(instance.LogLines().Count(line => line.Contains("passed a test restore", StringComparison.Ordinal)) >= 2));
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = ''");
         Assert.True((long)(await instance.ScalarAsync("SELECT count(*) FROM _pico_backup WHERE restore_seconds > 0"))! >= 1);
         Assert.InRange((await storage.KeysAsync()).Count(key => key.EndsWith("/manifest.json", StringComparison.Ordinal)), 1, 2);

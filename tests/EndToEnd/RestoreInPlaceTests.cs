@@ -32,8 +32,8 @@ public sealed class RestoreInPlaceTests : IDisposable
         }
 
         int first = Array.FindIndex(told, text => text.Contains("compared with the backup's own count", StringComparison.Ordinal));
-        Assert.Contains("GIVEN UP: what was committed behind that, LSN ", told[first]);
-        Assert.Equal(2, told.Count(text => text.Contains($"It is begun by instance {names[first]}", StringComparison.Ordinal)));
+        Assert.Contains("GIVEN UP: the commits after that point, LSN ", told[first]);
+        Assert.Equal(2, told.Count(text => text.Contains($"The cluster is started by instance {names[first]}", StringComparison.Ordinal)));
         await StartAsync(names.OrderBy(name => name == names[first] ? 0 : 1));
         await cluster.UntilInSyncAsync(3);
         foreach (string name in names)

@@ -22,12 +22,12 @@ public sealed class ScheduledBackupTests : IDisposable
         await instance.ScalarAsync("ALTER SYSTEM SET backup_keep = 2");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_full_every = 2");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = '* * * * * *'");
-        await UntilAsync(instance, () => instance.LogLines().Count(line => line.Contains("was restored on trial", StringComparison.Ordinal)) >= 4);
+        await UntilAsync(instance, () => instance.LogLines().Count(line => line.Contains("passed a test restore", StringComparison.Ordinal)) >= 4);
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = ''");
         await UntilAsync(instance, () => Directory.GetDirectories(shelf, "restore-trial*").Length == 0);
         Assert.True((long)(await instance.ScalarAsync("SELECT count(*) FROM _pico_backup WHERE restore_seconds > 0 AND restored > moment AND rows > 1000 AND problem IS NULL"))! >= 2);
         Assert.InRange(Directory.GetDirectories(shelf).Length, 2, 4); // an incremental one keeps the one that it continues
-        Assert.Contains(instance.LogLines(), line => line.Contains(", and continues ", StringComparison.Ordinal));
+        Assert.Contains(instance.LogLines(), line => line.Contains(", based on ", StringComparison.Ordinal));
 
         Directory.Delete(shelf, recursive: true);
         await File.WriteAllTextAsync(shelf, "no directory");
@@ -72,7 +72,7 @@ public sealed class ScheduledBackupTests : IDisposable
             await each.ScalarAsync("ALTER SYSTEM SET backup_schedule = '*/2 * * * * *'");
         }
 
-        int Proved(InstanceProcess instance) => instance.LogLines().Count(line => line.Contains("was restored on trial", StringComparison.Ordinal));
+        int Proved(InstanceProcess instance) => instance.LogLines().Count(line => line.Contains("passed a test restore", StringComparison.Ordinal));
         foreach (InstanceProcess each in new[] { bank, shop })
         {
             await UntilAsync(each, () => Proved(each) >= 4);

@@ -44,7 +44,7 @@ public sealed class StrictStorageTests : IDisposable
         Assert.All(storage.Seen.Where(key => key.StartsWith("log/", StringComparison.Ordinal) && key.EndsWith(".xlog", StringComparison.Ordinal)), key => Assert.Contains("-000001/", key, StringComparison.Ordinal));
 
         storage.Keys.Clear();
-        Assert.Contains("out of date", await Peer.PicodataAsync(1, ["backup", "list", Shelf, .. Reach(file)]), StringComparison.Ordinal);
+        Assert.Contains("have expired", await Peer.PicodataAsync(1, ["backup", "list", Shelf, .. Reach(file)]), StringComparison.Ordinal);
 
         void Exchange(string id)
         {
@@ -105,9 +105,9 @@ public sealed class StrictStorageTests : IDisposable
     [InlineData(301, "PermanentRedirect", "eu-west-1", "in region eu-west-1: set `instance.s3.region`")]
     [InlineData(400, "AuthorizationHeaderMalformed", "eu-west-1", "in region eu-west-1: set `instance.s3.region`")]
     [InlineData(404, "NoSuchBucket", null, "there is no bucket safe: create it")]
-    [InlineData(403, "RequestTimeTooSkewed", null, "clock is wrong")]
-    [InlineData(400, "ExpiredToken", null, "out of date")]
-    [InlineData(403, "SignatureDoesNotMatch", null, "does not accept the credentials")]
+    [InlineData(403, "RequestTimeTooSkewed", null, "the clocks of this machine and the object storage differ")]
+    [InlineData(400, "ExpiredToken", null, "have expired")]
+    [InlineData(403, "SignatureDoesNotMatch", null, "the credentials were rejected")]
     [InlineData(403, "AccessDenied", null, "allow them to list it")]
     [InlineData(501, "NotImplemented", null, "the storage says no (NotImplemented, HTTP 501)")]
     [Trait("speed", "slow")]
@@ -121,7 +121,7 @@ public sealed class StrictStorageTests : IDisposable
     /// <summary>The server would have gone to another storage than was said.</summary>
     [Fact]
     public async Task Create_takes_no_options_that_the_server_does_not_hear_of() =>
-        Assert.Contains("--s3-endpoint does nothing here", await Peer.PicodataAsync(1, "backup", "create", directory.Sub("admin.sock"), "--s3-endpoint", storage.Endpoint), StringComparison.Ordinal);
+        Assert.Contains("--s3-endpoint has no effect here", await Peer.PicodataAsync(1, "backup", "create", directory.Sub("admin.sock"), "--s3-endpoint", storage.Endpoint), StringComparison.Ordinal);
 
     private string[] Reach(string file) => ["--s3-endpoint", storage.Endpoint, "--s3-credentials-file", file];
 

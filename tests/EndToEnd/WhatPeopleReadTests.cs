@@ -12,19 +12,19 @@ public sealed class WhatPeopleReadTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Theory]
-    [InlineData("--peer names nobody", "status", "--peer", "")]
+    [InlineData("--peer is empty", "status", "--peer", "")]
     [InlineData("127.0.0.1:2 cannot be reached", "status", "--peer", "127.0.0.1:2")]
-    [InlineData("--timeout takes seconds", "status", "--timeout", "-1")]
-    [InlineData("--timeout takes seconds", "status", "--timeout", "NaN")]
+    [InlineData("--timeout must be between", "status", "--timeout", "-1")]
+    [InlineData("--timeout must be between", "status", "--timeout", "NaN")]
     [InlineData("'x' for option '--keep'", "backup", "prune", "{}", "--keep", "x")]
     [InlineData("manifest.json: it does not end with its own checksum", "backup", "cat", "{}/torn", "x")]
     [InlineData("unknown option '--instnce-dir'; did you mean '--instance-dir'?", "run", "--instnce-dir", "{}/new")]
     [InlineData("unknown command 'stauts'; did you mean 'status'?", "stauts")]
     [InlineData("a name cannot have control characters", "run", "--instance-dir", "{}/new", "--instance-name", "db1\nFORGED")]
-    [InlineData("that is a directory; name the socket in it", "admin", "{}/torn")]
-    [InlineData("there is none", "admin", "{}/nothing.sock")]
-    [InlineData("nobody listens there", "admin", "{}/file")]
-    [InlineData("nobody listens there", "backup", "create", "{}/file")]
+    [InlineData("that is a directory; specify the socket in it", "admin", "{}/torn")]
+    [InlineData("it does not exist", "admin", "{}/nothing.sock")]
+    [InlineData("no process is listening on it", "admin", "{}/file")]
+    [InlineData("no process is listening on it", "backup", "create", "{}/file")]
     [InlineData("cannot listen on 192.0.2.1:5555 (pg)", "run", "--instance-dir", "{}/new", "--pg-listen", "192.0.2.1:5555", "--iproto-listen", "127.0.0.1:0", "--http-listen", "127.0.0.1:0")]
     [InlineData("line 2", "run", "--config", "{}/bad.yaml")]
     public async Task A_mistake_is_answered_with_a_sentence(string expected, params string[] command)
@@ -92,7 +92,7 @@ public sealed class WhatPeopleReadTests : IDisposable
             end = await InterruptAsync(instance, signal);
         }
 
-        Assert.Equal((expected, "picodata: interrupted; the server gave the backup up, and nothing is left of it"), end);
+        Assert.Equal((expected, "picodata: interrupted; the server cancelled the backup and removed its files"), end);
         Assert.Empty(Directory.EnumerateFileSystemEntries(made));
     }
 

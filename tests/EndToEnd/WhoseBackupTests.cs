@@ -88,7 +88,7 @@ public sealed class WhoseBackupTests : IDisposable
         Assert.Contains("LSN", await Peer.PicodataAsync(0, [.. restore, "--archive", Archive]), StringComparison.Ordinal);
         Directory.Delete(directory.Sub("new"), recursive: true);
         Assert.Contains("there is no such directory", await Peer.PicodataAsync(1, [.. restore, "--archive", directory.Sub("archvie")]), StringComparison.Ordinal);
-        Assert.Contains("NOT ALL", await Peer.PicodataAsync(3, [.. restore, "--archive", directory.Sub("archvie"), "--plan"]), StringComparison.Ordinal);
+        Assert.Contains("INCOMPLETE, needs --incomplete", await Peer.PicodataAsync(3, [.. restore, "--archive", directory.Sub("archvie"), "--plan"]), StringComparison.Ordinal);
         Assert.False(Directory.Exists(directory.Sub("new")) && Directory.EnumerateFileSystemEntries(directory.Sub("new")).Any());
         Assert.Contains("LEFT OUT", await Peer.PicodataAsync(3, [.. restore, "--archive", directory.Sub("archvie"), "--incomplete"]), StringComparison.Ordinal);
         using InstanceProcess restored = await InstanceProcess.StartAsync(directory.Sub("new"));
@@ -145,8 +145,8 @@ public sealed class WhoseBackupTests : IDisposable
 
         string snapshot = Directory.EnumerateFiles(forged, "*.snap").Single();
         File.Copy(snapshot, Path.Combine(signed, Path.GetFileName(snapshot)));
-        Assert.Contains("nobody has signed it", await Peer.PicodataAsync(1, [.. restore, signed]), StringComparison.Ordinal);
-        Assert.Contains("nobody has signed it", await Peer.PicodataAsync(1, [.. restore, directory.Sub("i1")]), StringComparison.Ordinal);
+        Assert.Contains("so it is not signed", await Peer.PicodataAsync(1, [.. restore, signed]), StringComparison.Ordinal);
+        Assert.Contains("so it is not signed", await Peer.PicodataAsync(1, [.. restore, directory.Sub("i1")]), StringComparison.Ordinal);
         File.Delete(Path.Combine(forged, "manifest.json.sig"));
         Assert.Contains("it is not signed", await Peer.PicodataAsync(1, [.. restore, forged]), StringComparison.Ordinal);
         Assert.Contains("it is not signed", await Peer.PicodataAsync(1, [.. restore, Shelf]), StringComparison.Ordinal);

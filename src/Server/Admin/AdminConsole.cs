@@ -16,17 +16,17 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
 {
     private const string Help =
         """
-        Statements end with ; (or what \set delimiter says).
+        Statements end with ; (change this with \set delimiter).
             \dt                           list the tables
             \e                            edit the statement in $EDITOR
             \help, help                   this text
-            \q, exit, quit                end the console
-            \sql                          the language is SQL already
+            \q, exit, quit                exit the console
+            \sql                          no effect: the language is always SQL
             \lua                          not available: this instance has no Lua
             \set delimiter X              end statements with X
             \set delimiter default        end statements with ;
-            \set delimiter enter          end statements with the line
-        Ctrl-D ends the console too.
+            \set delimiter enter          end statements at the end of the line
+        Ctrl-D also exits the console.
         """;
 
     private const string Tables =
@@ -117,7 +117,7 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
             errors.WriteLine($"ERROR {problem.SqlState}: {PlainText.ForTerminal(problem.Message)}");
             if (problem.SqlState == SqlStates.SyntaxError && statement.TrimStart().Split('.')[0] is "pico" or "box")
             {
-                errors.WriteLine("HINT: the console speaks SQL, not Lua. See SELECT * FROM _pico_instance, _pico_replicaset or _raft_state, and `picodata status`");
+                errors.WriteLine("HINT: the console accepts SQL, not Lua. See SELECT * FROM _pico_instance, _pico_replicaset or _raft_state, and `picodata status`");
             }
 
             return false;
@@ -136,7 +136,7 @@ internal sealed class AdminConsole(AdminOptions options, TextReader input, TextW
                 output.WriteLine("Language switched to sql");
                 break;
             case ["\\lua"]:
-                errors.WriteLine("this instance has no Lua; the console speaks SQL");
+                errors.WriteLine("this instance has no Lua; the console accepts only SQL");
                 break;
             case ["\\set", "delimiter", var delimiter]:
                 reader.Delimiter = delimiter switch { "default" => ";", "enter" => "", _ => delimiter };

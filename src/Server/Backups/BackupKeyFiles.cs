@@ -16,7 +16,7 @@ internal static class BackupKeyFiles
         }
         catch (Exception unusable) when (unusable is BackupException or IOException or UnauthorizedAccessException)
         {
-            throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"a key for backups cannot be used on this machine: {unusable.Message}", cause: unusable);
+            throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"a backup key cannot be used on this machine: {unusable.Message}", cause: unusable);
         }
     }
 }

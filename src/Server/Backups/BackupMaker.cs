@@ -38,7 +38,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
     public async ValueTask<BackupAnswer> MakeAsync(Coordinator coordinator, BackupWish wish, CancellationToken cancel)
     {
         string where = wish.Root ?? here.Config.BackupDir;
-        here.Log.LogInformation("backup begins in {Root}", where);
+        here.Log.LogInformation("backup started in {Root}", where);
         try
         {
             // only admin may
@@ -47,7 +47,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         }
         catch (Exception failed) when (failed is DbException or OperationCanceledException or PeerException)
         {
-            string reason = failed is OperationCanceledException ? "it was cancelled, its client has gone, or this instance is not primary any more" : failed.Message;
+            string reason = failed is OperationCanceledException ? "the backup was cancelled, its client disconnected, or this instance is no longer primary" : failed.Message;
             here.Log.LogError("backup FAILED in {Root}: {Reason}", where, reason);
             throw;
         }
@@ -81,11 +81,11 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         }
         catch (DiskFullException full)
         {
-            throw new DbException(SqlStates.DiskFull, $"there is no room for a backup in {root}: {full.Message}", hint: "nothing is left of it, and the data are as they were", cause: full);
+            throw new DbException(SqlStates.DiskFull, $"there is not enough space for a backup in {root}: {full.Message}", hint: "the unfinished backup was removed, and the data are unchanged", cause: full);
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {
-            throw new DbException(SqlStates.IoError, $"no backup could be written to {root}: {failed.Message}", hint: "the data are as they were; what may be left of the backup goes with the next one", cause: failed);
+            throw new DbException(SqlStates.IoError, $"no backup could be written to {root}: {failed.Message}", hint: "the data are unchanged; the next backup removes anything left of this one", cause: failed);
         }
         finally
         {
@@ -171,11 +171,11 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         BackupManifest made = await Task.Run(() => WriteBackup(order, wish.IsIncremental ? origin : null, image, remarks, cancel), cancel);
         here.Log.LogInformation(
             "backup {Name} is complete in {Root}: {Rows} rows up to LSN {Lsn}, {Bytes} bytes{Parent}",
-            made.Name, root, made.Rows, made.Lsn, made.Bytes, made.Parent is { } parent ? $", and continues {parent.Name}" : "");
+            made.Name, root, made.Rows, made.Lsn, made.Bytes, made.Parent is { } parent ? $", based on {parent.Name}" : "");
         remarks.AddRange(about.Omitted.Describe().Select(omitted => OmissionPrefix + omitted));
         if (made.IsPartial)
         {
-            remarks.Add($"this backup is PARTIAL: it lacks the rows of replicaset {string.Join(", ", made.MissingReplicasets)}, and is restored with --incomplete only");
+            remarks.Add($"this backup is PARTIAL: it lacks the rows of replicaset {string.Join(", ", made.MissingReplicasets)}, and can be restored only with --incomplete");
         }
 
         KeepLogForNext(database, made.Lsn, wish.IsIncremental);
@@ -222,7 +222,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         int found = BackupShelf.List(here.Reachable, root, passesOver: true).Count(backup => backup.Manifest?.ClusterUuid == member.Identity.ClusterUuid);
         if (found > keep)
         {
-            remarks.Add($"{found} backups are kept, although backup_keep is {keep}: that is applied behind those of backup_schedule only. This removes older ones: picodata backup prune {root} --keep {keep} --cluster {member.Identity.ClusterUuid:D}");
+            remarks.Add($"{found} backups are kept, although backup_keep is {keep}: that limit is applied only after scheduled backups. To remove older backups, run: picodata backup prune {root} --keep {keep} --cluster {member.Identity.ClusterUuid:D}");
         }
     }
 
@@ -266,12 +266,12 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
 
         if (before.Encryption is not null && writer.Recipients.Count == 0)
         {
-            remarks.Add($"this backup is NOT ENCRYPTED, and {before.Name} was: instance {member.Self.Name} has no backup_encryption_key");
+            remarks.Add($"this backup is NOT ENCRYPTED, although {before.Name} was: instance {member.Self.Name} has no backup_encryption_key");
         }
 
         if (writer.Signer is null && reachable.FileExists(Path.Combine(directory, BackupManifest.SignatureName)))
         {
-            remarks.Add($"this backup is not signed, and {before.Name} was: instance {member.Self.Name} has no backup_signing_key");
+            remarks.Add($"this backup is not signed, although {before.Name} was: instance {member.Self.Name} has no backup_signing_key");
         }
     }
 
@@ -290,7 +290,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         }
         catch (DbException refused)
         {
-            here.Log.LogInformation("the log behind the backup is not kept for the next one: {Reason}", refused.Message);
+            here.Log.LogInformation("the log after this backup is not kept, so the next backup may have to be full: {Reason}", refused.Message);
         }
     }
 

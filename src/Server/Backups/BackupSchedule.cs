@@ -61,7 +61,7 @@ internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, 
     {
         if (parameter == "backup_schedule" && value.Kind == DatumKind.Text && value.AsText.Length > 0 && BackupSlots.Parse(value.AsText)?.After(DateTimeOffset.UtcNow) is null)
         {
-            throw new DbException(SqlStates.InvalidParameterValue, $"'{value.AsText}' is no schedule", hint: "write it as cron does, in UTC: '30 2 * * *' is half past two every night, '0 */6 * * *' every six hours, '' never");
+            throw new DbException(SqlStates.InvalidParameterValue, $"'{value.AsText}' is not a valid schedule", hint: "use cron syntax, in UTC: '30 2 * * *' is half past two every night, '0 */6 * * *' every six hours, '' never");
         }
     }
 
@@ -118,7 +118,7 @@ internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, 
     {
         if (backups.Any(backup => backup > now + Tolerance))
         {
-            log.LogWarning("a backup is dated {Future:u}, and it is {Now:u}: the clock of the machine that made it was wrong, or this one's is; the schedule goes by the others", backups.Max(), now);
+            log.LogWarning("a backup is dated in the future ({Future:u}; it is now {Now:u}): check the clocks of this machine and the one that made it; the schedule ignores that backup", backups.Max(), now);
         }
 
         return backups.Where(backup => backup <= now + Tolerance).Select(backup => Math.Min(backup.UtcTicks, now.UtcTicks)).DefaultIfEmpty(0).Max();
@@ -139,6 +139,6 @@ internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, 
             await work.PruneAsync(policy.Keep, cancel);
         }
 
-        work.Tell(new AuditEvent("scheduled_backup_finished", AuditSeverity.Medium, "admin", "the scheduled backup was made and proved") { Fields = [("backup", directory)] });
+        work.Tell(new AuditEvent("scheduled_backup_finished", AuditSeverity.Medium, "admin", "the scheduled backup was made and verified") { Fields = [("backup", directory)] });
     }
 }

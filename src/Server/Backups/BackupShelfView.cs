@@ -16,11 +16,11 @@ internal sealed class BackupShelfView(InstanceContext here)
         Task<IReadOnlyList<BackupEntry>> looking = Task.Run(DescribeBackups);
         try
         {
-            return looking.Wait(Limit) ? looking.Result : throw new DbException(SqlStates.IoError, $"the backups' directory {here.Config.BackupDir} does not answer");
+            return looking.Wait(Limit) ? looking.Result : throw new DbException(SqlStates.IoError, $"the backup directory {here.Config.BackupDir} does not respond");
         }
         catch (AggregateException failed) when (failed.InnerException is IOException or UnauthorizedAccessException)
         {
-            throw new DbException(SqlStates.IoError, $"the backups' directory {here.Config.BackupDir} cannot be read: {failed.InnerException.Message}", cause: failed.InnerException);
+            throw new DbException(SqlStates.IoError, $"the backup directory {here.Config.BackupDir} cannot be read: {failed.InnerException.Message}", cause: failed.InnerException);
         }
     }
 

@@ -72,7 +72,7 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
         {
             if (FormerCluster.Of(database).Count == 0 && !BackupShelf.List(here.Reachable, here.Config.BackupDir).Any(backup => backup.Manifest?.ClusterUuid == member.Identity.ClusterUuid))
             {
-                here.Log.LogWarning("the log is archived, but {Directory} has no backup of this cluster: if there is none elsewhere, nothing can be restored from the archive before you make one with BACKUP", here.Config.BackupDir);
+                here.Log.LogWarning("the log is archived, but {Directory} has no backup of this cluster: the archive cannot be restored without a backup; run BACKUP unless you have one elsewhere", here.Config.BackupDir);
             }
         }
         catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
@@ -125,7 +125,7 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
         {
             // the root of the archiving: whatever it was, the database goes on, and the archive from where it ends
             bool isExpected = ended is OperationCanceledException or PeerException;
-            here.Log.Log(isExpected ? LogLevel.Debug : LogLevel.Error, ended, "archiving has ended for now");
+            here.Log.Log(isExpected ? LogLevel.Debug : LogLevel.Error, ended, "archiving has stopped for now");
             await Task.WhenAny(Task.Delay(isExpected ? TimeSpan.Zero : TimeSpan.FromSeconds(10), here.Time, cancel));
         }
 
@@ -161,7 +161,7 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
         {
             if (!looking.Wait(BackupShelfView.Limit))
             {
-                throw new DbException(SqlStates.IoError, $"the archive {root} does not answer");
+                throw new DbException(SqlStates.IoError, $"the archive {root} does not respond");
             }
         }
         catch (AggregateException failed) when (failed.InnerException is IOException or UnauthorizedAccessException)

@@ -42,7 +42,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
     private volatile ArchiveFigures figures = new(0, null, null, 0, null);
     private int begun;
     private Task working = Task.CompletedTask;
-    private string problem = "it is being looked through";
+    private string problem = "the archive is being scanned";
     private long archived = -1;
     private long term;
     private long owesSince;
@@ -115,7 +115,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
         }
         catch (Exception left) when (left is TimeoutException or IOException or UnauthorizedAccessException)
         {
-            log.LogInformation("the archive's last log stays unfinished: {Reason}", left.Message);
+            log.LogInformation("the last log file in the archive was left unfinished: {Reason}", left.Message);
         }
     }
 
@@ -129,8 +129,8 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
                 ArchiveIndex archive = ArchiveIndex.Read(files, [root], origin.Cluster, origin.Reigns, from: oldest);
                 return archive.Logs.FirstOrDefault(log => log.Term > origin.Term || (isNew && log.Term == origin.Term)) is { } later
                     ? throw new IOException(
-                        $"{later.Path} is of term {later.Term}, and the present one is {origin.Term}: either there is a newer primary already, "
-                        + "or a disk image of this instance was put back; then name a new archive_dir, and make a BACKUP")
+                        $"{later.Path} is from term {later.Term}, and the current term is {origin.Term}: either there is a newer primary already, "
+                        + "or this instance was restored from a disk image; in that case set a new archive_dir and run BACKUP")
                     : (archive.WhereToGoOn(oldest), archive.End, archive.Logs.Count > 0 && archive.Logs[^1].IsSealed && Seal() is null);
             }, cancel);
         term = origin.Term;
@@ -141,11 +141,11 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
 
         if (wasSealed)
         {
-            log.LogWarning("the archive {Root} is neither signed nor encrypted from LSN {Lsn} on, and was before: this instance has no backup_signing_key and no backup_encryption_key", root, place + 1);
+            log.LogWarning("the archive {Root} is neither signed nor encrypted starting at LSN {Lsn}, unlike its earlier files: this instance has no backup_signing_key and no backup_encryption_key", root, place + 1);
         }
 
         Volatile.Write(ref archived, place);
-        log.LogInformation("archiving the log in {Root} from LSN {Lsn} on", root, place);
+        log.LogInformation("archiving the log in {Root} starting at LSN {Lsn}", root, place);
     }
 
     private async Task ShipAsync(Database database, CommittedLog committed, ArchiveOrigin origin, CancellationToken cancel)
@@ -178,7 +178,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
                 await OnTargetAsync(() => { writing.Append(news); return 0; }, cancel);
                 Volatile.Write(ref archived, last.Value);
                 figures = figures with { Writes = figures.Writes + 1, LastWrite = time.GetUtcNow() };
-                problem = "it cannot keep up";
+                problem = "archiving cannot keep up with the writes";
                 rows = rows.Length > PieceBytes * 4 ? new MsgPackWriter() : rows; // a huge transaction's buffer is not kept
             }
 
@@ -214,7 +214,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
         if (!hasWarned && files.Identify(root).Device == files.Identify(data).Device)
         {
             hasWarned = true;
-            log.LogWarning("the archive {Root} is on the file system of the data: what takes the one takes the other", root);
+            log.LogWarning("the archive {Root} is on the same file system as the data: one disk failure would destroy both", root);
         }
 
         return writer;
@@ -226,7 +226,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
         long oldest = database.OldestLogLsn() ?? database.SyncedLogLsn;
         if (oldest <= place)
         {
-            throw new IOException($"the log behind LSN {place} cannot be read at the moment");
+            throw new IOException($"the log after LSN {place} cannot be read right now");
         }
 
         TellGap(place, oldest);
@@ -238,7 +238,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
     {
         Gaps++;
         log.LogError(
-            "GAP in the archive {Root}: the log from LSN {From} to {To} was removed before it could be archived; make a BACKUP now: moments from here on can be restored from a later backup only", root, from + 1, to);
+            "GAP in the archive {Root}: the log from LSN {From} to {To} was removed before it could be archived; run BACKUP now: points in time after the gap can be restored only from a new backup", root, from + 1, to);
     }
 
     /// <summary>The next run begins where this one ended durably.</summary>
@@ -266,7 +266,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
             }
             catch (TimeoutException) when (!work.IsCompleted)
             {
-                problem = "its disk does not answer";
+                problem = "the archive's disk does not respond";
                 LookAtExposure();
             }
         }
@@ -277,12 +277,12 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
         if (isAlarmed && owesSince == 0)
         {
             isAlarmed = false;
-            log.LogInformation("the archive {Root} has everything again", root);
+            log.LogInformation("the archive {Root} has caught up", root);
         }
         else if (!isAlarmed && Exposure > Alarm)
         {
             isAlarmed = true;
-            log.LogError("the archive {Root} is {Seconds:F0} s behind: {Problem}; the database goes on, and so does the archive as soon as it can", root, Exposure.TotalSeconds, problem);
+            log.LogError("the archive {Root} is {Seconds:F0} s behind: {Problem}; the database keeps running, and archiving resumes as soon as possible", root, Exposure.TotalSeconds, problem);
         }
     }
 }

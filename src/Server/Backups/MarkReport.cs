@@ -30,7 +30,7 @@ internal sealed class MarkReport(InstanceContext here, SqlInRole sql)
     }
 
     /// <summary>For <c>picodata status</c>; empty while all is well.</summary>
-    public string Describe() => Fault() is { } fault ? $"\n POINTS IN TIME END {fault}\n" : "";
+    public string Describe() => Fault() is { } fault ? $"\n RESTORABLE POINTS IN TIME END {fault}\n" : "";
 
     /// <summary>A row of <c>_pico_recovery_window</c> for the commits after the newest restorable mark; null if there are none.</summary>
     public RecoverySpan? Pending()
@@ -53,11 +53,11 @@ internal sealed class MarkReport(InstanceContext here, SqlInRole sql)
             string? fault = Fault();
             if (fault is not null && !isAlarmed)
             {
-                here.Log.LogError("points in time end {Fault}", fault);
+                here.Log.LogError("restorable points in time end {Fault}", fault);
             }
             else if (fault is null && isAlarmed && State is not null)
             {
-                here.Log.LogInformation("points in time are current again");
+                here.Log.LogInformation("the latest points in time can be restored again");
             }
 
             isAlarmed = fault is not null;

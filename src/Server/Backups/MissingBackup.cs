@@ -35,7 +35,7 @@ internal sealed class MissingBackup(InstanceContext here, Membership member, Ins
         {
             return await looking.WaitAsync(PeerLooks.Limit / 2, here.Time, cancel)
                 ? ""
-                : $"\n NO BACKUP YET: this cluster goes on from {former.ClusterUuid:D}{(former.Until is { } until ? $" since {RecoveryTarget.Format(until)}" : "")}, whose backups do not lead to what is done now: say BACKUP\n";
+                : $"\n NO BACKUP YET: this cluster was created from cluster {former.ClusterUuid:D}{(former.Until is { } until ? $" as of {RecoveryTarget.Format(until)}" : "")}. Backups of that cluster do not cover new changes: run BACKUP\n";
         }
         catch (Exception unknown) when (unknown is TimeoutException or IOException or UnauthorizedAccessException)
         {

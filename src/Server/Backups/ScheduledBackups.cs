@@ -42,7 +42,7 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
             catch (Exception gone) when (gone is not OperationCanceledException)
             {
                 // the root of the loop: the engine may go while it is asked, when the instance loses its role or stops
-                here.Log.LogWarning("the schedule of backups could not be looked at: {Reason}", gone.Message);
+                here.Log.LogWarning("the backup schedule could not be checked: {Reason}", gone.Message);
             }
 
             await Task.Delay(ScheduleInterval, here.Time, cancel);
@@ -86,7 +86,7 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
     {
         if (restores && trial.WhyNot() is { } reason)
         {
-            here.Log.LogWarning("backup {Backup} is verified, but not restored on trial: {Reason}", directory, reason);
+            here.Log.LogWarning("backup {Backup} is verified, but its test restore was skipped: {Reason}", directory, reason);
             restores = false;
         }
 

@@ -37,7 +37,8 @@ internal sealed class SharedArchive
                     && await offer.AskAsync(cancel) is { Length: > 0 } directory
                     && await Task.Run(() => Sees(directory), cancel).WaitAsync(cancel))
                 {
-                    here.Log.LogInformation("this instance has no archive_dir, and uses that of the home: {Directory}", directory);
+                    here.Log.LogInformation(
+                        "this instance has no archive_dir, so it uses that of the home replicaset: {Directory}", directory);
                     return directory;
                 }
 

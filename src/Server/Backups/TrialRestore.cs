@@ -50,7 +50,7 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            here.Log.LogWarning("the verification of backup {Backup} could not be noted beside it: {Reason}", directory, refused.Message);
+            here.Log.LogWarning("the verification result could not be saved next to backup {Backup}: {Reason}", directory, refused.Message);
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
             await RunToolAsync(["restore", "--path", directory, "--instance-dir", trial], cancel);
             var proof = new BackupProof(here.Time.GetUtcNow(), Math.Round(here.Time.GetElapsedTime(begun).TotalSeconds, 1), member.Self.Name);
             proof.Write(here.Reachable, directory);
-            here.Log.LogInformation("backup {Backup} was restored on trial in {Seconds} s, and all rows were compared", directory, proof.Seconds);
+            here.Log.LogInformation("backup {Backup} passed a test restore in {Seconds} s, and all rows were compared", directory, proof.Seconds);
         }
         catch (IOException)
         {
@@ -94,18 +94,18 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
     {
         if (here.Config.BackupEncryptionKey is not null)
         {
-            return "it is encrypted, and the key that opens it is not on this machine";
+            return "it is encrypted, and its decryption key is not on this machine";
         }
 
         // a trial next to the data must not take the room that the log needs
         long room = here.Files.Disk.AvailableBytes(here.Config.InstanceDir), wanted = BackupMaker.BytesOfRows(rows.Data!.Database) * 2;
         if (BackupPath.IsInBucket(here.Config.BackupDir) && room < wanted)
         {
-            return $"{room >> 20} MiB are free in {here.Config.InstanceDir}, and {wanted >> 20} are wanted";
+            return $"{room >> 20} MiB are free in {here.Config.InstanceDir}, and {wanted >> 20} MiB are needed";
         }
 
         long free = MachineMemory.Own.Available, needed = rows.Data!.Database.UsedMemory * 2;
-        return free < needed ? $"{free >> 20} MiB of memory are free, and it may need {needed >> 20}" : null;
+        return free < needed ? $"{free >> 20} MiB of memory are free, and the restore may need {needed >> 20} MiB" : null;
     }
 
     /// <summary>Runs this program; what it does is in the audit log already. Throws <see cref="IOException"/> with what it said when it fails.</summary>
@@ -139,7 +139,7 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
 
         if (process.ExitCode != 0)
         {
-            throw new IOException($"`picodata {string.Join(' ', arguments)}` says: {(await output + await errors).Trim()}");
+            throw new IOException($"`picodata {string.Join(' ', arguments)}` failed: {(await output + await errors).Trim()}");
         }
     }
 

@@ -81,7 +81,7 @@ internal sealed class BucketCredentials(string? file) : AWSCredentials
         }
         catch (Exception unfit) when (unfit is IOException or UnauthorizedAccessException or InvalidOperationException or InvalidDataException)
         {
-            throw new NoCredentialsException($"{file} has no credentials for object storages: {unfit.Message}", unfit);
+            throw new NoCredentialsException($"{file} has no object storage credentials: {unfit.Message}", unfit);
         }
     }
 
@@ -95,7 +95,7 @@ internal sealed class BucketCredentials(string? file) : AWSCredentials
         }
         catch (InvalidDataException)
         {
-            throw new InvalidDataException("it is not written as ~/.aws/credentials is"); // the library quotes the line, and that may hold a key
+            throw new InvalidDataException("it is not in the format of ~/.aws/credentials"); // the library quotes the line, and that may hold a key
         }
     }
 
@@ -115,11 +115,11 @@ internal sealed class BucketCredentials(string? file) : AWSCredentials
     private static string Describe(Exception failure)
     {
         const string Lender = "AWS_ENDPOINT_URL_STS";
-        return BucketFailure.Inner<AmazonServiceException>(failure) is { } refused ? $"the role's credentials are refused: {refused.Message} ({refused.ErrorCode}); check AWS_ROLE_ARN or role_arn, whom the role trusts, and {Lender}"
-            : BucketFailure.Inner<SocketException>(failure) is { } socket ? $"the service that lends a role's credentials cannot be reached: {socket.Message}; check {Lender}, the route and the firewall"
-            : BucketFailure.Inner<HttpRequestException>(failure) is { } http ? $"the service that lends a role's credentials cannot be reached: {http.InnerException?.Message ?? http.Message}; check {Lender}, and its certificate"
+        return BucketFailure.Inner<AmazonServiceException>(failure) is { } refused ? $"the role's credentials are refused: {refused.Message} ({refused.ErrorCode}); check AWS_ROLE_ARN or role_arn, the role's trust policy, and {Lender}"
+            : BucketFailure.Inner<SocketException>(failure) is { } socket ? $"the service that issues role credentials cannot be reached: {socket.Message}; check {Lender}, the route and the firewall"
+            : BucketFailure.Inner<HttpRequestException>(failure) is { } http ? $"the service that issues role credentials cannot be reached: {http.InnerException?.Message ?? http.Message}; check {Lender}, and its certificate"
             : BucketFailure.Inner<IOException>(failure) is { } unreadable ? $"a file with credentials cannot be read: {unreadable.Message}; check AWS_WEB_IDENTITY_TOKEN_FILE"
-            : failure is ProcessAWSCredentialException ? "the program that `credential_process` names gives no credentials"
+            : failure is ProcessAWSCredentialException ? "the `credential_process` program returned no credentials"
             : failure is ProfileNotFoundException ? $"AWS_PROFILE names a section that neither {SharedCredentialsFile.DefaultFilePath} nor {SharedCredentialsFile.DefaultConfigFilePath} has"
             : $"there are no credentials that can be used: set {BucketFailure.Keys}";
     }

@@ -22,8 +22,8 @@ internal static class BucketFailure
             _ when Inner<SocketException>(failure) is { } socket => $"{where} cannot be reached: {socket.Message}; check {Endpoint}, its port, the route and the firewall",
             _ when Inner<HttpRequestException>(failure) is { } http => $"{where} cannot be reached: {http.InnerException?.Message ?? http.Message}; check {Endpoint}, and with https its certificate",
             OperationCanceledException or TimeoutException => $"{where} does not answer in time; check {Endpoint}, the route and the firewall",
-            IOException cut => $"{where}: the connection broke again and again: {cut.Message}",
-            _ => $"{where}: bucket {bucket} cannot be asked: {failure.Message}",
+            IOException cut => $"{where}: the connection broke repeatedly: {cut.Message}",
+            _ => $"{where}: a request to bucket {bucket} failed: {failure.Message}",
         };
     }
 
@@ -45,14 +45,14 @@ internal static class BucketFailure
     private static string Describe(AmazonS3Exception refused, string bucket, BucketSettings settings) => refused.ErrorCode switch
     {
         "NoSuchBucket" => $"there is no bucket {bucket}: create it, or correct the address",
-        "RequestTimeTooSkewed" => $"this machine's clock is wrong, or the storage's: it is {DateTimeOffset.UtcNow:yyyy-MM-dd HH:mm:ss} UTC here; set it, best by NTP",
+        "RequestTimeTooSkewed" => $"the clocks of this machine and the object storage differ: it is {DateTimeOffset.UtcNow:yyyy-MM-dd HH:mm:ss} UTC here; synchronize the clocks with NTP",
         "PermanentRedirect" or "TemporaryRedirect" or "IllegalLocationConstraintException" or "AuthorizationHeaderMalformed" => Elsewhere(refused, bucket, settings),
-        "ExpiredToken" or "ExpiredTokenException" or "RequestExpired" => $"its credentials are out of date ({refused.ErrorCode}): renew {Keys}; they are read anew at every call",
-        _ when IsOfCredentials(refused) => $"it does not accept the credentials ({refused.ErrorCode}): correct {Keys}",
+        "ExpiredToken" or "ExpiredTokenException" or "RequestExpired" => $"the credentials have expired ({refused.ErrorCode}): renew {Keys}; they are read again for every request",
+        _ when IsOfCredentials(refused) => $"the credentials were rejected ({refused.ErrorCode}): correct {Keys}",
         "PreconditionFailed" => $"an object in bucket {bucket} was replaced while it was read: try again",
         "NoSuchKey" => $"an object in bucket {bucket} was removed while it was read",
         _ when refused.StatusCode == HttpStatusCode.Forbidden =>
-            $"these credentials may not do that in bucket {bucket} ({refused.ErrorCode}): allow them to list it and its uploads, and to read, write and delete objects",
+            $"these credentials lack a permission on bucket {bucket} ({refused.ErrorCode}): allow them to list it and its uploads, and to read, write and delete objects",
         _ => $"bucket {bucket}: {refused.Message} ({refused.ErrorCode}, HTTP {(int)refused.StatusCode})",
     };
 

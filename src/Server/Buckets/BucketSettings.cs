@@ -27,7 +27,7 @@ internal sealed record BucketSettings(string? Endpoint, string? Region, bool? Pa
         string? endpoint = NotEmpty(text("instance.s3.endpoint")) ?? NotEmpty(Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL_S3")) ?? NotEmpty(Environment.GetEnvironmentVariable("AWS_ENDPOINT_URL"));
         if (endpoint is not null && !(Uri.TryCreate(endpoint, UriKind.Absolute, out Uri? address) && address is { Scheme: "http" or "https", UserInfo: "" }))
         {
-            throw new ConfigException("`instance.s3.endpoint` must be https://HOST[:PORT], and hold no password"); // nor is it repeated here
+            throw new ConfigException("`instance.s3.endpoint` must be https://HOST[:PORT], without a password"); // nor is it repeated here
         }
 
         string? region = NotEmpty(text("instance.s3.region")) ?? NotEmpty(Environment.GetEnvironmentVariable("AWS_REGION")) ?? NotEmpty(Environment.GetEnvironmentVariable("AWS_DEFAULT_REGION"));
@@ -47,7 +47,7 @@ internal sealed record BucketSettings(string? Endpoint, string? Region, bool? Pa
         }
         catch (AmazonClientException unfit)
         {
-            throw new IOException($"object storages cannot be reached with these settings: {unfit.Message}", unfit);
+            throw new IOException($"object storage cannot be reached with these settings: {unfit.Message}", unfit);
         }
     }
 

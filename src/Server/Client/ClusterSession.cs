@@ -30,7 +30,7 @@ internal static class ClusterSession
 
             if (watch.Elapsed > reach.Limit)
             {
-                throw new ConfigException($"no instance runs sessions: {reason}. See picodata status --peer {asked}");
+                throw new ConfigException($"no instance can run SQL sessions: {reason}. See picodata status --peer {asked}");
             }
         }
     }

@@ -150,10 +150,10 @@ internal sealed class PgClient : IDisposable
 
     private static string Describe(SocketException refused, string socketPath) => $"can't connect to the admin socket '{socketPath}': " + refused.SocketErrorCode switch
     {
-        SocketError.AccessDenied => "it belongs to another user; run the command as the user of the instance",
-        _ when Directory.Exists(socketPath) => $"that is a directory; name the socket in it: {Path.Combine(socketPath, "admin.sock")}",
-        _ when !File.Exists(socketPath) => "there is none; name the admin.sock of an instance that runs on this machine",
-        SocketError.ConnectionRefused => "nobody listens there; start the instance",
+        SocketError.AccessDenied => "it belongs to another user; run the command as the user that runs the instance",
+        _ when Directory.Exists(socketPath) => $"that is a directory; specify the socket in it: {Path.Combine(socketPath, "admin.sock")}",
+        _ when !File.Exists(socketPath) => "it does not exist; specify the admin.sock of an instance that runs on this machine",
+        SocketError.ConnectionRefused => "no process is listening on it; start the instance",
         _ => refused.Message,
     };
 

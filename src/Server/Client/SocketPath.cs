@@ -25,7 +25,7 @@ internal sealed class SocketPath : IDisposable
         if (IsLong)
         {
             Dispose();
-            throw new ConfigException($"{path}: the path of a socket has {LongestBytes} bytes at most: name a shorter one with --admin-sock (`instance.admin_socket`)");
+            throw new ConfigException($"{path}: a socket path can have at most {LongestBytes} bytes: set a shorter one with --admin-sock (`instance.admin_socket`)");
         }
     }
 

@@ -9,7 +9,7 @@ internal static class AdminCommand
     {
         var command = new Command("admin", "Connect to the admin console of an instance");
         var path = new Argument<string>("SOCKET_PATH") { Description = "The instance's admin.sock" };
-        var ignoreErrors = new Option<bool>("--ignore-errors") { Description = "Go on with the remaining statements after an error" };
+        var ignoreErrors = new Option<bool>("--ignore-errors") { Description = "Continue with the remaining statements after an error" };
         var tuplesOnly = new Option<bool>("--tuples-only", "-t") { Description = "Values only, separated by tabs" };
         var json = new Option<bool>("--json", "-j") { Description = "A JSON array of objects" };
         var csv = new Option<bool>("--csv", "-c") { Description = "Comma-separated values with a header" };
@@ -35,7 +35,7 @@ internal static class AdminCommand
 
             if (result.GetValue(separator) is { } text && (text.Length != 1 || result.GetValue(json)))
             {
-                result.AddError("--field-separator takes one character and does not go with --json");
+                result.AddError("--field-separator takes one character and cannot be used with --json");
             }
         });
         command.SetAction((parsed, cancel) =>

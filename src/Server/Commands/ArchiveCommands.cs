@@ -10,13 +10,13 @@ namespace Picodata.Server;
 /// <summary><c>picodata backup window|log</c>: what can be restored, and what happened when. On files, without a server.</summary>
 internal static class ArchiveCommands
 {
-    private static readonly Argument<string> Shelf = new("DIR") { Description = "What backup_dir says: a directory, or s3://BUCKET/PREFIX" };
-    private static readonly Option<string[]> Archive = new("--archive") { HelpName = "DIR", Required = true, Description = "What archive_dir says; several where instances have one each" };
+    private static readonly Argument<string> Shelf = new("DIR") { Description = "The backup_dir: a directory, or s3://BUCKET/PREFIX" };
+    private static readonly Option<string[]> Archive = new("--archive") { HelpName = "DIR", Required = true, Description = "The archive_dir; repeat it if instances have separate archives" };
 
     public static Command Window()
     {
-        var verify = new Option<bool>("--verify") { Description = "Read every byte of the backups that it begins with, and of the archive; exit code 1 when anything is damaged" };
-        var command = new Command("window", "Show which moments can be restored from backups and an archive, and where there are gaps") { Arguments = { Shelf }, Options = { Archive, ClusterOption.One, verify } };
+        var verify = new Option<bool>("--verify") { Description = "Read every byte of the base backups and the archive; exit code 1 if anything is damaged" };
+        var command = new Command("window", "Show which points in time can be restored from backups and an archive, and where there are gaps") { Arguments = { Shelf }, Options = { Archive, ClusterOption.One, verify } };
         BackupKeyOptions.AddTo(command);
         command.SetAction((parsed, cancel) =>
         {
@@ -32,7 +32,7 @@ internal static class ArchiveCommands
                 Console.Out.WriteLine($"cluster {cluster.Name} ({cluster.Uuid:D}){Origin(cluster)}");
                 foreach (RecoveryStretch stretch in RecoveryWindow.Of(files, shelf, Archives(parsed), clusters, cluster, keys))
                 {
-                    string what = stretch.Backup is null ? stretch.Note : $"reachable, from backup {stretch.Backup} on";
+                    string what = stretch.Backup is null ? stretch.Note : $"reachable from backup {stretch.Backup}";
                     Console.Out.WriteLine($"  {Moment(stretch.From)} to {Moment(stretch.To)}  LSN {stretch.FromLsn} to {stretch.ToLsn}  {what}");
                     isWhole &= stretch.Backup is null || !parsed.GetValue(verify) || Verify(files, shelf, cluster.Uuid, Archives(parsed), stretch.ToLsn, keys, stop.Token);
                 }
@@ -65,9 +65,9 @@ internal static class ArchiveCommands
 
     public static Command Log()
     {
-        var from = new Option<string?>("--from") { HelpName = "TIME", Description = "Transactions from then on [default: the oldest backup's moment]" };
-        var to = new Option<string?>("--to") { HelpName = "TIME", Description = "Transactions until then" };
-        var command = new Command("log", "List archived transactions with time, LSNs and what they did: to find a mistake, and the LSN for `picodata restore --before-transaction`")
+        var from = new Option<string?>("--from") { HelpName = "TIME", Description = "List transactions from this time on [default: the time of the oldest backup]" };
+        var to = new Option<string?>("--to") { HelpName = "TIME", Description = "List transactions up to this time" };
+        var command = new Command("log", "List archived transactions with their times, LSNs and changes; use it to find the LSN of a mistake for `picodata restore --before-transaction`")
         {
             Arguments = { Shelf }, Options = { Archive, ClusterOption.One, from, to },
         };
@@ -148,7 +148,7 @@ internal static class ArchiveCommands
     }
 
     private static string Origin(BackedCluster cluster) =>
-        cluster.Continues.Count == 0 ? "" : $", which goes on from {cluster.Continues[0].ClusterUuid:D}{(cluster.Began is { } began ? $" since {Moment(began)}" : "")}";
+        cluster.Continues.Count == 0 ? "" : $", created from cluster {cluster.Continues[0].ClusterUuid:D}{(cluster.Began is { } began ? $" at {Moment(began)}" : "")}";
 
     private static string Range(ArchivedChange change) =>
         change.FirstLsn == change.LastLsn ? change.LastLsn.ToString(CultureInfo.InvariantCulture) : string.Create(CultureInfo.InvariantCulture, $"{change.FirstLsn}-{change.LastLsn}");
@@ -162,7 +162,7 @@ internal static class ArchiveCommands
         }
 
         var clusters = ShelfClusters.Read(files, shelf, Archives(parsed));
-        return clusters.All.Count > 0 ? clusters : throw new BackupException($"{shelf} has no backup to begin with");
+        return clusters.All.Count > 0 ? clusters : throw new BackupException($"{shelf} has no backup to start from");
     }
 
     private static string[] Archives(ParseResult parsed) => [.. parsed.GetValue(Archive)!.Select(BackupPath.Full)];

@@ -10,7 +10,7 @@ internal static class AuditOption
     private static readonly Option<string?> Destination = new("--audit")
     {
         HelpName = "DEST",
-        Description = "Audit log that is told of it, as `picodata run` has it: file:PATH, pipe:COMMAND or syslog: [default: what the configuration says] [env: PICODATA_AUDIT_LOG]",
+        Description = "Audit log that records this command, as for `picodata run`: file:PATH, pipe:COMMAND or syslog: [default: from the configuration] [env: PICODATA_AUDIT_LOG]",
     };
 
     public static void AddTo(Command command) => command.Options.Add(Destination);
@@ -49,7 +49,7 @@ internal static class AuditOption
         }
         catch (ConfigException unreadable)
         {
-            Console.Error.WriteLine($"picodata: the configuration does not tell of an audit log: {unreadable.Message}");
+            Console.Error.WriteLine($"picodata: cannot read the audit log setting from the configuration: {unreadable.Message}");
             return null;
         }
     }

@@ -12,7 +12,7 @@ internal static class BackupCommand
 
     public static Command Create()
     {
-        var command = new Command("backup", "Make backups, look at them, verify and delete them");
+        var command = new Command("backup", "Create, inspect, verify and delete backups");
         command.Subcommands.Add(Make());
         command.Subcommands.Add(List());
         command.Subcommands.Add(OnBackup("show", "Show what a backup holds", _ => Show));
@@ -29,7 +29,7 @@ internal static class BackupCommand
 
     private static Command Verify()
     {
-        var progress = new Option<bool>("--progress") { Description = "Show how far it is, also when the standard error is no terminal" };
+        var progress = new Option<bool>("--progress") { Description = "Show progress even when standard error is not a terminal" };
         Command command = OnBackup(
             "verify", "Read every byte and every row of a backup, without a server; exit code 1 when there is damage",
             parsed => (files, directory, keys, cancel) => Verify(files, directory, keys, parsed.GetValue(progress) || !Console.IsErrorRedirected, cancel), "backup_verify");
@@ -39,9 +39,9 @@ internal static class BackupCommand
 
     private static Command Cat()
     {
-        var command = new Command("cat", "Write one file of a backup to the standard output, decrypted: a configuration, or program.tar.gz for tar");
+        var command = new Command("cat", "Write one file of a backup to the standard output, decrypted: a configuration file or program.tar.gz");
         var directory = new Argument<string>("BACKUP") { Description = "Directory of the backup, or its address s3://BUCKET/PREFIX/NAME" };
-        var name = new Argument<string>("FILE") { Description = "Its name there" };
+        var name = new Argument<string>("FILE") { Description = "Name of the file in the backup" };
         command.Arguments.Add(directory);
         command.Arguments.Add(name);
         BackupKeyOptions.AddTo(command);
@@ -61,7 +61,7 @@ internal static class BackupCommand
     private static Command Delete()
     {
         var directories = new Argument<string[]>("BACKUP") { Description = "Directories of the backups", Arity = ArgumentArity.OneOrMore };
-        var command = new Command("delete", "Delete backups, or what is left of unfinished ones; refuses what an incremental backup that stays continues") { Arguments = { directories } };
+        var command = new Command("delete", "Delete backups, including unfinished ones; refuses to delete a backup that a remaining incremental backup needs") { Arguments = { directories } };
         AuditOption.AddTo(command);
         command.SetAction(async (parsed, _) =>
         {
@@ -84,15 +84,15 @@ internal static class BackupCommand
 
     private static Command Prune()
     {
-        var command = new Command("prune", "Delete old backups of one cluster, and what no other needs of its archive; the oldest that stays is verified before");
-        var root = new Argument<string>("DIR") { Description = "What backup_dir says: a directory, or s3://BUCKET/PREFIX" };
-        var keep = new Option<int>("--keep") { HelpName = "N", Required = true, Description = "How many backups stay, the newest ones; all moments since the oldest of them can still be restored" };
-        var archive = new Option<string[]>("--archive") { HelpName = "DIR", Description = "What archive_dir says; several where instances have one each" };
+        var command = new Command("prune", "Delete old backups of one cluster, and the archived logs that only they need; first verifies the oldest backup that is kept");
+        var root = new Argument<string>("DIR") { Description = "The backup_dir: a directory, or s3://BUCKET/PREFIX" };
+        var keep = new Option<int>("--keep") { HelpName = "N", Required = true, Description = "Number of newest backups to keep; every point in time since the oldest of them can still be restored" };
+        var archive = new Option<string[]>("--archive") { HelpName = "DIR", Description = "The archive_dir; repeat it if instances have separate archives" };
         keep.Validators.Add(result =>
         {
             if (result.GetValue(keep) < 1)
             {
-                result.AddError("--keep is at least 1: the last backup is never pruned, `picodata backup delete` deletes it");
+                result.AddError("--keep must be at least 1: prune never deletes the last backup; use `picodata backup delete` for that");
             }
         });
         command.Arguments.Add(root);
@@ -132,17 +132,17 @@ internal static class BackupCommand
         new ArchiveRetention(files, path => Console.Out.WriteLine($"removed {path}"), cancel).Run(shelf, keep, archives, own.Uuid);
         foreach (BackedCluster former in clusters.LineOf(own).Skip(1).Where(former => former.Backups.Count > 0))
         {
-            Console.Out.WriteLine($"{former.Backups.Count} of cluster {former.Uuid:D}, which this one goes on from, stay: prune them with --cluster {former.Uuid:D}, or delete them");
+            Console.Out.WriteLine($"kept {former.Backups.Count} of cluster {former.Uuid:D}, from which this cluster was created: prune them with --cluster {former.Uuid:D}, or delete them");
         }
     }
 
     private static Command Make()
     {
-        var command = new Command("create", "Back the cluster up, as the statement BACKUP does; prints the backup's name");
+        var command = new Command("create", "Back up the cluster, like the BACKUP statement; prints the backup's name");
         var socket = new Argument<string>("SOCKET_PATH") { Description = "admin.sock of any instance", DefaultValueFactory = _ => "admin.sock" };
-        var root = new Option<string?>("--to") { HelpName = "DIR", Description = "Directory to put it in, or s3://BUCKET/PREFIX [default: backup_dir of the instance that is primary]" };
-        var incremental = new Option<bool>("--incremental") { Description = "Only what has changed since the newest backup there, which must stay; a full one where that cannot be, and then it says why" };
-        var program = new Option<bool>("--include-program") { Description = "The program's files, too, as program.tar.gz" };
+        var root = new Option<string?>("--to") { HelpName = "DIR", Description = "Directory to write the backup to, or s3://BUCKET/PREFIX [default: backup_dir of the instance that is primary]" };
+        var incremental = new Option<bool>("--incremental") { Description = "Store only the changes since the newest backup in the directory, which must then be kept; if that is impossible, make a full backup and print the reason" };
+        var program = new Option<bool>("--include-program") { Description = "Include the program's files as program.tar.gz" };
         command.Arguments.Add(socket);
         command.Options.Add(root);
         command.Options.Add(incremental);
@@ -172,15 +172,15 @@ internal static class BackupCommand
             }
             catch (PgServerException cancelled) when (cancelled.SqlState == SqlStates.QueryCanceled && stop.Token.IsCancellationRequested)
             {
-                throw new InterruptedException("the server gave the backup up, and nothing is left of it");
+                throw new InterruptedException("the server cancelled the backup and removed its files");
             }
             catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
             {
-                throw new InterruptedException("no backup was begun");
+                throw new InterruptedException("no backup was started");
             }
             catch (TimeoutException)
             {
-                throw new InterruptedException("whether the server gave the backup up is not known; `picodata backup list` says what is there");
+                throw new InterruptedException("it is not known whether the server cancelled the backup; check with `picodata backup list`");
             }
         });
         return command;
@@ -204,7 +204,7 @@ internal static class BackupCommand
     private static Command List()
     {
         var command = new Command("list", "List the backups in a directory, oldest first");
-        var root = new Argument<string>("DIR") { Description = "What backup_dir says: a directory, or s3://BUCKET/PREFIX", DefaultValueFactory = _ => Environment.GetEnvironmentVariable("PICODATA_BACKUP_DIR") ?? "backup" };
+        var root = new Argument<string>("DIR") { Description = "The backup_dir: a directory, or s3://BUCKET/PREFIX", DefaultValueFactory = _ => Environment.GetEnvironmentVariable("PICODATA_BACKUP_DIR") ?? "backup" };
         command.Arguments.Add(root);
         command.Options.Add(ClusterOption.One);
         command.SetAction(parsed =>
@@ -232,7 +232,7 @@ internal static class BackupCommand
     /// <param name="areSeveral">Backups of several clusters are there, which may have the same name.</param>
     private static string Line(BackupManifest manifest, bool areSeveral)
     {
-        string rows = manifest.Encryption is null ? $"{manifest.Rows,12} rows" : "        encrypted", kind = manifest.Parent is { } parent ? $"incremental, continues {parent.Name}"
+        string rows = manifest.Encryption is null ? $"{manifest.Rows,12} rows" : "        encrypted", kind = manifest.Parent is { } parent ? $"incremental, based on {parent.Name}"
             : manifest.IsPartial ? $"PARTIAL, without replicaset {string.Join(", ", manifest.MissingReplicasets)}" : "full";
         return $"{manifest.Name}  {Size(manifest.Bytes),10}  {rows}  cluster {manifest.ClusterName}{(areSeveral ? $" ({manifest.ClusterUuid:D})" : "")}  {kind}";
     }
@@ -272,8 +272,8 @@ internal static class BackupCommand
             $"""
             name        {manifest.Name}
             kind        {kind}
-            cluster     {manifest.ClusterName} ({manifest.ClusterUuid:D}){(manifest.Continues.Count > 0 ? $", goes on from {manifest.Continues[0].ClusterUuid:D}" : "")}
-            moment      {manifest.Moment.ToString("yyyy-MM-dd HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)}: LSN {manifest.Lsn} of replicaset {manifest.Replicaset}
+            cluster     {manifest.ClusterName} ({manifest.ClusterUuid:D}){(manifest.Continues.Count > 0 ? $", created from {manifest.Continues[0].ClusterUuid:D}" : "")}
+            time        {manifest.Moment.ToString("yyyy-MM-dd HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture)}: LSN {manifest.Lsn} of replicaset {manifest.Replicaset}
             made by     {manifest.Instance}, picodata {manifest.Version}
             size        {Size(manifest.Bytes)} in {manifest.Files.Count} files
             instances   {string.Join(", ", manifest.Instances.Select(instance => instance.Configuration is null ? $"{instance.Name} (without configuration)" : instance.Name))}
@@ -286,17 +286,17 @@ internal static class BackupCommand
 
         if (manifest.IsPartial)
         {
-            Console.Out.WriteLine($"it is PARTIAL: it lacks the rows of replicaset {string.Join(", ", manifest.MissingReplicasets)}");
+            Console.Out.WriteLine($"the backup is PARTIAL: it lacks the rows of replicaset {string.Join(", ", manifest.MissingReplicasets)}");
         }
 
         foreach (string omitted in manifest.Omitted?.Describe() ?? [])
         {
-            Console.Out.WriteLine($"it does not hold {omitted}");
+            Console.Out.WriteLine($"the backup does not hold {omitted}");
         }
 
         if (manifest.Encryption is not null && manifest.Tables.Count == 0)
         {
-            Console.Out.WriteLine("its tables are encrypted: --key shows them");
+            Console.Out.WriteLine("the list of tables is encrypted: use --key to show it");
         }
 
         foreach (BackedTable table in manifest.Tables)
@@ -339,12 +339,12 @@ internal static class BackupCommand
 
         foreach (string other in check.Affected)
         {
-            Console.Out.WriteLine($"AFFECTED {other}: it continues what is damaged, and cannot be restored either");
+            Console.Out.WriteLine($"AFFECTED {other}: it depends on the damaged backup, and cannot be restored either");
         }
 
         if (check.Damage.Count == 0)
         {
-            Console.Out.WriteLine($"{directory} is whole: {check.Manifest!.Files.Count} files, {check.Manifest.Bytes} bytes, {Rows(check)}{Signature(files, directory, keys)}");
+            Console.Out.WriteLine($"{directory} is intact: {check.Manifest!.Files.Count} files, {check.Manifest.Bytes} bytes, {Rows(check)}{Signature(files, directory, keys)}");
         }
 
         return check.Damage.Count == 0 ? 0 : 1;
@@ -360,12 +360,12 @@ internal static class BackupCommand
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            Console.Error.WriteLine($"picodata: the result was not recorded beside the backup; make a full backup next: {refused.Message}");
+            Console.Error.WriteLine($"picodata: the result was not saved next to the backup; make a full backup next: {refused.Message}");
         }
     }
 
     private static string Rows(BackupCheck check) =>
-        check.Unread is null ? $"{check.Manifest!.Rows} rows in {check.Manifest.Tables.Count} tables" : "all as they were written; its rows were not looked at, for it is encrypted (--key)";
+        check.Unread is null ? $"{check.Manifest!.Rows} rows in {check.Manifest.Tables.Count} tables" : "all unchanged; the rows were not checked because the backup is encrypted (use --key)";
 
     private static string Signature(IFileSystem files, string directory, BackupKeys keys) => keys.Signers.Count > 0 ? ", signed"
         : files.FileExists(Path.Combine(directory, BackupManifest.SignatureName)) ? "; its signature was not checked (--signed-by)"

@@ -10,8 +10,8 @@ internal static class BackupKeyCommand
 
     public static Command Create()
     {
-        var directory = new Argument<string>("DIR") { Description = "Where to put them; made when missing" };
-        var command = new Command("keys", "Make keys for signed and for encrypted backups, and say what each is for") { Arguments = { directory } };
+        var directory = new Argument<string>("DIR") { Description = "Directory for the keys; created if missing" };
+        var command = new Command("keys", "Generate keys for signing and encrypting backups, and explain how to use each") { Arguments = { directory } };
         command.SetAction(parsed =>
         {
             string target = Directory.CreateDirectory(parsed.GetValue(directory)!).FullName;
@@ -23,10 +23,10 @@ internal static class BackupKeyCommand
             Write(target, "restore.pub", restore.ExportSubjectPublicKeyInfoPem(), Open);
             Console.Out.WriteLine(
                 $"""
-                {target}/signing.key  signs backups: onto all machines whose instances make them, as instance.backup_signing_key
-                {target}/signing.pub  tells who signed: for `picodata backup verify` and `picodata restore`, as --signed-by
-                {target}/restore.pub  encrypts backups: onto the same machines, as instance.backup_encryption_key
-                {target}/restore.key  opens them, as --key: keep it where no server is, and twice. Without it encrypted backups are lost
+                {target}/signing.key  signs backups: copy it to every machine that makes backups, and set instance.backup_signing_key
+                {target}/signing.pub  checks signatures: pass it to `picodata backup verify` and `picodata restore` with --signed-by
+                {target}/restore.pub  encrypts backups: copy it to the same machines, and set instance.backup_encryption_key
+                {target}/restore.key  decrypts backups (--key): keep two copies, away from the servers. Without it, encrypted backups are lost
                 """);
             return 0;
         });
@@ -54,7 +54,7 @@ internal static class BackupKeyCommand
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            throw new ConfigException($"{path} cannot be made: {refused.Message}");
+            throw new ConfigException($"{path} cannot be created: {refused.Message}");
         }
     }
 }

@@ -6,9 +6,9 @@ namespace Picodata.Server;
 /// <summary>Options of the commands that read backups: keys of whoever reads.</summary>
 internal static class BackupKeyOptions
 {
-    private static readonly Option<string[]> SignedBy = new("--signed-by") { HelpName = "FILE", Description = "Public key (PEM) that must have signed the backup, and the archive: refuses what is not signed, and what was edited" };
+    private static readonly Option<string[]> SignedBy = new("--signed-by") { HelpName = "FILE", Description = "Public key (PEM) that checks the signatures of the backup and the archive; unsigned or modified files are refused" };
 
-    private static readonly Option<string[]> Key = new("--key") { HelpName = "FILE", Description = "Private key (PEM) that opens an encrypted backup or archive" };
+    private static readonly Option<string[]> Key = new("--key") { HelpName = "FILE", Description = "Private key (PEM) that decrypts a backup or archive" };
 
     public static void AddTo(Command command)
     {

@@ -29,7 +29,7 @@ internal static class BucketOptions
     {
         if (Array.Find(All, each => parsed.GetResult(each.Option) is { Implicit: false }) is { Option: { } option, Parameter: { } parameter })
         {
-            throw new ConfigException($"{option.Name} does nothing here: the server makes the backup, and reaches object storages as its own `{parameter.Path}` says; leave the option out, or start the server with it");
+            throw new ConfigException($"{option.Name} has no effect here: the server makes the backup and uses its own `{parameter.Path}`; leave the option out, or start the server with it");
         }
     }
 

@@ -8,6 +8,6 @@ internal static class ClusterOption
     public static Option<string?> One { get; } = new("--cluster")
     {
         HelpName = "NAME|UUID",
-        Description = "Whose backups are meant, where several clusters have some there; `picodata backup list` shows them [default: the cluster of the directory, then that of the configuration, then the only one]",
+        Description = "Cluster to use if the directory has backups of several; `picodata backup list` shows them [default: the cluster of the directory, then that of the configuration, then the only one]",
     };
 }

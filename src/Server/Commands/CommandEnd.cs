@@ -39,7 +39,7 @@ internal static class CommandEnd
             return true;
         }
 
-        Console.Error.WriteLine($"picodata: this process may have {limit} files open at once, and needs {FewestFiles} at least, an instance some thousands: raise the limit with `ulimit -n` or LimitNOFILE=");
+        Console.Error.WriteLine($"picodata: the limit on open files is {limit}, but this process needs at least {FewestFiles}, and an instance needs several thousand: raise the limit with `ulimit -n` or LimitNOFILE=");
         return false;
     }
 

@@ -8,8 +8,8 @@ internal static class DemoCommand
 {
     public static Command Create()
     {
-        var command = new Command("demo", "See the promises kept: load, kill -9, restart, hot copy, backup, damage, a mistake taken back, loss of a failure domain, a sharded cluster restored to a point in time; nothing missing (exit code 1 otherwise)");
-        var directory = new Option<string?>("--working-directory") { Description = "Where the demo's instances live; made new (default: a temporary directory, removed afterwards)" };
+        var command = new Command("demo", "Demonstrate the guarantees under load: kill -9, hot copy, backup, damage detection, undoing a mistake, loss of a failure domain, point-in-time restore of a sharded cluster; exit code 1 if data is lost");
+        var directory = new Option<string?>("--working-directory") { Description = "New or empty directory for the demo's instances (default: a temporary directory, removed afterwards)" };
         var seconds = new Option<int>("--seconds") { Description = "Length of each phase under load", DefaultValueFactory = _ => 4 };
         var writers = new Option<int>("--writers") { Description = "Concurrent writers", DefaultValueFactory = _ => 8 };
         command.Options.Add(directory);
@@ -21,7 +21,7 @@ internal static class DemoCommand
             {
                 if (result.GetValueOrDefault<int>() < 1)
                 {
-                    result.AddError($"{count.Name} takes a number from 1");
+                    result.AddError($"{count.Name} must be at least 1");
                 }
             });
         }
@@ -31,7 +31,7 @@ internal static class DemoCommand
             string? given = parsed.GetValue(directory);
             if (given is not null && Directory.Exists(given) && Directory.EnumerateFileSystemEntries(given).Any())
             {
-                throw new ConfigException($"'{given}' is not empty: the demo takes a new directory only");
+                throw new ConfigException($"'{given}' is not empty: the demo needs a new or empty directory");
             }
 
             string root = Path.GetFullPath(given ?? TemporaryFolder.Make("pico-demo-"));
@@ -43,7 +43,7 @@ internal static class DemoCommand
             }
             catch (OperationCanceledException)
             {
-                Console.Error.WriteLine("picodata: the demo was interrupted; nothing was judged");
+                Console.Error.WriteLine("picodata: the demo was interrupted, so it has no result");
                 return 130;
             }
             finally

@@ -8,9 +8,9 @@ internal static class ExpelCommand
 {
     public static Command Create()
     {
-        var command = new Command("expel", "Take an instance out of the cluster for ever");
+        var command = new Command("expel", "Remove an instance from the cluster permanently");
         var instance = new Argument<string>("INSTANCE") { Description = "Name or UUID of the instance, as `picodata status` shows it" };
-        var force = new Option<bool>("--force", "-f") { Description = "Also when the instance is online, or primary of its replicaset" };
+        var force = new Option<bool>("--force", "-f") { Description = "Expel the instance even if it is online or the primary of its replicaset" };
         command.Arguments.Add(instance);
         command.Options.Add(force);
         var peer = new PeerOptions(command, "--password-file", "PICODATA_PASSWORD_FILE", 60);

@@ -10,10 +10,10 @@ internal static class InspectCommand
     {
         var command = new Command("inspect", "Print and verify .snap and .xlog files, without a server and without changing them; exit code 1 when there is damage");
         var path = new Argument<string>("PATH") { Description = "A .snap or .xlog file, or a working directory (or a copy of one)" };
-        var json = new Option<bool>("--json", "-j") { Description = "One JSON object a line" };
-        var quiet = new Option<bool>("--summary", "-s") { Description = "No rows: headers, findings and the summary only (what a directory shows anyway)" };
-        var rows = new Option<bool>("--rows") { Description = "Rows too when PATH is a directory" };
-        var spaces = new Option<string[]>("--space") { Description = "Only rows of this space (name or id); may be repeated" };
+        var json = new Option<bool>("--json", "-j") { Description = "One JSON object per line" };
+        var quiet = new Option<bool>("--summary", "-s") { Description = "Print only headers, findings and the summary, without rows (the default for a directory)" };
+        var rows = new Option<bool>("--rows") { Description = "Print rows even when PATH is a directory" };
+        var spaces = new Option<string[]>("--space") { Description = "Only rows of this table (name or id); may be repeated" };
         command.Arguments.Add(path);
         foreach (Option option in new Option[] { json, quiet, rows, spaces })
         {

@@ -12,10 +12,10 @@ internal sealed class PeerOptions
     private readonly Option<string?> peer = new("--peer") { HelpName = "[USER@]HOST:PORT", Description = "iproto address of any instance [default: 127.0.0.1:3301] [env: PICODATA_PEER]" };
     private readonly Option<string?> passwordFile;
     private readonly Option<double?> timeout;
-    private readonly Option<string?> tlsCertificate = Tls("--tls-cert", "Certificate to show to instances", "PICODATA_IPROTO_TLS_CERT");
+    private readonly Option<string?> tlsCertificate = Tls("--tls-cert", "Client certificate to present to instances", "PICODATA_IPROTO_TLS_CERT");
     private readonly Option<string?> tlsKey = Tls("--tls-key", "Key of that certificate", "PICODATA_IPROTO_TLS_KEY");
-    private readonly Option<string?> tlsCa = Tls("--tls-ca", "Certificates that an instance's must be signed by", "PICODATA_IPROTO_TLS_CA");
-    private readonly Option<bool> tlsAuth = new("--tls-auth") { Description = $"The certificate (of {Iproto.ServiceUser}) is proof enough: ask for no password [env: PICODATA_IPROTO_TLS_AUTH]" };
+    private readonly Option<string?> tlsCa = Tls("--tls-ca", "CA certificates that verify the instances' certificates", "PICODATA_IPROTO_TLS_CA");
+    private readonly Option<bool> tlsAuth = new("--tls-auth") { Description = $"Authenticate with the certificate of {Iproto.ServiceUser} instead of a password [env: PICODATA_IPROTO_TLS_AUTH]" };
     private readonly string passwordVariable;
     private readonly double defaultSeconds;
 
@@ -25,13 +25,13 @@ internal sealed class PeerOptions
     {
         this.passwordVariable = passwordVariable;
         this.defaultSeconds = defaultSeconds;
-        passwordFile = new Option<string?>(passwordFlag) { HelpName = "PATH", Description = $"File with the password of pico_service, as {ServiceCookie.FileName} [env: {passwordVariable}]" };
+        passwordFile = new Option<string?>(passwordFlag) { HelpName = "PATH", Description = $"File with the password of pico_service, such as {ServiceCookie.FileName} [env: {passwordVariable}]" };
         timeout = new Option<double?>("--timeout", "-t") { HelpName = "SECONDS", Description = $"Give up after this time [default: {defaultSeconds}] [env: PICODATA_CONNECT_TIMEOUT]" };
         timeout.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<double?>() is not (null or (> 0 and <= LongestSeconds)))
             {
-                result.AddError($"--timeout takes seconds from 0 to {LongestSeconds}");
+                result.AddError($"--timeout must be between 0 and {LongestSeconds} seconds");
             }
         });
         command.Options.Add(peer);
@@ -60,7 +60,7 @@ internal sealed class PeerOptions
         string peers = parsed.GetValue(peer) ?? (directory is null ? null : VotersIn(directory)) ?? Environment.GetEnvironmentVariable("PICODATA_PEER") ?? "127.0.0.1:3301";
         TimeSpan limit = TimeSpan.FromSeconds(parsed.GetValue(timeout) ?? Seconds(Environment.GetEnvironmentVariable("PICODATA_CONNECT_TIMEOUT")) ?? defaultSeconds);
         string[] addresses = [.. peers.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(AddressOf)];
-        return addresses.Length > 0 ? new PeerReach(addresses, Proof(parsed, directory), limit) { PasswordFlag = passwordFile.Name } : throw new ConfigException("--peer names nobody: say HOST:PORT of an instance");
+        return addresses.Length > 0 ? new PeerReach(addresses, Proof(parsed, directory), limit) { PasswordFlag = passwordFile.Name } : throw new ConfigException("--peer is empty: specify the HOST:PORT of an instance");
     }
 
     private static Option<string?> Tls(string flag, string what, string variable) => new(flag) { HelpName = "PATH", Description = $"{what} [env: {variable}]" };
@@ -83,7 +83,7 @@ internal sealed class PeerOptions
 
     private static string VotersIn(string directory) => InstanceIdentity.Load(new RealFileSystem(), Path.GetFullPath(directory)) is { Voters: { IsEmpty: false } voters }
         ? string.Join(',', voters)
-        : throw new ConfigException($"{directory} does not tell the addresses of a cluster: name an instance with --peer");
+        : throw new ConfigException($"{directory} does not contain the addresses of a cluster: specify an instance with --peer");
 
     private string Password(ParseResult parsed, string? directory)
     {
@@ -107,7 +107,7 @@ internal sealed class PeerOptions
         int at = text.IndexOf('@');
         if (at >= 0 && text[..at] != Iproto.ServiceUser)
         {
-            throw new ConfigException($"user \"{text[..at]}\" cannot be used here: instances know {Iproto.ServiceUser} only");
+            throw new ConfigException($"user \"{text[..at]}\" cannot be used here: instances accept only {Iproto.ServiceUser}");
         }
 
         return text[(at + 1)..];

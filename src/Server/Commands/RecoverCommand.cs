@@ -14,14 +14,14 @@ internal static class RecoverCommand
 
     public static Command Create()
     {
-        var command = new Command("recover", "A majority of instances is lost for good: show what is left and what can be done, then do it when told to");
-        var plan = new Option<bool>("--plan") { Description = "Show the plan and change nothing (this is what happens without --execute)" };
-        var execute = new Option<string?>("--execute") { HelpName = "PLAN", Arity = ArgumentArity.ZeroOrOne, Description = "Carry the plan out: its name confirms it; without one it is asked for on the terminal" };
-        var directory = new Option<string?>("--instance-dir") { HelpName = "PATH", Description = "Directory of an instance: tells the cluster's addresses and the password" };
+        var command = new Command("recover", "Recover a cluster that has permanently lost a majority of its instances: show a plan, then run it with --execute");
+        var plan = new Option<bool>("--plan") { Description = "Show the plan and change nothing (the default without --execute)" };
+        var execute = new Option<string?>("--execute") { HelpName = "PLAN", Arity = ArgumentArity.ZeroOrOne, Description = "Run the plan with this id; without an id, ask for confirmation on the terminal" };
+        var directory = new Option<string?>("--instance-dir") { HelpName = "PATH", Description = "Directory of an instance, from which the cluster's addresses and password are read" };
         var keep = new Option<bool>(RewindPlan.KeepFlag)
         {
-            Description = "Copies of a sharded cluster's directories keep their commits after the last mark that all reach; "
-                + "transactions may then be there in part",
+            Description = "When recovering copies of a sharded cluster's directories, keep the commits after their last common mark; "
+                + "some transactions may then be incomplete",
         };
         command.Options.Add(plan);
         command.Options.Add(execute);
@@ -32,7 +32,7 @@ internal static class RecoverCommand
         {
             if (parsed.GetValue(plan) && parsed.GetResult(execute) is not null)
             {
-                throw new ConfigException("--plan changes nothing and --execute does: give one of them");
+                throw new ConfigException("--plan and --execute cannot be used together");
             }
 
             PeerReach reach = peer.Reach(parsed);
@@ -136,10 +136,10 @@ internal static class RecoverCommand
         foreach (RecoveryVoice chosen in plan.Chosen)
         {
             bool isAnswered = await OrderAsync(reach, chosen, new RecoveryOrder(plan.Cluster, null, []) { RowsAlone = true }, cancel);
-            Console.Out.WriteLine($" {chosen.Sight!.Name} {(isAnswered ? "goes on with the rows that it has" : "was told to go on with the rows that it has, and has not answered: see whether it does")}");
+            Console.Out.WriteLine($" {chosen.Sight!.Name} {(isAnswered ? "continues with the rows that it has" : "was asked to continue with the rows that it has, but did not answer: check its log")}");
         }
 
-        Console.Out.WriteLine($"\n DONE. See it: picodata status --peer {plan.Chosen[0].Address}");
+        Console.Out.WriteLine($"\n DONE. Check the result: picodata status --peer {plan.Chosen[0].Address}");
         return 0;
     }
 
@@ -158,18 +158,18 @@ internal static class RecoverCommand
 
         if (given != plan)
         {
-            throw new ConfigException($"nothing was done: \"{given}\" is not this plan, which is {plan}. If you have read another one before, somebody came or went since: read this one");
+            throw new ConfigException($"nothing was done: \"{given}\" is not the current plan, which is {plan}. The plan changes when an instance starts or stops: review the current one");
         }
     }
 
     private static async Task CarryOutAsync(PeerReach reach, RecoveryPlan plan, RecoveryVoice chosen, CancellationToken cancel)
     {
-        Console.Out.WriteLine($"\n {chosen.Sight!.Name} begins anew ...");
+        Console.Out.WriteLine($"\n {chosen.Sight!.Name} is starting a new cluster ...");
         string[] kept = [.. plan.ComeAlong.Select(voice => voice.Sight!.Name)];
         string[] places = [.. plan.ComeAlong.Where(voice => voice.Sight!.Place != Guid.Empty).Select(voice => RescueRules.PlaceOf(voice.Sight!.Uuid, voice.Sight.Place))];
         await OrderAsync(reach, chosen, new RecoveryOrder(plan.Cluster, null, kept) { Places = places }, cancel);
         RecoverySight anew = await UntilItLeadsAsync(reach, plan, chosen, cancel);
-        Console.Out.WriteLine($" {anew.Name} serves, as cluster {anew.Model.ClusterUuid:D}");
+        Console.Out.WriteLine($" {anew.Name} is serving in the new cluster {anew.Model.ClusterUuid:D}");
         var late = new List<string>();
         foreach (RecoveryVoice follower in plan.ComeAlong.Concat(plan.Followers))
         {
@@ -177,20 +177,20 @@ internal static class RecoverCommand
             if (await FollowsAsync(reach, follower, new RecoveryOrder(plan.Cluster, chosen.Address, kept) { Places = places }, anew.Model.ClusterUuid, keepsRows, cancel) is { } reason)
             {
                 late.Add(follower.Sight!.Name);
-                Console.Out.WriteLine($" {follower.Sight!.Name} has not come yet: {reason}");
+                Console.Out.WriteLine($" {follower.Sight!.Name} has not joined yet: {reason}");
             }
             else
             {
-                Console.Out.WriteLine($" {follower.Sight!.Name} {(keepsRows ? "goes over to it, with its rows" : "joins it")}");
+                Console.Out.WriteLine($" {follower.Sight!.Name} {(keepsRows ? "joins it and keeps its rows" : "joins it")}");
             }
         }
 
         if (late.Count > 0)
         {
-            Console.Out.WriteLine($"\n The new cluster counts on {string.Join(", ", late)}: start them again as always (`picodata run`, in their directories, with --peer {chosen.Address}), and they go over to it with their rows.");
+            Console.Out.WriteLine($"\n The new cluster is waiting for {string.Join(", ", late)}: restart them as usual (`picodata run`, in their directories, with --peer {chosen.Address}), and they will join it and keep their rows.");
         }
 
-        Console.Out.WriteLine($"\n DONE. See it: picodata status --peer {chosen.Address}\n If instances were lost, start new ones in their place, in empty directories, with --peer {chosen.Address}");
+        Console.Out.WriteLine($"\n DONE. Check the result: picodata status --peer {chosen.Address}\n If instances were lost, start new ones in their place, in empty directories, with --peer {chosen.Address}");
     }
 
     /// <summary>
@@ -203,7 +203,7 @@ internal static class RecoverCommand
         for (bool isOrdered = false; watch.Elapsed < FollowLimit; await Task.Delay(LookInterval, cancel))
         {
             RecoveryVoice now = await AskAsync(reach, to.Address, cancel);
-            reason = now.Silence ?? "it still waits";
+            reason = now.Silence ?? "it is still waiting";
             if (now.Sight?.Model.ClusterUuid == anew)
             {
                 return null;
@@ -242,7 +242,7 @@ internal static class RecoverCommand
         }
         catch (PeerException refused) when (refused.Failure != PeerFailure.Unknown)
         {
-            throw new ConfigException($"{to.Sight!.Name} ({to.Address}) did not do it: {refused.Message}");
+            throw new ConfigException($"{to.Sight!.Name} ({to.Address}) did not carry out the plan: {refused.Message}");
         }
         catch (PeerException)
         {
@@ -265,7 +265,7 @@ internal static class RecoverCommand
             if (watch.Elapsed - said > WordInterval)
             {
                 said = watch.Elapsed;
-                Console.Out.WriteLine($" ... not yet, after {said.TotalSeconds:F0} s ({voice.Silence ?? "it is still starting"}); its log says how far it is");
+                Console.Out.WriteLine($" ... not ready after {said.TotalSeconds:F0} s ({voice.Silence ?? "it is still starting"}); its log shows the progress");
             }
 
             await Task.Delay(LookInterval, cancel);

@@ -40,7 +40,7 @@ internal sealed class RecoverRewind(PeerReach reach, RecoveryPlan plan, Cancella
         }
 
         return Array.Find(holders, holder => holder.Sight!.SharesRows is null) is { } old
-            ? RewindPlan.Without($"{old.Sight!.Name} runs a version before 0.3.0, which cannot go back to a mark")
+            ? RewindPlan.Without($"{old.Sight!.Name} runs a version before 0.3.0, which cannot roll back to a mark")
             : await FindMarkAsync(home, holders);
     }
 
@@ -49,14 +49,14 @@ internal sealed class RecoverRewind(PeerReach reach, RecoveryPlan plan, Cancella
     {
         foreach (RewindStep step in rewind.Steps)
         {
-            Console.Out.WriteLine($"\n {step.Holder.Sight!.Name} goes back to LSN {step.Position.Lsn} ...");
+            Console.Out.WriteLine($"\n {step.Holder.Sight!.Name} is rolling back to LSN {step.Position.Lsn} ...");
             try
             {
                 await CallAsync(step.Holder, RewindOrder.Procedure, rewind.Order!.Encode());
             }
             catch (PeerException refused) when (refused.Failure != PeerFailure.Unknown)
             {
-                throw new ConfigException($"{step.Holder.Sight.Name} did not go back to the mark: {refused.Message}");
+                throw new ConfigException($"{step.Holder.Sight.Name} did not roll back to the mark: {refused.Message}");
             }
             catch (PeerException)
             {
@@ -102,7 +102,7 @@ internal sealed class RecoverRewind(PeerReach reach, RecoveryPlan plan, Cancella
         }
         catch (PeerException refused) when (refused.Failure == PeerFailure.Refused)
         {
-            return RewindPlan.Without($"{asked.Sight!.Name} cannot go back to a mark: {refused.Message}");
+            return RewindPlan.Without($"{asked.Sight!.Name} cannot roll back to a mark: {refused.Message}");
         }
     }
 
@@ -123,7 +123,7 @@ internal sealed class RecoverRewind(PeerReach reach, RecoveryPlan plan, Cancella
             if (watch.Elapsed - reported > ReportInterval)
             {
                 reported = watch.Elapsed;
-                Console.Out.WriteLine($" ... {step.Holder.Sight!.Name} is not there after {reported.TotalSeconds:F0} s; see its log");
+                Console.Out.WriteLine($" ... {step.Holder.Sight!.Name} is not ready after {reported.TotalSeconds:F0} s; see its log");
             }
         }
     }

@@ -16,11 +16,11 @@ internal static class RestoreCommand
     public const int Incomplete = 3;
 
     /// <summary>For who has not said that less than all will do.</summary>
-    public const string AskForLess = "Bring back what is missing, or say --incomplete: then that much is restored, with exit code 3";
+    public const string AskForLess = "Supply the missing files, or add --incomplete to restore what is available, with exit code 3";
 
     public static Command Create()
     {
-        var command = new Command("restore", "Restore a backup, or a moment behind one, into the directory of one instance, which then begins a new cluster that others join; or tables, schemas or a database into a running cluster");
+        var command = new Command("restore", "Restore a backup, or a point in time after it, into an instance's directory to start a new cluster; or restore tables, schemas or a database into a running cluster");
         foreach (Option option in All)
         {
             command.Options.Add(option);
@@ -35,7 +35,7 @@ internal static class RestoreCommand
         {
             if (parsed.GetValue(Source) is null && !parsed.GetValue(Undo))
             {
-                throw new ConfigException("say which backup: --path BACKUP");
+                throw new ConfigException("specify the backup: --path BACKUP");
             }
 
             var outcome = new List<(string, string)>();
@@ -60,12 +60,12 @@ internal static class RestoreCommand
     {
         using var stop = new StopSignal(cancel);
         InstanceConfig? config = parsed.GetValue(ConfigFile) is { } configured ? new ConfigLoader().Load(new Dictionary<string, string>(), configured, [], Environment.GetEnvironmentVariable, Environment.CurrentDirectory) : null;
-        string directory = parsed.GetValue(InstanceDir) is { } said ? Path.GetFullPath(said) : config?.InstanceDir ?? throw new ConfigException("say where to restore to: --instance-dir DIR, or --config FILE that names it");
+        string directory = parsed.GetValue(InstanceDir) is { } said ? Path.GetFullPath(said) : config?.InstanceDir ?? throw new ConfigException("specify the target directory: --instance-dir DIR, or --config FILE that names it");
         FileRights.FollowGroupOf(directory);
         if (parsed.GetValue(Undo))
         {
             RestorePlace.Undo(new RealFileSystem(), directory, InstanceFiles.Identity);
-            Console.Out.WriteLine($"{directory} holds again what it held before the last restore; what that had brought is in {RestorePlace.Kept} there");
+            Console.Out.WriteLine($"{directory} is back to its state before the last restore; the restored data are kept in {RestorePlace.Kept} inside it");
             return 0;
         }
 
@@ -83,18 +83,18 @@ internal static class RestoreCommand
         if (wish.Directories.Count > 0 && FirstGiven(parsed, [.. OfMoments, Plan, RowsLater, Join]) is { } other)
         {
             throw new ConfigException(
-                $"--with-directory takes the newest rows that are left, and does not go with {other.Name}. "
+                $"--with-directory takes the newest rows that are left, and cannot be used with {other.Name}. "
                 + "Without --incomplete it shows what it would restore");
         }
 
         if (wish.LeavesRows && (wish.Moment is not null || parsed.GetValue(Plan) || BackupSource.KindOf(files, wish.Source) == BackupSourceKind.Copy))
         {
-            throw new ConfigException("--rows-later takes a full backup as it is: without --plan, an archive or a moment, and no copy of a directory");
+            throw new ConfigException("--rows-later needs a full backup: it cannot be used with --plan, an archive, a point in time or a copy of a directory");
         }
 
         if (parsed.GetValue(Plan) && BackupSource.KindOf(files, wish.Source) == BackupSourceKind.Copy)
         {
-            throw new ConfigException($"{wish.Source} is a copy of an instance's directory: what it leads to is known when it was recovered, and there is no plan before");
+            throw new ConfigException($"{wish.Source} is a copy of an instance's directory: --plan is not available, because its contents are known only after recovery");
         }
 
         using var progress = new RecoveryProgress(Console.Error, !Console.IsErrorRedirected);
@@ -112,10 +112,10 @@ internal static class RestoreCommand
             outcome.AddRange(done.Facts);
             outcome.AddRange(done.LeftOut.Select(finding => ("left_out", finding)));
             string start = $"picodata run {(parsed.GetValue(ConfigFile) is { } file ? $"--config {file}" : $"--instance-dir {directory}")}";
-            Console.Out.WriteLine(done.Text + "\n" + (done.Joins ? $"Start that one first, then this one: {start}" : $"To begin a new cluster with it: {start}\nFurther instances join it from empty directories, with --peer"));
+            Console.Out.WriteLine(done.Text + "\n" + (done.Joins ? $"Start that instance first, then this one: {start}" : $"To start a new cluster with it: {start}\nFurther instances join it from empty directories, with --peer"));
             if (done.IsKept)
             {
-                Console.Out.WriteLine($"What was there is kept in {Path.Combine(directory, RestorePlace.Kept)}; this brings it back: picodata restore --undo --instance-dir {directory}");
+                Console.Out.WriteLine($"The previous contents are kept in {Path.Combine(directory, RestorePlace.Kept)}; to bring them back: picodata restore --undo --instance-dir {directory}");
             }
 
             return TellLeftOut(done.LeftOut);
@@ -123,7 +123,7 @@ internal static class RestoreCommand
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
             progress.Dispose();
-            throw new InterruptedException($"{directory} holds what it held, or all that was to be restored: run the command again");
+            throw new InterruptedException($"{directory} is either unchanged or fully restored: run the command again");
         }
     }
 
@@ -152,7 +152,7 @@ internal static class RestoreCommand
     {
         foreach (string remark in remarks)
         {
-            Console.Error.WriteLine($"picodata: done without this: {remark}");
+            Console.Error.WriteLine($"picodata: warning: {remark}");
         }
     }
 

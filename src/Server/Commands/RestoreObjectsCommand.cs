@@ -29,7 +29,7 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
             progress.Dispose();
-            throw new InterruptedException("the cluster is as it was");
+            throw new InterruptedException("the cluster is unchanged");
         }
     }
 
@@ -39,25 +39,25 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
             [(Table, CatalogKind.Table), (Schema, CatalogKind.Schema), (DatabaseName, CatalogKind.Database)];
         if (Array.FindAll(kinds, kind => parsed.GetResult(kind.Option) is not null) is not [var (option, chosen)])
         {
-            throw new ConfigException("say what to restore into the running cluster with one of --table, --schema and --database");
+            throw new ConfigException("specify what to restore into the running cluster with one of --table, --schema and --database");
         }
 
         if (FirstGiven(parsed, OfDirectories) is { } other)
         {
             throw new ConfigException(
-                $"{option.Name} restores into a running cluster (--peer), {other.Name} into a directory: say one of them");
+                $"{option.Name} restores into a running cluster (--peer), {other.Name} into a directory: use only one of them");
         }
 
         if (parsed.GetValue(Undrop) && (FirstGiven(parsed, OfMoments) is not null || FirstGiven(parsed, [Archive]) is null))
         {
             throw new ConfigException(
-                "--undrop needs --archive, where it finds the DROP. It takes no point in time");
+                "--undrop needs --archive to find the DROP, and cannot be used with a point in time");
         }
 
         (string[] objects, string[] names) = (parsed.GetValue(option)!, parsed.GetValue(As) ?? []);
         return names.Length > 0 && names.Length != objects.Length
             ? throw new ConfigException(
-                $"there are {objects.Length} {option.Name} and {names.Length} --as: say a name for each, or for none")
+                $"there are {objects.Length} {option.Name} and {names.Length} --as: give one --as for each, or none at all")
             : objects.Concat(names).Any(name => name.Length == 0) ? throw new ConfigException("a name cannot be empty")
             : [.. objects.Select((name, i) => new TypedObject(chosen, name, names.ElementAtOrDefault(i)))];
     }
@@ -123,7 +123,7 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
         [
             .. lines.Where(line => line.What == RestoreLine.Object).Select(line => $" also restored: {line.Text} {line.Name}"),
             .. Texts(lines, RestoreLine.Note).Select(note => $" note: {note}"),
-            .. Texts(lines, RestoreLine.LeftOut).Select(finding => $" LEFT OUT will be {finding}"),
+            .. Texts(lines, RestoreLine.LeftOut).Select(finding => $" will be LEFT OUT: {finding}"),
         ];
         Console.Out.WriteLine(string.Join('\n', findings.Prepend(text)));
         return point.LeftOut.Count > 0 || Texts(lines, RestoreLine.LeftOut).Any() ? RestoreCommand.Incomplete : 0;

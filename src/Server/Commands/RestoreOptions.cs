@@ -9,55 +9,55 @@ internal static class RestoreOptions
     public static readonly Option<string> Source = new("--path", "-p")
     {
         HelpName = "BACKUP",
-        Description = "Directory of the backup, or its address s3://BUCKET/PREFIX/NAME, a directory of backups, whose newest one that "
-            + "fits is taken, or a copy of an instance's directory, made by any tool",
+        Description = "What to restore: a backup (a directory or s3://BUCKET/PREFIX/NAME); a directory of backups, from which the "
+            + "newest suitable one is used; or a copy of an instance's directory, made by any tool",
     };
 
     public static readonly Option<string?> InstanceDir = new("--instance-dir")
     {
         HelpName = "DIR",
-        Description = "Where to restore to [default: what --config says]",
+        Description = "Directory to restore into [default: from --config]",
     };
 
     public static readonly Option<string?> ConfigFile = new("--config", "-c")
     {
         HelpName = "FILE",
-        Description = "Configuration that the instance will run with; tells its directory",
+        Description = "Configuration file that the instance will run with; it also determines the directory",
     };
 
     public static readonly Option<bool> Replace = new("--replace")
     {
-        Description = "The directory may hold data: they are kept in before-restore when the backup is in their place, until you remove"
+        Description = "Allow a directory that already holds data; the old data are kept in before-restore until you remove"
             + " them",
     };
 
     public static readonly Option<bool> Undo = new("--undo")
     {
-        Description = "Bring back what the directory held before the last restore, instead of restoring; what it holds now is kept. "
-            + "Also undoes itself",
+        Description = "Undo the last restore: bring back the directory's previous contents, and keep the current ones. "
+            + "A second --undo reverses the first",
     };
 
     public static readonly Option<bool> Join = new("--join")
     {
-        Description = "Another instance begins the restored cluster, and this one joins it with its next start [default: as the peers "
-            + "in --config tell; without them, when the directory is that of a member which did not make the backup]",
+        Description = "Prepare this instance to join the restored cluster, which another instance starts [default: decided by the peers "
+            + "in --config; without peers, join if the directory belongs to a member that did not make the backup]",
     };
 
     public static readonly Option<bool> First = new("--first")
     {
-        Description = "This instance begins the restored cluster, whatever peers and backup tell",
+        Description = "Make this instance start the restored cluster, regardless of the peers and the backup",
     };
 
     public static readonly Option<bool> Less = new("--incomplete")
     {
-        Description = "When a part of what was committed is damaged or out of reach, restore what there is, say what is left out, and "
-            + "end with exit code 3; else nothing is restored then",
+        Description = "If some committed data is damaged or unavailable, restore the rest, list what is left out, and "
+            + "exit with code 3; without this option, nothing is restored in that case",
     };
 
     public static readonly Option<bool> RowsLater = new("--rows-later")
     {
-        Description = "For a cluster with more rows than one machine holds: restore all but the rows of sharded tables, which --rows "
-            + "brings when all replicasets have joined",
+        Description = "For a cluster too large for one machine: restore everything except the rows of sharded tables; "
+            + "load those with --rows after all replicasets have joined",
     };
 
     public static readonly Option<string[]> WithDirectory = new("--with-directory")
@@ -70,77 +70,77 @@ internal static class RestoreOptions
     public static readonly Option<string[]> Archive = new("--archive")
     {
         HelpName = "DIR",
-        Description = "Archive of the log (archive_dir), several where instances had one each: restores the newest moment, or the one "
-            + "that is said by:",
+        Description = "Log archive (archive_dir); repeat it if instances had separate archives. Restores the latest point in time, "
+            + "unless --to-time, --to-lsn, --to-name or --before-transaction is given",
     };
 
     public static readonly Option<string?> ToTime = new("--to-time")
     {
         HelpName = "TIME",
-        Description = "With all that was committed until then, as 2026-12-17T10:15:00.250+01:00; without an offset it is UTC",
+        Description = "Restore all commits up to this time, such as 2026-12-17T10:15:00.250+01:00; without an offset it is UTC",
     };
 
     public static readonly Option<long?> ToLsn = new("--to-lsn")
     {
         HelpName = "LSN",
-        Description = "With all transactions up to this position of the log",
+        Description = "Restore all transactions up to this log position",
     };
 
     public static readonly Option<string?> ToName = new("--to-name")
     {
         HelpName = "NAME",
-        Description = "To a point that pico_create_restore_point has named",
+        Description = "Restore to a point named with pico_create_restore_point",
     };
 
     public static readonly Option<long?> BeforeTransaction = new("--before-transaction")
     {
         HelpName = "LSN",
-        Description = "The moment before a mistake; `picodata backup log` finds it, and its range FIRST-LAST may be given as it is",
+        Description = "Restore to just before this transaction; give its LSN or its FIRST-LAST range from `picodata backup log`",
         CustomParser = FirstLsn,
     };
 
     public static readonly Option<bool> Plan = new("--plan")
     {
-        Description = "Show which moment will be reached, what that takes, and how long; change nothing",
+        Description = "Show the point in time that would be reached, the steps, and the estimated time; change nothing",
     };
 
     public static readonly Option<string[]> Table = new("--table")
     {
         HelpName = "TABLE",
-        Description = "Put this table into the running cluster that --peer is in, instead of making a directory; may be said several "
+        Description = "Restore this table into the running cluster at --peer, instead of into a directory; may be given several "
             + "times",
     };
 
     public static readonly Option<string[]> Schema = new("--schema")
     {
         HelpName = "SCHEMA",
-        Description = "The same for a schema with all its objects; DATABASE.SCHEMA for one of another database; may be said several "
+        Description = "Like --table, for a schema and all its objects; use DATABASE.SCHEMA in another database; may be given several "
             + "times",
     };
 
     public static readonly Option<string[]> DatabaseName = new("--database")
     {
         HelpName = "DATABASE",
-        Description = "The same for a database with all its objects",
+        Description = "Like --table, for a database and all its objects",
     };
 
     public static readonly Option<string[]> As = new("--as")
     {
         HelpName = "NAME",
-        Description = "Name that the table, schema or database gets there [default: its own, when that is free]; one for each, in the "
+        Description = "New name for the table, schema or database [default: its original name, if free]; one for each, in the "
             + "same order",
     };
 
     public static readonly Option<bool> Undrop = new("--undrop")
     {
         Description = "Find the last DROP of that table, schema or database in the archive, and restore it as it was just before, with "
-            + "what CASCADE took",
+            + "the objects that CASCADE dropped",
     };
 
     public static readonly Option<bool> Rows = new("--rows")
     {
-        Description = "Bring the rows that --rows-later has left out into the running cluster that --peer is in, each to its "
-            + "replicaset; run again, it goes on where it was interrupted",
+        Description = "Load the rows that --rows-later left out into the running cluster at --peer, each into its "
+            + "replicaset; if interrupted, run it again to continue",
     };
 
     /// <summary>Those of a restore into a directory.</summary>
@@ -168,13 +168,13 @@ internal static class RestoreOptions
             return long.Parse(range[0], System.Globalization.CultureInfo.InvariantCulture);
         }
 
-        given.AddError($"--before-transaction: '{text}' is no LSN; give a number or a range from `picodata backup log`");
+        given.AddError($"--before-transaction: '{text}' is not an LSN; give a number or a range from `picodata backup log`");
         return null;
     }
 
     /// <summary>A moment as people write it.</summary>
     public static DateTimeOffset Time(string text) =>
-        RecoveryTarget.ParseTime(text) ?? throw new ConfigException($"'{text}' is no time: write it as 2026-12-17T10:15:00Z");
+        RecoveryTarget.ParseTime(text) ?? throw new ConfigException($"'{text}' is not a valid time: write it as 2026-12-17T10:15:00Z");
 
     /// <summary>Null: the backup's own.</summary>
     public static RecoveryTarget? Moment(ParseResult parsed, bool hasArchive)
@@ -186,7 +186,8 @@ internal static class RestoreOptions
             .. parsed.GetValue(ToName) is { } name ? [RecoveryTarget.At(name)] : Array.Empty<RecoveryTarget>(),
             .. parsed.GetValue(BeforeTransaction) is { } row ? [RecoveryTarget.Before(row)] : Array.Empty<RecoveryTarget>(),
         ];
-        return said.Length > 1 ? throw new ConfigException("say one moment: --to-time, --to-lsn, --to-name or --before-transaction")
+        return said.Length > 1 ? throw new ConfigException(
+            "specify only one point in time: --to-time, --to-lsn, --to-name or --before-transaction")
             : said.Length == 1 ? said[0]
             : hasArchive ? RecoveryTarget.Newest : null;
     }

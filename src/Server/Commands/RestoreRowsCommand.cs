@@ -13,7 +13,7 @@ internal static class RestoreRowsCommand
             RestoreOptions.Archive, RestoreOptions.Plan]) is { } other)
         {
             throw new ConfigException(
-                $"--rows brings what --rows-later has left out of the same backup into a running cluster: say it without {other.Name}");
+                $"--rows loads the rows that --rows-later left out into a running cluster, and cannot be used with {other.Name}");
         }
 
         using var stop = new StopSignal(cancel);
@@ -36,12 +36,12 @@ internal static class RestoreRowsCommand
         }
         catch (Exception broken) when (broken is PgServerException or IOException)
         {
-            throw new ConfigException($"{broken.Message}\nWhat was loaded stays: run the command again, it goes on there");
+            throw new ConfigException($"{broken.Message}\nThe rows loaded so far are kept: run the command again to continue");
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
             progress.Dispose();
-            throw new InterruptedException("run the command again, it goes on there");
+            throw new InterruptedException("run the command again to continue");
         }
     }
 }

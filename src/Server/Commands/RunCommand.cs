@@ -28,16 +28,16 @@ internal static class RunCommand
 
         var config = new Option<string?>("--config") { HelpName = "PATH", Description = "Configuration file (default: ./picodata.yaml if it exists) [env: PICODATA_CONFIG_FILE]" };
         var items = new Option<string[]>("--config-parameter", "-c") { HelpName = "KEY=VALUE", Description = "KEY=VALUE, overrides everything else; may be repeated [env: PICODATA_CONFIG_PARAMETERS]" };
-        var force = new Option<bool>("--force-recovery") { Description = "Start although files are damaged: skips and lists every damaged part [env: PICODATA_UNSAFE_FORCE_RECOVERY]" };
-        var toGap = new Option<bool>("--recover-to-gap") { Description = "When a log is missing, start with the state before the hole instead of refusing" };
+        var force = new Option<bool>("--force-recovery") { Description = "Start even if files are damaged: skip and list every damaged part [env: PICODATA_UNSAFE_FORCE_RECOVERY]" };
+        var toGap = new Option<bool>("--recover-to-gap") { Description = "If a log file is missing, start with the state before the gap instead of refusing" };
         var rescue = new Option<string?>("--rescue")
         {
             HelpName = "CLUSTER_UUID",
             Arity = ArgumentArity.ZeroOrOne,
-            Description = "The rest of the cluster is lost for good, or this directory is a copy that shall stand alone: begin a new cluster of this one instance with the rows that it holds. "
-                + "All others are fenced off for ever. With the UUID of the lost cluster also when the instance was not in sync",
+            Description = "Start a new cluster from this instance alone, with the rows that it holds. Use it when the rest of the cluster is permanently lost, or to run a copy of a directory on its own. "
+                + "All other instances are fenced off permanently. If the instance was not in sync, give the UUID of the lost cluster",
         };
-        var moved = new Option<bool>("--new-address") { Description = "The instance has moved for good: the addresses that it announces now replace the ones that the cluster knows" };
+        var moved = new Option<bool>("--new-address") { Description = "The instance has moved permanently: replace its addresses in the cluster with the ones that it now advertises" };
         command.Options.Add(rescue);
         command.Options.Add(moved);
         command.Options.Add(config);

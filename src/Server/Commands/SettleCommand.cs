@@ -9,7 +9,7 @@ namespace Picodata.Server;
 /// </summary>
 internal static class SettleCommand
 {
-    private static readonly Argument<string> Replicaset = new("REPLICASET") { Description = "Its name, as `picodata status` shows it" };
+    private static readonly Argument<string> Replicaset = new("REPLICASET") { Description = "Name of the lost replicaset" };
 
     private static readonly Option<string?> Backup = new("--path", "-p")
     {
@@ -20,17 +20,17 @@ internal static class SettleCommand
     private static readonly Option<string[]> Archive = new("--archive")
     {
         HelpName = "DIR",
-        Description = "Archive of the log (archive_dir), for the commits after the backup; several where instances had one each",
+        Description = "Log archive (archive_dir), for the commits after the backup; repeat it if instances had separate archives",
     };
 
     private static readonly Option<bool> Less = new("--incomplete")
     {
-        Description = "Use a damaged archive as far as it can be read, and end with exit code 3",
+        Description = "Use a damaged archive as far as it can be read, and exit with code 3",
     };
 
     private static readonly Option<bool> GiveUp = new("--give-up")
     {
-        Description = "Give its rows up: its buckets go on empty. With --path, only in tables that cannot be filled",
+        Description = "Give up its rows, and reopen its buckets empty. With --path, this applies only to tables that cannot be filled",
     };
 
     private static readonly Option<Guid[]> Rollback = new("--rollback")
@@ -41,18 +41,18 @@ internal static class SettleCommand
 
     private static readonly Option<bool> Plan = new("--plan")
     {
-        Description = "Show what is lost and what would be done; change nothing (this is what happens without --execute)",
+        Description = "Show what is lost and what would be done; change nothing (the default without --execute)",
     };
 
     private static readonly Option<bool> Execute = new("--execute")
     {
-        Description = "Do it. This expels the replicaset for ever. If it is interrupted, run it again",
+        Description = "Run the plan. This expels the replicaset permanently. If it is interrupted, run it again",
     };
 
     public static Command Create()
     {
         var command = new Command(
-            "settle", "A replicaset is lost for good: end its transactions, and fill its buckets from a backup or give them up");
+            "settle", "Resolve a lost replicaset: end its transactions, and fill its buckets from a backup or give up their rows");
         command.Arguments.Add(Replicaset);
         foreach (Option option in new Option[] { Backup, Archive, Less, GiveUp, Rollback, Plan, Execute })
         {
@@ -70,12 +70,12 @@ internal static class SettleCommand
     {
         if (parsed.GetValue(Plan) && parsed.GetValue(Execute))
         {
-            throw new ConfigException("--plan changes nothing and --execute does: give one of them");
+            throw new ConfigException("--plan and --execute cannot be used together");
         }
 
         if (parsed.GetValue(Backup) is null && (parsed.GetValue(Archive) is { Length: > 0 } || parsed.GetValue(Less)))
         {
-            throw new ConfigException("--archive and --incomplete need the backup that the archive continues: --path BACKUPS");
+            throw new ConfigException("--archive and --incomplete need a base backup: --path BACKUPS");
         }
 
         using var stop = new StopSignal(cancel);
@@ -91,11 +91,11 @@ internal static class SettleCommand
         }
         catch (PeerException failed) when (run.HasBegun)
         {
-            throw new ConfigException($"{failed.Message}\nWhat was done stays: run the command again, and it goes on");
+            throw new ConfigException($"{failed.Message}\nThe completed steps are kept: run the command again to continue");
         }
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
-            throw new InterruptedException(run.HasBegun ? "run the command again, and it goes on" : "nothing was changed");
+            throw new InterruptedException(run.HasBegun ? "run the command again to continue" : "nothing was changed");
         }
     }
 

@@ -14,7 +14,7 @@ internal static class StatusCommand
 
     public static Command Create()
     {
-        var command = new Command("status", "Show the instances of the cluster, their replication, and what it would survive");
+        var command = new Command("status", "Show the instances of the cluster, their replication, and which failures the cluster would survive");
         var peer = new PeerOptions(command, "--service-password-file", "PICODATA_SERVICE_PASSWORD_FILE", 20);
         command.SetAction(async (parsed, cancel) =>
         {

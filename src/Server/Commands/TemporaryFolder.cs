@@ -12,7 +12,7 @@ internal static class TemporaryFolder
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            throw new ConfigException($"no folder can be made in {Path.GetTempPath()}: {refused.Message}; name another one in TMPDIR");
+            throw new ConfigException($"cannot create a directory in {Path.GetTempPath()}: {refused.Message}; set TMPDIR to another location");
         }
     }
 }

@@ -18,7 +18,7 @@ internal static class TopologyCommands
             new Command("replication-factor", "Set the replication factor of a tier, and wait for the new replicas") { factor, tier },
             defaultSeconds: 600, parsed => new FactorChange(parsed.GetValue(tier), parsed.GetValue(factor)));
 
-        var replicaset = new Argument<string>("REPLICASET") { Description = "Its name, as `picodata status` shows it" };
+        var replicaset = new Argument<string>("REPLICASET") { Description = "Name of the replicaset, as `picodata status` shows it" };
         yield return Complete(
             new Command("drain", "Move all buckets of a replicaset to the others") { replicaset },
             defaultSeconds: 3600, parsed => new Drain(parsed.GetValue(replicaset)!));
@@ -26,7 +26,7 @@ internal static class TopologyCommands
 
     private static Command Complete(Command command, double defaultSeconds, Func<ParseResult, TopologyChange> change)
     {
-        var noWait = new Option<bool>("--no-wait") { Description = "Return as soon as the change is recorded, and say what is left to do" };
+        var noWait = new Option<bool>("--no-wait") { Description = "Return once the change is recorded, and print what is left to do" };
         command.Options.Add(noWait);
         var peer = new PeerOptions(command, "--service-password-file", "PICODATA_SERVICE_PASSWORD_FILE", defaultSeconds);
         command.SetAction(async (parsed, cancel) =>
@@ -40,7 +40,8 @@ internal static class TopologyCommands
             }
             catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
             {
-                throw new InterruptedException(run.HasAsked ? "the cluster goes on; run the command again to wait" : "nothing was changed");
+                throw new InterruptedException(
+                    run.HasAsked ? "the change continues in the cluster; run the command again to wait" : "nothing was changed");
             }
         });
         return command;

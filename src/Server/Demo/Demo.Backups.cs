@@ -22,7 +22,7 @@ internal sealed partial class Demo
             await stage.WatchAsync("writing", phase / 4, load, running, cancel);
             IReadOnlyCollection<long> before = load.AcknowledgedNow();
             using PgClient client = await instance.ConnectAsync(cancel);
-            return (Path.Combine(instance.Directory, "backup", (await stage.StepAsync("BACKUP while it is written to", () => client.ScalarAsync("BACKUP", cancel)))!), before);
+            return (Path.Combine(instance.Directory, "backup", (await stage.StepAsync("BACKUP under write load", () => client.ScalarAsync("BACKUP", cancel)))!), before);
         }
         finally
         {
@@ -50,10 +50,10 @@ internal sealed partial class Demo
         }
 
         BackupCheck whole = BackupCheck.Run(files, backup, (_, _) => { }, cancel), damaged = BackupCheck.Run(files, copy, (_, _) => { }, cancel);
-        console.MarkupLine("  verify it, and a copy of it in which [red]one bit[/] is wrong");
+        console.MarkupLine("  verify the backup, and a copy in which [red]one bit[/] is wrong");
         stage.Judge(
-            "P4: a backup is proved, and damage is found", load.Acknowledged, [.. whole.Damage, .. damaged.Damage.Count == 0 ? ["a wrong bit was not found"] : Array.Empty<string>()],
-            $"the backup is whole; of the copy is said: {damaged.Damage.FirstOrDefault()?.Split(" (")[0]}");
+            "P4: a backup is verified, and damage is found", load.Acknowledged, [.. whole.Damage, .. damaged.Damage.Count == 0 ? ["a wrong bit was not found"] : Array.Empty<string>()],
+            $"the backup is intact; the damaged copy reports: {damaged.Damage.FirstOrDefault()?.Split(" (")[0]}");
     }
 
     /// <summary>Somebody forgets a WHERE; everything is as it was a second before.</summary>
@@ -65,15 +65,15 @@ internal sealed partial class Demo
         {
             await client.QueryAsync("UPDATE account SET balance = 0; DELETE FROM ledger", cancel);
             console.MarkupLine("  [red]UPDATE account SET balance = 0; DELETE FROM ledger[/]");
-            await stage.StepAsync("wait until the log is archived up to there", () => UntilArchivedAsync(client, cancel));
+            await stage.StepAsync("wait until the log is archived up to that point", () => UntilArchivedAsync(client, cancel));
         }
 
         string directory = Path.Combine(root, "second-before");
         var wish = new RestoreWish(Path.Combine(instance.Directory, "backup"), [Archive], RecoveryTarget.AtTime(moment), BackupKeys.None);
-        await stage.StepAsync("restore the second before, from the backup and the archive", () => new DirectoryRestore(files, wish, directory, (_, _, _) => { }, cancel).RunAsync(replaces: false));
+        await stage.StepAsync("restore to just before the mistake, from the backup and the archive", () => new DirectoryRestore(files, wish, directory, (_, _, _) => { }, cancel).RunAsync(replaces: false));
         using DemoInstance restored = await stage.StepAsync("start an instance there", () => DemoInstance.StartAsync(directory, cancel));
         IReadOnlyList<string> problems = await TransferLoad.CheckAsync(restored, load.AcknowledgedNow(), cancel);
-        stage.Judge("P4: the second before a mistake comes back", load.Acknowledged, problems, $"all {load.Acknowledged:N0} acknowledged transfers are there again, and the books balance");
+        stage.Judge("P4: the state just before a mistake is restored", load.Acknowledged, problems, $"all {load.Acknowledged:N0} acknowledged transfers are there again, and the books balance");
     }
 
     private static async Task<bool> UntilArchivedAsync(PgClient client, CancellationToken cancel)

@@ -29,7 +29,7 @@ internal sealed partial class Demo
     /// <param name="transfers">What the backup must hold.</param>
     private async Task LoseZoneAsync(string backup, IReadOnlyCollection<long> transfers, CancellationToken cancel)
     {
-        console.MarkupLine("The backup of the one instance becomes four in two zones, every row in both, and one in a third zone that only votes.");
+        console.MarkupLine("The backup is restored into a cluster: four instances in two zones, with every row in both zones, and a fifth in a third zone that only votes.");
         await File.WriteAllTextAsync(ConfigurationFile, Configuration, cancel);
         var wish = new RestoreWish(backup, [], null, BackupKeys.None);
         await stage.StepAsync("verify it, restore it into the directory of a1, compare", () => new DirectoryRestore(files, wish, DirectoryOf("a1"), (_, _, _) => { }, cancel).RunAsync(replaces: false));
@@ -38,9 +38,9 @@ internal sealed partial class Demo
         using DemoInstance neighbour = await stage.StepAsync("start a2 in zone a", () => StartInZoneAsync("a2", first, cancel));
         using DemoInstance last = await stage.StepAsync("start b2 in zone b", () => StartInZoneAsync("b2", first, cancel));
         using DemoInstance arbiter = await stage.StepAsync("start c1 in zone c, of the tier without rows", () => StartInZoneAsync("c1", first, cancel, "--tier", "arbiter"));
-        await stage.StepAsync("wait until the loss of any zone would be survived", () => UntilWholeAsync(last, cancel));
+        await stage.StepAsync("wait until the cluster would survive the loss of any zone", () => UntilWholeAsync(last, cancel));
         stage.Judge(
-            "P3, P4: a backup is one moment, and becomes a cluster of another shape", transfers.Count, await TransferLoad.CheckAsync(last, transfers, cancel),
+            "P3, P4: a backup is one point in time, and restores into a cluster of another shape", transfers.Count, await TransferLoad.CheckAsync(last, transfers, cancel),
             $"all {transfers.Count:N0} transfers acknowledged before BACKUP are in it, and the books balance");
         var cluster = new TransferLoad(writers, behind: load);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancel);
@@ -53,8 +53,8 @@ internal sealed partial class Demo
             cluster.ForgetPauses();
             first.Kill();
             neighbour.Kill();
-            console.MarkupLine("  [red]kill -9[/] of all in zone a, with the primary");
-            tested = Math.Min(tested, await stage.WatchAsync("writing on", phase, cluster, running, cancel));
+            console.MarkupLine("  [red]kill -9[/] of all instances in zone a, including the primary");
+            tested = Math.Min(tested, await stage.WatchAsync("writes continue", phase, cluster, running, cancel));
             pause = cluster.LongestPause;
         }
         finally
@@ -66,7 +66,7 @@ internal sealed partial class Demo
         IReadOnlyList<string> problems = await TransferLoad.CheckAsync(last, [.. transfers, .. cluster.AcknowledgedNow()], cancel);
         stage.Judge(
             "P1: the loss of a failure domain costs no acknowledged row", tested, problems,
-            $"all {cluster.Acknowledged:N0} acknowledged transfers are there; nothing was acknowledged for {pause.TotalMilliseconds:N0} ms, then the replica had taken over");
+            $"all {cluster.Acknowledged:N0} acknowledged transfers are there; nothing was acknowledged for {pause.TotalMilliseconds:N0} ms, until the replica took over");
     }
 
     private string ConfigurationFile => Path.Combine(root, "cluster.yaml");

@@ -56,7 +56,7 @@ internal sealed partial class Demo(string root, TimeSpan phase, int writers, IAn
             "P1: what was acknowledged survives kill -9",
             load.Acknowledged,
             problems,
-            $"all {load.Acknowledged:N0} acknowledged transfers are there, none is half there, ready again after {watch.Elapsed.TotalSeconds:F1} s");
+            $"all {load.Acknowledged:N0} acknowledged transfers are there, none is partly applied, ready again after {watch.Elapsed.TotalSeconds:F1} s");
         return instance;
     }
 
@@ -70,8 +70,8 @@ internal sealed partial class Demo(string root, TimeSpan phase, int writers, IAn
         {
             await stage.WatchAsync("writing", phase / 2, load, running, cancel);
             before = load.AcknowledgedNow();
-            await stage.StepAsync("copy the directory while it is written to (a copier needs no command, rsync -r does the same)", () => CopyDirectoryAsync(instance.Directory, copy, cancel));
-            await stage.WatchAsync("writing on", phase / 4, load, running, cancel);
+            await stage.StepAsync("copy the directory under write load (no preparation is needed; rsync -r does the same)", () => CopyDirectoryAsync(instance.Directory, copy, cancel));
+            await stage.WatchAsync("writes continue", phase / 4, load, running, cancel);
         }
         finally
         {
@@ -83,7 +83,7 @@ internal sealed partial class Demo(string root, TimeSpan phase, int writers, IAn
         IReadOnlyList<string> problems = await TransferLoad.CheckAsync(fromCopy, before, cancel);
         stage.Judge("P2: a copy of the running directory is a backup", before.Count, problems, $"all {before.Count:N0} transfers acknowledged before the copy began are in it, and the books balance");
         IReadOnlyList<string> original = await TransferLoad.CheckAsync(instance, load.AcknowledgedNow(), cancel);
-        stage.Judge("P1: and the original went on undisturbed", load.Acknowledged - before.Count, original, $"{load.Acknowledged:N0} acknowledged transfers, all there");
+        stage.Judge("P1: the original kept running undisturbed", load.Acknowledged - before.Count, original, $"{load.Acknowledged:N0} acknowledged transfers, all there");
     }
 
     /// <summary>Copies file by file in the order of the listing, as any tool would.</summary>

@@ -19,7 +19,7 @@ internal sealed class ShardedAct(DemoStage stage, string root, TimeSpan phase, i
 
     public async Task RunAsync(CancellationToken cancel)
     {
-        stage.Console.MarkupLine("Two replicasets share the accounts. Each archives its own log, and most transfers write at both.");
+        stage.Console.MarkupLine("Two replicasets share the accounts. Each archives its own log, and most transfers write to both.");
         int tested = await WriteAndLoseAsync(cancel);
         var wish = new RestoreWish(Backups, [Archive], RecoveryTarget.At("before the mistake"), BackupKeys.None);
         string directory = Path.Combine(root, "sharded-restored");
@@ -39,7 +39,7 @@ internal sealed class ShardedAct(DemoStage stage, string root, TimeSpan phase, i
         {
             if (watch.Elapsed > Patience)
             {
-                throw new IOException($"not within {Patience.TotalSeconds:F0} s: {what}");
+                throw new IOException($"timed out after {Patience.TotalSeconds:F0} s waiting until {what}");
             }
         }
 

@@ -84,7 +84,7 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
 
         if (kind == BackupSourceKind.Copy && wish.Keys.Signers.Count > 0)
         {
-            throw new BackupException($"{wish.Source} has no {BackupManifest.FileName}, so nobody has signed it, and --signed-by asks for a signature; nothing was touched");
+            throw new BackupException($"{wish.Source} has no {BackupManifest.FileName}, so it is not signed, but --signed-by requires a signature; nothing was changed");
         }
 
         bool isKept = InstanceData.IsIn(files, directory);
@@ -172,7 +172,7 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
         await new LaterRows(files, backup, wish.Keys, progress).SetAsideAsync(order.Directory, manifest.Name, later, stop);
         return done with
         {
-            Text = $"{done.Text}\nWITHOUT {rows} rows of {string.Join(", ", later.Select(table => table.Name))}: when all replicasets have joined, bring them with: picodata restore --path {backup} --rows --peer ADDRESS",
+            Text = $"{done.Text}\nWITHOUT {rows} rows of {string.Join(", ", later.Select(table => table.Name))}: when all replicasets have joined, load them with: picodata restore --path {backup} --rows --peer ADDRESS",
             Facts = [.. done.Facts, ("rows_later", string.Join(", ", later.Select(table => table.Name)))],
         };
     }
@@ -180,7 +180,7 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
     /// <summary>Says which commits of the same log are not there any more.</summary>
     private DirectoryOutcome GiveUp(DirectoryOutcome done, long? formerLsn) => done.Cluster != former.ClusterUuid || formerLsn is not { } last || last <= done.LastLsn ? done : done with
     {
-        Text = $"{done.Text}\nGIVEN UP: what was committed behind that, LSN {done.LastLsn + 1} to {last} as far as this machine knows",
+        Text = $"{done.Text}\nGIVEN UP: the commits after that point, LSN {done.LastLsn + 1} to {last} as far as this machine knows",
         Facts = [.. done.Facts, ("given_up_from_lsn", (done.LastLsn + 1).ToString(CultureInfo.InvariantCulture)), ("given_up_to_lsn", last.ToString(CultureInfo.InvariantCulture))],
     };
 
@@ -244,7 +244,7 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
         BackupCheck check = BackupCheck.Run(files, wish.Source, (done, total) => progress("verifying", done, total), stop, replays: false, wish.Keys);
         if (check.Damage.Count > 0)
         {
-            throw new BackupException($"{wish.Source} cannot be restored, and nothing was touched:\n  {string.Join("\n  ", check.Damage)}");
+            throw new BackupException($"{wish.Source} cannot be restored, and nothing was changed:\n  {string.Join("\n  ", check.Damage)}");
         }
     }
 
@@ -252,7 +252,7 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
     {
         InstanceFiles.LetJoin(files, place.Path, NewUuid());
         return new DirectoryOutcome(
-            true, false, $"{directory} is ready for an instance that joins the restored cluster and gets its rows there. It is begun by {role.First}, restored with the same command on its machine (with --first another one begins it)",
+            true, false, $"{directory} is ready for an instance that joins the restored cluster and gets its rows there. The cluster is started by {role.First}: run the same restore on that machine (or use --first to choose another instance)",
             [("role", "joins")], []);
     }
 
@@ -264,18 +264,18 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
         with { Cluster = manifest.ClusterUuid };
 
     private DirectoryOutcome Tell(PointInTime point, long rows) => Begin(
-        $"{directory} holds cluster {point.Manifest.ClusterName}{Rename(point.Manifest)} as it was behind LSN {point.Place.Lsn} of {RecoveryTarget.Format(point.Time)}, "
+        $"{directory} holds cluster {point.Manifest.ClusterName}{Rename(point.Manifest)} as it was after LSN {point.Place.Lsn}, at {RecoveryTarget.Format(point.Time)}, "
         + $"from backup {point.Manifest.Name} and {point.LogRows} rows of the log: {rows} rows, compared with what was replayed",
         point.Place.Lsn, point.Time, point.Manifest.Instances.Select(instance => instance.Name), point.Manifest.Instance) with { Cluster = point.Cluster };
 
     private DirectoryOutcome Tell(RestoredCopy copy) => Begin(
-        $"{directory} holds what the copy {wish.Source} leads to: {copy.Rows} rows up to LSN {copy.Lsn}{(copy.Time is { } time ? $" of {RecoveryTarget.Format(time)}" : "")}, compared with what a start finds there", copy.Lsn, copy.Time, copy.Others, copy.Instance);
+        $"{directory} holds the data recovered from the copy {wish.Source}: {copy.Rows} rows up to LSN {copy.Lsn}{(copy.Time is { } time ? $" at {RecoveryTarget.Format(time)}" : "")}, compared after reopening the directory", copy.Lsn, copy.Time, copy.Others, copy.Instance);
 
     /// <param name="lsn">What was committed behind it is given up.</param>
     private static DirectoryOutcome Begin(string text, long lsn, DateTimeOffset? time, IEnumerable<string> instances, string self)
     {
         string[] others = [.. instances.Where(name => name != self)];
-        string more = others.Length == 0 ? "" : $"\nThe cluster had other instances at the backup: {string.Join(", ", others)}. "
+        string more = others.Length == 0 ? "" : $"\nThe cluster had other instances at the time of the backup: {string.Join(", ", others)}. "
             + "To reuse their machines, run the same restore there. Add --join on a machine that has neither its old data nor peers in its configuration";
         return new DirectoryOutcome(
             false, false, text + more, [("role", "begins"), ("last_lsn", lsn.ToString(CultureInfo.InvariantCulture)), ("moment", time is { } known ? RecoveryTarget.Format(known) : "")], [])

@@ -46,7 +46,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         await cluster.QueryAsync("SET statement_timeout = 0; SET default_transaction_isolation = 'read committed'", cancel);
         if (await cluster.ScalarAsync($"SELECT pg_try_advisory_lock({LockKey})", cancel) != "t")
         {
-            throw new ConfigException("another run is loading rows into this cluster at this moment");
+            throw new ConfigException("another run is loading rows into this cluster right now");
         }
 
         var loader = new StoredRowLoader(cluster) { CommitBytes = PieceBytes };
@@ -109,7 +109,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         if (await cluster.ScalarAsync(rebalancing, cancel) == "0")
         {
             throw new ConfigException("rebalancer_enabled is off: all rows would go to one replicaset. "
-                + "Say ALTER SYSTEM SET rebalancer_enabled = true, then run this again");
+                + "Run ALTER SYSTEM SET rebalancer_enabled = true, then run this again");
         }
 
         while (await cluster.ScalarAsync(moving, cancel) != "0")
@@ -156,7 +156,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         if ((table.Read.Rows, table.Read.ToString()) != (wanted.Rows, wanted.Fingerprint))
         {
             throw new BackupException($"{wanted.Name} has {table.Read.Rows} rows with fingerprint {table.Read} in the backup's snapshot, "
-                + $"and {wanted.Rows} with {wanted.Fingerprint} in its manifest: `picodata backup verify` tells more");
+                + $"and {wanted.Rows} with {wanted.Fingerprint} in its manifest: run `picodata backup verify` for details");
         }
 
         (long rows, string fingerprint) = await loader.SumAsync(wanted.Id, cancel);
@@ -164,7 +164,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         {
             await cluster.RestoreAsync($"CLEAR {wanted.Id}", cancel);
             throw new ConfigException($"{wanted.Name} had {rows} rows with fingerprint {fingerprint} instead of {wanted.Rows} with "
-                + $"{wanted.Fingerprint}. It was emptied and still waits: run the command again");
+                + $"{wanted.Fingerprint}. It was emptied and is still waiting for its rows: run the command again");
         }
     }
 

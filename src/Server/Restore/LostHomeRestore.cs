@@ -22,7 +22,7 @@ internal sealed class LostHomeRestore(IFileSystem files, RestoreWish wish, Resto
             if (InstanceIdentity.Load(files, survivor).ClusterUuid != point.Cluster)
             {
                 throw new BackupException(
-                    $"{survivor} is not the directory of an instance of cluster {point.Cluster:D}; nothing was touched");
+                    $"{survivor} is not the directory of an instance of cluster {point.Cluster:D}; nothing was changed");
             }
         }
 
@@ -33,8 +33,8 @@ internal sealed class LostHomeRestore(IFileSystem files, RestoreWish wish, Resto
             if (!wish.AcceptsLess)
             {
                 throw new BackupException(
-                    $"nothing was touched. The restore would take:{Lines(salvage.Origins)}\nLeft out would be:{Lines(leftOut)}\n"
-                    + "Say --incomplete: then that much is restored, with exit code 3");
+                    $"nothing was changed. The restore would use:{Lines(salvage.Origins)}\nIt would leave out:{Lines(leftOut)}\n"
+                    + "Add --incomplete to restore what is available, with exit code 3");
             }
 
             long rows = await restoration.RunAsync(new RestoreOrder(point.Backup, place), salvage, stop);

@@ -25,15 +25,15 @@ internal sealed class RestorePlan(IFileSystem files, PointInTime point, BackupKe
         [
             " PLAN: nothing is changed",
             "",
-            $" moment   {RecoveryTarget.Format(point.Time)}, LSN {point.Place.Lsn} of cluster {point.Manifest.ClusterName}",
-            $" from     backup {point.Manifest.Name}{(chain.Links.Count > 1 ? $" and the {chain.Links.Count - 1} that it continues" : "")}, {Size(chain.Bytes)}{(logRows > 0 ? $", and {logRows} rows of the log behind it" : "")}",
+            $" time     {RecoveryTarget.Format(point.Time)}, LSN {point.Place.Lsn} of cluster {point.Manifest.ClusterName}",
+            $" from     backup {point.Manifest.Name}{(chain.Links.Count > 1 ? $" and the {chain.Links.Count - 1} that it is based on" : "")}, {Size(chain.Bytes)}{(logRows > 0 ? $", and {logRows} rows of the log after it" : "")}",
             $" into     {target}",
-            $" memory   about {Size((long)(pace.RowBytes * Share * 1.5))} meanwhile",
+            $" memory   about {Size((long)(pace.RowBytes * Share * 1.5))} during the restore",
             "",
             .. steps.Select((step, i) => $" {i + 1}. {step.What.PadRight(width)}{Duration(pace.ReadTime * step.Cost)}"),
-            $"    {"together about".PadRight(width)}{Duration(pace.ReadTime * steps.Sum(step => step.Cost))}",
-            .. point.Remarks.Except(point.LeftOut).Select(remark => $" it will be done without this: {remark}"),
-            .. point.LeftOut.Select(finding => $" NOT ALL, and done with --incomplete only: LEFT OUT is {finding}"),
+            $"    {"total, about".PadRight(width)}{Duration(pace.ReadTime * steps.Sum(step => step.Cost))}",
+            .. point.Remarks.Except(point.LeftOut).Select(remark => $" warning: {remark}"),
+            .. point.LeftOut.Select(finding => $" INCOMPLETE, needs --incomplete; will be LEFT OUT: {finding}"),
         ];
         return string.Join('\n', lines);
     }
@@ -48,7 +48,7 @@ internal sealed class RestorePlan(IFileSystem files, PointInTime point, BackupKe
         yield return ($"read and verify the backup: {Size(chain.Bytes)}, {point.Manifest.Rows} rows", Verifying);
         if (tables is not null)
         {
-            yield return ($"make these tables in memory: {Wanted} rows in the backup", 1 + (Replaying * Share));
+            yield return ($"build these tables in memory: {Wanted} rows in the backup", 1 + (Replaying * Share));
             yield return ($"load them as {string.Join(", ", tables.Select(wish => wish.Working))}", Sending * Share);
             yield return ($"compare counts and fingerprints, then name them {string.Join(", ", tables.Select(wish => wish.As))}", Comparing * Share);
             yield break;
@@ -60,7 +60,7 @@ internal sealed class RestorePlan(IFileSystem files, PointInTime point, BackupKe
         }
 
         yield return ("write them as the directory's snapshot", Writing);
-        yield return ("open the directory as a start does, and compare all rows", Opening);
+        yield return ("open the directory as at startup, and compare all rows", Opening);
     }
 
     private static string Duration(TimeSpan time) =>

@@ -99,7 +99,7 @@ internal sealed record RestoreRole(bool Joins, string First)
             if (known is null)
             {
                 throw new BackupException(
-                    $"who begins the restored cluster? The configuration names peers ({string.Join(", ", self.Peers)}), and not by which address others reach this instance (instance.iproto.advertise): say --first on one machine, and --join on all others");
+                    $"cannot decide which instance starts the restored cluster: the configuration lists peers ({string.Join(", ", self.Peers)}), but not this instance's own address (instance.iproto.advertise); use --first on one machine and --join on all others");
             }
         }
 

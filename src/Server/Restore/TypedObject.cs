@@ -24,8 +24,9 @@ internal sealed record TypedObject(CatalogKind Kind, string Text, string? As)
         if (Find(past.Objects) is not { } found)
         {
             string[] known = [.. past.Objects.Where(one => one.Kind == Kind).Select(one => one.Name).Order(StringComparer.Ordinal)];
-            string others = known.Length == 0 ? "none at all" : string.Join(", ", known.Take(MostListed));
-            throw new ConfigException($"nothing was restored: there was no {Kind} {TableName.Quoted(Text)} at {moment}, but {others}");
+            string others = known.Length == 0 ? "none" : string.Join(", ", known.Take(MostListed));
+            throw new ConfigException(
+                $"nothing was restored: there was no {Kind} {TableName.Quoted(Text)} at {moment}; available: {others}");
         }
 
         ObjectPath from = past.PathOf(found)!;

@@ -19,7 +19,8 @@ internal sealed class LostMembers(InstanceContext here, Membership member, PeerL
         {
             throw new PeerException(
                 PeerFailure.Refused,
-                $"settling needs version {MemberVersions.WithClusterRestores} on all others: {old.Name} runs {old.PicodataVersion}");
+                $"settling needs version {MemberVersions.WithClusterRestores} on all other instances: {old.Name} runs "
+                    + $"{old.PicodataVersion}");
         }
 
         return LostReplicaset.IsLost(model, name) ? [$"{name} is expelled, and not settled yet"]
@@ -50,19 +51,19 @@ internal sealed class LostMembers(InstanceContext here, Membership member, PeerL
     private async Task<IReadOnlyList<string>> JudgeMembersAsync(ClusterModel model, string name, CancellationToken cancel)
     {
         InstanceRow[] members = [.. model.MembersOf(name)];
-        string leader = member.Catalog.LeaderAddress ?? throw SettleDesk.TryAgain("the cluster has no leader at the moment");
+        string leader = member.Catalog.LeaderAddress ?? throw SettleDesk.TryAgain("the cluster has no leader right now");
         RecoveryVoice[] voices = await Task.WhenAll(
             members.Select(row => model.AddressOf(row) ?? "").Append(leader).Select(address => peers.AskAsync(address, cancel)));
         if (voices[^1].Sight is not { HasMajority: true, Leads: true })
         {
-            throw SettleDesk.TryAgain("the cluster's leader does not tell which instances it hears");
+            throw SettleDesk.TryAgain("the cluster's leader did not report which instances it can reach");
         }
 
         if (model.Reigns.ContainsKey(name) && ReplicasetRecovery.Make(voices)?.Lost.Any(reign => reign.Replicaset == name) != true)
         {
             throw new PeerException(
                 PeerFailure.Refused,
-                $"{name} is not lost: a member that has all its rows runs. To remove it, set its weight to 0, then use `picodata expel`");
+                $"{name} is not lost: a member with all its rows is running. To remove it, set its weight to 0, then use `picodata expel`");
         }
 
         return [.. members.Select((row, at) => Describe(row, voices[at]))];

@@ -30,12 +30,13 @@ internal sealed class SettleDesk(InstanceContext here, Membership member, SqlInR
     {
         string why = one.Reason switch
         {
-            SettlementReason.Logged => "an earlier run has decided so",
+            SettlementReason.Logged => "decided by an earlier run",
             SettlementReason.Archived => $"the archive of {lost} has its decision",
             SettlementReason.Applied => "another replicaset has applied its part",
             SettlementReason.Unprepared => "another replicaset has no prepared part",
-            SettlementReason.Overridden => "--rollback says so",
-            SettlementReason.Presumed => $"PRESUMED: its client may have been told so. It lacks its writes at {lost}; --rollback overrides",
+            SettlementReason.Overridden => "requested with --rollback",
+            SettlementReason.Presumed =>
+                $"PRESUMED: its client may have seen it commit. Its writes at {lost} are missing; --rollback overrides",
             _ => $"it is committed elsewhere; its writes at {lost} come back only if the archive has them",
         };
         string where = one.WaitsAt.Count == 0 ? "" : $" waits at {string.Join(", ", one.WaitsAt)} ({string.Join(", ", one.Tables)})";
@@ -68,7 +69,7 @@ internal sealed class SettleDesk(InstanceContext here, Membership member, SqlInR
     private async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel)
     {
         SettleRequest request = SettleRequest.Decode(arguments.Span);
-        Coordination reign = sql.Beside as Coordination ?? throw TryAgain("the home has no primary at the moment");
+        Coordination reign = sql.Beside as Coordination ?? throw TryAgain("the home has no primary right now");
         try
         {
             return await reign.RunAsync(ending => TakeAsync(reign, request, ending), cancel);
@@ -84,7 +85,7 @@ internal sealed class SettleDesk(InstanceContext here, Membership member, SqlInR
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw TryAgain("the home's primary changes");
+            throw TryAgain("the home's primary is changing");
         }
     }
 
@@ -160,7 +161,7 @@ internal sealed class SettleDesk(InstanceContext here, Membership member, SqlInR
             (Guid batch, List<ReadOnlyMemory<byte>> pages) = page.Number == 0 ? (page.Batch, []) : collected;
             if (batch != page.Batch || pages.Count != page.Number)
             {
-                throw TryAgain("the home's primary has changed, or `picodata settle` runs twice");
+                throw TryAgain("the home's primary has changed, or `picodata settle` is running twice");
             }
 
             pages.Add(page.Rows);

@@ -52,7 +52,7 @@ internal sealed class SettleRun(
 
     private static List<FillShare> Divide(FillPlan? plan, SettleState state) =>
         plan?.Divide(state.Tables)
-            ?? [.. state.Tables.Select(table => new FillShare(table, [.. table.Buckets], 0, false, "no backup is named"))];
+            ?? [.. state.Tables.Select(table => new FillShare(table, [.. table.Buckets], 0, false, "no backup was given"))];
 
     private static string Title(FillShare share) => $"{share.Table.Name}: {share.Buckets.Count} of {share.Table.BucketCount} buckets";
 
@@ -60,8 +60,8 @@ internal sealed class SettleRun(
 
     private string? WhatIsMissing(SettleState state, bool isDamaged) =>
         open is null && !wish.GivesUp && state.Tables.Count > 0
-            ? "Name the backups with --path and the archive with --archive, or give the rows up with --give-up; --execute then does it"
-            : isDamaged && !wish.AcceptsLess ? "Bring back what the archive lacks, or add --incomplete; --execute then does it"
+            ? "Specify the backups with --path and the archive with --archive, or give up the rows with --give-up; then add --execute"
+            : isDamaged && !wish.AcceptsLess ? "Supply the missing archive files, or add --incomplete; then add --execute"
             : null;
 
     private void Show(SettleState state, LostPart? part, List<FillShare> shares)
@@ -75,7 +75,7 @@ internal sealed class SettleRun(
             [
                 $"{reach} {time}: later commits of {name} are lost",
                 .. part.HasLog ? [] : new[] { "if the cluster has an archive, name it with --archive: it has these commits" },
-                .. part.Point.Remarks.Select(remark => $"done without this: {remark}"),
+                .. part.Point.Remarks.Select(remark => $"warning: {remark}"),
                 .. part.Remarks.Select(remark => $"LEFT OUT: {remark}"),
             ]);
         }
@@ -115,12 +115,12 @@ internal sealed class SettleRun(
         if (closed.Count > 0)
         {
             Section("STILL CLOSED", closed);
-            output.WriteLine($"\n {name} is not settled yet. Run the command again, and it goes on with these.");
+            output.WriteLine($"\n {name} is not settled yet. Run the command again to retry these tables.");
             return false;
         }
 
         await calls.AskAsync(SettleStep.Finish, order);
-        string next = opened.Count == 0 ? "No buckets waited for it, so this run has filled nothing" : "Make a BACKUP now";
+        string next = opened.Count == 0 ? "No buckets needed to be filled" : "Run BACKUP now";
         output.WriteLine($"\n DONE: {name} is settled. {next}.");
         return true;
     }

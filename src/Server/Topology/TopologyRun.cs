@@ -38,7 +38,7 @@ internal sealed class TopologyRun(TopologyChange change, PeerReach reach, TextWr
             if (watch.Elapsed > reach.Limit)
             {
                 throw new ConfigException(
-                    $"not complete after {reach.Limit.TotalSeconds} s: {pending}. The cluster goes on; `picodata status` shows what "
+                    $"not complete after {reach.Limit.TotalSeconds} s: {pending}. The change continues; `picodata status` shows what "
                         + "holds it up");
             }
         }

@@ -101,7 +101,7 @@ public sealed partial class MovedClusterTests : IDisposable
         }
 
         (int exitCode, string output, _) = await Peer.RunAsync(InstanceProcess.Program, [.. recover, "--execute", Plan().Match(told).Groups[1].Value]);
-        Assert.True(exitCode == 0 && output.Contains("default_1_2 goes over to it, with its rows", StringComparison.Ordinal), output);
+        Assert.True(exitCode == 0 && output.Contains("default_1_2 joins it and keeps its rows", StringComparison.Ordinal), output);
         Assert.Equal(content, await ScenarioCluster.PatientlyAsync(replica, Content));
     }
 

@@ -57,7 +57,7 @@ public sealed class SettleTests : IDisposable
         Assert.Equal(300L - lost.Length, await Home.ScalarAsync("SELECT count(*) FROM t"));
         await Home.ScalarAsync($"INSERT INTO t VALUES ({lost[0]}, 0); UPDATE t SET n = n + 1");
         await Home.ScalarAsync("BACKUP");
-        await SettleAsync(0, "this run has filled nothing", Lost, "--execute");
+        await SettleAsync(0, "No buckets needed to be filled", Lost, "--execute");
         await cluster.StartAsync("again", [.. Places, "--replicaset-name", Lost]);
         await SpreadAsync(3);
         Assert.Equal(301L - lost.Length, await Home.ScalarAsync("SELECT count(*) FROM t"));
@@ -79,7 +79,7 @@ public sealed class SettleTests : IDisposable
         await UntilMovedAsync("later", Lost);
         Assert.Equal(0, await third.StopAsync());
         await Home.ScalarAsync($"UPDATE t SET n = -1 WHERE id = {kept[0]}");
-        await SettleAsync(1, "need the backup", Lost, "--archive", cluster.Sub("archive"));
+        await SettleAsync(1, "need a base backup", Lost, "--archive", cluster.Sub("archive"));
         await SettleAsync(1, "add --incomplete", Lost, "--path", cluster.Sub("backups"), "--archive", cluster.Sub("typo"), "--execute");
 
         const string Newer = "later: 1000 of 3000 buckets stay CLOSED: it was created or restored after";

@@ -74,7 +74,7 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
         string refused = await Peer.PicodataAsync(
             1, [.. fromBackup, "--archive", cluster.Directory.Sub("typo"), "--instance-dir", cluster.Directory.Sub("refused")]);
         Assert.Contains("typo: there is no such directory", refused, StringComparison.Ordinal);
-        Assert.Contains("Left out would be:\n  whatever the home, default_1, committed", refused, StringComparison.Ordinal);
+        Assert.Contains("It would leave out:\n  whatever the home, default_1, committed", refused, StringComparison.Ordinal);
         Assert.Contains(
             "belongs to the home replicaset",
             await Peer.PicodataAsync(
