@@ -74,7 +74,7 @@ public sealed class WholeDirectoryTests : IDisposable
         first.Reconfigure("--failure-domain", "zone=a", "--recover-to-gap");
         await first.StartAgainAsync();
         Assert.Equal(51L, await ScenarioCluster.PatientlyAsync(first, Content));
-        Assert.Contains(first.LogLines(), line => line.Contains("they are copied anew from the primary", StringComparison.Ordinal));
+        Assert.Contains(first.LogLines(), line => line.Contains("they will be copied again from the primary", StringComparison.Ordinal));
 
         // the other one has no snapshot of its own yet: the cluster's catalog was in its logs, too
         await ScenarioCluster.InSyncAsync(first, 2);

@@ -74,7 +74,7 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
     {
         if (destination is not null && !waiting.Writer.TryWrite((what, moment)) && Interlocked.Increment(ref lost) == 1)
         {
-            log.LogError("events for the audit log are LOST: {Waiting} wait to be written already", MostWaiting);
+            log.LogError("events for the audit log are LOST: the queue is full, with {Waiting} events waiting to be written", MostWaiting);
         }
     }
 
@@ -110,13 +110,13 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
             {
                 long left = waiting.Reader.Count + 1;
                 Interlocked.Add(ref lost, left);
-                log.LogError("{Count} events of the audit log are LOST: it cannot be written", left);
+                log.LogError("{Count} audit events are LOST: the audit log cannot be written", left);
                 return;
             }
 
             if (Lost is var missing && missing > toldLost)
             {
-                var gap = new AuditEvent("audit_lost", AuditSeverity.High, "admin", $"{missing - toldLost} events were lost, for the audit log could not be written");
+                var gap = new AuditEvent("audit_lost", AuditSeverity.High, "admin", $"{missing - toldLost} events were lost because the audit log could not be written");
                 toldLost = missing;
                 log.LogError("the audit log lacks {Count} events: it could not be written for too long", missing);
                 await WriteAsync(gap with { Fields = [("count", missing.ToString(CultureInfo.InvariantCulture))] }, time.GetLocalNow());
@@ -134,7 +134,7 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
             if (!isTold)
             {
                 isTold = true;
-                log.LogError("the audit log cannot be written: {Reason}; its events wait", problem);
+                log.LogError("the audit log cannot be written: {Reason}; events are queued meanwhile", problem);
             }
 
             if (ending.IsCancellationRequested)

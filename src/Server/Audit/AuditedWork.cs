@@ -11,11 +11,11 @@ internal static class AuditedWork
     public static async Task<T> RunAsync<T>(IAuditLog audit, string name, string initiator, (string Name, string Value)[] about, Func<Task<T>> work, Func<T, (string Name, string Value)[]>? result = null)
     {
         string words = name.Replace('_', ' ');
-        audit.Tell(new AuditEvent(name + "_started", AuditSeverity.Low, initiator, $"{words} has begun") { Fields = about });
+        audit.Tell(new AuditEvent(name + "_started", AuditSeverity.Low, initiator, $"{words} started") { Fields = about });
         try
         {
             T done = await work();
-            audit.Tell(new AuditEvent(name + "_finished", AuditSeverity.Medium, initiator, $"{words} has ended well") { Fields = [.. about, .. result?.Invoke(done) ?? []] });
+            audit.Tell(new AuditEvent(name + "_finished", AuditSeverity.Medium, initiator, $"{words} finished") { Fields = [.. about, .. result?.Invoke(done) ?? []] });
             return done;
         }
         catch (Exception failed)

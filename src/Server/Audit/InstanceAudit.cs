@@ -36,7 +36,7 @@ internal sealed class InstanceAudit(InstanceContext here, Membership member)
             }
             catch (DbException refused)
             {
-                here.Log.LogWarning("only the audit log of this instance tells of {Count} changes: {Reason}", changes.Count, refused.Message);
+                here.Log.LogWarning("{Count} changes are recorded only in the audit log of this instance: {Reason}", changes.Count, refused.Message);
             }
 
             heard.TryWrite(new CommittedNews(database, number, news));

@@ -122,7 +122,7 @@ internal sealed class ConfigLoader
     {
         if (Array.FindIndex(text.Split('\n'), line => Regex.IsMatch(line, @"^ *(\w+:)?\u00A0")) is >= 0 and int pasted)
         {
-            throw new ConfigException($"error in '{file}' line {pasted + 1}: it has a no-break space, as text from a web page may; YAML wants plain spaces");
+            throw new ConfigException($"error in '{file}' line {pasted + 1}: the line contains a no-break space, perhaps copied from a web page; YAML needs plain spaces");
         }
 
         var stream = new YamlStream();
@@ -135,7 +135,7 @@ internal sealed class ConfigLoader
             // the parser blames a tab on the beginning of the section around it
             int tab = problem.Message.Contains("tab as indentation", StringComparison.Ordinal) ? Array.FindIndex(text.Split('\n'), line => line.TrimStart(' ').StartsWith('\t')) + 1 : 0;
             throw new ConfigException(tab > 0
-                ? $"error in '{file}' line {tab}: it is indented with a tab; YAML wants spaces"
+                ? $"error in '{file}' line {tab}: it is indented with a tab; YAML needs spaces"
                 : $"error in '{file}' line {problem.Start.Line}, column {problem.Start.Column}: {problem.Message}");
         }
 
@@ -219,7 +219,7 @@ internal sealed class ConfigLoader
             : KeysOf(path).FirstOrDefault(key => key != "enabled") ?? "key";
         throw new ConfigException(
             $"error in {PlaceOf(node, source) ?? "a parameter"}: `{path}` is a section, and '{node}' is a value; "
-            + $"expected a mapping: indented lines such as `{example}: ...`, with a space behind the colon");
+            + $"expected a mapping: indented lines such as `{example}: ...`, with a space after the colon");
     }
 
     /// <summary>The text of a value in a file: scalars as they are, lists joined with commas, domain mappings as KEY=VALUE.</summary>
@@ -254,7 +254,7 @@ internal sealed class ConfigLoader
                 string path = Note($"cluster.tier.{tier}.{name}", name, source);
                 if (name.ToString() == "experimental_sharding_implementation")
                 {
-                    warnings.Add($"`{path}` has no effect here: there is one way of sharding");
+                    warnings.Add($"`{path}` has no effect here: only one sharding method is supported");
                     continue;
                 }
 
@@ -319,7 +319,7 @@ internal sealed class ConfigLoader
 
         if (text.Length == 0 && path is "instance.instance_dir" or "instance.backup_dir" or "instance.admin_socket")
         {
-            throw new ConfigException($"`{path}` is empty: name a path, or leave the parameter out");
+            throw new ConfigException($"`{path}` is empty: specify a path, or leave the parameter out");
         }
 
         ConfigText.Check(parameter, path, text);
@@ -361,7 +361,7 @@ internal sealed class ConfigLoader
         inherited.AddTo(values);
         if (inherited.LeftBehind.Where(item => !values.ContainsKey(item[..item.IndexOf('=')])).ToArray() is { Length: > 0 } left)
         {
-            warnings.Add($"the directory is a copy, and does not use the addresses and places of the original: {string.Join(", ", left)}");
+            warnings.Add($"the directory is a copy, so it does not inherit these addresses and paths of the original: {string.Join(", ", left)}");
         }
 
         foreach (ConfigParameter parameter in ConfigParameter.All.Where(parameter => parameter.Default is not null))

@@ -36,18 +36,18 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("cluster.name", ConfigKind.Text, "demo")
         {
             Flags = ["--cluster-name", "--cluster-id"], Environment = ["PICODATA_CLUSTER_NAME", "PICODATA_CLUSTER_ID"],
-            Help = "Name of the cluster; joining a differently named one is refused",
+            Help = "Name of the cluster; an instance cannot join a cluster with another name",
         },
         new("cluster.default_replication_factor", ConfigKind.Byte, "1")
         {
             Flags = ["--init-replication-factor"], Environment = ["PICODATA_INIT_REPLICATION_FACTOR"],
-            Help = "Instances in a replicaset of a new cluster",
+            Help = "Number of instances per replicaset in a new cluster",
         },
-        new("cluster.default_bucket_count", ConfigKind.Unsigned, "3000") { Help = "Buckets of a tier that names no number; fixed when the cluster begins" },
+        new("cluster.default_bucket_count", ConfigKind.Unsigned, "3000") { Help = "Number of buckets in a tier without its own bucket_count; fixed when the cluster is created" },
         new("cluster.round_trip", ConfigKind.Unsigned, "0")
         {
             Flags = ["--init-round-trip"], Environment = ["PICODATA_INIT_ROUND_TRIP"],
-            Help = "Milliseconds that a packet between two sites of a new cluster and its answer may take; limits and leases grow with it, and rows are compressed",
+            Help = "Longest expected round-trip time between two sites of a new cluster, in milliseconds; timeouts and leases grow with it, and rows are sent compressed",
         },
         new("cluster.shredding", ConfigKind.Bool, "false")
         {
@@ -56,21 +56,21 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("instance.instance_dir", ConfigKind.Path, ".")
         {
             Flags = ["--instance-dir", "--data-dir"], Environment = ["PICODATA_INSTANCE_DIR", "PICODATA_DATA_DIR"],
-            Help = "Working directory with the *.snap and *.xlog files; made when missing",
+            Help = "Working directory with the *.snap and *.xlog files; created if missing",
         },
         new("instance.group_access", ConfigKind.Bool, null)
         {
             Flags = ["--group-access"], Environment = ["PICODATA_GROUP_ACCESS"],
-            Help = "true: its group may read the instance's files, 0640 in 0750; false: the owner alone, 0600 in 0700 (default: false, and true for a directory with data that the group can read)",
+            Help = "true: the group may read the instance's files (files 0640, directories 0750); false: only the owner may (0600, 0700) (default: false, or true if the group can already read the existing data directory)",
         },
         new("instance.backup_dir", ConfigKind.Path, null)
         {
-            Flags = ["--backup-dir"], Environment = ["PICODATA_BACKUP_DIR"], Help = "Root of backups: a directory, or s3://BUCKET/PREFIX (default: backup in the working directory)",
+            Flags = ["--backup-dir"], Environment = ["PICODATA_BACKUP_DIR"], Help = "Where backups are stored: a directory, or s3://BUCKET/PREFIX (default: backup in the working directory)",
         },
         new("instance.archive_dir", ConfigKind.Path, null)
         {
             Flags = ["--archive-dir"], Environment = ["PICODATA_ARCHIVE_DIR"],
-            Help = "Archive of the log, a directory or s3://BUCKET/PREFIX, from which any moment behind a backup can be restored; the same for all instances where they can share one (default: none)",
+            Help = "Log archive for restoring to any point in time after a backup: a directory or s3://BUCKET/PREFIX; use the same one for all instances if possible (default: none)",
         },
         new("instance.backup_signing_key", ConfigKind.Path, null)
         {
@@ -80,15 +80,15 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("instance.backup_encryption_key", ConfigKind.Path, null)
         {
             Flags = ["--backup-encryption-key"], Environment = ["PICODATA_BACKUP_ENCRYPTION_KEY"],
-            Help = "Public key (PEM, RSA), or several, that backups are encrypted for; only the private one opens them (default: none)",
+            Help = "One or more public keys (PEM, RSA) that encrypt backups; only a matching private key decrypts them (default: none)",
         },
         new("instance.s3.endpoint", ConfigKind.Text, null)
         {
-            Flags = ["--s3-endpoint"], Environment = ["PICODATA_S3_ENDPOINT"], Help = "Object storage of addresses s3://BUCKET/PREFIX, https://HOST[:PORT] (default: AWS_ENDPOINT_URL, or Amazon's)",
+            Flags = ["--s3-endpoint"], Environment = ["PICODATA_S3_ENDPOINT"], Help = "Object storage endpoint for s3:// addresses, https://HOST[:PORT] (default: AWS_ENDPOINT_URL, or Amazon's)",
         },
         new("instance.s3.region", ConfigKind.Text, null)
         {
-            Flags = ["--s3-region"], Environment = ["PICODATA_S3_REGION"], Help = "Region of its buckets (default: AWS_REGION, or us-east-1)",
+            Flags = ["--s3-region"], Environment = ["PICODATA_S3_REGION"], Help = "Region of the object storage (default: AWS_REGION, or us-east-1)",
         },
         new("instance.s3.path_style", ConfigKind.Bool, null)
         {
@@ -97,7 +97,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("instance.s3.credentials_file", ConfigKind.Path, null)
         {
             Flags = ["--s3-credentials-file"], Environment = ["PICODATA_S3_CREDENTIALS_FILE"],
-            Help = "File with access keys, as ~/.aws/credentials (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or the machine's role)",
+            Help = "File with access keys, in the format of ~/.aws/credentials (default: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, AWS_PROFILE, or the machine's role)",
         },
         new("instance.share_dir", ConfigKind.Path, "/usr/share/picodata/")
         {
@@ -115,22 +115,22 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("instance.replicaset_name", ConfigKind.Text, null)
         {
             Flags = ["--replicaset-name", "--replicaset-id"], Environment = ["PICODATA_REPLICASET_NAME", "PICODATA_REPLICASET_ID"],
-            Help = "Replicaset to belong to (default: chosen by failure domain)",
+            Help = "Replicaset to join (default: chosen by failure domain)",
         },
         new("instance.tier", ConfigKind.Text, "default")
         {
-            Flags = ["--tier"], Environment = ["PICODATA_INSTANCE_TIER"], Help = "Tier to belong to",
+            Flags = ["--tier"], Environment = ["PICODATA_INSTANCE_TIER"], Help = "Tier to join",
         },
         new("instance.failure_domain", ConfigKind.FailureDomain, "")
         {
             Flags = ["--failure-domain"], Environment = ["PICODATA_FAILURE_DOMAIN"],
-            Help = "Where the instance stands, KEY=VALUE[,KEY=VALUE...], such as region=us,zone=us-west-1",
+            Help = "Location of the instance, KEY=VALUE[,KEY=VALUE...], such as region=us,zone=us-west-1",
         },
         new("instance.peer", ConfigKind.AddressList, null)
         {
-            Flags = ["--peer"], Environment = ["PICODATA_PEER"], Help = "Instances to discover the cluster by, HOST:PORT[,HOST:PORT...]",
+            Flags = ["--peer"], Environment = ["PICODATA_PEER"], Help = "Addresses of instances used to find the cluster, HOST:PORT[,HOST:PORT...]",
         },
-        new("instance.boot_timeout", ConfigKind.Unsigned, "7200") { Help = "Seconds that a start waits for other instances without progress, before the process ends" },
+        new("instance.boot_timeout", ConfigKind.Unsigned, "7200") { Help = "Seconds that a starting instance waits for others without progress before it exits" },
         new("instance.audit", ConfigKind.Text, null)
         {
             Flags = ["--audit"], Environment = ["PICODATA_AUDIT_LOG"], Help = "Destination of the audit log: file:PATH, pipe:COMMAND, or syslog: (default: none)",
@@ -149,11 +149,11 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         },
         new("instance.log.format", ConfigKind.LogFormat, "plain")
         {
-            Flags = ["--log-format"], Environment = ["PICODATA_LOG_FORMAT"], Help = "plain, or json: one object in each line",
+            Flags = ["--log-format"], Environment = ["PICODATA_LOG_FORMAT"], Help = "plain, or json: one object per line",
         },
         new("instance.traces.endpoint", ConfigKind.Text, null)
         {
-            Flags = ["--traces-endpoint"], Environment = ["PICODATA_TRACES_ENDPOINT"], Help = "Collector that takes traces of statements by OTLP over HTTP, http[s]://HOST:PORT[/PATH] (default: no traces)",
+            Flags = ["--traces-endpoint"], Environment = ["PICODATA_TRACES_ENDPOINT"], Help = "Collector that receives statement traces by OTLP over HTTP, http[s]://HOST:PORT[/PATH] (default: no traces)",
         },
         new("instance.traces.sample_ratio", ConfigKind.Number, "0.001")
         {
@@ -166,7 +166,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         },
         new("instance.memtx.memory", ConfigKind.Size, null)
         {
-            Flags = ["--memtx-memory"], Environment = ["PICODATA_MEMTX_MEMORY"], Help = "Memory for rows and indexes of users, SIZE with K, M, G or T (default: half of the memory limit after 256M, at least 64M)",
+            Flags = ["--memtx-memory"], Environment = ["PICODATA_MEMTX_MEMORY"], Help = "Memory for rows and indexes of user tables, SIZE with K, M, G or T (default: (memory limit - 256M) / 2, at least 64M)",
         },
         new("instance.memtx.system_memory", ConfigKind.Size, "256M")
         {
@@ -174,12 +174,12 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         },
         new("instance.memtx.max_tuple_size", ConfigKind.Size, "1M")
         {
-            Flags = ["--memtx-max-tuple-size"], Environment = ["PICODATA_MEMTX_MAX_TUPLE_SIZE"], Help = "Largest row",
+            Flags = ["--memtx-max-tuple-size"], Environment = ["PICODATA_MEMTX_MAX_TUPLE_SIZE"], Help = "Maximum size of a row",
         },
         new("instance.client_memory", ConfigKind.Size, null)
         {
             Flags = ["--client-memory"], Environment = ["PICODATA_CLIENT_MEMORY"],
-            Help = "Memory for what clients send and get, and for what their statements hold, SIZE with K, M, G or T (default: half of the work memory)",
+            Help = "Memory for clients' messages, statements and results, SIZE with K, M, G or T (default: half of the work memory)",
         },
         new("instance.iproto.enabled", ConfigKind.Bool, "true") { Help = "Only true is accepted: instances need the port" },
         new("instance.iproto.listen", ConfigKind.Address, "127.0.0.1:3301")
@@ -192,27 +192,27 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
             Flags = ["--iproto-advertise", "--advertise"], Environment = ["PICODATA_IPROTO_ADVERTISE", "PICODATA_ADVERTISE"],
             Help = "Address announced to other instances (default: the one listened on)",
         },
-        new("instance.iproto.tls.enabled", ConfigKind.Bool, "false") { Help = "Mutual TLS between instances; all of a cluster use it, or none" },
-        new("instance.iproto.tls.cert_file", ConfigKind.Path, null) { Help = "Certificate (PEM) that other instances are shown, with those between it and its root" },
+        new("instance.iproto.tls.enabled", ConfigKind.Bool, "false") { Help = "Mutual TLS between instances; enable it on all instances or on none" },
+        new("instance.iproto.tls.cert_file", ConfigKind.Path, null) { Help = "Certificate (PEM) presented to other instances, with its intermediate certificates" },
         new("instance.iproto.tls.key_file", ConfigKind.Path, null) { Help = "Private key (PEM) of that certificate" },
-        new("instance.iproto.tls.ca_file", ConfigKind.Path, null) { Help = "Certificates (PEM) that have signed those of the other instances" },
+        new("instance.iproto.tls.ca_file", ConfigKind.Path, null) { Help = "CA certificates (PEM) that verify the other instances' certificates" },
         new("instance.iproto.tls.password_file", ConfigKind.Path, null) { Help = "File with the password of an encrypted key" },
         new("instance.http.enabled", ConfigKind.Bool, "true") { Help = "Open the HTTP port" },
         new("instance.http.listen", ConfigKind.Address, "127.0.0.1:5327")
         {
-            Flags = ["--http-listen"], Environment = ["PICODATA_HTTP_LISTEN"], Help = "Address for the page of the cluster, health probes and metrics, HOST:PORT",
+            Flags = ["--http-listen"], Environment = ["PICODATA_HTTP_LISTEN"], Help = "Address for the web UI, health probes and metrics, HOST:PORT",
         },
         new("instance.http.advertise", ConfigKind.Address, null) { Help = "HTTP address that the cluster shows (default: the one listened on)" },
         new("instance.http.kubernetes_probes", ConfigKind.Bool, "true") { Help = "Answer the probes live, ready and startup under /api/v1/health" },
-        new("instance.http.table_metrics", ConfigKind.Bool, "true") { Help = "/metrics, which needs no log-in, gives the name and size of each table" },
+        new("instance.http.table_metrics", ConfigKind.Bool, "true") { Help = "Include the name and size of each table in /metrics, which needs no login" },
         new("instance.http.page", ConfigKind.Bool, null)
         {
-            Help = "Serve the page of the cluster and the routes with a log-in (default: yes, unless the PostgreSQL port demands TLS or client certificates and this port does not)",
+            Help = "Serve the web UI and the routes that need a login (default: true, unless the PostgreSQL port requires TLS or client certificates and this port does not)",
         },
-        new("instance.http.tls.enabled", ConfigKind.Bool, "false") { Help = "HTTPS for all routes, metrics and probes too" },
-        new("instance.http.tls.cert_file", ConfigKind.Path, null) { Help = "Certificate (PEM) that browsers are shown, with those between it and its root" },
+        new("instance.http.tls.enabled", ConfigKind.Bool, "false") { Help = "HTTPS for all routes, including metrics and probes" },
+        new("instance.http.tls.cert_file", ConfigKind.Path, null) { Help = "Certificate (PEM) presented to browsers, with its intermediate certificates" },
         new("instance.http.tls.key_file", ConfigKind.Path, null) { Help = "Private key (PEM) of that certificate" },
-        new("instance.http.tls.ca_file", ConfigKind.Path, null) { Help = "Certificates (PEM) that must have signed a client's (default: clients need none)" },
+        new("instance.http.tls.ca_file", ConfigKind.Path, null) { Help = "CA certificates (PEM) that verify client certificates (default: clients need no certificate)" },
         new("instance.http.tls.password_file", ConfigKind.Path, null) { Help = "File with the password of an encrypted key" },
         new("instance.pgproto.enabled", ConfigKind.Bool, "true") { Help = "Open the port for PostgreSQL clients" },
         new("instance.pgproto.listen", ConfigKind.Address, "127.0.0.1:4327")
@@ -223,10 +223,10 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         {
             Flags = ["--pg-advertise"], Environment = ["PICODATA_PG_ADVERTISE"], Help = "Address announced to PostgreSQL clients (default: the one listened on)",
         },
-        new("instance.pgproto.tls.enabled", ConfigKind.Bool, "false") { Help = "Require TLS of PostgreSQL clients" },
-        new("instance.pgproto.tls.cert_file", ConfigKind.Path, null) { Help = "Certificate (PEM) that clients are shown, with those between it and its root (default: server.crt in the working directory)" },
+        new("instance.pgproto.tls.enabled", ConfigKind.Bool, "false") { Help = "Require TLS for PostgreSQL clients" },
+        new("instance.pgproto.tls.cert_file", ConfigKind.Path, null) { Help = "Certificate (PEM) presented to clients, with its intermediate certificates (default: server.crt in the working directory)" },
         new("instance.pgproto.tls.key_file", ConfigKind.Path, null) { Help = "Private key (PEM) of that certificate (default: server.key in the working directory)" },
-        new("instance.pgproto.tls.ca_file", ConfigKind.Path, null) { Help = "Certificates (PEM) that must have signed a client's (default: clients need none)" },
+        new("instance.pgproto.tls.ca_file", ConfigKind.Path, null) { Help = "CA certificates (PEM) that verify client certificates (default: clients need no certificate)" },
         new("instance.pgproto.tls.password_file", ConfigKind.Path, null) { Help = "File with the password of an encrypted key" },
         new("instance.iproto_listen", ConfigKind.Address, null) { ReplacedBy = "instance.iproto.listen" },
         new("instance.iproto_advertise", ConfigKind.Address, null) { ReplacedBy = "instance.iproto.advertise" },
@@ -252,11 +252,11 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
     public static readonly IReadOnlyList<ConfigParameter> OfTier =
     [
         new("replication_factor", ConfigKind.Byte, null) { Help = "Instances in each replicaset (default: cluster.default_replication_factor)" },
-        new("bucket_count", ConfigKind.Unsigned, null) { Help = "Buckets of its sharded tables; 0: it holds none of their rows (default: cluster.default_bucket_count)" },
-        new("can_vote", ConfigKind.Bool, "true") { Help = "Its instances may vote in the catalog's elections" },
+        new("bucket_count", ConfigKind.Unsigned, null) { Help = "Number of buckets for sharded tables; 0: the tier holds no sharded rows (default: cluster.default_bucket_count)" },
+        new("can_vote", ConfigKind.Bool, "true") { Help = "Whether the tier's instances may vote in Raft elections" },
         new("replication_mode", ConfigKind.ReplicationMode, "sync") { Help = "sync: a commit waits for all members that are in sync; async: a failover may lose the last commits" },
-        new("wal_mode", ConfigKind.WalMode, "fsync") { Help = "fsync: a commit waits for the disk; write: a power loss may take the last commits" },
-        new("survive", ConfigKind.Text, null) { Help = "The one key of the failure domain in which partners must differ (default: all keys)" },
+        new("wal_mode", ConfigKind.WalMode, "fsync") { Help = "fsync: a commit waits for the disk; write: a power loss may lose the last commits" },
+        new("survive", ConfigKind.Text, null) { Help = "The failure domain key in which the members of a replicaset must differ (default: all keys)" },
         new("min_in_sync", ConfigKind.Byte, "1") { Help = "Writes are refused while fewer members are in sync; ALTER SYSTEM changes it later" },
     ];
 

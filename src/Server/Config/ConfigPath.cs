@@ -14,7 +14,7 @@ internal static partial class ConfigPath
     {
         if (Foreign().IsMatch(path))
         {
-            throw new ConfigException($"invalid value '{path}' for `{key}`: write a path of this machine, such as /var/lib/picodata, ~/data or ${{DATA}}/i1");
+            throw new ConfigException($"invalid value '{path}' for `{key}`: specify a path on this machine, such as /var/lib/picodata, ~/data or ${{DATA}}/i1");
         }
 
         return Variable().Replace(path, match =>
@@ -33,7 +33,7 @@ internal static partial class ConfigPath
         {
             if (new FileInfo(path).LinkTarget is { } target)
             {
-                throw new ConfigException($"{path} is a link to {target}, and there is no such directory: mount its disk, or make it");
+                throw new ConfigException($"{path} is a link to {target}, and there is no such directory: mount its disk, or create the directory");
             }
         }
     }

@@ -78,7 +78,7 @@ internal sealed class ConfigSpelling(Func<string, string?> environment, string c
 
         if (text != text.Trim() || text[0] is '~' or '"' or '\'' || text.AsSpan().ContainsAny('$', SavedText.Unreadable))
         {
-            warn($"`{key}` is taken letter by letter, because '{literal}' exists; if another place is meant, stop the instance and move that there");
+            warn($"`{key}` is used literally, because '{literal}' exists; if you meant another path, stop the instance and move the files there");
         }
 
         return text;

@@ -62,7 +62,7 @@ internal static class ConfigText
             int equals = item.IndexOf('=');
             if (equals < 0)
             {
-                throw new ConfigException($"invalid KEY=value: no `=` found in `{item}`");
+                throw new ConfigException($"invalid KEY=value: no `=` found in `{item}`; --failure-domain takes pairs such as zone=a");
             }
 
             labels[item[..equals].Trim().ToUpperInvariant()] = item[(equals + 1)..].Trim().ToUpperInvariant();

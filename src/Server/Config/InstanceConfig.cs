@@ -154,9 +154,9 @@ internal sealed class InstanceConfig
     public string? WhyNoPage => Text("instance.http.page") switch
     {
         "true" => null,
-        "false" => "switched off by `instance.http.page`",
+        "false" => "disabled by `instance.http.page`",
         _ when PgEnabled && TlsEnabled && (HttpTls is null || (TlsClientCaFile is not null && HttpTls?.Ca is null)) =>
-            "switched off, because the PostgreSQL port demands TLS or a client's certificate and the HTTP port does not: set `instance.http.tls` alike, or `instance.http.page: true`",
+            "disabled, because the PostgreSQL port requires TLS or a client certificate and the HTTP port does not: configure `instance.http.tls` the same way, or set `instance.http.page: true`",
         _ => null,
     };
 

@@ -33,7 +33,7 @@ internal static class OriginalKeys
             {
                 ("instance.ldap.enabled", "true") => "LDAP is not supported; give the users passwords",
                 ("instance.wal_dir" or "instance.memtx.dir", not ".") when Full(value.Text) != Full(values["instance.instance_dir"].Text) =>
-                    "logs and snapshots are kept in `instance.instance_dir`, so that a copy of it is whole; move the files there and remove this key",
+                    "logs and snapshots are kept in `instance.instance_dir`, so that a copy of that directory is complete; move the files there and remove this key",
                 _ => null,
             };
             ignored.Add(refusal is null ? $"`{parameter.Path}`" : throw new ConfigException($"invalid value '{value.Text}' for `{parameter.Path}`: {refusal}"));

@@ -103,7 +103,7 @@ internal sealed class PosixFile(string path, int descriptor, Func<long, long>? k
             return;
         (long available, long total) = Posix.Room(Descriptor, Path);
         if (available - (end - ownedTo) < keepsFree(total))
-            throw new DiskFullException($"{Path}: no room is left but the {keepsFree(total) >> 10} KiB that are kept for votes and promises of the cluster");
+            throw new DiskFullException($"{Path}: no space is left except the {keepsFree(total) >> 10} KiB reserved for the cluster's voting state");
         ownedTo = end;
     }
 

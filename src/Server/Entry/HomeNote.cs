@@ -32,7 +32,7 @@ internal sealed class HomeNote(InstanceContext here, Membership member, string p
         }
         catch (Exception silent) when (silent is PeerException or OperationCanceledException && !cancel.IsCancellationRequested)
         {
-            here.Log.LogDebug("the home does not answer {Procedure}: {Reason}", procedure, silent.Message);
+            here.Log.LogDebug("the home replicaset does not answer {Procedure}: {Reason}", procedure, silent.Message);
             return "";
         }
     }

@@ -44,7 +44,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
             DiscoveryOutcome found = await member.WithinBootAsync("the cluster was not found", discovery.DiscoverAsync, stop);
             return found.Leader is { } known
                 ? await JoinAsync(directory, known, stop)
-                : throw new ConfigException($"{here.Files.Directory} belongs to an instance whose join was cut off, but no cluster is found by {string.Join(", ", here.Files.Peers)}; name a living instance with --peer");
+                : throw new ConfigException($"{here.Files.Directory} belongs to an instance whose join was interrupted, but no cluster was found at {string.Join(", ", here.Files.Peers)}; specify a running instance with --peer");
         }
 
         if (existing is not null)
@@ -86,7 +86,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         bool isOwn = directory.Verdict == IdentityVerdict.Own;
         if (!isOwn)
         {
-            here.Log.LogWarning("{Directory} is not where this instance was last: {Reason}", here.Files.Directory, directory.Reason);
+            here.Log.LogWarning("{Directory} is not the directory in which this instance last ran: {Reason}", here.Files.Directory, directory.Reason);
             if (EntryRules.RowsLacking(here.Files.Directory, model, row) is { } lacking)
             {
                 here.Log.LogWarning("{Lacking}", lacking);
@@ -130,7 +130,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
             return "wakeup";
         }
 
-        here.Log.LogWarning("the rows in {Directory} may be older than what this instance has acknowledged: they are copied anew from the primary; if there is none, `picodata recover --plan` tells what to do", here.Files.Directory);
+        here.Log.LogWarning("the rows in {Directory} may be older than what this instance has acknowledged: they will be copied again from the primary; if there is no primary, see `picodata recover --plan`", here.Files.Directory);
         await rows.DistrustAsync(database, stop);
         return "wakeup";
     }
@@ -145,7 +145,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         if (await peers.FindTwinAsync(model, row, stop) is { } twin)
         {
             throw new ConfigException(IsReturning(directory) ? EntryRules.CopyOfRunning(here.Files.Directory, model, row, twin)
-                : $"instance \"{row.Name}\" runs already at {twin}: a copy of this directory has taken its place. Keep this directory; to go back to it, stop it first at {twin}, then start here with --new-address");
+                : $"instance \"{row.Name}\" is already running at {twin}: a copy of this directory has taken its place. Keep this directory; to use it again, first stop the instance at {twin}, then start this one with --new-address");
         }
 
         if (RestartRules.Check(model, row, Configured(here.Files.HasMoved || here.Files.KeepsAddresses || IsReturning(directory))) is { } different)
@@ -161,7 +161,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         if (others.Length > 0 && FormerCluster.Of(database).Count > 0 && await peers.LivingLeaderAsync(others, stop) is { } leader)
         {
             throw new ConfigException(
-                $"{here.Files.Directory} holds restored rows, which would begin another cluster, and {leader} leads {here.Config.ClusterName} already: to join that one, restore here with --join --replace; to begin another one, start without --peer");
+                $"{here.Files.Directory} holds restored rows and would start a new cluster, but {leader} already leads {here.Config.ClusterName}: to join that cluster, restore here with --join --replace; to start a separate one, run without --peer");
         }
     }
 
@@ -183,7 +183,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
 
         if (await peers.LivingLeaderAsync(peers.Of(model, row), stop) is null)
         {
-            throw new ConfigException($"instance {row.Name} cannot move to {here.Config.IprotoAdvertise} while none of the others leads the cluster: start them first, or this one at {old} as before");
+            throw new ConfigException($"instance {row.Name} cannot move to {here.Config.IprotoAdvertise} while the cluster has no leader: start the other instances first, or start this one at {old} as before");
         }
 
         if (directory.Raft is not null)
@@ -241,12 +241,12 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         // not applied: an earlier start has written it
         if (member.Model.FindInstance(database.InstanceUuid) is not { } self)
         {
-            throw new ConfigException($"{here.Files.Directory} holds the catalog of cluster {member.Model.ClusterUuid:D}, which does not know the instance {database.InstanceUuid:D} that its rows belong to: bring the rest of the directory back, or move its folder {ReplicatedCatalog.RaftFolder} away to begin a cluster with these rows");
+            throw new ConfigException($"{here.Files.Directory} holds the catalog of cluster {member.Model.ClusterUuid:D}, which does not know the instance {database.InstanceUuid:D} that its rows belong to: bring the rest of the directory back, or move its folder {ReplicatedCatalog.RaftFolder} away to start a new cluster with these rows");
         }
 
         member.Introduce(cluster, self);
         rows.Start(database);
-        here.Log.LogInformation("cluster {Name} ({Uuid}) begins with instance {Instance}", here.Config.ClusterName, cluster, self.Name);
+        here.Log.LogInformation("cluster {Name} ({Uuid}) was created by instance {Instance}", here.Config.ClusterName, cluster, self.Name);
         return "boot";
     }
 
@@ -265,13 +265,13 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         try
         {
             place = await member.WithinBootAsync(
-                "nobody let the instance join",
+                "no instance accepted the request to join",
                 limited => member.Client.JoinAsync(here.Files.JoinRequest(uuid), () => [leader, .. here.Files.Peers.Where(peer => peer != leader)], limited).AsTask(), stop);
         }
         catch (PeerException refused) when (refused.Code == PeerErrors.IsMember)
         {
             // the place is kept for the UUID in the file: without it neither this directory nor a later start could take it
-            throw new ConfigException($"{refused.Message}\nits join was cut off, and its place is kept: start it again with what it was started with first; what may change can be changed at the start after that");
+            throw new ConfigException($"{refused.Message}\nthe join was interrupted, and the cluster has already registered this instance: start it with its original options; options that can change may be changed at a later start");
         }
         catch (PeerException) when (here.Files.ForgetName())
         {
@@ -296,7 +296,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         rows.Start(database);
         if (RestartRules.Check(member.Model, place.Instance, Configured(here.Files.HasMoved)) is { } different)
         {
-            here.Log.LogWarning("the instance works by the cluster's options, and its configuration differs; correct that, or its next start is refused: {Difference}", different);
+            here.Log.LogWarning("the configuration differs from the cluster's settings, which are used instead; correct it, or the next start will be refused: {Difference}", different);
         }
 
         return "join";

@@ -12,10 +12,10 @@ namespace Picodata.Server;
 internal sealed class LostCatalog(InstanceContext here, Membership member, PeerLooks peers)
 {
     /// <summary>The refusal behind the time limit, which follows it.</summary>
-    public const string NoAnswer = $"{Remedy}. Nobody who knows the catalog has answered";
+    public const string NoAnswer = $"{Remedy}. No instance with the catalog has answered";
 
     /// <summary>The log and <c>picodata recover</c> tell it during the wait.</summary>
-    private const string Remedy = "this directory has lost the cluster's catalog with its logs: start another member first, or restore a backup if none is left";
+    private const string Remedy = "this directory has lost its logs, and the cluster's catalog with them: start another member first, or restore a backup if none is left";
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500), WordsInterval = TimeSpan.FromSeconds(10);
 
@@ -23,9 +23,9 @@ internal sealed class LostCatalog(InstanceContext here, Membership member, PeerL
     public async Task<CatalogImage> TakeAsync(InstanceIdentity directory, Database database, AppliedCatalog applied, CancellationToken stop)
     {
         here.Log.LogWarning(
-            "{Directory} belongs to cluster {Cluster}, and has lost the catalog of it with its logs: it is taken from the others, and then the rows from the primary", here.Files.Directory, directory.ClusterUuid);
+            "{Directory} belongs to cluster {Cluster}, but has lost its logs and the catalog: the catalog will be copied from other instances, then the rows from the primary", here.Files.Directory, directory.ClusterUuid);
         member.Introduce(member.Identity with { ClusterUuid = directory.ClusterUuid, InstanceUuid = database.InstanceUuid });
-        here.Services.Add(RecoverySight.Procedure, (_, _) => throw new PeerException(PeerFailure.Refused, $"an instance waits there; {Remedy}"));
+        here.Services.Add(RecoverySight.Procedure, (_, _) => throw new PeerException(PeerFailure.Refused, $"the instance at this address is waiting; {Remedy}"));
         CatalogImage image = await member.WithinBootAsync(NoAnswer, limited => AskAsync(directory, database, limited), stop);
         here.Services.Remove(RecoverySight.Procedure);
         InstanceRow row = ClusterModel.From(image).FindInstance(database.InstanceUuid)!;
@@ -52,7 +52,7 @@ internal sealed class LostCatalog(InstanceContext here, Membership member, PeerL
                 {
                     return sight.Model.FindInstance(database.InstanceUuid) is not null
                         ? sight.Image
-                        : throw new ConfigException($"{here.Files.Directory} belongs to instance {database.InstanceUuid:D}, which cluster {directory.ClusterUuid:D} does not know (any more)");
+                        : throw new ConfigException($"{here.Files.Directory} belongs to instance {database.InstanceUuid:D}, which cluster {directory.ClusterUuid:D} does not list as a member");
                 }
 
                 reason = $"{address}: {voice.Silence}";
@@ -61,7 +61,7 @@ internal sealed class LostCatalog(InstanceContext here, Membership member, PeerL
             if (here.Time.GetElapsedTime(told) > WordsInterval)
             {
                 told = here.Time.GetTimestamp();
-                here.Log.LogWarning("the instance waits for one of {Addresses}; {Reason}; {Remedy}", string.Join(", ", addresses), reason, Remedy);
+                here.Log.LogWarning("the instance is waiting for one of {Addresses}; {Reason}; {Remedy}", string.Join(", ", addresses), reason, Remedy);
             }
         }
     }

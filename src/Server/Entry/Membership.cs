@@ -154,7 +154,7 @@ internal sealed class Membership(InstanceContext here, Func<HeartbeatReport> rep
             if (refused.Message.Contains(RescueRules.GivenUp, StringComparison.Ordinal))
             {
                 // the new cluster may count on this instance: `picodata recover` orders one after the other
-                here.Log.LogInformation("its cluster has begun anew: the instance waits {Seconds:F0} s for an order to follow", OrderLimit.TotalSeconds);
+                here.Log.LogInformation("the cluster was replaced by a new one: this instance waits {Seconds:F0} s for `picodata recover` to add it", OrderLimit.TotalSeconds);
                 await Task.Delay(OrderLimit, here.Time, stop);
             }
 

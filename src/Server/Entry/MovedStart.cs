@@ -66,7 +66,7 @@ internal sealed class MovedStart(InstanceContext here, Membership member, PeerLo
 
     private void Begin(MovedCluster moved)
     {
-        here.Log.LogWarning("all instances of cluster {Cluster} were put here whole: it goes on as a cluster of its own, begun by {Name}", moved.Cluster, member.Self.Name);
+        here.Log.LogWarning("complete copies of all instances of cluster {Cluster} were found: they continue as a separate cluster, started by {Name}", moved.Cluster, member.Self.Name);
         desk.BeginAnew(new RecoveryChoice(false, false)
         {
             Rescue = new RescueOrder(moved.Cluster, IsChecked: true)
@@ -86,7 +86,7 @@ internal sealed class MovedStart(InstanceContext here, Membership member, PeerLo
         {
             (said, saidAt) = (moved.Lack, here.Time.GetTimestamp());
             here.Log.LogWarning(
-                "this directory is a copy, and its cluster does not go on by itself: {Lack}. Start who is missing; what may be missing otherwise, and how to go on without it: picodata recover --plan --peer {Address}",
+                "this directory is a copy, and its cluster cannot start automatically: {Lack}. Start the missing instances. To see what may be lost without them, and how to continue: picodata recover --plan --peer {Address}",
                 moved.Lack, here.Config.IprotoAdvertise);
         }
     }

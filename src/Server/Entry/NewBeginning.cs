@@ -45,10 +45,10 @@ internal sealed class NewBeginning(InstanceContext here, Membership member, Peer
         ClusterModel anew = ClusterModel.From(rescue.Image);
         string[] others = [.. model.Instances.Values.Where(row => !row.IsExpelled && anew.Instances[row.Name].IsExpelled).Select(row => row.Name)];
         here.Log.LogWarning(
-            "instance {Name} begins a cluster of its own, {Uuid}; cluster {Former} is another one from now on. Fenced off: {Others}",
+            "instance {Name} starts a new cluster, {Uuid}, separate from cluster {Former}. Fenced off: {Others}",
             self.Name, anew.ClusterUuid, model.ClusterUuid, others.Length == 0 ? "nobody" : string.Join(", ", others));
         news.TellMember(
-            "begin_new_cluster", AuditSeverity.High, self, $"instance `{self.Name}` begins a cluster of its own; what others have committed behind LSN {lsn} of `{self.ReplicasetName}` is given up",
+            "begin_new_cluster", AuditSeverity.High, self, $"instance `{self.Name}` starts a new cluster; what other instances committed after LSN {lsn} of `{self.ReplicasetName}` is given up",
             ("cluster_uuid", anew.ClusterUuid.ToString("D")), ("former_cluster_uuid", model.ClusterUuid.ToString("D")), ("last_lsn", lsn.ToString(CultureInfo.InvariantCulture)), ("term", term.ToString(CultureInfo.InvariantCulture)),
             ("fenced_off", string.Join(", ", others)), ("warnings", string.Join("; ", rescue.Warnings)));
         foreach (string warning in rescue.Warnings)
@@ -82,7 +82,7 @@ internal sealed class NewBeginning(InstanceContext here, Membership member, Peer
             member.Introduce(model.ClusterUuid, self);
             if (await peers.LivingLeaderAsync(peers.Of(model, self), stop) is { } leader)
             {
-                throw new ConfigException($"the cluster lives: {leader} leads it; start this instance without --rescue");
+                throw new ConfigException($"the cluster is running, and {leader} is its leader; start this instance without --rescue");
             }
         }
 
@@ -94,7 +94,7 @@ internal sealed class NewBeginning(InstanceContext here, Membership member, Peer
     {
         if (await AskBeforeReturnAsync(directory, model, self, isOwn, stop) is { } anew)
         {
-            here.Log.LogWarning("cluster {Former} was given up: this instance goes over to {Uuid} with its rows", model.ClusterUuid, anew.ClusterUuid);
+            here.Log.LogWarning("cluster {Former} was given up: this instance joins cluster {Uuid} and keeps its rows", model.ClusterUuid, anew.ClusterUuid);
             await applied.SaveAsync(anew.Image, stop);
             model = anew;
             member.Introduce(model.ClusterUuid, model.FindInstance(self.Uuid)!);
@@ -133,7 +133,7 @@ internal sealed class NewBeginning(InstanceContext here, Membership member, Peer
                 throw new ConfigException(EntryRules.CopyOfRunning(here.Files.Directory, model, self, twin));
             }
 
-            here.Log.LogWarning("this start waits for the other members of the cluster; if they are copies too, see `picodata recover --plan`; if they are lost for good, stop it and start it with --rescue");
+            here.Log.LogWarning("the instance is waiting for the other members of the cluster; if they are copies too, see `picodata recover --plan`; if they are permanently lost, restart this instance with --rescue");
         }
 
         return null;

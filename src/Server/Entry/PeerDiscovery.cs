@@ -46,7 +46,7 @@ internal sealed class PeerDiscovery(InstanceContext here, Membership member)
                 string others = silentPeers.Count > ShownPeers ? $"; and {silentPeers.Count - ShownPeers} more that do not answer" : "";
                 here.Log.Log(
                     isDenied ? LogLevel.Warning : LogLevel.Information,
-                    "discovering the cluster by {Peers}{Silent}{Others}", string.Join(", ", here.Files.Peers.Take(ShownPeers)), string.Concat(silentPeers.Take(ShownPeers).Select(pair => $"; {pair.Value}")), others);
+                    "discovering the cluster through {Peers}{Silent}{Others}", string.Join(", ", here.Files.Peers.Take(ShownPeers)), string.Concat(silentPeers.Take(ShownPeers).Select(pair => $"; {pair.Value}")), others);
                 warned = here.Time.GetTimestamp();
             }
 
@@ -71,7 +71,7 @@ internal sealed class PeerDiscovery(InstanceContext here, Membership member)
 
         if (discovering is not { } discovery)
         {
-            throw new PeerException(PeerFailure.Refused, "this instance belongs to a cluster and does not know its leader at the moment");
+            throw new PeerException(PeerFailure.Refused, "this instance belongs to a cluster but does not currently know its leader");
         }
 
         lock (discovery)

@@ -75,10 +75,10 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
         bool isKept = order.Kept.Contains(member.Self.Name);
         here.Log.LogWarning(
             "the operator gives up cluster {Cluster}: instance {Name} {Order}", order.Cluster, member.Self.Name,
-            order.Follow is not { } address ? "begins a new one with its rows" : isKept ? $"goes over to {address} with its rows" : $"gives up its vote and its rows, and joins {address}");
+            order.Follow is not { } address ? "starts a new cluster with its rows" : isKept ? $"joins {address} and keeps its rows" : $"gives up its vote and its rows, and joins {address}");
         string lsn = (rows.Data?.Database.LogLsn ?? rows.OldRows?.Position.Lsn ?? 0).ToString(CultureInfo.InvariantCulture);
         news.TellMember(
-            "give_up_cluster", AuditSeverity.High, member.Self, order.Follow is null || isKept ? $"`{member.Self.Name}` leaves its cluster and keeps its rows up to LSN {lsn}" : $"`{member.Self.Name}` leaves its cluster and gives up its rows, which reach to LSN {lsn}",
+            "give_up_cluster", AuditSeverity.High, member.Self, order.Follow is null || isKept ? $"`{member.Self.Name}` leaves its cluster and keeps its rows up to LSN {lsn}" : $"`{member.Self.Name}` leaves its cluster and gives up its rows, which end at LSN {lsn}",
             ("cluster_uuid", order.Cluster.ToString("D")), ("last_lsn", lsn), ("follows", order.Follow ?? ""));
         if (isKept)
         {
@@ -100,7 +100,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
         RequireCluster(cluster);
         if (await HasMajorityAsync(cancel))
         {
-            throw new PeerException(PeerFailure.Refused, $"the cluster lives: instance {member.Self.Name} has just spoken with a majority of its voters");
+            throw new PeerException(PeerFailure.Refused, $"the cluster is running: instance {member.Self.Name} has just reached a majority of its voters");
         }
     }
 
@@ -117,7 +117,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
     {
         if (member.Catalog.LeaderAddress is not { } leader || !await HasMajorityAsync(cancel))
         {
-            throw new PeerException(PeerFailure.Refused, "the cluster has no leader at the moment: ask for a plan again");
+            throw new PeerException(PeerFailure.Refused, "the cluster has no leader right now: run `picodata recover --plan` again");
         }
 
         RecoverySight known = RecoverySight.Decode((await here.Network.CallAsync(leader, RecoverySight.Procedure, new byte[] { 0x90 }, cancel)).Span);
@@ -125,22 +125,22 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
         ReignRow reign = model.Reigns[member.Self.ReplicasetName];
         if (reign.InSync.FirstOrDefault(known.Heard.Contains) is { } whole)
         {
-            throw new PeerException(PeerFailure.Refused, $"{whole} has all that was acknowledged, and the leader hears it: nothing is to be given up");
+            throw new PeerException(PeerFailure.Refused, $"{whole} has all acknowledged commits, and the leader can reach it: no rows need to be given up");
         }
 
         if ((rows.Data?.Node.Position ?? rows.OldRows?.Position) is not { } position)
         {
-            throw new PeerException(PeerFailure.Refused, $"the rows of {member.Self.Name} are not open yet: ask for a plan again");
+            throw new PeerException(PeerFailure.Refused, $"the rows of {member.Self.Name} are not open yet: run `picodata recover --plan` again");
         }
 
         if (!(await member.Catalog.ProposeAsync(ReplicasetRecovery.Propose(model, member.Self, position.Lsn).Build(here.Chance.NextUuid()), cancel)).IsApplied)
         {
-            throw new PeerException(PeerFailure.Refused, "the cluster has changed meanwhile: ask for a plan again");
+            throw new PeerException(PeerFailure.Refused, "the cluster has changed since the plan was made: run `picodata recover --plan` again");
         }
 
-        here.Log.LogWarning("the operator gives up what {Replicaset} has acknowledged behind LSN {Lsn}: instance {Name} goes on with the rows that it has", reign.Replicaset, position.Lsn, member.Self.Name);
+        here.Log.LogWarning("the operator gives up what {Replicaset} has acknowledged after LSN {Lsn}: instance {Name} continues with the rows that it has", reign.Replicaset, position.Lsn, member.Self.Name);
         news.TellMember(
-            "give_up_rows", AuditSeverity.High, member.Self, $"`{member.Self.Name}` goes on as primary of `{reign.Replicaset}`; what that has acknowledged behind LSN {position.Lsn} is given up",
+            "give_up_rows", AuditSeverity.High, member.Self, $"`{member.Self.Name}` continues as primary of `{reign.Replicaset}`; what the replicaset acknowledged after LSN {position.Lsn} is given up",
             ("replicaset", reign.Replicaset), ("last_lsn", position.Lsn.ToString(CultureInfo.InvariantCulture)), ("term", position.Term.ToString(CultureInfo.InvariantCulture)));
         member.Directory.TrustRows();
         BeginAnew(new RecoveryChoice(false, false));
@@ -153,7 +153,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
         _ = Task.Run(() =>
         {
             ordered.Cancel();
-            here.End("the instance begins anew by the operator's order");
+            here.End("the instance is restarting to carry out a recovery");
         }, CancellationToken.None);
     }
 

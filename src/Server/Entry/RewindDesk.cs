@@ -50,10 +50,10 @@ internal sealed class RewindDesk(InstanceContext here, Membership member, Instan
         await recovery.RequireLostAsync(order.Cluster, cancel);
         LaterCommits later = await LaterAsync(place, cancel);
         string lsn = place.Lsn.ToString(CultureInfo.InvariantCulture);
-        here.Log.LogWarning("the operator takes the rows back to the mark at LSN {Lsn}: {Commits} commits are dropped", lsn, later.Commits);
+        here.Log.LogWarning("the operator rolls the data back to the mark at LSN {Lsn}: {Commits} commits are dropped", lsn, later.Commits);
         news.TellMember(
             "give_up_rows", AuditSeverity.High, member.Self,
-            $"`{member.Self.Name}` goes back to a mark, and drops its commits after LSN {lsn}",
+            $"`{member.Self.Name}` rolls back to a mark, and drops its commits after LSN {lsn}",
             ("replicaset", member.Self.ReplicasetName), ("last_lsn", lsn), ("term", place.Term.ToString(CultureInfo.InvariantCulture)));
         recovery.BeginAnew(new RecoveryChoice(false, false) { Rewind = new RewindChoice(place.Lsn, member.IsHome ? order.Mark : null) });
         return Nil;

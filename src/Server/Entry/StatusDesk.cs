@@ -24,7 +24,7 @@ internal sealed class StatusDesk(InstanceContext here, Membership member, PeerLo
 
         if (arguments.Span.SequenceEqual(StatusCommand.OfThisInstance))
         {
-            throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} does not lead the cluster");
+            throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} is not the cluster's leader");
         }
 
         if (member.Catalog.LeaderAddress is { } leader)
@@ -37,7 +37,7 @@ internal sealed class StatusDesk(InstanceContext here, Membership member, PeerLo
             }
             catch (Exception silent) when (silent is PeerException or OperationCanceledException && !cancel.IsCancellationRequested)
             {
-                here.Log.LogDebug("the leader at {Address} does not tell the status: {Reason}", leader, silent.Message);
+                here.Log.LogDebug("the leader at {Address} did not return the status: {Reason}", leader, silent.Message);
             }
         }
 

@@ -234,8 +234,8 @@ internal sealed class ClusterInstance : IAsyncDisposable
         }
         catch (Exception problem) when (problem is PeerException or OperationCanceledException)
         {
-            string reason = problem is PeerException ? problem.Message : "no leader of the cluster answered in time, or nobody took over";
-            here.Log.LogWarning("the instance stops without having handed over: {Reason}", reason);
+            string reason = problem is PeerException ? problem.Message : "no leader of the cluster answered in time, or no replica took over";
+            here.Log.LogWarning("the instance is stopping without handing over its role: {Reason}", reason);
         }
     }
 
@@ -317,7 +317,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         if (cookie.Length == 0 && tls is null && !IPAddress.IsLoopback(listen.Address))
         {
             here.Log.LogWarning(
-                "there is no {File} in {Directory}: whoever reaches {Host}:{Port} can act as an instance of this cluster, and as admin; write the same password into that file on all instances",
+                "there is no {File} in {Directory}: anyone who can connect to {Host}:{Port} can act as an instance of this cluster, and as admin; write the same password into that file on all instances",
                 ServiceCookie.FileName, here.Files.Directory, host, number);
         }
 

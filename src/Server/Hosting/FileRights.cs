@@ -68,7 +68,7 @@ internal static class FileRights
     {
         if (mended > 0)
         {
-            log.LogWarning("other users of this machine could read {Count} files and directories in {Directory}; they no longer can", mended, directory);
+            log.LogWarning("other users of this machine could read {Count} files and directories in {Directory}; their access was removed", mended, directory);
         }
     }
 

@@ -65,7 +65,7 @@ internal sealed class HttpDoor(ClusterInstance instance, InstanceMetrics metrics
                 return AnswerAsync(context, WhyNotReady, instance.Gauges.Trouble);
             case "/api/v1/health/startup" when hasProbes:
                 hasStarted |= WhyNotReady is null && instance.Gauges.IsReplicasetReady;
-                return AnswerAsync(context, hasStarted ? null : WhyNotReady ?? "the replicaset has not had all its members yet: they must be allowed to start meanwhile (StatefulSet: podManagementPolicy: Parallel)");
+                return AnswerAsync(context, hasStarted ? null : WhyNotReady ?? "the replicaset is still waiting for members: let them start in parallel (StatefulSet: podManagementPolicy: Parallel)");
             default:
                 context.Response.StatusCode = 404;
                 return Task.CompletedTask;

@@ -65,8 +65,8 @@ internal sealed class InstanceHost
         }
         catch (Exception problem)
         {
-            host.log.LogCritical("the instance {What}: {Reason}", host.hasStarted ? "ends" : "cannot start", Failure.Describe(problem));
-            host.log.LogDebug("where that happened: {Trace}", problem);
+            host.log.LogCritical("the instance {What}: {Reason}", host.hasStarted ? "is exiting" : "cannot start", Failure.Describe(problem));
+            host.log.LogDebug("stack trace: {Trace}", problem);
             if (problem is Core.CorruptionException)
             {
                 audit.Tell(new AuditEvent("integrity_violation", AuditSeverity.High, "admin", "data of the instance are damaged") { Fields = [("error", problem.Message)] });
@@ -93,7 +93,7 @@ internal sealed class InstanceHost
         if (config.Values.Where(value => value.Source == ConfigSource.Inherited).ToArray() is { Length: > 0 } inherited)
         {
             string settings = string.Join(", ", inherited.Select(value => $"{value.Path}={value.Text}"));
-            log.LogInformation("inherited from the original of this directory, unless you set them: {Settings}", settings);
+            log.LogInformation("this directory is a copy, and inherits these settings unless you override them: {Settings}", settings);
         }
 
         foreach (string warning in warnings)
@@ -197,7 +197,7 @@ internal sealed class InstanceHost
             return (0, stop.IsCancellationRequested ? null : instance.Ordered);
         }
 
-        log.LogCritical("the instance ends: {Reason}", await end);
+        log.LogCritical("the instance is exiting: {Reason}", await end);
         return (1, null);
     }
 
@@ -217,7 +217,7 @@ internal sealed class InstanceHost
     /// <summary>The storage engine can promise nothing any more: leave at once, without the writes of a clean stop.</summary>
     private void Die(string reason)
     {
-        log.LogCritical("the instance stops: {Reason}; start it again once the disk is well, recovery decides what was written", reason);
+        log.LogCritical("the instance is stopping: {Reason}; fix the disk and start it again; recovery will determine which writes were saved", reason);
         Environment.Exit(1);
     }
 
@@ -268,13 +268,13 @@ internal sealed class InstanceHost
 
         if (config.HttpEnabled)
         {
-            log.LogInformation("page of the cluster: {Where}", config.WhyNoPage ?? $"{(config.HttpTls is null ? "http" : "https")}://{config.HttpAdvertise}/");
+            log.LogInformation("web UI: {Where}", config.WhyNoPage ?? $"{(config.HttpTls is null ? "http" : "https")}://{config.HttpAdvertise}/");
         }
 
         log.LogInformation("admin console: picodata admin {Socket}", config.AdminSocket);
         if (isNew && config.Peers is [var first] && first == config.IprotoAdvertise && string.IsNullOrEmpty(Environment.GetEnvironmentVariable(InstanceFiles.AdminPasswordVariable)))
         {
-            log.LogInformation("admin has no password yet, and psql needs one: say ALTER USER \"admin\" WITH PASSWORD '...' in the admin console");
+            log.LogInformation("admin has no password yet, and psql needs one: run ALTER USER \"admin\" WITH PASSWORD '...' in the admin console");
         }
 
         SystemdNotices.Own?.Ready(name);

@@ -17,7 +17,7 @@ internal sealed record MemoryBudget(long Limit, long Rows, long Work, long Clien
     /// <summary>Null when the rows leave enough room; otherwise the text of a warning.</summary>
     public string? Warning => Rows <= Least || (2 * Rows) + Own <= Limit ? null : string.Create(
         CultureInfo.InvariantCulture,
-        $"`instance.memtx.memory` is {Rows >> 20} MiB, but the process may have {Limit >> 20} MiB: the system may end it before rows "
+        $"`instance.memtx.memory` is {Rows >> 20} MiB, but the process may have {Limit >> 20} MiB: the system may kill it before rows "
             + $"reach their limit; lower the setting to {DefaultRows(Limit) >> 20} MiB, or provide {((2 * Rows) + Own) >> 20} MiB");
 
     /// <param name="heap">The runtime's limit for managed memory, which holds all of <see cref="Work"/>.</param>

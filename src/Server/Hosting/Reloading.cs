@@ -29,12 +29,12 @@ internal sealed class Reloading(ILogger log)
                 try
                 {
                     read();
-                    log.LogInformation("{What} was read anew", what);
+                    log.LogInformation("{What} was reloaded", what);
                 }
                 catch (ConfigException unusable)
                 {
                     isDone = false;
-                    log.LogError("{What} stays as it was: {Reason}", what, unusable.Message);
+                    log.LogError("{What} was not reloaded: {Reason}", what, unusable.Message);
                 }
             }
         }

@@ -13,7 +13,7 @@ namespace Picodata.Server;
 /// </summary>
 internal sealed class SystemdNotices
 {
-    private const string Variable = "NOTIFY_SOCKET", Entering = "entering the cluster; the log says what it waits for";
+    private const string Variable = "NOTIFY_SOCKET", Entering = "connecting to the cluster; see the log for progress";
     private const int SendLimitMilliseconds = 5000;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1), Extension = TimeSpan.FromSeconds(90);
@@ -95,7 +95,7 @@ internal sealed class SystemdNotices
     {
         Own?.SendIfServing(_ => $"RELOADING=1\nMONOTONIC_USEC={(long)Stopwatch.GetElapsedTime(0).TotalMicroseconds}");
         bool isDone = reload();
-        Own?.SendIfServing(status => $"READY=1\nSTATUS={status}{(isDone ? "" : "; the last reload failed, and the log says why")}");
+        Own?.SendIfServing(status => $"READY=1\nSTATUS={status}{(isDone ? "" : "; the last reload failed, see the log")}");
         if (Environment.GetEnvironmentVariable("RUNTIME_DIRECTORY") is { Length: > 0 } directories)
         {
             try

@@ -56,15 +56,15 @@ internal static class TlsFiles
         var certificates = new X509Certificate2Collection();
         certificates.ImportFromPem(SavedText.ReadPem(file));
         return certificates.Count > 0 ? certificates
-            : throw new CryptographicException("there is no whole block BEGIN CERTIFICATE; `openssl x509 -inform der` converts a .cer file, `openssl pkcs12` a .pfx file");
+            : throw new CryptographicException("there is no complete BEGIN CERTIFICATE block; `openssl x509 -inform der` converts a .cer file, `openssl pkcs12` a .pfx file");
     }
 
     private static X509Certificate2 WithKey(string certificate, string key, string? passwordFile)
     {
         bool isEncrypted = key.Contains("BEGIN ENCRYPTED PRIVATE KEY", StringComparison.Ordinal);
-        string? refusal = !key.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? "there is no block BEGIN PRIVATE KEY; `openssl pkey` converts other forms of a key"
-            : key.Contains("Proc-Type:", StringComparison.Ordinal) ? "the key is encrypted in OpenSSL's old way: convert it with `openssl pkcs8 -topk8`"
-            : isEncrypted && passwordFile is null ? "the key is encrypted: name its password with `password_file`"
+        string? refusal = !key.Contains("PRIVATE KEY-----", StringComparison.Ordinal) ? "there is no BEGIN PRIVATE KEY block; `openssl pkey` converts other forms of a key"
+            : key.Contains("Proc-Type:", StringComparison.Ordinal) ? "the key is encrypted in OpenSSL's legacy format: convert it with `openssl pkcs8 -topk8`"
+            : isEncrypted && passwordFile is null ? "the key is encrypted: give its password with `password_file`"
             : !isEncrypted && passwordFile is not null ? "the key is not encrypted: remove `password_file`"
             : null;
         try
@@ -76,7 +76,7 @@ internal static class TlsFiles
         catch (Exception problem) when (problem is CryptographicException or ArgumentException)
         {
             string password = isEncrypted ? $"the password in '{passwordFile}' is wrong (spaces count), or " : "";
-            throw new CryptographicException(refusal ?? $"{password}the key is not that of the first certificate in the file", problem);
+            throw new CryptographicException(refusal ?? $"{password}the key does not match the first certificate in the file", problem);
         }
     }
 }

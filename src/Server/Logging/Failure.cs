@@ -27,7 +27,7 @@ internal static class Failure
         }
 
         string place = cause.StackTrace?.Split('\n').FirstOrDefault(line => line.Contains("Picodata.", StringComparison.Ordinal))?.Trim() ?? "";
-        return $"this is a fault of the program, please report it: {cause.GetType().Name}: {cause.Message.ReplaceLineEndings(" ")} {place}".TrimEnd();
+        return $"this is a bug in the program, please report it: {cause.GetType().Name}: {cause.Message.ReplaceLineEndings(" ")} {place}".TrimEnd();
     }
 
     /// <summary>Without the wrappers that tasks and the runtime put around it.</summary>

@@ -136,7 +136,7 @@ internal sealed class LogDestination : IDisposable
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            TryWriteLine($"this log goes on here, for it cannot be opened anew: {refused.Message}");
+            TryWriteLine($"logging continues in this file, because the log could not be reopened: {refused.Message}");
             return;
         }
 

@@ -30,7 +30,7 @@ internal sealed class SyslogSocket : IDisposable
             string[] pair = item.Split('=', 2);
             if (pair.Length < 2 || !values.ContainsKey(pair[0]))
             {
-                throw new ConfigException($"invalid value for `{parameter}`: '{item}' is none of server=, identity=, facility=");
+                throw new ConfigException($"invalid value for `{parameter}`: '{item}' must start with one of server=, identity=, facility=");
             }
 
             values[pair[0]] = pair[1];
@@ -62,7 +62,7 @@ internal sealed class SyslogSocket : IDisposable
         catch (SocketException gone)
         {
             Dispose();
-            throw new IOException($"the system's log does not take the line: {gone.Message}", gone);
+            throw new IOException($"cannot write to syslog: {gone.Message}", gone);
         }
     }
 

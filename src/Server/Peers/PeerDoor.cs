@@ -136,9 +136,9 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         {
             Iproto.Ping => new ValueTask<ReadOnlyMemory<byte>?>((ReadOnlyMemory<byte>?)null),
             Iproto.Auth => new ValueTask<ReadOnlyMemory<byte>?>(Prove(request)),
-            Iproto.Call when !isProved => throw new PeerException(PeerFailure.Refused, pass.Refusal ?? "access denied: the connection has not proved the service password", 47),
+            Iproto.Call when !isProved => throw new PeerException(PeerFailure.Refused, pass.Refusal ?? "access denied: the connection has not authenticated with the service password", 47),
             Iproto.Call when request.Procedure == ".proc_hello" => new ValueTask<ReadOnlyMemory<byte>?>(Hello(request)),
-            Iproto.Call when !hasSaidHello => throw new PeerException(PeerFailure.Refused, "say .proc_hello first"),
+            Iproto.Call when !hasSaidHello => throw new PeerException(PeerFailure.Refused, "call .proc_hello first"),
             Iproto.Call => CallAsync(request, cancel),
             _ => throw new PeerException(PeerFailure.Refused, $"request type {request.Type} is not served here; SQL is served on the PostgreSQL port", 48),
         };
@@ -150,7 +150,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
         {
             if (pass.Refusal is { } reason)
             {
-                door.Log.LogWarning("peer {Address} is refused; it is told: {Reason}", address, reason);
+                door.Log.LogWarning("peer {Address} was refused: {Reason}", address, reason);
                 throw new PeerException(PeerFailure.Refused, reason, 47);
             }
 
@@ -192,7 +192,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
             if (uuid.Length > 0 && own.ClusterUuid != Guid.Empty && !Guid.TryParse(uuid, out Guid theirs) | theirs != own.ClusterUuid)
             {
                 string past = theirs != Guid.Empty && own.FormerClusters.Contains(theirs.ToString("D"), StringComparison.OrdinalIgnoreCase)
-                    ? $"; cluster {theirs:D} {RescueRules.GivenUp}, and begun anew as {own.ClusterUuid:D} by instance {own.InstanceName}, without this directory. {RescueRules.KeepDirectory}"
+                    ? $"; cluster {theirs:D} {RescueRules.GivenUp} and replaced by cluster {own.ClusterUuid:D}, which instance {own.InstanceName} started without this directory. {RescueRules.KeepDirectory}"
                     : theirs != Guid.Empty ? $"; {RescueRules.OfAnotherCluster}"
                     : "";
                 throw new PeerException(PeerFailure.Refused, $"cluster UUID mismatch: expected {own.ClusterUuid:D}, actual {uuid}{past}");

@@ -62,7 +62,7 @@ internal sealed class PeerLine : IAsyncDisposable
 
             bool isSilent = failed is OperationCanceledException && !cancel.IsCancellationRequested;
             throw failed is SocketException or IOException || isSilent
-                ? new PeerException(PeerFailure.Unreachable, $"{address} cannot be reached: {(isSilent ? $"no greeting within {patience.TotalSeconds:0.#} s; {PortHint}" : failed is EndOfStreamException ? "it closes the connection" : failed.Message)}", cause: failed)
+                ? new PeerException(PeerFailure.Unreachable, $"{address} cannot be reached: {(isSilent ? $"no greeting within {patience.TotalSeconds:0.#} s; {PortHint}" : failed is EndOfStreamException ? "it closed the connection" : failed.Message)}", cause: failed)
                 : failed;
         }
     }
@@ -223,7 +223,7 @@ internal sealed class PeerLine : IAsyncDisposable
                 before = answered;
                 if (silent > Looks)
                 {
-                    broken ??= new PeerException(PeerFailure.Unreachable, $"the peer has answered nothing for {patience.TotalSeconds:0.#} s");
+                    broken ??= new PeerException(PeerFailure.Unreachable, $"the peer has not answered for {patience.TotalSeconds:0.#} s");
                     await stream.DisposeAsync().ConfigureAwait(false);
                 }
                 else if (silent > 0)

@@ -30,5 +30,5 @@ internal sealed class PeerServices : IPeerService
         services.TryGetValue(service, out var serve) ? serve(opening, stream, cancel) : throw Unknown(service);
 
     private static PeerException Unknown(string name) =>
-        new(PeerFailure.Refused, $"\"{name}\" is not served by this instance: it is starting, or of another version", Uninitialized);
+        new(PeerFailure.Refused, $"\"{name}\" is not served by this instance: it is starting, or runs another version", Uninitialized);
 }

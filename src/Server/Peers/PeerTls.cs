@@ -73,7 +73,7 @@ internal sealed class PeerTls
                     RemoteCertificateValidationCallback = (_, shown, chain, _) =>
                     {
                         string? flaw = CertificateTrust.WhyNot(mine.Roots, shown!, chain);
-                        refusal = flaw is null ? null : $"this side's `ca_file` does not vouch for its certificate ({shown!.Subject}): {flaw}";
+                        refusal = flaw is null ? null : $"the local `ca_file` does not verify the peer's certificate ({shown!.Subject}): {flaw}";
                         return refusal is null;
                     },
                 },
@@ -92,7 +92,7 @@ internal sealed class PeerTls
     {
         if (!await SpeaksFirstAsync(transport.Input, cancel).ConfigureAwait(false))
         {
-            return (inner, new PeerPass(false, "this cluster's instances speak TLS with each other: `instance.iproto.tls` (a command: --tls-cert, --tls-key, --tls-ca) is missing on your side"));
+            return (inner, new PeerPass(false, "this cluster requires TLS between instances: configure `instance.iproto.tls`, or give the command --tls-cert, --tls-key and --tls-ca"));
         }
 
         PeerPass pass = PeerPass.None;
@@ -145,12 +145,12 @@ internal sealed class PeerTls
     {
         if (shown is null)
         {
-            return new PeerPass(false, "you show no certificate, and one that this cluster's `ca_file` has signed is needed");
+            return new PeerPass(false, "no client certificate was presented; this cluster requires one that its `ca_file` verifies");
         }
 
         if (CertificateTrust.WhyNot(proof.Roots, shown, chain) is { } flaw)
         {
-            return new PeerPass(false, $"this cluster's `ca_file` does not vouch for your certificate ({shown.Subject}): {flaw}");
+            return new PeerPass(false, $"this cluster's `ca_file` does not verify your certificate ({shown.Subject}): {flaw}");
         }
 
         using var certificate = new X509Certificate2(shown);

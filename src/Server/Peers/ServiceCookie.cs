@@ -25,7 +25,7 @@ internal static class ServiceCookie
 
         if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & ~(UnixFileMode.UserRead | UnixFileMode.UserWrite)) != 0)
         {
-            log.LogWarning("service password file {Path} can be read by others than its owner; chmod 600 it", path);
+            log.LogWarning("service password file {Path} can be read by users other than its owner; chmod 600 it", path);
         }
 
         return ReadFile(path);
@@ -58,7 +58,7 @@ internal static class ServiceCookie
         {
             "" => throw new ConfigException("service password cannot be empty"),
             _ when password.Contains('\n') => throw new ConfigException("service password cannot be split into multiple lines"),
-            _ when !Ascii.IsValid(password) => throw new ConfigException($"service password characters must be within ascii range: character {place} is no Latin letter or digit"),
+            _ when !Ascii.IsValid(password) => throw new ConfigException($"service password characters must be within ascii range: character {place} is not a Latin letter or digit"),
             _ when !password.All(char.IsAsciiLetterOrDigit) => throw new ConfigException($"service password characters must be alphanumeric: character {place} is {(char.IsWhiteSpace(password[place - 1]) ? "a space" : "not")}"),
             _ => password,
         };

@@ -59,7 +59,7 @@ internal sealed class BucketPlan(ICatalog catalog, Chance chance, Pulse changes,
         catch (Exception problem) when (problem is CatalogUnavailableException or PeerException)
         {
             throw new DbException(
-                SqlStates.ConnectionFailure, $"the catalog cannot take down at the moment that tier '{tier}' has tables: {problem.Message}", hint: "`picodata status` tells who is missing");
+                SqlStates.ConnectionFailure, $"the catalog cannot currently record that tier '{tier}' has tables: {problem.Message}", hint: "`picodata status` shows which instances are unavailable");
         }
     }
 

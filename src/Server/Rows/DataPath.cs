@@ -35,8 +35,8 @@ internal sealed class LeaseGate(LeaseClock lease, Func<IReplicationNode?> node, 
             {
                 throw new DbException(
                     SqlStates.StatementCompletionUnknown,
-                    isDeposed ? "the instance is not primary any more" : "the instance has lost touch with the cluster and cannot tell whether it is still primary",
-                    hint: isDeposed ? "connect again" : "connect to another instance; `picodata status` tells what is reachable");
+                    isDeposed ? "the instance is not primary any more" : "the instance has lost contact with the cluster and cannot tell whether it is still primary",
+                    hint: isDeposed ? "connect again" : "connect to another instance; `picodata status` shows which are reachable");
             }
 
             await Task.Delay(Interval, time, cancel).ConfigureAwait(false);

@@ -39,7 +39,7 @@ internal sealed class GlobalRows(InstanceContext here, Membership member, Instan
 
         throw new DbException(
             SqlStates.ConnectionFailure, $"it is not known whether the rows here are current: {reason}",
-            hint: "`picodata status` tells whether there is a primary; connect with read_preference = any to read what is here");
+            hint: "`picodata status` shows whether there is a primary; connect with read_preference = any to read this instance's rows, which may be stale");
     }
 
     public async ValueTask<ReadOnlyMemory<byte>> AnswerCurrentAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel)
@@ -85,7 +85,7 @@ internal sealed class GlobalRows(InstanceContext here, Membership member, Instan
                     // the root of the following: whatever it was, the rows stay as they are, and the stream is opened anew
                     if (ended.Message != told)
                     {
-                        here.Log.LogInformation("no global rows come from {Home} at the moment: {Reason}", home, told = ended.Message);
+                        here.Log.LogInformation("global tables are not being replicated from {Home} right now: {Reason}", home, told = ended.Message);
                     }
                 }
             }
@@ -97,5 +97,5 @@ internal sealed class GlobalRows(InstanceContext here, Membership member, Instan
     public Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         rows.Data is { } path && member.IsHome
             ? path.Node.ServeGlobalAsync(opening, stream, cancel)
-            : throw new PeerException(PeerFailure.Refused, "the instance is not of the home replicaset");
+            : throw new PeerException(PeerFailure.Refused, "the instance is not in the home replicaset");
 }

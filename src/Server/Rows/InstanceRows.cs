@@ -197,7 +197,7 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
         }
         catch (Exception problem) when (problem is DbException or PeerException or IOException or ObjectDisposedException)
         {
-            here.Log.LogWarning("reign {Term} of {Primary} is not followed: {Reason}", reign.Term, reign.Primary, problem.Message);
+            here.Log.LogWarning("this instance is not following term {Term} of primary {Primary}: {Reason}", reign.Term, reign.Primary, problem.Message);
         }
 
         member.Heartbeats.Nudge();
@@ -214,8 +214,8 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
             if (data is { } path)
             {
                 CopyNeed need = await path.Node.CopyNeeded.WaitAsync(cancel);
-                here.Log.LogWarning("the rows of this instance are copied anew: {Reason}", need.Text);
-                await sql.CloseAsync("the instance's rows are copied anew", () => data = null);
+                here.Log.LogWarning("the rows of this instance are being copied again: {Reason}", need.Text);
+                await sql.CloseAsync("the instance's rows are being copied again", () => data = null);
                 await path.Node.DisposeAsync();
                 kept = await CloseForCopyAsync(path.Database);
             }
@@ -296,7 +296,7 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
             }
             catch (IOException full)
             {
-                here.Log.LogDebug("the position of the rows is not noted: {Reason}", full.Message);
+                here.Log.LogDebug("the log position could not be saved: {Reason}", full.Message);
             }
         }
     }
@@ -338,5 +338,5 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
     public Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         data is { } path
             ? path.Node.ServeAsync(opening, stream, cancel)
-            : throw new PeerException(PeerFailure.Refused, "the instance has no open data at the moment");
+            : throw new PeerException(PeerFailure.Refused, "the instance has not opened its data");
 }

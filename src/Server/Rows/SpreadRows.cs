@@ -28,7 +28,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     public required Func<long?> ArchivedLsn { get; init; }
 
     private BranchService Branches => branches
-        ?? throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} does not serve the rows of {member.Self.ReplicasetName} yet; `picodata status` tells what it waits for");
+        ?? throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} does not serve the rows of {member.Self.ReplicasetName} yet; `picodata status` shows what it is waiting for");
 
     private TimeSpan PermitTime => PermitTimeOf(member);
 

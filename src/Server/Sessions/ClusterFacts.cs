@@ -146,7 +146,7 @@ internal sealed class ClusterFacts(InstanceContext here, Membership membership, 
 
         if (Version.TryParse(row.PicodataVersion.Split('-')[0], out Version? runs) && runs < new Version(0, 1, 1))
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"instance \"{member.Name}\" runs version {runs}, which does not tell its paths and health");
+            throw new DbException(SqlStates.FeatureNotSupported, $"instance \"{member.Name}\" runs version {runs}, which does not report its paths and health");
         }
 
         var question = new MsgPackWriter(1);

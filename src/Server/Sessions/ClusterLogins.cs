@@ -52,7 +52,7 @@ internal sealed class ClusterLogins(InstanceContext here, Membership member, Sql
         }
         catch (Exception silent) when (silent is PeerException or OperationCanceledException)
         {
-            here.Log.LogDebug("log-ins are counted here, for {Address} does not: {Reason}", address, silent.Message);
+            here.Log.LogDebug("login attempts are counted locally, because {Address} did not answer: {Reason}", address, silent.Message);
             return null;
         }
     }

@@ -51,8 +51,8 @@ internal sealed class ClusterRows(ICatalog catalog, Chance chance, Func<Cancella
         catch (Exception problem) when (problem is CatalogUnavailableException or PeerException)
         {
             throw new DbException(
-                SqlStates.StatementCompletionUnknown, $"the catalog cannot decide at the moment, and it is not known whether {subject} is changed: {problem.Message}",
-                hint: "look, then decide whether to run it again; `picodata status` tells who is missing");
+                SqlStates.StatementCompletionUnknown, $"the catalog is unavailable right now, and it is not known whether {subject} was changed: {problem.Message}",
+                hint: "check whether the change was applied before running it again; `picodata status` shows which instances are unavailable");
         }
     }
 

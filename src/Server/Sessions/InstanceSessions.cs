@@ -36,7 +36,7 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
             if (before != sql.IsOpen)
             {
                 here.Log.LogInformation(
-                    sql.IsOpen ? "primary of replicaset {Replicaset}" : IsCutOff ? "no sessions of replicaset {Replicaset} run here while nobody of the cluster answers" : "not primary of replicaset {Replicaset} any more",
+                    sql.IsOpen ? "primary of replicaset {Replicaset}" : IsCutOff ? "no sessions of replicaset {Replicaset} run here while the rest of the cluster is unreachable" : "not primary of replicaset {Replicaset} any more",
                     member.Self.ReplicasetName);
                 here.Changes.Beat();
             }
@@ -66,7 +66,7 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
     private DataPath? OwnRows => rows.Data is { } path && (sql.IsOpen || sql.IsStandby) && (member.IsHome || path.Database.GlobalPosition() is not null) ? path : null;
 
     /// <summary>Why nobody that can be reached from here runs sessions, and none will soon; null when that is not known.</summary>
-    public string? WhyNobody() => IsCutOff ? $"{member.Self.Name} has lost touch with its cluster, and another instance may be primary by now: connect to that" : null;
+    public string? WhyNobody() => IsCutOff ? $"{member.Self.Name} has lost contact with its cluster, and another instance may be primary by now: connect to a different one" : null;
 
     /// <summary>A session that must run here although others write the rows: these have come, and are current unless the client does without.</summary>
     public async ValueTask StayAsync(SessionPlace place, CancellationToken cancel)
@@ -76,8 +76,8 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported,
-                sql.IsOpen || sql.IsStandby ? "cannot satisfy \"forward = off\": the global rows have not come yet" : "cannot satisfy \"forward = off\": the instance runs no sessions in its present role",
-                hint: "connect without it: the session then runs where the rows are");
+                sql.IsOpen || sql.IsStandby ? "cannot satisfy \"forward = off\": the global tables have not been copied here yet" : "cannot satisfy \"forward = off\": the instance runs no sessions in its current role",
+                hint: "connect without this option: the session then runs where the rows are");
         }
 
         if (place == SessionPlace.Here)
@@ -96,7 +96,7 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
         {
             if (!member.IsHome || member.Model.ReignOf(member.Self.ReplicasetName)?.Primary != member.Self.Name)
             {
-                throw new PeerException(PeerFailure.Refused, "the instance is not the primary that holds the rows: it runs no sessions of others");
+                throw new PeerException(PeerFailure.Refused, "the instance is not the primary that holds the rows: it cannot run sessions forwarded by other instances");
             }
 
             await here.UntilAsync(next, InstanceRows.RoleInterval, cancel);
@@ -107,7 +107,7 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
         {
             null => passedOn.RunAsync(stream, address, cancel, kind),
             "admin" => Trusted.RunAsync(stream, address, cancel),
-            _ => throw new PeerException(PeerFailure.Refused, $"user \"{trusted}\" cannot be taken for proved"),
+            _ => throw new PeerException(PeerFailure.Refused, $"user \"{trusted}\" cannot be forwarded as already authenticated"),
         });
     }
 }

@@ -171,7 +171,7 @@ internal sealed class SessionRouter(
     }
 
     private static DbException Nobody(string reason) =>
-        new(SqlStates.CannotConnectNow, $"no instance runs sessions at this moment: {reason}", hint: "`picodata status` tells which replicasets have no primary and why");
+        new(SqlStates.CannotConnectNow, $"no instance can run SQL sessions right now: {reason}", hint: "`picodata status` shows which replicasets have no primary and why");
 
     /// <summary>What a <c>session</c> stream begins with.</summary>
     public static byte[] Opening(string? trustedUser, string? remoteAddress, RelayKind kind = RelayKind.Plain)

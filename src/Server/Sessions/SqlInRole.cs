@@ -56,7 +56,7 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
 
     /// <summary>For <c>picodata status</c>: users whose stored password is enough to log in with; empty when there are none or no engine.</summary>
     public string DescribeOldPasswords() => engine?.Sql.UsersWithMd5 is { Count: > 0 } names
-        ? $"\n MD5 PASSWORDS: {string.Join(", ", names)}: whoever has a copy of a backup can log in with what it holds of them. A new password is kept better: ALTER USER ... WITH PASSWORD '...'\n"
+        ? $"\n MD5 PASSWORDS: {string.Join(", ", names)}: anyone with a copy of a backup can log in as these users with the stored hashes. Set new passwords, which are stored more securely: ALTER USER ... WITH PASSWORD '...'\n"
         : "";
 
     /// <summary>Brings the engine in line with the role. When opening fails there is none, and the next call tries again.</summary>

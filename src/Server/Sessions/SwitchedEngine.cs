@@ -18,7 +18,7 @@ internal sealed class SwitchedEngine : ISqlEngine
         set => current = value;
     }
 
-    private ISqlEngine Engine => current ?? throw new DbException(SqlStates.CannotConnectNow, "the instance does not run sessions at this moment", hint: "it starts, or its role changes; connect again");
+    private ISqlEngine Engine => current ?? throw new DbException(SqlStates.CannotConnectNow, "the instance cannot run SQL sessions right now", hint: "it is starting or changing its role; connect again");
 
     public AuthenticationRequirement GetAuthentication(string user) => Engine.GetAuthentication(user);
 

@@ -86,11 +86,11 @@ internal sealed class TraceExport : IDisposable
             failures.Add(problem is null ? 0 : 1);
             if (problem is not null && !isFailing)
             {
-                log.LogWarning("spans are lost until the collector at {Endpoint} takes them: {Reason}", Shown(endpoint), problem);
+                log.LogWarning("spans are lost until the collector at {Endpoint} accepts them: {Reason}", Shown(endpoint), problem);
             }
             else if (problem is null && isFailing)
             {
-                log.LogInformation("the collector at {Endpoint} takes spans again", Shown(endpoint));
+                log.LogInformation("the collector at {Endpoint} accepts spans again", Shown(endpoint));
             }
 
             isFailing = problem is not null;

@@ -268,7 +268,7 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
             catch (Exception notYet) when (notYet is NpgsqlException or System.Net.Sockets.SocketException or TimeoutException)
             {
                 // who waits for an order ends by itself without one
-                if (watch.Elapsed > patience && (watch.Elapsed > OrderPatience || !instance.LogLines().Skip(read[directory]).Any(line => line.EndsWith("for an order to follow", StringComparison.Ordinal))))
+                if (watch.Elapsed > patience && (watch.Elapsed > OrderPatience || !instance.LogLines().Skip(read[directory]).Any(line => line.EndsWith("for `picodata recover` to add it", StringComparison.Ordinal))))
                 {
                     waiting.Add(directory);
                     return new Answer(Outcome.Waits, Said(directory));

@@ -58,7 +58,7 @@ public sealed class ScenarioCopyTests : IDisposable
                 long acknowledged = load.Acknowledged.Count;
                 object? seen = await ScenarioCluster.PatientlyAsync(returning, "SELECT count(*) FROM rows");
                 Assert.True((long)seen! >= acknowledged, $"{returning.Directory} showed {seen} rows when {acknowledged} were acknowledged");
-                Assert.Contains("is not where this instance was last", File.ReadAllText(returning.LogFile));
+                Assert.Contains("is not the directory in which this instance last ran", File.ReadAllText(returning.LogFile));
                 // its old vote is taken away and it is admitted with a new Raft identity; before that the cluster would not survive the next loss
                 while (Admissions(instances) == admissions)
                 {

@@ -96,7 +96,7 @@ public sealed class ScenarioRestartTests : IDisposable
         // as long as the cluster lives nobody leaves it by mistake
         third.Kill();
         third.Reconfigure("--rescue");
-        Assert.Contains("the cluster lives", (await third.RefusesAsync()).Output);
+        Assert.Contains("the cluster is running", (await third.RefusesAsync()).Output);
         first.Kill();
         second.Kill();
         await third.StartAgainAsync();

@@ -32,7 +32,7 @@ public sealed class ScenarioTlsTests : IDisposable
 
         string[] proof = ["--tls-cert", certificate, "--tls-key", key, "--tls-ca", authority.Authority];
         (_, string refused) = await ScenarioCluster.CommandAsync(third, "status");
-        Assert.Contains("this cluster's instances speak TLS with each other", refused);
+        Assert.Contains("this cluster requires TLS between instances", refused);
         await ScenarioCluster.UntilSaysAsync(third, "instance default_1_1: yes", ["status", .. proof]);
         (string service, string serviceKey) = authority.Issue("pico_service");
         await ScenarioCluster.UntilSaysAsync(third, "CLUSTER NAME", "status", "--tls-cert", service, "--tls-key", serviceKey, "--tls-ca", authority.Authority, "--tls-auth");
@@ -41,7 +41,7 @@ public sealed class ScenarioTlsTests : IDisposable
         await ScenarioCluster.PatientlyAsync(third, "INSERT INTO rows VALUES (1001)");
         Assert.Equal(1001L, await ScenarioCluster.PatientlyAsync(second, "SELECT count(*) FROM rows"));
         first.Reconfigure();
-        Assert.Contains("speak TLS with each other", (await first.RefusesAsync()).Output);
+        Assert.Contains("requires TLS between instances", (await first.RefusesAsync()).Output);
         first.Reconfigure(tls);
         await first.StartAgainAsync();
         Assert.Equal(1001L, await ScenarioCluster.PatientlyAsync(first, "SELECT count(*) FROM rows"));

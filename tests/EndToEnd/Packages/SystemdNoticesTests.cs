@@ -56,7 +56,7 @@ public sealed class SystemdNoticesTests : IDisposable
         instance.Launch();
         for (int count = 0; count < 3; count++)
         {
-            Assert.Matches("^STATUS=entering the cluster.*\nEXTEND_TIMEOUT_USEC=", await NextAsync());
+            Assert.Matches("^STATUS=connecting to the cluster.*\nEXTEND_TIMEOUT_USEC=", await NextAsync());
         }
 
         Assert.Equal(0, await instance.StopAsync());

@@ -84,7 +84,7 @@ public sealed class TraceTests : IDisposable
         Assert.True((await Scraped.FromAsync(door)).Sum("pico_trace_export_failures_total") > 0);
 
         collector.Hangs = false;
-        await ScenarioCluster.LoggedAsync(instance, "takes spans again");
+        await ScenarioCluster.LoggedAsync(instance, "accepts spans again");
         Assert.Contains(collector.Spans, span => span is { Name: "SELECT", Parent: "" });
         Assert.Equal("k1", collector.Key);
 

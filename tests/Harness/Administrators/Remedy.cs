@@ -49,7 +49,7 @@ public sealed record Remedy(string Name, string Says, bool IsAboutFiles, Func<Ad
             await who.EndAsync(who.Machines.DirectoryAt(said.Groups[1].Value), isKill: false);
             return await who.Machines.RunAsync(directory);
         }),
-        new("another one has its place: leave it there, or stop it", @"runs already at (\S+): .* stop it first", false, async (who, directory, said) =>
+        new("another one has its place: leave it there, or stop it", @"is already running at (\S+): .* first stop the instance", false, async (who, directory, said) =>
         {
             string other = who.Machines.DirectoryAt(said.Groups[1].Value);
             if (who.Serves(other))

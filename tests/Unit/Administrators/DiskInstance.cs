@@ -369,7 +369,7 @@ internal sealed class DiskInstance(DiskMachines machines, string name, string pe
 
     private bool IsOrdered(bool isOwn) =>
         choice.Rescue is { } order && RescueRules.WhyDone(Model, Self, order.Cluster) is null
-        && (!isOwn || order.IsChecked || machines.LeaderSeenBy(this) is not { } leader ? true : throw new ConfigException($"the cluster lives: {leader} leads it; start this instance without --rescue"));
+        && (!isOwn || order.IsChecked || machines.LeaderSeenBy(this) is not { } leader ? true : throw new ConfigException($"the cluster is running, and {leader} is its leader; start this instance without --rescue"));
 
     private async Task ReturnAsync(bool isOwn)
     {

@@ -194,7 +194,7 @@ internal sealed class DiskMachines(Sequence sequence) : IMachines
     /// <summary>Why the instance at an address does not talk with another one; null when it does, or is not there. As its door says it (PeerDoor).</summary>
     public string? WhyRefused(DiskInstance asking, string address) =>
         At(address) is not { IsSearching: false } there || there.Model.ClusterUuid == asking.Model.ClusterUuid ? null
-        : $"cluster UUID mismatch{(RescueRules.Continues(there.Model, asking.Model.ClusterUuid) ? $"; cluster {asking.Model.ClusterUuid:D} {RescueRules.GivenUp}, and begun anew as {there.Model.ClusterUuid:D}: keep it. To take part, start a new instance in another directory" : "")}";
+        : $"cluster UUID mismatch{(RescueRules.Continues(there.Model, asking.Model.ClusterUuid) ? $"; cluster {asking.Model.ClusterUuid:D} {RescueRules.GivenUp} and replaced by cluster {there.Model.ClusterUuid:D}: keep it. To take part, start a new instance in another directory" : "")}";
 
     /// <summary>Addresses of all others that an instance knows.</summary>
     public IEnumerable<string> Others(DiskInstance instance) =>

@@ -74,7 +74,7 @@ public sealed class ConfigLoaderTests : IDisposable
 
     [Fact]
     public void A_label_without_equals_sign_is_refused() =>
-        Assert.Equal("invalid KEY=value: no `=` found in `us`", Refusal(flags: new() { ["instance.failure_domain"] = "us" }));
+        Assert.Equal("invalid KEY=value: no `=` found in `us`; --failure-domain takes pairs such as zone=a", Refusal(flags: new() { ["instance.failure_domain"] = "us" }));
 
     [Theory]
     [InlineData("32M", 32L << 20)]

@@ -59,12 +59,12 @@ public sealed class SavedConfigTests : IDisposable
 
     [Theory]
     [InlineData("default:\n      replication_factor: 2", "default: 2", "line 4: `cluster.tier.default` is a section")]
-    [InlineData("level: warn", "level:warn", "line 14: `instance.log` is a section.*a space behind the colon")]
+    [InlineData("level: warn", "level:warn", "line 14: `instance.log` is a section.*a space after the colon")]
     [InlineData("http:\n    enabled: false", "http: localhost:80", "line 11: .*`listen: ...`")]
     [InlineData("instance:", "---\ninstance:", "line 7: a second document")]
     [InlineData("    level", "\tlevel", "line 14: it is indented with a tab")]
-    [InlineData("    level", "\u00A0\u00A0level", "line 14: it has a no-break space")]
-    [InlineData("level: ", "level:\u00A0", "line 14: it has a no-break space")]
+    [InlineData("    level", "\u00A0\u00A0level", "line 14: the line contains a no-break space")]
+    [InlineData("level: ", "level:\u00A0", "line 14: the line contains a no-break space")]
     [InlineData("  log:", "  peer: c:3\n  log:", "line 13.*Duplicate key")]
     [InlineData("level", "LEVEL", "in line 14 .did you mean `level`")]
     [InlineData("books", "“books”", "line 2: .*typographic quotes")]
@@ -72,8 +72,8 @@ public sealed class SavedConfigTests : IDisposable
     [InlineData("factor: 2", "factor: 2,0", "line 5: invalid value '2,0'")]
     [InlineData("b:2", "b:99999", "line 10: .*up to 65535")]
     [InlineData("Касса", "${NOWHERE}", "line 7: .*NOWHERE is not set")]
-    [InlineData("/home/ann/Касса", @"C:\data", "line 7: .*a path of this machine")]
-    [InlineData("/home/ann/Касса", "~bob/data", "line 7: .*a path of this machine")]
+    [InlineData("/home/ann/Касса", @"C:\data", "line 7: .*a path on this machine")]
+    [InlineData("/home/ann/Касса", "~bob/data", "line 7: .*a path on this machine")]
     [InlineData("/home/ann/Касса", "''", "line 7: .*is empty")]
     [InlineData("  log:", "  wal_dir: /mnt/wal\n  log:", "move the files there")]
     [InlineData("  log:", "    tls: {enabled: yes}\n  log:", "HTTPS needs cert_file and key_file")]
@@ -113,7 +113,7 @@ public sealed class SavedConfigTests : IDisposable
     {
         Directory.CreateDirectory(Path.Combine(directory, "~", "Касса"));
         Assert.EndsWith("/~/Касса", Load(Sample.Replace("/home/ann", "~")).InstanceDir);
-        Assert.Contains("letter by letter", Assert.Single(loader.Warnings));
+        Assert.Contains("is used literally", Assert.Single(loader.Warnings));
     }
 
     [Fact]

@@ -47,9 +47,9 @@ public sealed class SavedKeyTests : IDisposable
         Assert.Contains("the key is not encrypted", Refusal(Chain, Plain, Save(Password)));
         Assert.Contains("is wrong (spaces count)", Refusal(Chain, Encrypted, Save(Password + " ")));
         Assert.Contains("is not UTF-8", Refusal(Chain, Encrypted, Save(Password, "windows-1251")));
-        Assert.Contains("not that of the first certificate", Refusal(Chain, OtherKey.ExportPkcs8PrivateKeyPem(), null));
-        Assert.Contains("no whole block BEGIN CERTIFICATE", Refusal(Plain, Chain, null));
-        Assert.Contains("no block BEGIN PRIVATE KEY", Refusal(Chain, Chain, null));
+        Assert.Contains("does not match the first certificate", Refusal(Chain, OtherKey.ExportPkcs8PrivateKeyPem(), null));
+        Assert.Contains("no complete BEGIN CERTIFICATE block", Refusal(Plain, Chain, null));
+        Assert.Contains("no BEGIN PRIVATE KEY block", Refusal(Chain, Chain, null));
         Assert.Contains("`ca_file`", Assert.Throws<ConfigException>(() => TlsFiles.Roots(Save(""))).Message);
         Assert.Contains("character 4 is a space", Assert.Throws<ConfigException>(() => ServiceCookie.ReadFile(Save("top secret"))).Message);
     }

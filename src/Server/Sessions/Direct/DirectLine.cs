@@ -75,7 +75,7 @@ internal sealed class DirectLine
 
     private async Task ListenAsync()
     {
-        string reason = "the owner closed the connection";
+        string reason = "the replicaset that holds the bucket closed the connection";
         try
         {
             while (await frames.ReadAsync(CancellationToken.None).ConfigureAwait(false))
@@ -111,8 +111,8 @@ internal sealed class DirectLine
             (quietLooks, deposedLooks) = (quietLooks + 1, isDeposed ? deposedLooks + 1 : 0);
             asks = waiting.Count > 0 && quietLooks > 1;
             reason = deposedLooks >= DeposedLooks ? "another instance is primary"
-                : waiting.Count > 0 && quietLooks >= SilentLooks ? $"the owner was silent for {(Look * SilentLooks).TotalSeconds} s"
-                : quietLooks >= IdleLooks ? "nobody needs it"
+                : waiting.Count > 0 && quietLooks >= SilentLooks ? $"the replicaset that holds the bucket did not answer for {(Look * SilentLooks).TotalSeconds} s"
+                : quietLooks >= IdleLooks ? "the connection was idle"
                 : null;
             end ??= reason;
         }
@@ -135,7 +135,7 @@ internal sealed class DirectLine
             if (writes)
             {
                 SetException(new DbException(
-                    SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {reason}", hint: "look for its effects, then decide whether to run it again"));
+                    SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {reason}", hint: "check whether its changes were applied before running it again"));
             }
             else
             {

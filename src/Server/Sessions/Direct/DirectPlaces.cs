@@ -89,7 +89,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         }
         catch (Exception failed) when (failed is PeerException or OperationCanceledException)
         {
-            here.Log.LogDebug("statements for {Owner} go through the home at the moment: {Reason}", owner, failed.Message);
+            here.Log.LogDebug("statements for {Owner} go through the home for now: {Reason}", owner, failed.Message);
             return null;
         }
     }

@@ -13,7 +13,7 @@ internal sealed class DirectService(DirectStatements statements)
     {
         if (!opening.Span.SequenceEqual(DirectFrames.Opening))
         {
-            throw new PeerException(PeerFailure.Refused, "not an opening of the service of direct statements in this version");
+            throw new PeerException(PeerFailure.Refused, "the request to open a connection for direct statements is not valid in this version");
         }
 
         var frames = new DirectFrames(stream);

@@ -56,9 +56,9 @@ public sealed class PeerTlsTests : IDisposable
     {
         await using WebApplication port = await OpenAsync(Tls(ours, "i1"));
         string address = AddressOf(port);
-        await RefusedAsync(address, new PeerProof(Cookie), "instances speak TLS with each other");
-        await RefusedAsync(address, new PeerProof(Cookie, Tls(others, "i2", trusted: ours)), "this cluster's `ca_file` does not vouch for your certificate (CN=i2): ");
-        await RefusedAsync(address, new PeerProof(Cookie, Tls(others, "i2")), "this side's `ca_file` does not vouch for its certificate (CN=i1): ");
+        await RefusedAsync(address, new PeerProof(Cookie), "requires TLS between instances");
+        await RefusedAsync(address, new PeerProof(Cookie, Tls(others, "i2", trusted: ours)), "this cluster's `ca_file` does not verify your certificate (CN=i2): ");
+        await RefusedAsync(address, new PeerProof(Cookie, Tls(others, "i2")), "the local `ca_file` does not verify the peer's certificate (CN=i1): ");
         await RefusedAsync(address, new PeerProof("Cookie2", Tls(ours, "i2")), "credentials");
         await using WebApplication plain = await OpenAsync(null);
         await RefusedAsync(AddressOf(plain), new PeerProof(Cookie, Tls(ours, "i2")), "is `instance.iproto.tls` enabled there too?");
@@ -68,8 +68,8 @@ public sealed class PeerTlsTests : IDisposable
     public async Task Only_the_certificate_of_the_service_does_without_a_password()
     {
         await using WebApplication port = await OpenAsync(Tls(ours, "i1"));
-        await RefusedAsync(AddressOf(port), new PeerProof(null, Tls(ours, "i2")), "has not proved the service password");
-        await RefusedAsync(AddressOf(port), new PeerProof(null, Tls(others, "pico_service", trusted: ours)), "does not vouch for");
+        await RefusedAsync(AddressOf(port), new PeerProof(null, Tls(ours, "i2")), "has not authenticated with the service password");
+        await RefusedAsync(AddressOf(port), new PeerProof(null, Tls(others, "pico_service", trusted: ours)), "does not verify");
         await using var network = new PeerNetwork(new PeerProof(null, Tls(ours, "pico_service")), Identity);
         Assert.Equal([0x90], (await network.CallAsync(AddressOf(port), ".proc_echo", new byte[] { 0x90 }, default)).ToArray());
     }
