@@ -80,7 +80,7 @@ internal sealed class ArchiveCursor(IFileSystem files, ArchiveIndex index, LogPl
     {
         if (Place.Lsn < index.LastOf(log!))
         {
-            string found = reader!.Problems.FirstOrDefault(problem => problem.IsError) is { } problem ? log!.Describe(problem) : $"{log!.Path}: {ProblemOfSeal() ?? $"the row behind LSN {Place.Lsn} is missing"}";
+            string found = reader!.Problems.FirstOrDefault(problem => problem.IsError) is { } problem ? log!.Describe(problem) : $"{log!.Path}: {ProblemOfSeal() ?? $"the row after LSN {Place.Lsn} is missing"}";
             index.EndAt(log!, Place.Lsn, found);
         }
         reader!.Dispose();

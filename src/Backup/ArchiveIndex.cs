@@ -255,7 +255,7 @@ public sealed class ArchiveIndex
             }
         });
         if (isAnyGone)
-            throw new FileNotFoundException("a log was there, and is not any more");
+            throw new FileNotFoundException("an archived log was removed while the archive was being read");
     }
 
     private ArchivedLog ReadHeader(string path, bool mustBeSigned)
@@ -273,7 +273,7 @@ public sealed class ArchiveIndex
     {
         using IFile file = files.OpenRead(log.Path);
         if (file is not SealedLog signed)
-            throw new CorruptionException(ArchivedLog.NotSigned, log.Path, 0, "a log that is signed by the key that is asked for", "one in clear", "it was archived without a backup_signing_key; without --signed-by it counts");
+            throw new CorruptionException(ArchivedLog.NotSigned, log.Path, 0, "a log signed by the required key", "an unsigned log", "it was archived without a backup_signing_key; omit --signed-by to use it");
         signed.RequireSignedHeader();
     }
 

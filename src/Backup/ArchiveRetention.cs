@@ -30,7 +30,7 @@ public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, 
         keep = Array.IndexOf(backups, oldest) + 1; // partial ones do not count
         BackupCheck check = BackupCheck.Run(files, Path.Combine(shelf, oldest.Name), static (_, _) => { }, cancel);
         if (check.Damage.Count > 0)
-            throw new BackupException($"{oldest.Name} would be the oldest to stay, and is damaged: nothing older was removed\n  {string.Join("\n  ", check.Damage)}");
+            throw new BackupException($"{oldest.Name}, the oldest backup to keep, is damaged: nothing older was removed\n  {string.Join("\n  ", check.Damage)}");
         HashSet<string> needed =
         [
             .. backups.Take(keep).Concat(BeginningsOfOthers(clusters, own, archives)).SelectMany(backup => BackupChain.Read(files, Path.Combine(shelf, backup.Name)).Links).Select(link => Path.GetFileName(link.Directory)),

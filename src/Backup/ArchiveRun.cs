@@ -283,7 +283,7 @@ internal readonly record struct ArchivedTransaction(int End, long FirstLsn, long
         {
             RowBody body = default;
             if (!RowHeader.TryRead(ref reader, out RowHeader header, out string problem) || (header.Type != RequestType.Nop && !RowBody.TryRead(header.Type, rows, ref reader, out body)))
-                throw new InvalidOperationException($"a row of the own log cannot be read: {problem}");
+                throw new InvalidOperationException($"a row of this instance's log cannot be read: {problem}");
             first = first == 0 ? header.Lsn : first;
             point ??= SchemaKeys.RestorePoint(body.SpaceId, rows.Slice(body.Tuple.Start, body.Tuple.Length));
             if (header.IsLast)

@@ -61,7 +61,7 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
                 IsSealed = header.OtherLines.Contains(SealedLogFrame.HeaderLine), Instance = header.Instance, Continues = FormerCluster.Parse(Value(header, ContinuesKey)),
             };
         }
-        throw new CorruptionException(DamageKinds.MetaBadLine, path, 0, "the header lines Term and Time of an archived log", "none", "the file does not belong into an archive");
+        throw new CorruptionException(DamageKinds.MetaBadLine, path, 0, "the header lines Term and Time of an archived log", "none", "the file does not belong in an archive");
     }
 
     /// <summary>What is wrong in it, for a person; there is nothing to do but to use another copy.</summary>

@@ -10,10 +10,10 @@ public static class BackedBytes
     {
         BackupManifest manifest = BackupManifest.Read(files, backup, keys);
         BackedFile entry = manifest.Files.FirstOrDefault(file => file.Name == name)
-            ?? throw new BackupException($"{backup} has no file {name}, it has: {string.Join(", ", manifest.Files.Select(file => file.Name))}");
+            ?? throw new BackupException($"{backup} has no file {name}; its files are: {string.Join(", ", manifest.Files.Select(file => file.Name))}");
         string path = Path.Combine(backup, name);
         if (BackupCheck.Sum(files, path, static _ => { }, cancel) != (entry.Length, entry.Sha256))
-            throw new BackupException($"{path} is damaged: `picodata backup verify` tells more");
+            throw new BackupException($"{path} is damaged: run `picodata backup verify` for details");
         using IFile file = new UnsealedFiles(files, keys).OpenRead(path);
         Read(file, (bytes, _) => target.Write(bytes.Span), cancel);
     }

@@ -17,7 +17,7 @@ public sealed record BackedCluster(Guid Uuid, string Name, IReadOnlyList<FormerC
     public override string ToString()
     {
         string backups = Backups.Count switch { 0 => "archived logs, and no backup", 1 => "1 backup", var count => $"{count} backups" };
-        return $"{(Name.Length > 0 ? Name : "?")}  {Uuid:D}  {backups}, up to {RecoveryTarget.Format(Newest)}{(Continues.Count > 0 ? $"; goes on from {Continues[0].ClusterUuid:D}" : "")}";
+        return $"{(Name.Length > 0 ? Name : "?")}  {Uuid:D}  {backups}, up to {RecoveryTarget.Format(Newest)}{(Continues.Count > 0 ? $"; continues cluster {Continues[0].ClusterUuid:D}" : "")}";
     }
 
     private static DateTimeOffset Max(DateTimeOffset left, DateTimeOffset right) => left > right ? left : right;

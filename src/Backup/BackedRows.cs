@@ -22,7 +22,7 @@ public sealed class BackedRows : IDisposable
         BackupLink link = BackupChain.Read(files, backup, keys).Links[^1];
         return link.Manifest.Parent is null
             ? new BackedRows(link.Manifest, new MergedSnapshots(new UnsealedFiles(files, keys), link))
-            : throw new BackupException($"{link.Manifest.Name} continues another backup: name a full one");
+            : throw new BackupException($"{link.Manifest.Name} is an incremental backup: specify a full backup");
     }
 
     /// <summary>Gives the rows of the next block; false at the end. Throws <see cref="CorruptionException"/> at the first thing that is wrong.</summary>

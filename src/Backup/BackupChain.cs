@@ -46,8 +46,8 @@ public sealed class BackupChain
 
     private static BackupLink? Find(IFileSystem files, BackupKeys? keys, BackupLink child, ParentBackup parent, out string? problem)
     {
-        string directory = Path.Combine(BackupPath.Parent(child.Directory), parent.Name), needed = $"{child.Manifest.Name} continues it";
-        problem = !BackupName.IsName(parent.Name) || string.CompareOrdinal(parent.Name, child.Manifest.Name) >= 0 ? $"{BackupManifest.FileName}: {parent.Name} cannot be the backup before {child.Manifest.Name}"
+        string directory = Path.Combine(BackupPath.Parent(child.Directory), parent.Name), needed = $"{child.Manifest.Name} depends on it";
+        problem = !BackupName.IsName(parent.Name) || string.CompareOrdinal(parent.Name, child.Manifest.Name) >= 0 ? $"{BackupManifest.FileName}: {parent.Name} cannot be the parent of {child.Manifest.Name}"
             : !files.FileExists(Path.Combine(directory, BackupManifest.FileName)) ? $"{parent.Name}: this backup is missing in {BackupPath.Parent(directory)}, and {needed}"
             : null;
         if (problem is not null)
@@ -57,7 +57,7 @@ public sealed class BackupChain
             BackupManifest manifest = BackupManifest.Read(files, directory, keys);
             if (manifest.Sha256 == parent.ManifestSha256 && manifest.ClusterUuid == child.Manifest.ClusterUuid && manifest.Lsn <= child.Manifest.Lsn)
                 return new BackupLink(directory, manifest);
-            problem = $"{parent.Name}/{BackupManifest.FileName}: {needed}, but this is another backup (SHA-256 {manifest.Sha256} instead of {parent.ManifestSha256})";
+            problem = $"{parent.Name}/{BackupManifest.FileName}: {needed}, but this is a different backup (SHA-256 {manifest.Sha256} instead of {parent.ManifestSha256})";
         }
         catch (InvalidDataException damaged)
         {

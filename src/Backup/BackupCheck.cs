@@ -99,7 +99,7 @@ public sealed class BackupCheck
         }
         Manifest = chain.Links[^1].Manifest;
         if (Path.GetFileName(directory) is var name && BackupName.IsName(name) && name != Manifest.Name)
-            damage.Add($"{BackupManifest.FileName}: it is that of backup {Manifest.Name}, in the place of {name}");
+            damage.Add($"{BackupManifest.FileName}: it belongs to backup {Manifest.Name}, not to {name}");
         long done = 0, total = chain.Links.Sum(link => link.Manifest.Bytes) * (depth == Depth.Bytes ? 1 : 2);
         foreach (BackupLink link in chain.Links)
         {
@@ -171,7 +171,7 @@ public sealed class BackupCheck
         if (length != file.Length)
             Add(link, $"{file.Name}: {length} bytes instead of {file.Length}");
         else if (found != file.Sha256)
-            Add(link, $"{file.Name}: its bytes are not those that were written (SHA-256 {found} instead of {file.Sha256})");
+            Add(link, $"{file.Name}: its contents have changed since it was written (SHA-256 {found} instead of {file.Sha256})");
     }
 
     /// <summary>Length and SHA-256 of what is in a file.</summary>

@@ -19,11 +19,11 @@ public sealed class BackupKeys
 
     /// <summary>Reads a key for signatures, private or public, from PEM text.</summary>
     /// <param name="name">Of its file, for messages.</param>
-    public static ECDsa ReadSigner(string pem, string name) => Read(ECDsa.Create(), pem, name, "an ECDSA key, such as `picodata backup keys` and `openssl ecparam -name prime256v1 -genkey -noout` make");
+    public static ECDsa ReadSigner(string pem, string name) => Read(ECDsa.Create(), pem, name, "an ECDSA key, such as one made by `picodata backup keys` or `openssl ecparam -name prime256v1 -genkey -noout`");
 
     /// <summary>Reads a private key that opens backups, from PEM text.</summary>
     /// <param name="name">Of its file, for messages.</param>
-    public static RSA ReadReader(string pem, string name) => Read(RSA.Create(), pem, name, "the private RSA key whose public one the backup was encrypted with");
+    public static RSA ReadReader(string pem, string name) => Read(RSA.Create(), pem, name, "the private RSA key that matches the public key used to encrypt the backup");
 
     /// <summary>Reads the public keys that backups are encrypted for, one or several in one PEM text.</summary>
     /// <param name="name">Of its file, for messages.</param>
@@ -33,9 +33,9 @@ public sealed class BackupKeys
         for (int at = 0; PemEncoding.TryFind(pem.AsSpan(at), out PemFields part); at += part.Location.End.Value)
         {
             if (pem.AsSpan(at)[part.Label].Contains("PRIVATE", StringComparison.Ordinal))
-                throw new BackupException($"{name} holds a private key: who makes backups needs the public one alone, and shall not be able to read them");
-            RSA key = Read(RSA.Create(), pem.AsSpan(at)[part.Location].ToString(), name, "a public RSA key, such as `picodata backup keys` makes");
-            found.Add(key.KeySize >= LeastKeyBits ? key : throw new BackupException($"{name} holds a key of {key.KeySize} bits, which can be broken: {LeastKeyBits} are the least"));
+                throw new BackupException($"{name} holds a private key: give only the public key, so that the instance cannot decrypt its own backups");
+            RSA key = Read(RSA.Create(), pem.AsSpan(at)[part.Location].ToString(), name, "a public RSA key, such as one made by `picodata backup keys`");
+            found.Add(key.KeySize >= LeastKeyBits ? key : throw new BackupException($"{name} holds a key of {key.KeySize} bits, which is too weak: at least {LeastKeyBits} bits are required"));
         }
         return found.Count > 0 ? found : throw new BackupException($"{name} holds no public key");
     }
@@ -66,7 +66,7 @@ public sealed class BackupKeys
 
     /// <summary>Why the backup cannot be read, or null.</summary>
     internal string? Refusal(BackupManifest manifest) => manifest.Encryption is not { } encryption || Open(manifest) is not null ? null
-        : $"{manifest.Name} is encrypted, and {(Readers.Count == 0 ? "the private key is needed" : "the given key does not open it")}: the one whose public key has the SHA-256 {string.Join(" or ", encryption.Keys.Select(key => key.Recipient))}";
+        : $"{manifest.Name} is encrypted, and {(Readers.Count == 0 ? "the private key is needed" : "the given key does not open it")}: use the key whose public key has the SHA-256 {string.Join(" or ", encryption.Keys.Select(key => key.Recipient))}";
 
     /// <summary>Throws <see cref="InvalidDataException"/> when a signature is asked for, and these bytes have none that counts.</summary>
     internal void Require(IFileSystem files, string directory, ReadOnlySpan<byte> manifest)
@@ -75,14 +75,14 @@ public sealed class BackupKeys
             return;
         string path = Path.Combine(directory, BackupManifest.SignatureName);
         if (!files.FileExists(path))
-            throw new InvalidDataException($"{BackupManifest.FileName}: it is not signed, and a signature is asked for");
+            throw new InvalidDataException($"{BackupManifest.FileName}: it is not signed, but a signature is required");
         byte[] signature = BackupManifest.ReadWhole(files, path);
         foreach (ECDsa signer in Signers)
         {
             if (signer.VerifyData(manifest, signature, HashAlgorithmName.SHA256, DSASignatureFormat.Rfc3279DerSequence))
                 return;
         }
-        throw new InvalidDataException($"{BackupManifest.FileName}: {BackupManifest.SignatureName} is no signature of it by the key that is asked for: it was edited, or signed with another key");
+        throw new InvalidDataException($"{BackupManifest.FileName}: {BackupManifest.SignatureName} is not a valid signature by the required key: the manifest was edited, or signed with another key");
     }
 
     private static T Read<T>(T key, string pem, string name, string wanted)
@@ -96,7 +96,7 @@ public sealed class BackupKeys
         catch (Exception unfit) when (unfit is ArgumentException or CryptographicException)
         {
             key.Dispose();
-            throw new BackupException($"{name} holds no key that can be used here: it must be {wanted}, without a passphrase ({unfit.Message})");
+            throw new BackupException($"{name} holds no usable key: it must be {wanted}, without a passphrase ({unfit.Message})");
         }
     }
 }

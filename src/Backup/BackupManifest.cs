@@ -170,7 +170,7 @@ public sealed record BackupManifest
     {
         using IFile file = files.OpenRead(path);
         if (file.Length > MaxLength)
-            throw new InvalidDataException($"{Path.GetFileName(path)}: {file.Length} bytes are too many");
+            throw new InvalidDataException($"{Path.GetFileName(path)}: the file is too large ({file.Length} bytes)");
         byte[] bytes = new byte[file.Length];
         return bytes[..file.Read(0, bytes)];
     }
@@ -179,10 +179,10 @@ public sealed record BackupManifest
     {
         int body = bytes.Length - SumStart.Length - SumLength - SumEnd.Length;
         if (body < 0 || !bytes[body..].StartsWith(Encoding.ASCII.GetBytes(SumStart)) || !bytes.EndsWith(Encoding.ASCII.GetBytes(SumEnd)))
-            throw new InvalidDataException($"{FileName}: it does not end with its own checksum: it was cut off or edited");
+            throw new InvalidDataException($"{FileName}: it does not end with its own checksum: it was truncated or edited");
         string kept = Encoding.ASCII.GetString(bytes.Slice(body + SumStart.Length, SumLength)), found = Convert.ToHexStringLower(SHA256.HashData(bytes[..body]));
         if (kept != found)
-            throw new InvalidDataException($"{FileName}: it was changed after it was written (SHA-256 {found}, and it says {kept})");
+            throw new InvalidDataException($"{FileName}: it was changed after it was written (SHA-256 {found} instead of {kept})");
         try
         {
             BackupManifest manifest = JsonSerializer.Deserialize(bytes, ManifestJson.Default.BackupManifest)!;

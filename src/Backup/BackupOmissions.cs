@@ -30,7 +30,7 @@ public sealed partial record BackupOmissions(int UnloggedCount, IReadOnlyList<st
         {
             string more = UnloggedCount > MostNames ? $" and {UnloggedCount - MostNames} more" : "";
             yield return UnloggedTables.Count == 0
-                ? $"the rows of UNLOGGED tables, of which there are {UnloggedCount}: a restore leaves them empty"
+                ? $"the rows of UNLOGGED tables ({UnloggedCount} in total): a restore leaves them empty"
                 : $"the rows of UNLOGGED tables, which a restore leaves empty: {string.Join(", ", UnloggedTables.Take(MostNames))}{more}";
         }
 

@@ -65,10 +65,10 @@ public static class BackupShelf
     {
         directory = Path.TrimEndingDirectorySeparator(directory);
         if (!files.DirectoryExists(directory) || !BackupName.IsName(Path.GetFileName(directory)) || files.List(directory).Any(entry => entry.IsDirectory))
-            throw new BackupException($"{directory} is no backup: nothing was removed");
+            throw new BackupException($"{directory} is not a backup: nothing was removed");
         IReadOnlyList<string> later = BuiltOn(files, BackupPath.Parent(directory), [Path.GetFileName(directory)]);
         if (later.Count > 0)
-            throw new BackupException($"{directory} is needed by incremental backups that continue it, and was not removed: delete them with it or before: {string.Join(", ", later)}");
+            throw new BackupException($"{directory} was not removed, because incremental backups depend on it; delete these first, or together with it: {string.Join(", ", later)}");
         Remove(files, directory);
     }
 
@@ -112,8 +112,8 @@ public static class BackupShelf
             if (files.FileExists(Path.Combine(directory, BackupManifest.FileName)))
                 return new ShelvedBackup(name, BackupManifest.Read(files, directory), null);
             return files.FileExists(Path.Combine(directory, BackupManifest.Mark)) || files.List(directory).Count == 0
-                ? new ShelvedBackup(name, null, "unfinished: it is being made, or its instance was killed meanwhile") { IsUnfinished = true }
-                : new ShelvedBackup(name, null, $"{BackupManifest.FileName} is missing: it was being deleted, or somebody has taken it away");
+                ? new ShelvedBackup(name, null, "unfinished: the backup is in progress, or its instance was killed while making it") { IsUnfinished = true }
+                : new ShelvedBackup(name, null, $"{BackupManifest.FileName} is missing: the backup was partly deleted, or the file was removed");
         }
         catch (Exception unreadable) when (unreadable is InvalidDataException || (passesOver && unreadable is IOException))
         {

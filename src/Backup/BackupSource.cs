@@ -43,8 +43,8 @@ public static class BackupSource
     internal static string? WhyNone(IFileSystem files, string path) => KindOf(files, path) switch
     {
         BackupSourceKind.Backup => null,
-        BackupSourceKind.Copy => $"{BackupManifest.FileName} is missing in {path}: this is a copy of an instance's directory, which `picodata run --instance-dir` and `picodata restore` take as it is, or somebody has taken the manifest away",
-        BackupSourceKind.Shelf => $"{path} holds backups, and is none: name one of them, the newest is {Path.Combine(path, BackupShelf.Names(files, path).Last())}",
+        BackupSourceKind.Copy => $"{BackupManifest.FileName} is missing in {path}: either the manifest was removed, or this is a copy of an instance's directory, which `picodata run --instance-dir` and `picodata restore` accept as it is",
+        BackupSourceKind.Shelf => $"{path} is a directory of backups, not a backup: specify one of them; the newest is {Path.Combine(path, BackupShelf.Names(files, path).Last())}",
         _ => WhyNothing(files, path),
     };
 
@@ -53,13 +53,13 @@ public static class BackupSource
     {
         path = Path.TrimEndingDirectorySeparator(path);
         string parent = BackupPath.Parent(path);
-        string beside = parent.Length > 0 && BackupShelf.Names(files, parent).LastOrDefault() is { } newest ? $"; the newest backup beside it is {Path.Combine(parent, newest)}" : "";
-        return files.FileExists(path) ? $"{path} is a file: name the directory of a backup"
+        string beside = parent.Length > 0 && BackupShelf.Names(files, parent).LastOrDefault() is { } newest ? $"; the newest backup next to it is {Path.Combine(parent, newest)}" : "";
+        return files.FileExists(path) ? $"{path} is a file: specify the directory of a backup"
             : !files.DirectoryExists(path) ? $"{path}: there is no such directory{beside}"
             : IsUnfinished(files, path) ? $"{BackupManifest.FileName} is missing in {path}: the backup was never completed{(beside.EndsWith(path, StringComparison.Ordinal) ? "" : beside)}"
             : files.List(path).Count == 0 ? $"{path} is empty: is it mounted?"
-            : InstanceData.FindBelow(files, path) is { } copy ? $"{path} holds neither a backup nor a copy of an instance's directory itself, but {copy} is such a copy: restore that"
-            : $"{path} holds neither a backup, nor a copy of an instance's directory, nor a directory of one: {BackupManifest.FileName} is missing";
+            : InstanceData.FindBelow(files, path) is { } copy ? $"{path} is neither a backup nor a copy of an instance's directory, but {copy} is such a copy: restore from that path"
+            : $"{path} holds neither a backup, nor a copy of an instance's directory, nor a subdirectory with one: {BackupManifest.FileName} is missing";
     }
 
     private static bool IsUnfinished(IFileSystem files, string path) => files.FileExists(Path.Combine(path, BackupManifest.Mark)) && !files.FileExists(Path.Combine(path, BackupManifest.FileName));

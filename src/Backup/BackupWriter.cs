@@ -68,7 +68,7 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
         using var parts = new PartCollector(files, order, seal, parent, cancel);
         BackupManifest made = parts.AddTo(order.About with { Files = logs }, TableCensus.OfRows(image, cancel, Pace));
         if (BackupChain.Read(files, log.Parent.Directory) is not { Problem: null } chain || chain.Links[^1].Manifest.Sha256 != parent.Sha256)
-            throw new IOException($"backup {parent.Name}, which this one continues, was removed meanwhile");
+            throw new IOException($"backup {parent.Name}, the parent of this backup, was removed while this backup was being made");
         return made with { Parent = new ParentBackup(parent.Name, parent.Sha256), Lsn = image.Lsn, Continues = parent.Continues };
     }, cancel);
 
@@ -148,7 +148,7 @@ public sealed class BackupWriter(IFileSystem files, Func<Guid> newUuid)
         byte[] found = BackupManifest.ReadWhole(files, Path.Combine(directory, BackupManifest.Mark));
         if (found.AsSpan().SequenceEqual(order.MarkText))
             return;
-        throw Guid.TryParse(Encoding.ASCII.GetString(found).Split('\n')[^1], out _) ? new BackupNameTakenException(directory) : new IOException($"{directory}: what was written there is read otherwise");
+        throw Guid.TryParse(Encoding.ASCII.GetString(found).Split('\n')[^1], out _) ? new BackupNameTakenException(directory) : new IOException($"{directory}: the object storage returned different data than was written");
     }
 
     private void MakeDirectory(string root, string directory)

@@ -32,7 +32,7 @@ public sealed record FormerCluster(Guid ClusterUuid, long? Lsn, DateTimeOffset? 
         WriteResult written = older is null ? change.Insert(SystemSpaces.Schema, row) : change.Update(SystemSpaces.Schema, SystemSpaces.SchemaKey(Key), row);
         if (written.Outcome != WriteOutcome.Done)
         {
-            throw new InvalidOperationException("somebody else writes in a directory that is being opened");
+            throw new InvalidOperationException("another transaction is writing to a directory that is being opened");
         }
 
         change.EndStatement();

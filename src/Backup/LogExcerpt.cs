@@ -21,7 +21,7 @@ internal sealed class LogExcerpt(ArchiveOrigin origin, Func<long, long, LogCatch
 
         // the files need no temporary names: the manifest says what is complete
         var target = new RunFiles(create, (file, _) => made.Add(((BackupFile)file).Complete()), Working: "");
-        using LogCatchUp log = open(after, upTo) ?? throw Gone("it does not reach back so far any more");
+        using LogCatchUp log = open(after, upTo) ?? throw Gone("that part of the log has already been removed");
         using var run = new ArchiveRun(files, directory, origin, after, FileBytes, target);
         for (var rows = new MsgPackWriter(); Read(log, rows); rows.Clear())
         {

@@ -27,15 +27,15 @@ public sealed record LogSince(BackupLink Parent, ArchiveOrigin Origin, Func<long
         }
         catch (InvalidDataException refused)
         {
-            reason = $"the newest one before it, {newest.Name}, cannot be continued: {refused.Message}";
+            reason = $"the previous backup, {newest.Name}, cannot be used as a parent: {refused.Message}";
             return null;
         }
         string? problem = chain.Problem ?? chain.Links.Select(link => Lacks(files, link)).FirstOrDefault(lack => lack is not null)
             ?? KnownDamage.In(files, chain);
-        reason = problem is not null ? $"the newest one before it, {newest.Name}, is not whole: {problem}"
+        reason = problem is not null ? $"the previous backup, {newest.Name}, is damaged: {problem}"
             : newest.IsMerged ? $"backup {newest.Name} was made while an instance ran a version before 0.3.0, and has no part for each replicaset"
             : newest.IsPartial ? $"backup {newest.Name} is partial"
-            : !IsPartOf(reigns, newest.Place) ? $"the log has another history than backup {newest.Name}, which ends at LSN {newest.Lsn} of term {newest.Term}"
+            : !IsPartOf(reigns, newest.Place) ? $"the log has diverged from backup {newest.Name}, which ends at LSN {newest.Lsn} of term {newest.Term}"
             : "";
         return reason.Length == 0 ? chain.Links[^1] : null;
     }
@@ -48,7 +48,7 @@ public sealed record LogSince(BackupLink Parent, ArchiveOrigin Origin, Func<long
     private static string? Lacks(IFileSystem files, BackupLink link)
     {
         Dictionary<string, long> found = files.List(link.Directory).ToDictionary(entry => entry.Name, entry => entry.Length);
-        return link.Manifest.Files.FirstOrDefault(file => found.GetValueOrDefault(file.Name, -1) != file.Length) is { } lacking ? $"{link.Manifest.Name}/{lacking.Name} is missing, or has another length" : null;
+        return link.Manifest.Files.FirstOrDefault(file => found.GetValueOrDefault(file.Name, -1) != file.Length) is { } lacking ? $"{link.Manifest.Name}/{lacking.Name} is missing, or has the wrong size" : null;
     }
 
     /// <summary>X1 and X2 of <see cref="ArchiveIndex"/>, for a log that goes on.</summary>

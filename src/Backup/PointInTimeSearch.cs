@@ -46,7 +46,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
     {
         if (wish?.Time > Time.GetUtcNow())
         {
-            throw new BackupException($"{wish} has not come yet, it is {RecoveryTarget.Format(Time.GetUtcNow())}");
+            throw new BackupException($"{wish} is in the future: the current time is {RecoveryTarget.Format(Time.GetUtcNow())}");
         }
 
         BackupManifest? given = isShelf ? null : ReadManifest();
@@ -58,7 +58,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
 
         if (!shelved.Any(backup => backup.Manifest is not null))
         {
-            throw new BackupException(shelved.Count == 0 ? BackupSource.WhyNone(files, path)! : $"no backup in {path} is whole:{string.Concat(shelved.Select(backup => $"\n  {backup.Name}: {backup.Problem}"))}");
+            throw new BackupException(shelved.Count == 0 ? BackupSource.WhyNone(files, path)! : $"no backup in {path} is intact:{string.Concat(shelved.Select(backup => $"\n  {backup.Name}: {backup.Problem}"))}");
         }
 
         var clusters = ShelfClusters.Read(files, path, shelved, archives);
@@ -82,7 +82,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
 
     /// <summary>Others that go on from a cluster, and have newer moments.</summary>
     private static IEnumerable<string> Later(ShelfClusters clusters, Guid cluster, PointInTime found) =>
-        clusters.After(cluster).Where(other => other.Newest > found.Time).Select(other => $"another cluster goes on from this one, and has newer moments (--cluster {other.Uuid:D}): {other}");
+        clusters.After(cluster).Where(other => other.Newest > found.Time).Select(other => $"another cluster continues this one, and has later points in time (--cluster {other.Uuid:D}): {other}");
 
     /// <summary>The backup is given, and leads to moments of its own cluster alone.</summary>
     private PointInTime FindBehind(BackupManifest manifest, RecoveryTarget? wish)
@@ -117,10 +117,10 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         }
 
         RecoveryTarget target = wish ?? RecoveryTarget.Newest;
-        string problem = $"cluster {cluster.Uuid:D}{(cluster.Began is { } began ? $", which began at {RecoveryTarget.Format(began)}," : "")} has no backup that leads to its moments, up to {RecoveryTarget.Format(cluster.Newest)}";
+        string problem = $"cluster {cluster.Uuid:D}{(cluster.Began is { } began ? $", which was created at {RecoveryTarget.Format(began)}," : "")} has no backup to restore from; its history reaches {RecoveryTarget.Format(cluster.Newest)}";
         if (member == line.Length - 1 || !(target == RecoveryTarget.Newest || AcceptsLess))
         {
-            throw backups.Length == 0 ? new BackupException($"{target} cannot be reached, and nothing was touched: {problem}") : Unreachable(target, null, backups);
+            throw backups.Length == 0 ? new BackupException($"{target} cannot be reached, and nothing was changed: {problem}") : Unreachable(target, null, backups);
         }
         // what it began with is the last that is left of it
         RecoveryTarget start = cluster.Continues[0].Lsn is { } last ? RecoveryTarget.AtLsn(last) : RecoveryTarget.Newest;
@@ -156,7 +156,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
             BackupCheck check = BackupCheck.Run(files, directory, (done, total) => progress("verifying", done, total), cancel, replays: false, Keys);
             if (check.Unread is not null)
             {
-                throw new BackupException($"{check.Unread}; nothing was touched");
+                throw new BackupException($"{check.Unread}; nothing was changed");
             }
 
             if (check.Damage.Count == 0)
@@ -167,7 +167,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
             remarks.AddRange(check.Damage.Select(finding => $"{directory}: {finding}"));
             passed.Add(manifest);
         }
-        return remarks.Count == 0 ? null : throw new BackupException($"no backup that leads to {target} is whole, and nothing was touched:\n  {string.Join("\n  ", remarks)}");
+        return remarks.Count == 0 ? null : throw new BackupException($"no backup that leads to {target} is intact, and nothing was changed:\n  {string.Join("\n  ", remarks)}");
     }
 
     /// <summary>F3: what tells that there was more than was reached.</summary>
@@ -177,17 +177,17 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         (ArchiveIndex archive, long reached) = (found.Archive, found.Place.Lsn);
         foreach (BackupManifest damaged in passed.Where(damaged => damaged.Lsn > reached))
         {
-            yield return $"what backup {damaged.Name} holds, up to LSN {damaged.Lsn}: it is not whole";
+            yield return $"the contents of backup {damaged.Name}, up to LSN {damaged.Lsn}: the backup is damaged";
         }
 
         foreach (ShelvedBackup partial in shelved.Where(backup => isShelf && backup.Manifest is { IsPartial: true } later && later.ClusterUuid == found.Cluster && later.Lsn > reached && later.Moment > found.Time && !wantsArchive))
         {
-            yield return $"what the partial backup {partial.Name} holds: to restore that one, name it with --path";
+            yield return $"the contents of the partial backup {partial.Name}: to restore it, specify it with --path";
         }
 
         foreach (ShelvedBackup unreadable in shelved.Where(backup => isShelf && backup is { Manifest: null, IsUnfinished: false } && IsNewer(backup.Name, found, wantsArchive)))
         {
-            yield return $"what {unreadable.Name} holds, if it is of this cluster: {unreadable.Problem}";
+            yield return $"the contents of {unreadable.Name}, if it belongs to this cluster: {unreadable.Problem}";
         }
 
         if (!wantsArchive)
@@ -197,30 +197,30 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
 
         if (archive.End > reached)
         {
-            yield return $"what was committed behind LSN {reached} and up to LSN {archive.End}, {archive.End - reached} rows of the log: damaged, or missing in the archive; a backup from behind that would lead there";
+            yield return $"everything committed after LSN {reached} and up to LSN {archive.End}, {archive.End - reached} rows of the log: damaged, or missing in the archive; restoring past the gap needs a backup made after it";
         }
         else if (archive.DamageBehind(found.Place).Any())
         {
-            yield return $"what was committed behind LSN {reached}: damaged in the archive";
+            yield return $"everything committed after LSN {reached}: damaged in the archive";
         }
 
         if (archive.NotedEnd > Math.Max(reached, archive.End))
         {
-            yield return $"what was committed behind LSN {reached} and up to LSN {archive.NotedEnd}: the archive had it, and has lost it";
+            yield return $"everything committed after LSN {reached} and up to LSN {archive.NotedEnd}: it was archived, but is now missing from the archive";
         }
 
         foreach (string missing in archives.Where(root => !files.DirectoryExists(root)))
         {
-            yield return $"whatever is in the archive {missing}: there is no such directory";
+            yield return $"everything in the archive {missing}: there is no such directory";
         }
 
         if (archive.ArchivedEnd is not { } end)
         {
-            yield return $"whatever was committed behind LSN {reached}: {string.Join(" and ", archives)} {(archives.Count == 1 ? "has" : "have")} no log of cluster {found.Cluster:D}. Is it the right directory, and is it mounted?";
+            yield return $"everything committed after LSN {reached}: {string.Join(" and ", archives)} {(archives.Count == 1 ? "has" : "have")} no log of cluster {found.Cluster:D}. Is it the right directory, and is it mounted?";
         }
         else if (end + 1 < found.Manifest.Lsn)
         {
-            yield return $"whatever was committed behind LSN {reached}: the archive ends at LSN {end}, before the backup was made";
+            yield return $"everything committed after LSN {reached}: the archive ends at LSN {end}, before the backup was made";
         }
     }
 
@@ -245,7 +245,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         {
             string? changed = BackupManifest.Read(files, backup, Keys).Files.Where(file => !files.FileExists(Path.Combine(backup, file.Name)) || BackupCheck.Sum(files, Path.Combine(backup, file.Name), static _ => { }, cancel).Sha256 != file.Sha256)
                 .Select(file => file.Name).FirstOrDefault();
-            return changed is null ? true : throw new InvalidDataException($"{changed}: its bytes are not those that were signed");
+            return changed is null ? true : throw new InvalidDataException($"{changed}: its contents have changed since the backup was signed");
         }
         catch (InvalidDataException refused)
         {
@@ -262,7 +262,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         }
         catch (InvalidDataException damaged)
         {
-            throw new BackupException($"{path} cannot be restored, and nothing was touched: {damaged.Message}");
+            throw new BackupException($"{path} cannot be restored, and nothing was changed: {damaged.Message}");
         }
     }
 
@@ -272,7 +272,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         string[] known = [.. archive.Logs.Where(log => log.Point is not null).OrderByDescending(log => log.StartLsn).Select(log => $"\"{log.Point}\" ({RecoveryTarget.Format(log.Time)})").Distinct().Take(10)];
         return point is not null
             ? RecoveryTarget.AtLsn(point.StartLsn + 1) with { IsRestorePoint = true }
-            : throw new BackupException($"the archive has no restore point \"{name}\"; {(known.Length == 0 ? "it has none at all" : $"the newest are {string.Join(", ", known)}")}");
+            : throw new BackupException($"the archive has no restore point \"{name}\"; {(known.Length == 0 ? "it has no restore points" : $"the newest are {string.Join(", ", known)}")}");
     }
 
     /// <summary>Reads the log from a backup to the moment.</summary>
@@ -283,7 +283,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         (BackupManifest manifest, ArchiveIndex archive) = (found.Manifest, found.Archive);
         if (manifest.IsPartial)
         {
-            string[] later = wish is null ? [] : [$"whatever was committed after the partial backup {manifest.Name}"];
+            string[] later = wish is null ? [] : [$"everything committed after the partial backup {manifest.Name}"];
             return found with { LeftOut = [$"all rows of replicaset {string.Join(", ", manifest.MissingReplicasets)}: backup {manifest.Name} is partial", .. later] };
         }
 
@@ -294,7 +294,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
 
         if (manifest.Term is null)
         {
-            throw new BackupException($"{found.Backup} was made by a version that did not archive: only its own moment, {RecoveryTarget.Format(manifest.Moment)}, can be restored, without --archive");
+            throw new BackupException($"{found.Backup} was made by a version that did not archive: only its own point in time, {RecoveryTarget.Format(manifest.Moment)}, can be restored, without --archive");
         }
 
         if (manifest.IsMerged)
@@ -314,7 +314,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         long end = archive.End, reached = home.Place.Lsn;
         if (!walk.IsReached && end > reached)
         {
-            remarks.Add($"GAP: the archive goes on up to LSN {end}, but lacks what follows LSN {reached}: a backup from behind the gap would lead there");
+            remarks.Add($"GAP: the archive reaches LSN {end}, but lacks the rows after LSN {reached}: restoring past the gap needs a backup made after it");
         }
 
         if (walk.IsReached || target.IsReachedAt(reached) || (end <= reached && (target.Time <= home.Time || target.Time <= archive.CompleteUntil)))
@@ -322,7 +322,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
             return found;
         }
 
-        return AcceptsLess ? found with { LeftOut = [.. found.LeftOut, $"whatever was committed between LSN {reached} and {target}"] } : throw Unreachable(target, found, backups);
+        return AcceptsLess ? found with { LeftOut = [.. found.LeftOut, $"everything committed between LSN {reached} and {target}"] } : throw Unreachable(target, found, backups);
     }
 
     /// <summary>For a backup of a sharded cluster whose replicasets wrote no parts.</summary>
@@ -334,25 +334,25 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
             return found;
         }
 
-        string reason = $"whatever was committed after backup {manifest.Name}: the cluster was sharded, and an instance ran a version before 0.3.0, which archives the home's log alone. "
+        string reason = $"everything committed after backup {manifest.Name}: the cluster was sharded, and an instance ran a version before 0.3.0, which archives only the home's log. "
             + "Restore that backup without --archive and without a point in time";
-        return AcceptsLess ? found with { LeftOut = [reason] } : throw new BackupException($"{target} cannot be reached, and nothing was touched. Left out would be {reason}");
+        return AcceptsLess ? found with { LeftOut = [reason] } : throw new BackupException($"{target} cannot be reached, and nothing was changed. A restore would leave out {reason}");
     }
 
     private BackupException Unreachable(RecoveryTarget target, PointInTime? before, IReadOnlyList<(string, BackupManifest)> backups)
     {
-        string advice = archives.Count == 0 ? ". Without --archive only incremental backups lead to moments between backups" : "";
+        string advice = archives.Count == 0 ? ". Without --archive a point in time between backups can be reached only through incremental backups" : "";
         IEnumerable<string> findings = [.. archives.Where(root => !files.DirectoryExists(root)).Select(root => $"the archive {root}: there is no such directory"), .. remarks];
-        return new BackupException($"{target} cannot be reached, and nothing was touched. {Nearest(before, target, backups)}{advice}{string.Concat(findings.Select(finding => $"\n  {finding}"))}");
+        return new BackupException($"{target} cannot be reached, and nothing was changed. {Nearest(before, target, backups)}{advice}{string.Concat(findings.Select(finding => $"\n  {finding}"))}");
     }
 
     /// <summary>F2: where the log ends behind the backup before, and the first backup behind the moment.</summary>
     private static string Nearest(PointInTime? before, RecoveryTarget target, IReadOnlyList<(string Directory, BackupManifest Manifest)> backups)
     {
         (string Directory, BackupManifest Manifest) after = backups.LastOrDefault(backup => !target.MayBeginWith(backup.Manifest));
-        string earlier = before is null ? "No backup is older" : $"The nearest moment before it is {RecoveryTarget.Format(before.Time)}, LSN {before.Place.Lsn}";
+        string earlier = before is null ? "No backup is older" : $"The nearest point in time before it is {RecoveryTarget.Format(before.Time)}, LSN {before.Place.Lsn}";
         string later = after.Directory is null
-            ? "what was committed after that is in no archive, and without a moment that one is restored"
+            ? "later commits are in no archive; omit the target to restore the newest available point in time"
             : $"the nearest after it is {RecoveryTarget.Format(after.Manifest.Moment)}, LSN {after.Manifest.Lsn}: backup {after.Manifest.Name}";
         return $"{earlier}; {later}";
     }

@@ -42,8 +42,8 @@ public sealed partial record RecoveryTarget
         Time is { } time ? Format(time)
         : Name is not null ? $"restore point \"{Name}\""
         : lsn is not null ? $"LSN {lsn}"
-        : before is not null ? $"the moment before the transaction with LSN {before}"
-        : "the newest moment";
+        : before is not null ? $"the point in time before the transaction with LSN {before}"
+        : "the newest point in time";
 
     public static string Format(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff'Z'", CultureInfo.InvariantCulture);
 

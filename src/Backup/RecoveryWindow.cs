@@ -36,7 +36,7 @@ public static class RecoveryWindow
         long reached = segments.HomeEnd, last = archive.End;
         if (last > reached)
         {
-            string note = stretches.Count > 0 ? "GAP: the archive lacks the beginning of this; make a BACKUP" : "archived, but there is no backup to begin with; make a BACKUP";
+            string note = stretches.Count > 0 ? "GAP: the archive lacks the beginning of this range; make a BACKUP" : "archived, but there is no backup to start from; make a BACKUP";
             stretches.Add(new RecoveryStretch(reached + 1, last, stretches.LastOrDefault()?.To, archive.Logs.Max(log => log.Time), null, note));
         }
         return stretches;
@@ -57,7 +57,7 @@ public static class RecoveryWindow
         }
         else if (stretches is [.., var before] && first.FromLsn > before.ToLsn + 1)
         {
-            stretches.Add(new RecoveryStretch(before.ToLsn + 1, first.FromLsn - 1, before.To, first.From, null, "GAP: the archive lacks a part of this"));
+            stretches.Add(new RecoveryStretch(before.ToLsn + 1, first.FromLsn - 1, before.To, first.From, null, "GAP: the archive lacks part of this range"));
         }
         stretches.AddRange(next);
     }

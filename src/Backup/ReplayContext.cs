@@ -71,7 +71,7 @@ internal sealed record ReplayContext(IFileSystem Files, Action<string, long, lon
 
 /// <summary>Rows that were replayed are not those that the backup has counted.</summary>
 internal sealed class RowsDifferException(string what, IReadOnlyList<string> differences)
-    : BackupException($"{what}, replayed, does not hold what was to be restored: do not use it\n  {string.Join("\n  ", differences)}")
+    : BackupException($"{what} does not hold the expected rows after replay: do not use it\n  {string.Join("\n  ", differences)}")
 {
     public IReadOnlyList<string> Differences => differences;
 }

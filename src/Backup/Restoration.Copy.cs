@@ -69,13 +69,13 @@ public sealed partial class Restoration
         (string name, string replicaset, string? home, IReadOnlyList<string> others) = DirectoryOwner.Read(image, database.InstanceUuid);
         if (replicaset.Length > 0 && home is not null && home != replicaset)
         {
-            throw new BackupException($"this copy of {name} lacks the rows of {home}, for {name} is a member of {replicaset}: restore a backup, or a copy of a member of {home} if no table is spread");
+            throw new BackupException($"this copy of {name} lacks the rows of {home}, because {name} is a member of {replicaset}: restore a backup, or a copy of a member of {home} if no sharded table has rows on other replicasets");
         }
 
         while (image.MoveNext() && image.SpaceId <= SystemSpaces.Schema)
         {
             if (SchemaKeys.SpreadsBeyond(replicaset, image.SpaceId, image.Tuple))
-                throw new BackupException($"tables have rows in other replicasets than {replicaset}, which this copy of {name} lacks: restore a backup");
+                throw new BackupException($"sharded tables have rows on replicasets other than {replicaset}, and this copy of {name} lacks them: restore a backup");
         }
         return new RestoredCopy(0, database.LogLsn, database.NewestSharedTime(), name, others);
     }

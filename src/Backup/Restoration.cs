@@ -51,7 +51,7 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
         BackupManifest manifest = order.IsVerified ? BackupManifest.Read(Files, order.Backup, Keys)
             : Verify(order.Backup, areRowsVerified, cancel);
         if (order.Later is not null && manifest.Parent is not null)
-            throw new BackupException($"{manifest.Name} continues another backup: rows can come later from a full one only; nothing was touched");
+            throw new BackupException($"{manifest.Name} is an incremental backup: rows can be loaded later only from a full backup; nothing was changed");
         try
         {
             IReadOnlyList<BackedTable> wanted = LayDown(order with { Cluster = manifest.ClusterUuid }, manifest, cancel);
@@ -72,8 +72,8 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
         BackupCheck check = withRows
             ? BackupCheck.Run(Files, backup, Report, cancel, replays: false, Keys)
             : BackupCheck.RunOnBytes(Files, backup, Report, Keys, cancel);
-        return check.Manifest is not { } manifest || check.Damage.Count > 0 ? throw new BackupException($"{backup} cannot be restored, and nothing was touched:\n  {string.Join("\n  ", check.Damage)}")
-            : check.Unread is not null ? throw new BackupException($"{check.Unread}; nothing was touched")
+        return check.Manifest is not { } manifest || check.Damage.Count > 0 ? throw new BackupException($"{backup} cannot be restored, and nothing was changed:\n  {string.Join("\n  ", check.Damage)}")
+            : check.Unread is not null ? throw new BackupException($"{check.Unread}; nothing was changed")
             : manifest;
     }
 
@@ -108,14 +108,14 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
     {
         string[] differences = [.. BackupCheck.Differences(wanted.Where(table => !StandaloneRows.TellWhoSomebodyIs(table.Id)), found)];
         if (differences.Length > 0)
-            throw new BackupException($"{what} does not hold what was to be restored: do not use it\n  {string.Join("\n  ", differences)}");
+            throw new BackupException($"{what} does not hold the expected rows: do not use it\n  {string.Join("\n  ", differences)}");
     }
 
     private void RequireRoom(string directory, long bytes)
     {
         long free = Files.AvailableBytes(directory);
         if (free < bytes)
-            throw new BackupException($"{directory}: {free} bytes are free, and {bytes} are needed; nothing was touched");
+            throw new BackupException($"{directory}: {free} bytes are free, and {bytes} are needed; nothing was changed");
     }
 
     /// <summary>Lays the rows at a backup's cut down. Gives the census that they must have.</summary>
@@ -137,7 +137,7 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
         else
             snapshot.Write(LogFileReader.ReadHeader(Source, backup.SnapshotPath).VClock, ReadRows);
         if (snapshot.HeadDifferences(backup.Manifest.Tables).FirstOrDefault() is { } difference)
-            throw new BackupException($"{backup.Directory} does not hold what its manifest counts: {difference}");
+            throw new BackupException($"{backup.Directory} does not match its manifest: {difference}");
         return snapshot.Expect(backup.Manifest.Tables.Except(order.Later?.Of(backup.Manifest) ?? []));
 
         void Report(long done, long total) => progress("writing", done, total);

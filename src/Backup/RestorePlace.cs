@@ -67,7 +67,7 @@ public sealed class RestorePlace : IDisposable
     public static RestorePlace Open(IFileSystem files, string directory, string? source, bool replaces, IReadOnlyList<string> identity)
     {
         if (source is not null && files.DirectoryExists(directory) && files.DirectoryExists(source) && files.Identify(directory) == files.Identify(source))
-            throw new BackupException($"{source} is the instance's directory itself: name the directory of a backup");
+            throw new BackupException($"{source} is the instance's directory itself: specify the directory of a backup");
         files.CreateDirectory(directory);
         var place = new RestorePlace(files, directory, identity);
         try
@@ -75,9 +75,9 @@ public sealed class RestorePlace : IDisposable
             place.steps.Finish();
             string? found = place.steps.Data(directory).FirstOrDefault();
             if (found is not null && !replaces)
-                throw new BackupException($"{directory} holds an instance's data already ({found}): restore into an empty directory, or say --replace: then they are kept in {Kept}, and --undo brings them back");
+                throw new BackupException($"{directory} already holds an instance's data ({found}): restore into an empty directory, or add --replace, which moves the old files to {Kept}; --undo brings them back");
             if (found is not null && files.DirectoryExists(place.Of(Kept)))
-                throw new BackupException($"{place.Of(Kept)} keeps what was there before the last restore: remove it when you do not need it any more, or bring it back with --undo");
+                throw new BackupException($"{place.Of(Kept)} holds the files from before the last restore: remove it if you no longer need them, or bring them back with --undo");
             files.CreateDirectory(place.Path);
             return place;
         }

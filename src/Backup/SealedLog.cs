@@ -87,7 +87,7 @@ internal sealed class SealedLog : PiecedFile
         {
             FindFrames();
             if (frames.Count == 0 || !IsSigned(frames[0], Sum(frames[0], SealedLogFrame.Origin(Path, header), out _)))
-                throw new CorruptionException(ArchivedLog.NotSigned, Path, header.Length, "a log that is signed, for this place, by the key that is asked for", "another", "use another copy of the archive");
+                throw new CorruptionException(ArchivedLog.NotSigned, Path, header.Length, "a log signed for this location by the required key", "another", "use another copy of the archive");
         }
     }
 
@@ -135,7 +135,7 @@ internal sealed class SealedLog : PiecedFile
             frames.RemoveAt(frames.Count - 1);
         }
         if (at < end && IsFollowedByFrame(at + 1, end))
-            problem = $"what stands at offset {at} is no frame, and others follow it: it was changed";
+            problem = $"the data at offset {at} is not a frame, but more frames follow: the file was changed";
     }
 
     private bool IsFollowedByFrame(long from, long end)
@@ -173,7 +173,7 @@ internal sealed class SealedLog : PiecedFile
         while (keys.Signers.Count > 0 && count > 0 && !IsSigned(frames[count - 1], sums[count - 1]))
             count--;
         if (count < sums.Count)
-            problem = $"the frame at offset {frames[count].Offset} is not signed by the key that is asked for";
+            problem = $"the frame at offset {frames[count].Offset} is not signed by the required key";
         Place(count, first);
         return starts;
     }
@@ -184,7 +184,7 @@ internal sealed class SealedLog : PiecedFile
         starts.Add(header.Length);
         if (count == 0)
         {
-            problem ??= "it has no whole frame";
+            problem ??= "it has no complete frame";
             return;
         }
         try
@@ -246,7 +246,7 @@ internal sealed class SealedLog : PiecedFile
             }
             catch (CryptographicException)
             {
-                throw new CorruptionException("SEAL_BROKEN", Path, frames[index].Offset, "a frame as it was encrypted", "other bytes", "use another copy of the archive");
+                throw new CorruptionException("SEAL_BROKEN", Path, frames[index].Offset, "an intact encrypted frame", "data that cannot be decrypted", "use another copy of the archive");
             }
         }
         present = index;

@@ -117,5 +117,5 @@ public sealed class ShelfClusters
     private bool IsLast(BackedCluster cluster) => !After(cluster.Uuid).Any(later =>
         later.Name == cluster.Name && later.Continues.First(former => former.ClusterUuid == cluster.Uuid).Until is { } until && cluster.Newest <= until);
 
-    private BackupException Refuse(string problem) => new(All.Count == 0 ? problem : $"{problem}. Say whose are meant with --cluster NAME or --cluster UUID:\n  {string.Join("\n  ", All.Reverse())}");
+    private BackupException Refuse(string problem) => new(All.Count == 0 ? problem : $"{problem}. Choose a cluster with --cluster NAME or --cluster UUID:\n  {string.Join("\n  ", All.Reverse())}");
 }

@@ -21,7 +21,7 @@ internal sealed class UnsealedFiles(IFileSystem inner, BackupKeys keys) : IFileS
             Span<byte> start = stackalloc byte[BackupSeal.Magic.Length];
             if (file.Read(0, start) != start.Length || !start.SequenceEqual(BackupSeal.Magic))
                 return SealedLog.Over(file, keys);
-            BackupSeal seal = SealOf(BackupPath.Parent(path)) ?? throw new CorruptionException("SEALED", path, 0, "a file that can be read", "an encrypted one", "give the private key that opens it");
+            BackupSeal seal = SealOf(BackupPath.Parent(path)) ?? throw new CorruptionException("SEALED", path, 0, "a file that can be read", "an encrypted file", "give the private key that opens it");
             return UnsealedFile.Open(file, seal.OpenFile(Path.GetFileName(path)));
         }
         catch
@@ -119,7 +119,7 @@ internal sealed class UnsealedFiles(IFileSystem inner, BackupKeys keys) : IFileS
             }
             catch (CryptographicException)
             {
-                throw new CorruptionException("SEAL_BROKEN", Path, start, $"chunk {chunk} as it was encrypted", "other bytes", "use another copy of the backup");
+                throw new CorruptionException("SEAL_BROKEN", Path, start, $"an intact encrypted chunk {chunk}", "data that cannot be decrypted", "use another copy of the backup");
             }
         }
     }

@@ -23,7 +23,7 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
     public string Holds { get; init; } = "statements, messages and results";
 
     /// <summary>For the error: what to do.</summary>
-    public string Hint { get; init; } = "send less at once, COPY for many rows; or give the instance more: instance.client_memory";
+    public string Hint { get; init; } = "send less data at once, use COPY for many rows, or raise instance.client_memory";
 
     /// <summary>Told of the bytes that this share has granted, on the thread that is about to allocate them.</summary>
     public Action<long>? OnTaken { get; init; }

@@ -62,7 +62,7 @@ public sealed partial class Database
 
     /// <summary>All who wait for commits made so far that are not acknowledged get 40003: whether these survive is for others to decide.</summary>
     public void FailUnacknowledged(string reason) => pipeline.FailUnacknowledged(new DbException(
-        SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction survives: {reason}", hint: "look for its effects, then decide whether to run it again"));
+        SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {reason}", hint: "check whether its changes are present before you run it again"));
 
     /// <summary>
     /// With a function, commits that write shared rows get its error; replica-local and temporary spaces can still be written. Commits that
@@ -123,18 +123,18 @@ public sealed partial class Database
             lock (Engine.Gate)
             {
                 if (pipeline.LogLsn != before)
-                    throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"rows behind LSN {before} do not continue a log that ends at {pipeline.LogLsn}");
+                    throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"rows after LSN {before} do not continue a log that ends at {pipeline.LogLsn}");
                 try
                 {
                     number = Engine.CommitShipped(transactions.Rows, undo => pipeline.AppendShipped(transactions.Bytes.Span, transactions.LastLsn, undo));
                 }
                 catch (RowApplyException refused)
                 {
-                    throw new CorruptionException(DamageKinds.ApplyError, "(rows shipped by the primary)", -1, refused.Expected, refused.Found, "the replica is copied anew");
+                    throw new CorruptionException(DamageKinds.ApplyError, "(rows shipped by the primary)", -1, refused.Expected, refused.Found, "the replica will get a new copy of the rows");
                 }
                 catch (InvalidOperationException refused)
                 {
-                    throw new CorruptionException(DamageKinds.ApplyError, "(rows shipped by the primary)", -1, "rows that fit the tables", refused.Message, "the replica is copied anew");
+                    throw new CorruptionException(DamageKinds.ApplyError, "(rows shipped by the primary)", -1, "rows that fit the tables", refused.Message, "the replica will get a new copy of the rows");
                 }
             }
         }
@@ -157,7 +157,7 @@ public sealed partial class Database
         try
         {
             if (files.AvailableBytes(options.Directory) < TrialBytes)
-                return $"no room is left on the disk of {options.Directory}";
+                return $"no space is left on the disk of {options.Directory}";
             if (!tries)
                 return null;
             if (files.FileExists(path))
@@ -245,7 +245,7 @@ public sealed partial class Database
             if (free == 0)
                 free = taken.Where(pair => pair.Value != InstanceUuid && !isMember(pair.Value)).Select(pair => pair.Key).DefaultIfEmpty(0).Min();
             if (free == 0)
-                throw new DbException(SqlStates.ConfigurationLimitExceeded, $"a replicaset has at most {VClock.Size - 1} members", hint: "expel instances that are gone");
+                throw new DbException(SqlStates.ConfigurationLimitExceeded, $"a replicaset has at most {VClock.Size - 1} members", hint: "expel instances that are lost");
             var row = new MsgPackWriter(64);
             row.WriteArrayHead(2);
             row.WriteInt64(free);

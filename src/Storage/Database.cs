@@ -126,7 +126,7 @@ public sealed partial class Database : IAsyncDisposable
         {
             StorageOptions now = options, next = change(now);
             if (next.Directory != now.Directory || (next.WalMode == WalMode.None) != (now.WalMode == WalMode.None) || next.MaxTupleSize != now.MaxTupleSize)
-                throw new ArgumentException("the directory, whether there is a log, and the largest tuple cannot change while the instance runs", nameof(change));
+                throw new ArgumentException("the directory, whether the log is enabled, and the maximum tuple size cannot change while the instance runs", nameof(change));
             Engine.MemoryLimit = next.MemtxMemory;
             options = next;
         }
@@ -163,7 +163,7 @@ public sealed partial class Database : IAsyncDisposable
         catch (DbException refused)
         {
             // numbers are skipped after the restart, never given out twice
-            environment.Log.LogWarning("sequences keep a gap: {Reason}", refused.Message);
+            environment.Log.LogWarning("sequences will skip values after the restart: {Reason}", refused.Message);
         }
     }
 

@@ -47,7 +47,7 @@ public static class InstanceData
         {
             throw new CorruptionException(
                 DamageKinds.NoSnapshot, directory, -1, "an instance's data, or an empty directory", $"an instance's data in {found}",
-                $"start it with --instance-dir {found}; to begin anew, choose an empty directory");
+                $"start it with --instance-dir {found}; to create a new instance, choose an empty directory");
         }
     }
 

@@ -145,7 +145,7 @@ public sealed class BackupTests : IDisposable
         Assert.Equal("name: plugin", lines[0]);
         Assert.Contains($"\"program_sha256\": \"{lines[1].Split(' ')[0]}\"", await File.ReadAllTextAsync(Path.Combine(backup, "manifest.json")), StringComparison.Ordinal);
         Assert.Equal(await Peer.PicodataAsync(0, "--version"), lines[2] + "\n");
-        Assert.Contains("has no file nothing, it has: ", await Peer.PicodataAsync(1, "backup", "cat", backup, "nothing"), StringComparison.Ordinal);
+        Assert.Contains("has no file nothing; its files are: ", await Peer.PicodataAsync(1, "backup", "cat", backup, "nothing"), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -13,9 +13,9 @@ public static class BackupPath
     public static string Full(string path)
     {
         if (!IsInBucket(path))
-            return path.Contains("://", StringComparison.Ordinal) ? throw new BackupException($"{path} is no place for backups: name a directory, or {Scheme}BUCKET/PREFIX") : Path.GetFullPath(path);
+            return path.Contains("://", StringComparison.Ordinal) ? throw new BackupException($"{path} is not a valid backup location: specify a directory, or {Scheme}BUCKET/PREFIX") : Path.GetFullPath(path);
         string[] names = path[Scheme.Length..].TrimEnd('/').Split('/');
-        return names.All(name => name is not ("" or "." or "..")) ? Scheme + string.Join('/', names) : throw new BackupException($"{path} is no address of an object storage: write {Scheme}BUCKET/PREFIX");
+        return names.All(name => name is not ("" or "." or "..")) ? Scheme + string.Join('/', names) : throw new BackupException($"{path} is not a valid object storage address: use {Scheme}BUCKET/PREFIX");
     }
 
     /// <summary>As <see cref="Path.GetDirectoryName(string)"/>, which would take one of an address's slashes.</summary>

@@ -15,7 +15,7 @@ namespace Picodata.Backup;
 internal sealed class BucketFiles(IBucket bucket, int leastPart, CancellationToken cancel) : IFileSystem
 {
     public IFile OpenRead(string path) =>
-        Wait(bucket.FindAsync(KeyOf(path), CancellationToken.None)) is { } found ? new BucketReader(bucket, path, found, cancel) : throw new FileNotFoundException($"{path} is not there", path);
+        Wait(bucket.FindAsync(KeyOf(path), CancellationToken.None)) is { } found ? new BucketReader(bucket, path, found, cancel) : throw new FileNotFoundException($"{path} does not exist", path);
 
     public IFile Create(string path) => new BucketUpload(bucket, path, leastPart, cancel);
 

@@ -39,7 +39,7 @@ internal sealed class BucketUpload(IBucket bucket, string path, int leastPart, C
     public void Write(long offset, ReadOnlySpan<byte> bytes)
     {
         if (isWhole || offset != Length)
-            throw new NotSupportedException($"{path} is written once, from start to end: not at {offset} behind {Length} bytes");
+            throw new NotSupportedException($"{path} is written once, from start to end: not at {offset} after {Length} bytes");
         Length += bytes.Length;
         while (!bytes.IsEmpty)
         {
@@ -74,7 +74,7 @@ internal sealed class BucketUpload(IBucket bucket, string path, int leastPart, C
             CompleteUpload(upload);
         long? found = BucketFiles.Wait(bucket.FindAsync(key, abandoned.Token))?.Length;
         if (found != Length)
-            throw new IOException($"{path}: the storage has taken {Length} bytes, and {(found is null ? "nothing is there" : $"{found} are there")}");
+            throw new IOException($"{path}: the object storage accepted {Length} bytes, but {(found is null ? "the object does not exist" : $"the object has {found}")}");
         if (upload is not null)
             BucketFiles.Wait(bucket.DeleteAsync(key + Note, abandoned.Token));
         isWhole = true;

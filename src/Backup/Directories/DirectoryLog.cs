@@ -102,7 +102,7 @@ public sealed class DirectoryLog
         if (reached != lsn)
         {
             rows.Dispose();
-            throw new BackupException($"the logs in {directory} lead to LSN {reached}, not to LSN {lsn}");
+            throw new BackupException($"the logs in {directory} end at LSN {reached}, not at LSN {lsn}");
         }
 
         return (rows, snapshot.Header.VClock.With(component, lsn));
@@ -164,7 +164,7 @@ public sealed class DirectoryLog
             {
                 throw new CorruptionException(
                     DamageKinds.HoleBetweenFiles, logs[i].Path, -1, $"a log that begins at {reached}", $"{begin}",
-                    "bring back the log that is missing");
+                    "restore the missing log");
             }
 
             reached = Read(i, (in LogTransaction transaction) =>

@@ -47,7 +47,7 @@ public sealed class Salvage : IDisposable
         if (point.Manifest.IsMerged)
         {
             throw new BackupException(
-                $"{point.Backup} was made while an instance ran a version before 0.3.0, and does not tell which rows are the home's: "
+                $"{point.Backup} was made while an instance ran a version before 0.3.0, and does not record which rows are the home's: "
                 + "restore it without --with-directory");
         }
 
@@ -79,8 +79,8 @@ public sealed class Salvage : IDisposable
             $"definitions, users and global tables: from {newest.Origin}",
         ];
         leftOut.Add(
-            $"whatever the home, {home.Name}, committed to its sharded rows after {RecoveryTarget.Format(sources.HomeTime)}. "
-            + "Later transactions that also wrote elsewhere are there in part");
+            $"everything that the home, {home.Name}, committed to its sharded rows after {RecoveryTarget.Format(sources.HomeTime)}. "
+            + "Later transactions that also wrote elsewhere are partly restored");
         leftOut.AddRange(sources.LeftOut);
 
         using DatabaseImage catalog = newest.Rows.OpenImage();
@@ -140,7 +140,7 @@ public sealed class Salvage : IDisposable
         string rows = $"{replicaset.Rows.CountOf(stored.Id)} rows of {stored.Name} at {replicaset.Name}";
         if (obstacle(image, catalog, stored.Id) is { } change)
         {
-            leftOut.Add($"{rows}: the table has changed since; {change}. `restore --table` brings it back as it was before");
+            leftOut.Add($"{rows}: the table has changed since; {change}. `restore --table` restores its earlier state");
             return;
         }
 
@@ -162,7 +162,7 @@ public sealed class Salvage : IDisposable
         if (moved > 0)
         {
             leftOut.Add(
-                $"deletions among {rows}: {moved} of them had moved to another replicaset, and a row that was deleted there is back");
+                $"deletions among {rows}: {moved} of them had moved to another replicaset, and any that were deleted there reappear");
         }
     }
 }

@@ -86,7 +86,8 @@ internal sealed class SalvageSources(ReplayContext replays, BackupChain chain, P
         loaded.Add(new SalvagedReplicaset(owner.Replicaset, rows, HomeLsnOf(rows), $"the directory {directory}"));
         if (isSecond)
         {
-            throw new BackupException($"{directory} is a second directory of {owner.Replicaset}: name only that of its last primary");
+            throw new BackupException(
+                $"{directory} is a second directory of {owner.Replicaset}: specify only the directory of its last primary");
         }
 
         if (owner.Replicaset == (owner.Home ?? ""))
@@ -102,7 +103,7 @@ internal sealed class SalvageSources(ReplayContext replays, BackupChain chain, P
         IEnumerable<PartPoint> known = (point.Parts ?? []).Concat(point.Manifest.Parts.Select(PartPoint.AtCut));
         if (known.FirstOrDefault(part => part.Replicaset == name)?.Uuid is not { } uuid)
         {
-            missing.Add($"all rows of replicaset {name}: it has no directory here, and no part in the backup");
+            missing.Add($"all rows of replicaset {name}: its directory was not given, and the backup has no part for it");
             return;
         }
 
@@ -111,6 +112,6 @@ internal sealed class SalvageSources(ReplayContext replays, BackupChain chain, P
         part.Follow(archiveOf(uuid), null);
         DateTimeOffset time = part.Time ?? point.Manifest.Moment;
         loaded[^2] = loaded[^2] with { Origin = FromBackup(part.Place, time) };
-        missing.Add($"whatever replicaset {name} committed after {RecoveryTarget.Format(time)}: it has no directory here");
+        missing.Add($"everything that replicaset {name} committed after {RecoveryTarget.Format(time)}: its directory was not given");
     }
 }

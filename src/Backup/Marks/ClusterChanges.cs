@@ -116,7 +116,7 @@ public sealed class ClusterChanges(IFileSystem files, ArchivedChanges home, IRea
 
         public IEnumerable<string> Findings() => Cursor.Place.Lsn < Marked
             ? [.. Archive.Damage,
-                $"the transactions of replicaset {Name} after its LSN {Cursor.Place.Lsn}: they are in none of these archives"]
+                $"the transactions of replicaset {Name} after its LSN {Cursor.Place.Lsn}: none of the given archives has them"]
             : Archive.Damage;
     }
 }

@@ -76,7 +76,7 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
             ? $"there is no archive of replicaset {part.Replicaset}. If its members have their own archive_dir, add --archive for each"
             : $"the archive of replicaset {part.Replicaset} ends or has a gap at LSN {logs.Reached(part.Uuid).Lsn}, before "
                 + $"{part.Place.Lsn}";
-        return $"what was committed between {RecoveryTarget.Format(reached.Time)} and {RecoveryTarget.Format(wanted.Time)}: {reason}";
+        return $"everything committed between {RecoveryTarget.Format(reached.Time)} and {RecoveryTarget.Format(wanted.Time)}: {reason}";
     }
 
     /// <summary>Looks at what was committed between a mark and the target.</summary>
@@ -147,13 +147,13 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
             string? reason = Math.Max(archive.End, archive.NotedEnd) > log.End.Lsn || archive.DamageBehind(log.End).Any()
                 ? "its archive is damaged or has a gap there"
                 : archive.ArchivedEnd is null && home.Archive.ArchivedEnd is not null
-                ? "it has no archive here. If its members have their own archive_dir, add --archive for each"
+                ? "its archive was not found. If its members have their own archive_dir, add --archive for each"
                 : Target.Time > mark.Time && !(Target.Time <= archive.CompleteUntil)
                 ? $"its archive does not reach {Target}"
                 : null;
             if (reason is not null)
             {
-                leftOut.Add($"whatever replicaset {part.Replicaset} committed after LSN {log.End.Lsn}: {reason}");
+                leftOut.Add($"everything that replicaset {part.Replicaset} committed after LSN {log.End.Lsn}: {reason}");
             }
         }
     }
@@ -171,11 +171,12 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
         string later = next is null ? "" : $"; the next mark is at {RecoveryTarget.Format(next.Time)}, LSN {next.Home.Lsn}";
         if (!IsNewest && Until - first <= Spacing)
         {
-            remarks.Add($"{what} and before {Target}: a sharded cluster is restored to a mark{later}");
+            remarks.Add(
+                $"{what} and before {Target}: a sharded cluster is restored to a mark (a consistent point of all replicasets){later}");
         }
         else
         {
-            leftOut.Add($"{what}: no mark {(IsNewest ? "follows them" : $"before {Target} has them")}, so they may be parts of "
+            leftOut.Add($"{what}: no mark {(IsNewest ? "follows them" : $"before {Target} includes them")}, so they may be incomplete "
                 + $"transactions{later}");
         }
     }
@@ -219,8 +220,8 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
 
         leftOut.Add(
             $"the newest commits of replicaset {replicaset}, which could not be reached at {RecoveryTarget.Format(mark.Time)}: "
-            + $"its rows are those of LSN {log.LastWanted.Lsn}, "
-            + "and transactions that it shared with others around then may be there in part"
+            + $"its rows are restored as of LSN {log.LastWanted.Lsn}, "
+            + "and transactions that it shared with others around then may be partly restored"
             + (complete is null ? "" : $". The last mark with that replicaset is at {RecoveryTarget.Format(complete.Time)}"));
         return new PartPoint(replicaset, known.Uuid, archive, log.LastWanted) { IsUnmarked = true };
     }

@@ -44,7 +44,7 @@ internal sealed class WindowSegments(ArchiveIndex home, Func<Guid, ArchiveIndex>
         return stretches;
     }
 
-    private static string Merged => "GAP: the cluster was sharded, and ran a version that archived the home's log alone; make a BACKUP";
+    private static string Merged => "GAP: the cluster was sharded, and ran a version that archived only the home's log; make a BACKUP";
 
     private static void Extend(List<RecoveryStretch> stretches, string backup, long lsn, DateTimeOffset time, string? obstacle)
     {
@@ -65,7 +65,7 @@ internal sealed class WindowSegments(ArchiveIndex home, Func<Guid, ArchiveIndex>
         mark.Absent.Count > 0 ? $"GAP: replicaset {string.Join(", ", mark.Absent)} could not be reached; --incomplete restores the others"
         : mark.Parts.FirstOrDefault(
             part => ReachOf(part.Uuid, backup.PartOf(part.Uuid)?.Place ?? default).To < part.Place.Lsn) is { } lacking
-        ? $"GAP: the archive of replicaset {lacking.Replicaset} is not here, or lacks a part of this"
+        ? $"GAP: the archive of replicaset {lacking.Replicaset} was not found, or lacks part of this range"
         : null;
 
     /// <param name="replicaset">Empty for the home.</param>

@@ -50,7 +50,7 @@ public sealed class LostPart : IDisposable
             if (search.HasArchives && !lost.HasLog)
             {
                 lost.Remarks =
-                    [.. lost.Remarks, $"all its commits after the backup: no archive has a log of {replicaset:D} that continues it"];
+                    [.. lost.Remarks, $"all its commits after the backup: no archive has a log of {replicaset:D} that follows the backup"];
             }
 
             return lost;
@@ -85,7 +85,7 @@ public sealed class LostPart : IDisposable
         HasLog = archive.ArchivedEnd is not null;
         long end = Math.Max(archive.End, archive.NotedEnd);
         string[] gap = end > part.Place.Lsn
-            ? [$"the archive went on up to LSN {end}, but lacks what follows LSN {part.Place.Lsn}"]
+            ? [$"the archive reaches LSN {end}, but lacks the rows after LSN {part.Place.Lsn}"]
             : [];
         Remarks = [.. archive.DamageBehind(part.Place), .. gap];
     }

@@ -87,7 +87,7 @@ public sealed class PartWriter
         IReadOnlyList<ReignRow> reigns = database.Reigns();
         if (!LogSince.IsPartOf(reigns, since))
         {
-            whyFull = "its log has another history than its part of the last backup";
+            whyFull = "its log has diverged from its part of the last backup";
             return null;
         }
 

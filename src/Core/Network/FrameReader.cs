@@ -34,7 +34,7 @@ public sealed class FrameReader(Stream stream, int mostBytes)
         Kind = incoming[begin + 4];
         begin += HeadLength;
         if (!await FillAsync(length, cancel).ConfigureAwait(false))
-            throw new EndOfStreamException("the stream ended in a frame");
+            throw new EndOfStreamException("the stream ended in the middle of a frame");
         Body = incoming.AsMemory(begin, length);
         begin += length;
         return true;
@@ -60,7 +60,7 @@ public sealed class FrameReader(Stream stream, int mostBytes)
         {
             int read = await stream.ReadAsync(incoming.AsMemory(end), cancel).ConfigureAwait(false);
             if (read == 0)
-                return end == begin ? false : throw new EndOfStreamException("the stream ended in a frame");
+                return end == begin ? false : throw new EndOfStreamException("the stream ended in the middle of a frame");
             end += read;
         }
         return true;

@@ -109,12 +109,12 @@ public sealed record LogProblem(string Kind, long Offset, string Expected, strin
     {
         (false, _) => "nothing needs to be done",
         (_, DamageKinds.MetaTruncated) when kind == LogFileKind.Xlog =>
-            "take the file from a backup or a replica; when it is the newest log and the process was killed while creating it, move it away",
-        (_, DamageKinds.NoEofMarker) => "the snapshot is not whole: take it from a backup, or remove it if an older snapshot with all logs behind it is there",
-        (_, DamageKinds.SignatureMismatch) => "give the file its own name back, or remove it if it does not belong here",
+            "take the file from a backup or a replica; if it is the newest log and the process was killed while creating it, move it away",
+        (_, DamageKinds.NoEofMarker) => "the snapshot is incomplete: take it from a backup, or remove it if an older snapshot and all logs after it are present",
+        (_, DamageKinds.SignatureMismatch) => "restore the file's original name, or remove it if it does not belong here",
         (_, DamageKinds.DataAfterEof) => "something was appended to a finished file: take it from a backup, or start with --force-recovery to skip the rest",
         _ when kind == LogFileKind.Snap =>
-            "take the snapshot from a backup or a replica, or remove it if an older snapshot with all logs behind it is there",
+            "take the snapshot from a backup or a replica, or remove it if an older snapshot and all logs after it are present",
         _ => "take the file from a backup or a replica, or start with --force-recovery, which skips what is damaged and lists it",
     };
 

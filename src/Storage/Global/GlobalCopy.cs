@@ -54,7 +54,7 @@ public sealed class GlobalCopy
         while (!reader.AtEnd)
         {
             if (!RowHeader.TryRead(ref reader, out RowHeader header, out string problem) || !RowBody.TryRead(header.Type, rows.Span, ref reader, out RowBody body) || body.Problem is not null)
-                throw Unfit("rows as a log has them", problem);
+                throw Unfit("rows in the log format", problem);
             if (header.TransactionId != id && transaction.Count > 0)
                 changesCatalog |= Commit(new GlobalPosition(term, lsn));
             (id, lsn) = (header.TransactionId, header.Lsn);
@@ -92,7 +92,7 @@ public sealed class GlobalCopy
     public void EnsureHeld()
     {
         if (engine.Generation != generation)
-            throw new DbException(SqlStates.SerializationFailure, "commits were taken back since the copy of global rows began: it begins anew");
+            throw new DbException(SqlStates.SerializationFailure, "commits were rolled back since the copy of global rows began: the copy starts again");
     }
 
     internal static GlobalPosition? Read(ReadView view)
@@ -118,7 +118,7 @@ public sealed class GlobalCopy
         }
         catch (Exception unfit) when (unfit is DbException or RowApplyException or InvalidDataException)
         {
-            throw Unfit("an image that fits the tables", unfit.Message);
+            throw Unfit("a snapshot that fits the tables", unfit.Message);
         }
     }
 
@@ -179,5 +179,5 @@ public sealed class GlobalCopy
     }
 
     private static CorruptionException Unfit(string expected, string found) =>
-        new(DamageKinds.ApplyError, "(global rows)", -1, expected, found, "an image of the home replicaset's global rows is taken");
+        new(DamageKinds.ApplyError, "(global rows)", -1, expected, found, "the home replicaset's global rows will be copied again");
 }

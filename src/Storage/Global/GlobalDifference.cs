@@ -153,7 +153,7 @@ internal sealed unsafe class GlobalDifference
     private void Compare(uint spaceId, List<ReadOnlyMemory<byte>> rows)
     {
         if (view.Catalog.Find(spaceId) is not { Primary: { } primary } space)
-            throw new RowApplyException("a space that holds rows", $"rows of space {spaceId}");
+            throw new RowApplyException("a table that holds rows", $"rows of table {spaceId}");
         KeyDef key = primary.Key;
         int next = 0;
         using IndexCursor cursor = view.OpenCursor(spaceId);

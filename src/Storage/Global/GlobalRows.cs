@@ -48,7 +48,7 @@ internal sealed class GlobalRows(ReadView view)
             RowBody body = default;
             if (!RowHeader.TryRead(ref reader, out RowHeader header, out string problem)
                 || (header.Type != RequestType.Nop && !RowBody.TryRead(header.Type, rows, ref reader, out body)))
-                throw new InvalidOperationException($"a row of the own log cannot be read: {problem}");
+                throw new InvalidOperationException($"a row of this instance's log cannot be read: {problem}");
             if (header.Lsn > lastLsn)
                 return;
             PayloadSlice key = body.Tuple.Exists ? body.Tuple : body.Key;

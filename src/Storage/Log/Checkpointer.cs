@@ -159,7 +159,7 @@ internal sealed class Checkpointer : IAsyncDisposable
     {
         DbException known => known,
         OperationCanceledException => Stopping(),
-        DiskFullException full => new DbException(SqlStates.DiskFull, $"the checkpoint failed: {full.Message}", hint: "free space on the disk of the instance directory", cause: full),
+        DiskFullException full => new DbException(SqlStates.DiskFull, $"the checkpoint failed: {full.Message}", hint: "free up space on the disk of the instance directory", cause: full),
         IOException io => new DbException(SqlStates.IoError, $"the checkpoint failed: {io.Message}", cause: io),
         _ => failure,
     };

@@ -456,7 +456,7 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
             listener?.TakenBack(written.Own, cause.Message); // under the gate: before anybody can commit again
             return [.. taken.SelectMany(batch => batch.Undos).Reverse()];
         });
-        environment.Log.LogError("{Count} transactions were taken back, the log cannot be written: {Reason}", taken.Sum(batch => batch.Undos.Count), cause.Message);
+        environment.Log.LogError("{Count} transactions were rolled back because the log cannot be written: {Reason}", taken.Sum(batch => batch.Undos.Count), cause.Message);
         foreach (CommitBatch batch in taken)
         {
             batch.Fail(error);
@@ -467,11 +467,11 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
     /// <summary>C5.</summary>
     private void Stop(Exception cause)
     {
-        string reason = $"writing stops for good: {cause.Message}";
+        string reason = $"writes are disabled until a restart: {cause.Message}";
         List<CommitBatch> doubtful = [];
         lock (sync)
         {
-            Volatile.Write(ref refusal, () => new DbException(SqlStates.IoError, $"the instance does not write any more: {cause.Message}", hint: "restart it: recovery finds out what was written"));
+            Volatile.Write(ref refusal, () => new DbException(SqlStates.IoError, $"the instance can no longer write: {cause.Message}", hint: "restart the instance: recovery determines what was written"));
             stopped = true;
             if (inFlight is not null)
                 doubtful.Add(inFlight);
@@ -487,5 +487,5 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
     }
 
     private static DbException Unknown() => new(
-        SqlStates.StatementCompletionUnknown, "it is not known whether the transaction survives: the log could not be synced", hint: "look for its effects when the instance has been restarted");
+        SqlStates.StatementCompletionUnknown, "it is not known whether the transaction was committed: the log could not be synced", hint: "restart the instance, then check whether the transaction's changes are present");
 }

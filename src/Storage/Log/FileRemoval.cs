@@ -163,7 +163,7 @@ internal sealed class FileRemoval(StorageEnvironment environment, Func<StorageOp
         catch (CorruptionException damage)
         {
             if (damaged.Add(path))
-                environment.Log.LogWarning("{File} is damaged ({Kind}: expected {Expected}, found {Found}); this instance does not need it any more, but would not start with it: move it out of the directory", path, damage.Kind, damage.Expected, damage.Found);
+                environment.Log.LogWarning("{File} is damaged ({Kind}: expected {Expected}, found {Found}); this instance no longer needs the file, but it would prevent the next start: move it out of the directory", path, damage.Kind, damage.Expected, damage.Found);
             return false;
         }
     }

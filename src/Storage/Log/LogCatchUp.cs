@@ -102,5 +102,5 @@ public sealed class LogCatchUp : IDisposable
     }
 
     private static CorruptionException Hole(string expected, string found, string directory) =>
-        new(DamageKinds.HoleBetweenFiles, directory, -1, expected, found, "the replica is copied anew");
+        new(DamageKinds.HoleBetweenFiles, directory, -1, expected, found, "the replica will get a new copy of the rows");
 }

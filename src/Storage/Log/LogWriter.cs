@@ -43,7 +43,7 @@ internal sealed class LogWriter(StorageEnvironment environment, Func<StorageOpti
         }
         catch (IOException unwritable)
         {
-            environment.Log.LogWarning("the next log could not be made: {Reason}", unwritable.Message);
+            environment.Log.LogWarning("the next log could not be created: {Reason}", unwritable.Message);
             return false;
         }
     }
@@ -66,7 +66,7 @@ internal sealed class LogWriter(StorageEnvironment environment, Func<StorageOpti
         }
         catch (IOException unwritable)
         {
-            environment.Log.LogWarning("the closing log could not be made: {Reason}", unwritable.Message);
+            environment.Log.LogWarning("the empty log that marks a clean shutdown could not be created: {Reason}", unwritable.Message);
         }
     }
 

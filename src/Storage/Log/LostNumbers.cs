@@ -13,8 +13,8 @@ internal sealed class LostNumbers
 
     /// <summary>What clients are told of a commit that could not be written.</summary>
     public static DbException Error(IOException cause) => cause is DiskFullException
-        ? new DbException(SqlStates.DiskFull, $"the transaction was rolled back because the log could not be written: {cause.Message}", hint: "free space on the disk of the instance directory; writing goes on by itself", cause: cause)
-        : new DbException(SqlStates.IoError, $"the transaction was rolled back because the log could not be written: {cause.Message}", hint: "look at the disk of the instance directory", cause: cause);
+        ? new DbException(SqlStates.DiskFull, $"the transaction was rolled back because the log could not be written: {cause.Message}", hint: "free up space on the disk of the instance directory; writes resume automatically", cause: cause)
+        : new DbException(SqlStates.IoError, $"the transaction was rolled back because the log could not be written: {cause.Message}", hint: "check the disk of the instance directory", cause: cause);
 
     /// <summary>Adds the numbers behind <paramref name="durable"/> up to <paramref name="last"/>.</summary>
     public LostNumbers With(long durable, long last, DbException error)

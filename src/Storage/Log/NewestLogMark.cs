@@ -40,7 +40,7 @@ internal static class NewestLogMark
         }
         catch (IOException unwritable)
         {
-            environment.Log.LogDebug("{Path} could not be made: {Reason}", path, unwritable.Message); // M1
+            environment.Log.LogDebug("{Path} could not be created: {Reason}", path, unwritable.Message); // M1
         }
     }
 

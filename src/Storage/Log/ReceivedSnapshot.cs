@@ -97,7 +97,7 @@ public sealed class ReceivedSnapshot : IDisposable
         BeginLog(files, directory, Path.Combine(directory, received));
         files.Rename(Path.Combine(directory, received), Path.Combine(directory, received[..^Received.Length]));
         files.SyncDirectory(directory);
-        environment.Log.LogInformation("{Directory} holds a new copy now; its old files end in {Ending}", directory, Superseded);
+        environment.Log.LogInformation("{Directory} now holds a new copy of the rows; its old files end in {Ending}", directory, Superseded);
     }
 
     /// <summary>
@@ -112,7 +112,7 @@ public sealed class ReceivedSnapshot : IDisposable
         if (newest is null || LogFileReader.ReadHeader(environment.Files, Path.Combine(directory, newest)).Instance == instance)
             return;
         PutAside(environment.Files, directory, entries);
-        environment.Log.LogWarning("files of another instance in {Directory} are put aside: they end in {Ending}, and go as old snapshots do", directory, Superseded);
+        environment.Log.LogWarning("files of another instance in {Directory} were set aside: their names end in {Ending}, and they are removed like old snapshots", directory, Superseded);
     }
 
     /// <summary>An empty finished log that begins with the snapshot's state, as a clean stop leaves one.</summary>

@@ -17,7 +17,7 @@ internal static class SharedRows
         {
             int start = reader.Position;
             if (!RowHeader.TryRead(ref reader, out RowHeader header, out string problem) || (header.Type != RequestType.Nop && !reader.TrySkip()))
-                throw new InvalidOperationException($"a row of the own log cannot be read: {problem}");
+                throw new InvalidOperationException($"a row of this instance's log cannot be read: {problem}");
             if (header.ReplicaId == component)
                 target.WriteRaw(rows[start..reader.Position]);
             else if (header.ReplicaId != 0)

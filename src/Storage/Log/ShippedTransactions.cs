@@ -52,7 +52,7 @@ internal sealed class ShippedTransactions(ReadOnlyMemory<byte> payload, int comp
             || (header.Type != RequestType.Nop && !RowBody.TryRead(header.Type, payload.Span, ref reader, out body)))
             throw Damaged("rows as MessagePack maps", problem);
         if (body.Problem is not null || header.Type is not (RequestType.Insert or RequestType.Replace or RequestType.Update or RequestType.Delete or RequestType.Upsert or RequestType.Nop))
-            throw Damaged("a request that can be carried out", body.Problem ?? $"type {header.Type}");
+            throw Damaged("a request that can be applied", body.Problem ?? $"type {header.Type}");
         if (header.ReplicaId != component || header.Lsn != LastLsn + 1)
             throw Damaged($"LSN {LastLsn + 1} of component {component}", $"LSN {header.Lsn} of component {header.ReplicaId}");
         LastLsn = header.Lsn;
@@ -66,5 +66,5 @@ internal sealed class ShippedTransactions(ReadOnlyMemory<byte> payload, int comp
     private ReadOnlyMemory<byte> Slice(PayloadSlice slice) => slice.Exists ? payload.Slice(slice.Start, slice.Length) : default;
 
     private static CorruptionException Damaged(string expected, string found) =>
-        new(DamageKinds.ApplyError, "(rows shipped by the primary)", -1, expected, found, "the replica is copied anew");
+        new(DamageKinds.ApplyError, "(rows shipped by the primary)", -1, expected, found, "the replica will get a new copy of the rows");
 }

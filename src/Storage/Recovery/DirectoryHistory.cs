@@ -74,7 +74,7 @@ internal sealed class DirectoryHistory(IFileSystem files, InstanceDirectory dire
 
         if (before.WriterOf(older.Signature) is { } writer && after.WriterOf(older.Signature) is { } known && known != writer)
         {
-            return new HistoryFork(older, newer, $"the rows that {newer.Name} goes on from", $"those of another history: LSN {older.Signature} was written twice");
+            return new HistoryFork(older, newer, $"the rows that {newer.Name} continues", $"those of another history: LSN {older.Signature} was written twice");
         }
 
         if (!older.IsLog || newer.Signature == older.Signature)
@@ -89,7 +89,7 @@ internal sealed class DirectoryHistory(IFileSystem files, InstanceDirectory dire
         }
 
         return limit < long.MaxValue && EndOf(older) is var end && end > limit
-            ? new HistoryFork(older, newer, $"its end at LSN {limit}, behind which {newer.Name} has other rows", $"rows up to LSN {end}")
+            ? new HistoryFork(older, newer, $"its end at LSN {limit}, after which {newer.Name} has different rows", $"rows up to LSN {end}")
             : null;
     }
 

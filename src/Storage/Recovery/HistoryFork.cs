@@ -15,7 +15,7 @@ internal sealed record HistoryFork(HeadedFile Older, HeadedFile Newer, string Ex
         string ways = string.Concat(parts.Where(part => part.IsWhole).Select(part => $"\n  or keep {part.Reach}: {part.MoveOthers(directory)}"));
         return new CorruptionException(
             DamageKinds.TwoHistories, Older.Path, -1, Expected, Found,
-            $"the directory was copied onto one that had been started in between: copy it again with `rsync -a --delete`{ways}");
+            $"the directory was copied over a directory in which an instance had run since the previous copy: copy it again with `rsync -a --delete`{ways}");
     }
 }
 

@@ -97,8 +97,8 @@ internal sealed class InstanceDirectory
         if (snapshots.Count == 0 && (Trace ?? rejected.FirstOrDefault()) is { } trace)
         {
             throw new CorruptionException(
-                DamageKinds.NoSnapshot, Path, -1, "a usable snapshot", $"none, but {System.IO.Path.GetFileName(trace)} shows that an instance has lived here",
-                "restore the snapshot from a backup or take the data from a replica; to begin anew, choose an empty directory");
+                DamageKinds.NoSnapshot, Path, -1, "a usable snapshot", $"none, but {System.IO.Path.GetFileName(trace)} shows that an instance has run here",
+                "restore the snapshot from a backup or take the data from a replica; to create a new instance, choose an empty directory");
         }
         HeadedFile? newest = snapshots.LastOrDefault();
         if (newest is not null)
@@ -148,7 +148,7 @@ internal sealed class InstanceDirectory
         Trace ??= path;
         if (!isCanonical)
         {
-            Reject(path, new CorruptionException(DamageKinds.BadFileName, path, -1, $"a name of 20 digits such as {LogFileName.Of(kind, signature)}", entry.Name, "give the file its own name back, or move it away if it does not belong here"));
+            Reject(path, new CorruptionException(DamageKinds.BadFileName, path, -1, $"a name of 20 digits such as {LogFileName.Of(kind, signature)}", entry.Name, "restore the file's original name, or move it away if it does not belong here"));
             return;
         }
         try
@@ -168,7 +168,7 @@ internal sealed class InstanceDirectory
         {
             Reject(foreign.Path, new CorruptionException(
                 DamageKinds.UuidMismatch, foreign.Path, -1, $"instance {instance} as in the newest snapshot", foreign.Header.Instance.ToString(),
-                "files of two instances are here. If one directory was copied onto another, the newest snapshot may be of either: copy it again with `rsync -a --delete`. If this file alone has strayed, move it away"));
+                "the directory holds files of two instances. If one directory was copied onto another, the newest snapshot may belong to either: copy it again with `rsync -a --delete`. If only this file is misplaced, move it away"));
             list.Remove(foreign);
         }
     }

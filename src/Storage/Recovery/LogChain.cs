@@ -13,9 +13,9 @@ namespace Picodata.Storage.Recovery;
 /// </summary>
 internal static class LogChain
 {
-    private const string Nothing = "all rows were in the missing logs: bring these back, or restore a backup; to begin anew, choose an empty directory";
+    private const string Nothing = "all rows were in the missing logs: bring them back, or restore a backup; to create a new instance, choose an empty directory";
 
-    private const string Bring = "bring the missing or newer file from a backup, or copy the directory again with `rsync -a --delete`, or start with --recover-to-gap, which ends at the hole, or with --force-recovery, which passes over it";
+    private const string Bring = "take the missing or newer file from a backup, or copy the directory again with `rsync -a --delete`, or start with --recover-to-gap, which stops at the gap, or with --force-recovery, which skips the gap";
 
     /// <summary>L1. Index of the first needed log, -1 when there is none.</summary>
     public static int FirstNeeded(IReadOnlyList<HeadedFile> logs, VClock snapshot)
@@ -32,7 +32,7 @@ internal static class LogChain
     /// <summary>The logs begin behind the snapshot.</summary>
     public static CorruptionException LateBeginning(HeadedFile snapshot, HeadedFile first) => new(
         DamageKinds.VClockGap, first.Path, -1, $"a log that begins at or before {snapshot.Clock} of {snapshot.Name}", $"{first.Clock} as the first",
-        snapshot.Signature == 0 ? Nothing : "bring the logs between from a backup, or start with --recover-to-gap, which ends at the hole");
+        snapshot.Signature == 0 ? Nothing : "take the missing logs from a backup, or start with --recover-to-gap, which stops at the gap");
 
     /// <summary>L2. What is wrong where a log should continue the one before.</summary>
     /// <param name="end">Where the one before ended, told by its last row.</param>
@@ -59,7 +59,7 @@ internal static class LogChain
     /// </summary>
     public static string? Doubt(HeadedFile snapshot, IReadOnlyList<HeadedFile> logs) =>
         snapshot.Header.Version.StartsWith(LogReplay.OwnProduct, StringComparison.Ordinal) && snapshot.Origin.Lines.Own is null && !snapshot.Origin.HasLog && (logs.Count == 0 || logs[^1].Signature < snapshot.Signature)
-            ? $"there is no log behind {snapshot.Name}, which an earlier release has written: either nothing was committed behind it, or its log was deleted, or not copied"
+            ? $"there is no log after {snapshot.Name}, which an earlier release wrote: either nothing was committed after it, or its log was deleted or not copied"
             : null;
 
     /// <summary>L3. Null when nothing shows that newer logs were there.</summary>
@@ -71,22 +71,22 @@ internal static class LogChain
         string directory = Path.GetDirectoryName(snapshot.Path) ?? "";
         if (marks.Count > 0 && marks[^1] > newest)
         {
-            return Missing(Path.Combine(directory, NewestLogMark.Of(marks[^1])), $"{LogFileName.Of(LogFileKind.Xlog, marks[^1])}, which was there, or a newer log");
+            return Missing(Path.Combine(directory, NewestLogMark.Of(marks[^1])), $"{LogFileName.Of(LogFileKind.Xlog, marks[^1])}, which existed earlier, or a newer log");
         }
 
         if (snapshot.Origin.HasLog && newest < snapshot.Signature)
         {
-            return Missing(snapshot.Path, $"{LogFileName.Of(LogFileKind.Xlog, snapshot.Signature)}, which was there before this snapshot");
+            return Missing(snapshot.Path, $"{LogFileName.Of(LogFileKind.Xlog, snapshot.Signature)}, which existed before this snapshot");
         }
 
         return hasServed && logs.Count == 0
-            ? Missing(snapshot.Path, "a log behind this snapshot, for an instance has run here")
+            ? Missing(snapshot.Path, "a log after this snapshot, because an instance has run here")
             : null;
 
         CorruptionException Missing(string file, string expected) => new(
             DamageKinds.VClockGap, file, -1, expected, newest < 0 ? "no log" : $"{logs[^1].Name} as the newest",
             snapshot.Signature == 0 && logs.Count == 0
                 ? Nothing
-                : "bring the missing logs back, or copy the directory again; `picodata run --recover-to-gap` starts without what was committed in them");
+                : "bring the missing logs back, or copy the directory again; `picodata run --recover-to-gap` starts without their commits");
     }
 }

@@ -88,7 +88,7 @@ internal sealed class LogReplay
             if (header.ReplicaId != 0 || replicaId == 0)
                 (replicaId, lsn) = (header.ReplicaId, header.Lsn);
             if (row.Body.Problem is { } problem)
-                report.Damage(Refusal(path, transaction.Offset, "a request that can be carried out", problem));
+                report.Damage(Refusal(path, transaction.Offset, "a request that can be applied", problem));
             else if (!TakeControl(row))
                 AddRow(ref count, transaction.Block, row);
         }

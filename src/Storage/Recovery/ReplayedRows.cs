@@ -37,7 +37,7 @@ public sealed class ReplayedRows : IDisposable
             if (row.Header.Type is RequestType.Nop || !includes(body.SpaceId, Slice(body.Tuple.Exists ? body.Tuple : body.Key)))
                 continue;
             if (body.Problem is not null || row.Header.Type is not (RequestType.Insert or RequestType.Replace or RequestType.Update or RequestType.Delete or RequestType.Upsert))
-                throw Unfit(new RowApplyException("a request that can be carried out", body.Problem ?? $"type {row.Header.Type}"));
+                throw Unfit(new RowApplyException("a request that can be applied", body.Problem ?? $"type {row.Header.Type}"));
             rows.Add(new RecoveredRow(
                 (RecoveredOperation)row.Header.Type, body.SpaceId, Slice(body.Tuple), Slice(body.Key), Slice(body.Operations), body.IndexId, (int)body.IndexBase));
         }

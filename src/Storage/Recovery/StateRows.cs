@@ -13,7 +13,7 @@ internal static class StateRows
         using ReadView view = engine.OpenReadView();
         return ReplicaId(view, snapshot.Header.Instance) ?? throw new CorruptionException(
             DamageKinds.NotRegistered, snapshot.Path, -1, $"a row of _cluster for instance {snapshot.Header.Instance}", $"none{(report.Skipped.Count > 0 ? " (rows were skipped)" : "")}",
-            "the snapshot is not one of this instance, or it is not whole: take it from a backup");
+            "the snapshot belongs to another instance, or is incomplete: take it from a backup");
     }
 
     /// <summary>Throws when the state cannot be one of an instance.</summary>
@@ -24,7 +24,7 @@ internal static class StateRows
         {
             throw new CorruptionException(
                 DamageKinds.NoSchemaVersion, snapshot.Path, -1, "a row 'version' in _schema", "none",
-                "the snapshot is not whole: take it from a backup");
+                "the snapshot is incomplete: take it from a backup");
         }
         _ = ReplicaId(engine, snapshot, report);
     }

@@ -14,7 +14,7 @@ internal static class SchemaRow
         var reader = new MsgPackReader(tuple);
         return reader.TryReadArrayHead(out int count) && count > 0 && reader.TryReadUInt32(out uint id)
             ? id
-            : throw new DbException(SqlStates.InvalidTableDefinition, "a row of a system space does not begin with a space's id");
+            : throw new DbException(SqlStates.InvalidTableDefinition, "a row of a system table does not begin with a table id");
     }
 
     /// <summary>
@@ -40,7 +40,7 @@ internal static class SchemaRow
                 IndexDef index = DefinitionReader.ReadIndex(tuple);
                 if (before is null)
                 {
-                    return isDelete ? null : throw new DbException(SqlStates.UndefinedTable, $"index \"{index.Name}\" is for space {target}, which does not exist");
+                    return isDelete ? null : throw new DbException(SqlStates.UndefinedTable, $"index \"{index.Name}\" is for table {target}, which does not exist");
                 }
 
                 return Step(target, before, isDelete ? alteration.DropIndex(before, index.Id) : alteration.PutIndex(before, index));

@@ -126,7 +126,7 @@ internal sealed unsafe partial class Engine
     private void Apply(in JournalEntry entry)
     {
         Sequences.Changed(in entry);
-        Space space = catalog.Find(entry.SpaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"space {entry.SpaceId} does not exist");
+        Space space = catalog.Find(entry.SpaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"table {entry.SpaceId} does not exist");
         Touch(space.State);
         if (entry.Kind == JournalKind.Put)
         {

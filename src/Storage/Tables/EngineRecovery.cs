@@ -27,7 +27,7 @@ internal sealed unsafe partial class Engine
         if (primary.Append(row, ref loadingTail) != 0)
         {
             Arena.FreeRow(row);
-            throw new RowApplyException($"one row a key in space {spaceId} (\"{space.Def.Name}\")", "a second row with the same primary key");
+            throw new RowApplyException($"one row per key in table {spaceId} (\"{space.Def.Name}\")", "a second row with the same primary key");
         }
 
         space.State.RowBytes += RowArena.BlockSize(tuple.Length);
@@ -128,11 +128,11 @@ internal sealed unsafe partial class Engine
     /// <summary>Fills a tree from the primary; tells what is wrong with its keys, or null.</summary>
     private static string? BuildRecovered(Space space, SpaceIndex index, int threads) =>
         space.Primary is { Count: > 0 } primary && index.Tree!.Build(primary.CopyRows(primary.Root), threads).First != 0
-            ? $"two rows with the same key of index \"{index.Def.Name}\" of space {space.Id} (\"{space.Def.Name}\")"
+            ? $"two rows with the same key of index \"{index.Def.Name}\" of table {space.Id} (\"{space.Def.Name}\")"
             : null;
 
     private Space SpaceForRow(uint spaceId) =>
-        catalog.Find(spaceId) ?? throw new RowApplyException("a space that exists", $"a row of unknown space {spaceId}");
+        catalog.Find(spaceId) ?? throw new RowApplyException("a table that exists", $"a row of unknown table {spaceId}");
 
     private static RowTree CheckedPrimary(Space space, ReadOnlySpan<byte> tuple)
     {
@@ -144,7 +144,7 @@ internal sealed unsafe partial class Engine
         }
         catch (DbException e)
         {
-            throw new RowApplyException($"a row that fits space {space.Id} (\"{space.Def.Name}\")", e.Message);
+            throw new RowApplyException($"a row that fits table {space.Id} (\"{space.Def.Name}\")", e.Message);
         }
     }
 
@@ -156,7 +156,7 @@ internal sealed unsafe partial class Engine
         if (mustBeNew && primary.FindRow(RowArena.Data(row)) != 0)
         {
             Arena.FreeRow(row);
-            throw new RowApplyException($"a new primary key for an INSERT into space {spaceId} (\"{space.Def.Name}\")", "a row with that key");
+            throw new RowApplyException($"a new primary key for an INSERT into table {spaceId} (\"{space.Def.Name}\")", "a row with that key");
         }
 
         nint old = PutInTrees(space, row);
@@ -232,7 +232,7 @@ internal sealed unsafe partial class Engine
                     return;
                 }
 
-                throw new RowApplyException($"an UPDATE of space {space.Id} that keeps the primary key", "one that changes it");
+                throw new RowApplyException($"an UPDATE of table {space.Id} that keeps the primary key", "one that changes it");
             }
         }
 
@@ -253,7 +253,7 @@ internal sealed unsafe partial class Engine
             int count = primary.Key.CheckKey(row.Key.Span);
             if (count != primary.Key.Own)
             {
-                throw new RowApplyException($"a key of {primary.Key.Own} values for space {space.Id}", $"a key of {count}");
+                throw new RowApplyException($"a key of {primary.Key.Own} values for table {space.Id}", $"a key of {count}");
             }
 
             fixed (byte* key = row.Key.Span)
@@ -265,7 +265,7 @@ internal sealed unsafe partial class Engine
         }
         catch (DbException e)
         {
-            throw new RowApplyException($"a key that fits space {space.Id} (\"{space.Def.Name}\")", e.Message);
+            throw new RowApplyException($"a key that fits table {space.Id} (\"{space.Def.Name}\")", e.Message);
         }
     }
 
@@ -276,7 +276,7 @@ internal sealed unsafe partial class Engine
             old, row.Operations.Span, (uint)row.IndexBase, isUpsert, new FormatNames(space.Def), result, out string problem);
         return outcome == UpdateOutcome.Done
             ? result.ToArray()
-            : throw new RowApplyException($"operations that can be applied to a row of space {space.Id} (\"{space.Def.Name}\")", problem);
+            : throw new RowApplyException($"operations that can be applied to a row of table {space.Id} (\"{space.Def.Name}\")", problem);
     }
 
     /// <summary>What a row of a system space means for the schema.</summary>

@@ -159,7 +159,7 @@ internal sealed unsafe partial class Engine
         Space space = SpaceForRow(row.SpaceId);
         if (space.Def.IsLocal)
         {
-            throw new RowApplyException("rows that the replicaset shares", $"a row of replica-local space {space.Id} (\"{space.Def.Name}\")");
+            throw new RowApplyException("rows that the replicaset shares", $"a row of replica-local table {space.Id} (\"{space.Def.Name}\")");
         }
 
         // what a replicaset writes about itself is nothing that statements are planned with
@@ -236,7 +236,7 @@ internal sealed unsafe partial class Engine
         if (mustBeNew && primary.FindRow(RowArena.Data(row)) != 0)
         {
             Arena.FreeRow(row);
-            throw new RowApplyException($"a new primary key for an INSERT into space {space.Id} (\"{space.Def.Name}\")", "a row with that key");
+            throw new RowApplyException($"a new primary key for an INSERT into table {space.Id} (\"{space.Def.Name}\")", "a row with that key");
         }
 
         Sequences.Changed(new JournalEntry(JournalKind.Put, space.Id, row, 0, null));

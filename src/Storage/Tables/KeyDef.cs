@@ -258,7 +258,7 @@ internal sealed unsafe class KeyDef
             }
         }
 
-        return reader.AtEnd ? count : throw BadKey("nothing behind the array");
+        return reader.AtEnd ? count : throw BadKey("nothing after the array");
     }
 
     private static bool IsNullable(SpaceDef space, KeyPart part) =>

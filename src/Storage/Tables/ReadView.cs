@@ -50,7 +50,7 @@ internal sealed class ReadView : IDisposable
     {
         if (Catalog.Find(spaceId)?.Index(indexId)?.Tree is not { } tree)
         {
-            throw new DbException(SqlStates.UndefinedObject, $"there is no index {indexId} of space {spaceId}");
+            throw new DbException(SqlStates.UndefinedObject, $"there is no index {indexId} of table {spaceId}");
         }
 
         return new MergedCursor(tree.Key, RootOf(tree), in range, descending);

@@ -75,7 +75,7 @@ internal sealed class TupleFormat
         var reader = new MsgPackReader(tuple);
         if (!reader.TryReadArrayHead(out int count))
         {
-            throw new DbException(SqlStates.DataCorrupted, $"a row of \"{spaceName}\" is no MessagePack array");
+            throw new DbException(SqlStates.DataCorrupted, $"a row of \"{spaceName}\" is not a MessagePack array");
         }
 
         if ((exactCount != 0 && count != exactCount) || count < leastCount)
@@ -102,7 +102,7 @@ internal sealed class TupleFormat
 
         if (!reader.AtEnd)
         {
-            throw new DbException(SqlStates.DataCorrupted, $"there are bytes behind a row of \"{spaceName}\"");
+            throw new DbException(SqlStates.DataCorrupted, $"there are extra bytes after a row of \"{spaceName}\"");
         }
     }
 

@@ -367,7 +367,7 @@ public sealed unsafe partial class Transaction : IDisposable
 
     private static DbException TakenBack() => new(
         SqlStates.SerializationFailure,
-        "the transaction may have read a commit that was taken back, because the log could not be written or this instance became primary",
+        "the transaction may have read a commit that was rolled back, because the log could not be written or this instance became primary",
         hint: "run the transaction again");
 
     private void CheckNotOver()
@@ -418,7 +418,7 @@ public sealed unsafe partial class Transaction : IDisposable
 
         if (space is null)
         {
-            throw new DbException(SqlStates.UndefinedTable, $"space {spaceId} does not exist");
+            throw new DbException(SqlStates.UndefinedTable, $"table {spaceId} does not exist");
         }
 
         if (overlay is not null)

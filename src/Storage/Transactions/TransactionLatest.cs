@@ -14,7 +14,7 @@ public sealed unsafe partial class Transaction
         lock (engine.Gate)
         {
             BeginChange();
-            Space space = CurrentSpace(spaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"space {spaceId} does not exist");
+            Space space = CurrentSpace(spaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"table {spaceId} does not exist");
             SpaceOverlay? overlay = overlays?.GetValueOrDefault(spaceId);
             (SpaceIndex index, int position) = IndexToRead(space, indexId);
             KeyDef def = index.Key!;

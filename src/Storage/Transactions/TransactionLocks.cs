@@ -102,7 +102,7 @@ public sealed unsafe partial class Transaction
         lock (engine.Gate)
         {
             BeginChange();
-            Space space = CurrentSpace(spaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"space {spaceId} does not exist");
+            Space space = CurrentSpace(spaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"table {spaceId} does not exist");
             SpaceOverlay? overlay = overlays?.GetValueOrDefault(spaceId);
             fixed (byte* bytes = primaryKey)
             {
@@ -183,7 +183,7 @@ public sealed unsafe partial class Transaction
 
         lock (engine.Gate)
         {
-            Space space = CurrentSpace(spaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"space {spaceId} does not exist");
+            Space space = CurrentSpace(spaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"table {spaceId} does not exist");
             return LockTable(space.State, mode) is { } wait ? MustWait(wait) : default;
         }
     }

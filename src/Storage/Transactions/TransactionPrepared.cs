@@ -67,7 +67,7 @@ public sealed unsafe partial class Transaction
     {
         foreach (RecoveredRow row in writes)
         {
-            Space space = engine.Catalog.Find(row.SpaceId) ?? throw new InvalidOperationException($"a prepared transaction writes to space {row.SpaceId}, which does not exist");
+            Space space = engine.Catalog.Find(row.SpaceId) ?? throw new InvalidOperationException($"a prepared transaction writes to table {row.SpaceId}, which does not exist");
             KeyDef primary = space.Writable().Key;
             bool isDelete = row.Operation == RecoveredOperation.Delete;
             fixed (byte* bytes = isDelete ? row.Key.Span : row.Tuple.Span)

@@ -53,7 +53,7 @@ public sealed unsafe partial class Transaction
         BeginChange();
         if (CurrentSpace(spaceId) is null)
         {
-            throw new DbException(SqlStates.UndefinedTable, $"space {spaceId} does not exist");
+            throw new DbException(SqlStates.UndefinedTable, $"table {spaceId} does not exist");
         }
 
         var key = new MsgPackWriter(16);

@@ -196,7 +196,7 @@ public sealed unsafe partial class Transaction
         }
 
         overlay = null!;
-        Space space = CurrentSpace(spaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"space {spaceId} does not exist");
+        Space space = CurrentSpace(spaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"table {spaceId} does not exist");
         space.Writable();
         if (LockTable(space.State, TableLockMode.Write) is { } wait)
         {

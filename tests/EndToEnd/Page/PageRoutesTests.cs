@@ -182,7 +182,7 @@ public sealed class PageRoutesTests(PagedInstance instance) : IClassFixture<Page
         bytes[bytes.Length / 2] ^= 1;
         await File.WriteAllBytesAsync(snapshot, bytes, TestContext.Current.CancellationToken);
         Assert.NotNull((await admin.RunJobAsync($"backups/{name}/verify"))["error"]);
-        Assert.Contains("its bytes are not those that were written", (string?)(await ListedAsync())["damage"]);
+        Assert.Contains("its contents have changed since it was written", (string?)(await ListedAsync())["damage"]);
         Assert.Equal(404, await admin.StatusAsync("POST", "backups/..%2Fraft/verify"));
 
         await Peer.PicodataAsync(0, "backup", "delete", Path.Combine(shelf, name));

@@ -47,7 +47,7 @@ public sealed record Restore(string Directory, ArchiveChoice Archive) : Step
         while (await who.Machines.RestoreAsync(backup.Name, Directory, Archive, orders) is { Outcome: Outcome.Refused } refusal)
         {
             who.Note($"  the restore is refused: {refusal.Text}");
-            if (refusal.Text.Contains("before-restore keeps what was there before the last restore: remove it", StringComparison.Ordinal))
+            if (refusal.Text.Contains("before-restore holds the files from before the last restore: remove it", StringComparison.Ordinal))
             {
                 who.Refusals.Add("restore: remove what the last one has kept");
                 await who.Machines.RemoveAsync($"{Directory}/before-restore");

@@ -43,9 +43,9 @@ public sealed class BackupTests
     }
 
     [Theory]
-    [InlineData("a bit flipped in the snapshot", ".snap: its bytes are not those that were written")]
+    [InlineData("a bit flipped in the snapshot", ".snap: its contents have changed since it was written")]
     [InlineData("the snapshot cut off", ".snap: ")]
-    [InlineData("a sector of zeros", ".snap: its bytes are not those that were written")]
+    [InlineData("a sector of zeros", ".snap: its contents have changed since it was written")]
     [InlineData("the snapshot missing", ".snap: it is missing")]
     [InlineData("a configuration missing", ".yaml: it is missing")]
     [InlineData("another file beside", "stranger.snap: it is not part of the backup")]

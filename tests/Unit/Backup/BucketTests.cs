@@ -57,7 +57,7 @@ public sealed class BucketTests(ITestOutputHelper output)
         byte[] bytes = [.. bucket.Fetch(snapshot)];
         bytes[^100] ^= 1;
         bucket.Place(snapshot, bytes);
-        Assert.Contains(history.Verify(name).Damage, finding => finding.Contains("not those that were written", StringComparison.Ordinal));
+        Assert.Contains(history.Verify(name).Damage, finding => finding.Contains("have changed since it was written", StringComparison.Ordinal));
         await Assert.ThrowsAsync<BackupException>(() => history.RestoreAsync(name));
     }
 

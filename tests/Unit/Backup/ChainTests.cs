@@ -77,7 +77,7 @@ public sealed class ChainTests
         bytes[^150] ^= 1;
         history.Disk.Place(log, bytes);
         BackupCheck check = history.Verify(next.Name);
-        Assert.Contains($"{damaged.Name}/{damaged.Files[0].Name}: its bytes are not those", Assert.Single(check.Damage), StringComparison.Ordinal);
+        Assert.Contains($"{damaged.Name}/{damaged.Files[0].Name}: its contents have changed", Assert.Single(check.Damage), StringComparison.Ordinal);
         Assert.Equal([last.Name], check.Affected);
         Assert.Equal([next.Name, last.Name], history.Verify(damaged.Name).Affected);
         BackupException refused = await Assert.ThrowsAsync<BackupException>(() => history.RestoreAsync(last.Name));
@@ -93,7 +93,7 @@ public sealed class ChainTests
         history.Create();
         BackupManifest full = history.BackUp(), other = history.BackUp(), last = history.Continue();
         Copy(history.Disk, full.Name, other.Name);
-        Assert.Contains(history.Verify(last.Name).Damage, finding => finding.Contains("this is another backup", StringComparison.Ordinal));
+        Assert.Contains(history.Verify(last.Name).Damage, finding => finding.Contains("this is a different backup", StringComparison.Ordinal));
         Remove(history.Disk, other.Name);
         Assert.Contains(history.Verify(last.Name).Damage, finding => finding.StartsWith($"{other.Name}: this backup is missing", StringComparison.Ordinal));
         await Assert.ThrowsAsync<BackupException>(() => history.RestoreAsync(last.Name));
@@ -114,7 +114,7 @@ public sealed class ChainTests
         string manifest = Path.Combine(ArchivedHistory.Shelf, full.Name, BackupManifest.FileName);
         byte[] written = history.Disk.Fetch(manifest);
         history.Disk.Place(manifest, (full with { ClusterName = "edited" }).Encode());
-        Assert.Contains("is no signature of it", Assert.Single(history.Verify(full.Name).Damage), StringComparison.Ordinal);
+        Assert.Contains("is not a valid signature", Assert.Single(history.Verify(full.Name).Damage), StringComparison.Ordinal);
         await Assert.ThrowsAsync<BackupException>(() => history.RestoreAsync(full.Name));
         Assert.Contains($"{full.Name}/{BackupManifest.FileName}: ", Assert.Single(history.Verify(last.Name).Damage), StringComparison.Ordinal);
         history.Disk.Place(manifest, written);
@@ -162,13 +162,13 @@ public sealed class ChainTests
         string log = Path.Combine(ArchivedHistory.Shelf, last.Name, last.Files[0].Name);
         byte[] bytes = history.Disk.Fetch(log);
         history.Disk.Place(log, bytes[..^1]);
-        Refuses($"{last.Name}, is not whole");
+        Refuses($"{last.Name}, is damaged");
         history.Disk.Place(log, bytes);
 
         // as with replication_mode: async, where the next primary never got the rows of the last backups
         ArchivedHistory.CopyFiles(history.Disk, replica, ArchivedHistory.Shelf);
         await history.GoOnAsync(replica, kept);
-        Refuses("another history");
+        Refuses("has diverged from");
 
         void Refuses(string reason) => Assert.Contains(reason, Assert.Throws<InvalidOperationException>(() => history.Continue()).Message, StringComparison.Ordinal);
     }

@@ -98,7 +98,7 @@ public sealed class LeftOutTests
         history.Clock.Advance(TimeSpan.FromHours(1));
         await history.CheckAsync(RecoveryTarget.AtTime(idle), last);
         Assert.Equal(hasStopped, Record.Exception(() => history.Find(RecoveryTarget.AtTime(history.Clock.GetUtcNow()))) is null);
-        Assert.Contains("has not come yet", Assert.Throws<BackupException>(() => history.Find(RecoveryTarget.AtTime(history.Clock.GetUtcNow().AddYears(1)))).Message, StringComparison.Ordinal);
+        Assert.Contains("is in the future", Assert.Throws<BackupException>(() => history.Find(RecoveryTarget.AtTime(history.Clock.GetUtcNow().AddYears(1)))).Message, StringComparison.Ordinal);
     }
 
     [Fact]

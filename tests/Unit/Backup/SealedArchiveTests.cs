@@ -31,7 +31,7 @@ public sealed class SealedArchiveTests : IDisposable
         await history.CheckAsync(RecoveryTarget.At("named"), history.Moments.Single(moment => moment.Name is not null));
         Assert.Contains(Changes().Read(), change => change.Text == "DROP table 2000");
         history.Keys = new BackupKeys { Signers = [otherSigner], Readers = [second] };
-        Assert.Contains("is no signature of it", Assert.Throws<BackupException>(() => history.Find(RecoveryTarget.Newest)).Message, StringComparison.Ordinal);
+        Assert.Contains("is not a valid signature", Assert.Throws<BackupException>(() => history.Find(RecoveryTarget.Newest)).Message, StringComparison.Ordinal);
         history.Keys = BackupKeys.None;
         ArchivedChanges nothing = Changes();
         Assert.Empty(nothing.Read());

@@ -59,7 +59,7 @@ public sealed class FileInspector
 
         FileSummary? summary = InspectFile(path);
         bool isDamaged = summary is null || summary.IsDamaged;
-        writer.Verdict(path, isDamaged ? "see the damage above" : "every byte was read and is as it should be", isDamaged);
+        writer.Verdict(path, isDamaged ? "see the damage above" : "every byte was read and no damage was found", isDamaged);
         return isDamaged ? Damaged : Fine;
     }
 
@@ -85,7 +85,7 @@ public sealed class FileInspector
             isDamaged |= isNeeded;
         }
 
-        writer.Verdict(path, isDamaged ? "see the damage above" : $"{read.Count} files; a start would reach {chain.Reached}", isDamaged);
+        writer.Verdict(path, isDamaged ? "see the damage above" : $"{read.Count} files; recovery would reach {chain.Reached}", isDamaged);
         return isDamaged ? Damaged : Fine;
     }
 

@@ -78,7 +78,7 @@ internal sealed class BlockDecoder(LogFileKind kind, long maxUnpacked) : IDispos
         return result switch
         {
             UnpackResult.TooLarge => Problem(block, DamageKinds.BlockTooLarge, $"at most {maxUnpacked} bytes when unpacked", "more"),
-            UnpackResult.BadFrame => Problem(block, DamageKinds.BlockBadZstd, "whole zstd frames", $"a frame that is damaged or cut ({place.Length} bytes came out)"),
+            UnpackResult.BadFrame => Problem(block, DamageKinds.BlockBadZstd, "whole zstd frames", $"a frame that is damaged or truncated ({place.Length} bytes were unpacked)"),
             _ when place.Length == 0 => Problem(block, DamageKinds.BlockEmpty, "a block with rows", "an empty frame"),
             _ => null,
         };

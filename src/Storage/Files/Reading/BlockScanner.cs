@@ -120,7 +120,7 @@ internal sealed class BlockScanner(IFile file, long length, LogFileKind kind, lo
     {
         if (left > 4)
         {
-            return Damaged(unit, DamageKinds.DataAfterEof, "the end of the file behind the EOF marker", $"{left - 4} more bytes");
+            return Damaged(unit, DamageKinds.DataAfterEof, "the end of the file after the EOF marker", $"{left - 4} more bytes");
         }
 
         unit.End = new LogEnd(true, Position);

@@ -95,7 +95,7 @@ internal sealed class UpdateArray
         changed = value;
         UpdatePath.Step step = steps[next];
         bool isLast = next == steps.Count - 1;
-        string? failure = $"'{operation.FieldText}' leads nowhere";
+        string? failure = $"'{operation.FieldText}' does not match a field";
         var writer = new MsgPackWriter(value.Length + 64);
         if (step.Key is null && TryParse(value, out UpdateArray array))
         {

@@ -44,7 +44,7 @@ internal sealed class UpdateMap
         switch (operation.Code)
         {
             case '!' when at >= 0:
-                return $"the key of '{operation.FieldText}' exists already";
+                return $"the key of '{operation.FieldText}' already exists";
             case '!' or '=' when at < 0:
                 // Tarantool puts an added key first
                 var encoded = new MsgPackWriter(key.Length + 5);
@@ -75,7 +75,7 @@ internal sealed class UpdateMap
         int at = Find(key);
         if (at < 0)
         {
-            return $"'{operation.FieldText}' leads nowhere";
+            return $"'{operation.FieldText}' does not match a field";
         }
 
         string? failure = UpdateArray.ApplyPath(operation, entries[at].Value, steps, next, out byte[] changed);

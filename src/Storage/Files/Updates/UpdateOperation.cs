@@ -28,7 +28,7 @@ internal sealed record UpdateOperation(char Code)
     public static bool TryParse(ref MsgPackReader reader, uint indexBase, out UpdateOperation operation, out string problem)
     {
         operation = null!;
-        problem = "an operation is no array [op, field, argument...]";
+        problem = "an operation is not an array [op, field, argument...]";
         if (!reader.TryReadArrayHead(out int count) || count < 3 || !reader.TryReadString(out ReadOnlySpan<byte> code) || code.Length != 1)
         {
             return false;

@@ -46,14 +46,14 @@ public static class UpdateOperations
     {
         if (!UpdateArray.TryParse(tuple, out UpdateArray fields))
         {
-            problem = "the tuple is no MessagePack array";
+            problem = "the tuple is not a MessagePack array";
             return UpdateOutcome.Failed;
         }
 
         var reader = new MsgPackReader(operations);
         if (!reader.TryReadArrayHead(out int count) || count > MaxOperations)
         {
-            problem = $"operations are no array of at most {MaxOperations}";
+            problem = $"operations are not an array of at most {MaxOperations}";
             return UpdateOutcome.Failed;
         }
 

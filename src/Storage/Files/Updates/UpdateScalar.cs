@@ -81,7 +81,7 @@ internal static class UpdateScalar
     {
         if (left is not { } a || right is not { } b)
         {
-            return "a float that is no decimal number";
+            return "a float that cannot be converted to a decimal";
         }
 
         int scale = Math.Max(a.Scale, b.Scale);
@@ -134,7 +134,7 @@ internal static class UpdateScalar
         var reader = new MsgPackReader(value);
         if (!reader.TryReadString(out ReadOnlySpan<byte> text))
         {
-            return $"field '{operation.FieldText}' of a splice is no string";
+            return $"field '{operation.FieldText}' of a splice is not a string";
         }
 
         long offset = operation.Offset < 0 ? text.Length + 1 + operation.Offset : Math.Min(operation.Offset, text.Length);
