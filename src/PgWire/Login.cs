@@ -51,7 +51,7 @@ internal sealed class Login(ISqlEngine engine, LoginOrigin origin, FrameWriter w
     private async Task<bool> ScramAsync(string user, string secret, byte[]? binding)
     {
         ScramVerifier verifier = ScramVerifier.TryParse(secret)
-            ?? throw new InvalidOperationException("the engine gave a SCRAM verifier that is not one");
+            ?? throw new InvalidOperationException("the stored SCRAM verifier is invalid");
         var exchange = new ScramExchange(verifier, binding);
         writer.Begin((byte)'R');
         writer.Int32(10);

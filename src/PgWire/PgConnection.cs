@@ -249,7 +249,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         var relay = new SessionRelay(opened.Input, opened.Output, upstream, Traces.IsOn ? new TracedRelay(new TraceChoice(service.Options.TraceRatio)) : null, sorting);
         if (!await relay.RunAsync(opened.Packet, _openingCancel.Token).ConfigureAwait(false))
         {
-            throw FatalException.Of(SqlStates.AdminShutdown, "terminating connection because the instance that ran the session has gone", hint: "connect again: another instance takes over");
+            throw FatalException.Of(SqlStates.AdminShutdown, "terminating connection because the instance that ran the session is no longer reachable", hint: "reconnect: another instance takes over");
         }
     }
 
@@ -287,7 +287,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         }
         catch (FatalException refused)
         {
-            service.Logger.LogWarning("log-in of user {User} from {Address} was refused: {Reason}", startup.User, connection.RemoteEndPoint, refused.Error.Message);
+            service.Logger.LogWarning("login of user {User} from {Address} was refused: {Reason}", startup.User, connection.RemoteEndPoint, refused.Error.Message);
             throw;
         }
     }

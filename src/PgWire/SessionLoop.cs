@@ -465,7 +465,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                 return new DbException(SqlStates.OutOfMemory, "out of memory: the process has reached its limit", hint: "commit in smaller transactions, read less at once, or give the instance more memory");
             default:
                 logger.LogError(error, "internal error in session {ProcessId}", session.ProcessId);
-                return new DbException(SqlStates.InternalError, "internal error", hint: "the server's log tells more");
+                return new DbException(SqlStates.InternalError, "internal error", hint: "see the server log for details");
         }
     }
 }

@@ -44,7 +44,7 @@ public sealed class RestoreTableTests : IDisposable
         Assert.Equal(sum, await cluster.AskAsync("SELECT sum(v) FROM accounts WHERE id < 5000"));
         Assert.Equal(7, await cluster.AskAsync("SELECT v FROM accounts WHERE id = 5000"));
         Assert.Equal(6L, await cluster.AskAsync("SELECT sum(rate)::INT8 FROM rates"));
-        Assert.Contains("nothing is ever overwritten", await Peer.PicodataAsync(1, [.. moment, "--table", "accounts"]), StringComparison.Ordinal);
+        Assert.Contains("a restore never overwrites objects", await Peer.PicodataAsync(1, [.. moment, "--table", "accounts"]), StringComparison.Ordinal);
         Assert.Contains("no table \"nothing\"", await Peer.PicodataAsync(1, [.. moment, "--table", "nothing"]), StringComparison.Ordinal);
     }
 

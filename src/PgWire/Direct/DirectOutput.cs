@@ -38,5 +38,5 @@ internal sealed class DirectOutput(FrameWriter writer, RowEncoder? rows) : ISess
 
     public ValueTask<ReadOnlyMemory<byte>> ReadCopyDataAsync(CancellationToken cancel) => throw NotDirect();
 
-    private static DbException NotDirect() => new(SqlStates.FeatureNotSupported, "a direct statement gives rows and notices only");
+    private static DbException NotDirect() => new(SqlStates.FeatureNotSupported, "a direct statement can return only rows and notices");
 }

@@ -68,7 +68,7 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
         catch (Exception failure)
         {
             logger.LogError(failure, "internal error in a direct statement");
-            error = new DbException(SqlStates.InternalError, "internal error", hint: "the log of the instance that has the row tells more");
+            error = new DbException(SqlStates.InternalError, "internal error", hint: "see the log of the instance that holds the row");
         }
 
         if (request is { Block: not null, Commits: null })

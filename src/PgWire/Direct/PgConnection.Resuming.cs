@@ -51,7 +51,7 @@ internal sealed partial class PgConnection
         }
         catch (DbException refused)
         {
-            service.Logger.LogInformation("the session of {User} from {Address} cannot go on here: {Reason}", startup.User, connection.RemoteEndPoint, refused.Message);
+            service.Logger.LogInformation("the session of {User} from {Address} cannot be resumed on this instance: {Reason}", startup.User, connection.RemoteEndPoint, refused.Message);
             throw;
         }
     }

@@ -302,7 +302,7 @@ public sealed partial class Binder
     private bool IsDescending(OrderItem item)
     {
         RefuseOutsideOfViews(
-            item.Operator is not (null or "<" or "<=" or ">" or ">=" or "~<~" or "~>~"), SqlStates.WrongObjectType, "the operator behind USING is not a valid ordering operator", item.Position);
+            item.Operator is not (null or "<" or "<=" or ">" or ">=" or "~<~" or "~>~"), SqlStates.WrongObjectType, "the operator after USING is not a valid ordering operator", item.Position);
         return item.IsDescending || item.Operator is ">" or ">=" or "~>~";
     }
 

@@ -94,7 +94,7 @@ public sealed partial class Binder
         IReadOnlyList<ResultColumn> inner = query.ResultColumns;
         if (inner.Count != view.Columns.Count)
         {
-            throw Error(SqlStates.InvalidObjectDefinition, $"view \"{view.Name}\" does not fit its tables any more", source.Position);
+            throw Error(SqlStates.InvalidObjectDefinition, $"view \"{view.Name}\" no longer matches its tables", source.Position);
         }
 
         query = CoerceOutputs(query, [.. inner.Select((column, i) => ViewColumnType(view.Columns[i].Type, column.Type))], source.Position);

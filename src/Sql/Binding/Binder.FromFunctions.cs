@@ -81,7 +81,7 @@ public sealed partial class Binder
             (SqlType type, int modifier) = DeclaredType(written, FunctionsInFrom);
             if (Types.DomainType.IsIn(type))
             {
-                throw Error(SqlStates.FeatureNotSupported, "a domain in a column definition list is not supported", name.Position, "Name the type under it, and cast the column.");
+                throw Error(SqlStates.FeatureNotSupported, "a domain in a column definition list is not supported", name.Position, "Use the domain's base type, and cast the column.");
             }
 
             if (type.Category is 'P' or 'X' && type != SqlType.Record)

@@ -45,7 +45,7 @@ public sealed partial class Binder
         ObjectName name = statement.Table;
         if (catalog.GetRelation(name.Schema, name.Name, name.Position) is not TableDef { IsSystem: false })
         {
-            throw Error(SqlStates.FeatureNotSupported, $"cannot execute MERGE on relation \"{name.Name}\"", name.Position, "MERGE writes tables of users only");
+            throw Error(SqlStates.FeatureNotSupported, $"cannot execute MERGE on relation \"{name.Name}\"", name.Position, "MERGE can write only to user tables");
         }
 
         foreach (IEnumerable<MergeClause> alike in statement.Clauses.GroupBy(clause => clause.IsMatched))

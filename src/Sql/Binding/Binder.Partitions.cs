@@ -35,8 +35,8 @@ public sealed partial class Binder
         if (source.ColumnAliases.Count > 0 && relation is TableDef { Partition.Order: not null })
         {
             throw Error(
-                SqlStates.FeatureNotSupported, $"column aliases are not supported for partition \"{relation.Name}\", whose columns are in another order than its table's",
-                source.Position, "give them to a subquery");
+                SqlStates.FeatureNotSupported, $"column aliases are not supported for partition \"{relation.Name}\", whose columns are ordered differently from the partitioned table's",
+                source.Position, "put the aliases on a subquery");
         }
     }
 

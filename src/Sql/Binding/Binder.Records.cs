@@ -68,7 +68,7 @@ public sealed partial class Binder
         {
             if (DomainType.IsIn(declared))
             {
-                throw Error(SqlStates.FeatureNotSupported, $"{name} is not supported for a type with domains", x.Position, "Call json_populate_record for each of json_array_elements.");
+                throw Error(SqlStates.FeatureNotSupported, $"{name} is not supported for a type with domains", x.Position, "Call json_populate_record for each row of json_array_elements.");
             }
 
             Functions.SetBody rows = (a, session) => a[1].IsNull ? [] : new JsonRecords(name, columns, a[1], session.Types).All(a[0]);

@@ -39,7 +39,7 @@ public sealed partial class Binder
             }
             else if (open.Contains(name) && !scope.Ctes!.ContainsKey(name) && catalog.FindRelation(null, name) is null)
             {
-                throw Error(SqlStates.InvalidRecursion, $"recursive query \"{name}\" may name itself only behind its last UNION", with.Position);
+                throw Error(SqlStates.InvalidRecursion, $"recursive query \"{name}\" may refer to itself only after its last UNION", with.Position);
             }
         };
         foreach (CommonTable table in with.Tables)
@@ -156,7 +156,7 @@ public sealed partial class Binder
         if (union.Right is not { Body: BoundSelect { IsGrouped: false } select, OrderBy.Count: 0 } || ReferenceIn(select, cte) is not { } previous)
         {
             throw Error(
-                SqlStates.FeatureNotSupported, $"with SEARCH or CYCLE, \"{cte.Name}\" must be in the FROM of a plain SELECT behind UNION", syntax.Position);
+                SqlStates.FeatureNotSupported, $"with SEARCH or CYCLE, \"{cte.Name}\" must be in the FROM of a plain SELECT after UNION", syntax.Position);
         }
 
         int width = union.Targets.Count;

@@ -104,7 +104,7 @@ public sealed partial class Binder
         openViews.RemoveAt(openViews.Count - 1);
         if (inner.Range.Columns.Count != view.Columns.Count)
         {
-            throw Error(SqlStates.InvalidObjectDefinition, $"view \"{view.Name}\" does not fit its tables any more", 0);
+            throw Error(SqlStates.InvalidObjectDefinition, $"view \"{view.Name}\" no longer matches its tables", 0);
         }
 
         RangeColumn[] columns = [.. inner.Range.Columns.Select((column, i) => column with { Name = view.Columns[i].Name })];
@@ -157,7 +157,7 @@ public sealed partial class Binder
 
     private DbException NotWritable(string verb) => new(
         SqlStates.ObjectNotInPrerequisiteState, $"cannot {verb} view \"{openViews[^1].Name}\"",
-        "A view can be written when it reads one table or such view, without WITH, DISTINCT, grouping, windows, LIMIT or set operations.", "write to its table");
+        "A view can be written when it reads one table or one writable view, without WITH, DISTINCT, grouping, windows, LIMIT or set operations.", "write to the underlying table");
 
     /// <summary>Binds policies for whoever's rights the table is reached with.</summary>
     private T BehindViews<T>(WrittenRelation written, Func<T> bind)
@@ -221,7 +221,7 @@ public sealed partial class Binder
 
         return written.OrdinalOf(column) is >= 0 and var ordinal
             ? name with { Name = written.Source.Table.Columns[ordinal].Name }
-            : throw Error(SqlStates.FeatureNotSupported, $"cannot write column \"{name}\" of view \"{view.Name}\": it is no column of its table", name.Position);
+            : throw Error(SqlStates.FeatureNotSupported, $"cannot write column \"{name}\" of view \"{view.Name}\": it is not a column of the underlying table", name.Position);
     }
 
     private static IReadOnlyList<Assignment> TableAssignments(WrittenRelation written, IReadOnlyList<Assignment> set) =>

@@ -46,7 +46,7 @@ public sealed class Namespaces
 
     /// <summary>3D000.</summary>
     internal static DbException NoDatabase(string name) =>
-        new(SqlStates.InvalidCatalogName, $"database \"{name}\" does not exist", hint: $"the database that the cluster began with is called {DatabaseDef.First.Name}");
+        new(SqlStates.InvalidCatalogName, $"database \"{name}\" does not exist", hint: $"the cluster's initial database is called {DatabaseDef.First.Name}");
 
     public SchemaDef? FindSchema(uint oid) => schemas.GetValueOrDefault(oid);
 

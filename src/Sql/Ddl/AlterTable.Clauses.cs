@@ -77,7 +77,7 @@ internal sealed partial class AlterTable
         {
             if (!drop.IsCascade)
             {
-                throw Refusal(SqlStates.DependentObjectsStillExist, drop.Column, $"is used by generated column \"{generated.Name}\"", "use CASCADE to drop that too");
+                throw Refusal(SqlStates.DependentObjectsStillExist, drop.Column, $"is used by generated column \"{generated.Name}\"", "use CASCADE to drop that column too");
             }
 
             DropColumn(drop with { Column = generated.Name });
@@ -121,7 +121,7 @@ internal sealed partial class AlterTable
 
         if (column.GeneratedText is not null && change.Using is not null)
         {
-            throw Refusal(SqlStates.InvalidColumnDefinition, column.Name, "is a generated column: its type is changed without USING");
+            throw Refusal(SqlStates.InvalidColumnDefinition, column.Name, "is a generated column: change its type without USING");
         }
     }
 

@@ -76,7 +76,7 @@ internal sealed partial class AlterTable
         if (table.Columns.Any(column => column.IsForeign))
         {
             throw new DbException(
-                SqlStates.FeatureNotSupported, $"the primary key of table \"{table.Name}\", which Tarantool has made, cannot be dropped", hint: "Make a new table with CREATE TABLE, and fill it with INSERT ... SELECT.");
+                SqlStates.FeatureNotSupported, $"the primary key of table \"{table.Name}\", which was created by Tarantool, cannot be dropped", hint: "Make a new table with CREATE TABLE, and fill it with INSERT ... SELECT.");
         }
 
         context.ReadRows(table);

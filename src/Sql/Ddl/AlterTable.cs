@@ -114,7 +114,7 @@ internal sealed partial class AlterTable
             }
             else if (action is not (IgnoredAction { Column: null } or OwnerAction))
             {
-                throw new DbException(SqlStates.WrongObjectType, $"\"{statement.Name}\" is an index: this action is not for it", position: action.Position);
+                throw new DbException(SqlStates.WrongObjectType, $"\"{statement.Name}\" is an index: this action does not apply to indexes", position: action.Position);
             }
         }
     }
@@ -395,7 +395,7 @@ internal sealed partial class AlterTable
 
         if (table.Columns[ordinal].IsHidden || (table.PrimaryIndex!.Ordinals.Contains(ordinal) && table.Distribution.Columns.Contains(ordinal) && !IsDistributedByKey))
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"column \"{drop.Column}\" cannot be dropped: rows are found and distributed by it", position: drop.Position);
+            throw new DbException(SqlStates.FeatureNotSupported, $"column \"{drop.Column}\" cannot be dropped: it is used to identify and distribute rows", position: drop.Position);
         }
 
         DropGeneratedFrom(drop);
@@ -583,7 +583,7 @@ internal sealed partial class AlterTable
 
         if (indexes.Any(index => index.IsPrimary) || table.Distribution.Columns.Contains(ordinal) && !isSameForm)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"the type of column \"{old.Name}\" cannot be changed: rows are found and distributed by it", hint: "Make a new table with CREATE TABLE, and fill it with INSERT ... SELECT.");
+            throw new DbException(SqlStates.FeatureNotSupported, $"the type of column \"{old.Name}\" cannot be changed: it is used to identify and distribute rows", hint: "Make a new table with CREATE TABLE, and fill it with INSERT ... SELECT.");
         }
 
         if (!(isSameForm && type == old.Type) && ViewDdl.Using(context, table, ordinal).FirstOrDefault() is { } reader)

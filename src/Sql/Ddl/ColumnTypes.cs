@@ -22,7 +22,7 @@ internal static class ColumnTypes
 
         if (written.Name.Name == "citext")
         {
-            context.Notice(SqlStates.SuccessfulCompletion, "citext is text here: capital and small letters differ");
+            context.Notice(SqlStates.SuccessfulCompletion, "citext is treated as text here: comparisons are case-sensitive");
         }
 
         bool isKept = context.AllMembersAreCurrent && (NarrowIntegers.IsNarrow(declared) || context.State.Config.Bool("sql_strict_column_types"));

@@ -51,7 +51,7 @@ internal static class CommentDdl
                 break;
         }
 
-        context.Notice(SqlStates.SuccessfulCompletion, $"the comment is not kept: a {statement.Kind} has none here");
+        context.Notice(SqlStates.SuccessfulCompletion, $"the comment is ignored: comments on a {statement.Kind} are not supported");
     }
 
     /// <summary>The name without its last part.</summary>

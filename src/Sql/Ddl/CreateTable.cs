@@ -107,7 +107,7 @@ internal sealed class CreateTable
     {
         if (statement.Engine is { } engine and not ("memtx" or "vinyl"))
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"storage engine \"{engine}\" is not supported", hint: "all tables are kept in memory: USING MEMTX");
+            throw new DbException(SqlStates.FeatureNotSupported, $"storage engine \"{engine}\" is not supported", hint: "all tables are kept in memory: specify USING MEMTX");
         }
 
         context.CheckTableName(name);
@@ -151,9 +151,9 @@ internal sealed class CreateTable
         {
             { BucketCount: 0 } => throw new DbException(
                 SqlStates.ObjectNotInPrerequisiteState, $"specified tier '{chosen.Name}' has bucket_count=0 and cannot store sharded data",
-                hint: "name another one with DISTRIBUTED BY (...) IN TIER, or make the table DISTRIBUTED GLOBALLY"),
+                hint: "specify another tier with DISTRIBUTED BY (...) IN TIER, or make the table DISTRIBUTED GLOBALLY"),
             { HasInstances: false } => throw new DbException(
-                SqlStates.ObjectNotInPrerequisiteState, $"specified tier '{chosen.Name}' doesn't contain at least one instance", hint: $"start one with --tier {chosen.Name} first, or name another tier with DISTRIBUTED BY (...) IN TIER"),
+                SqlStates.ObjectNotInPrerequisiteState, $"specified tier '{chosen.Name}' doesn't contain at least one instance", hint: $"start an instance with --tier {chosen.Name} first, or specify another tier with DISTRIBUTED BY (...) IN TIER"),
             _ => chosen,
         };
     }
@@ -312,7 +312,7 @@ internal sealed class CreateTable
         int ordinal = columns.ToList().FindIndex(column => column.Name == item.Column && !column.IsKeyField && !(column.IsHidden && column.Name.Contains("dropped")));
         return ordinal >= 0 ? ordinal : throw new DbException(
             SqlStates.UndefinedColumn, $"column \"{item.Column}\" named in key does not exist",
-            hint: item.Column == BucketFunction.Column ? "it is computed from the distribution key and stored nowhere: leave it out, or name that key's columns" : null, position: item.Position);
+            hint: item.Column == BucketFunction.Column ? "bucket_id is computed from the distribution key and is not stored: omit it, or list that key's columns" : null, position: item.Position);
     }
 
     /// <summary>Index parts by names of columns; 42703, 42701, 0A000.</summary>

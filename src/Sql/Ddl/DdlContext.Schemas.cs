@@ -31,7 +31,7 @@ internal sealed partial class DdlContext
         if ((isTemporary || namesOwn) && !AllMembersAreCurrent)
         {
             // an older primary would keep it for good
-            Notice(SqlStates.SuccessfulCompletion, "while an instance runs an older version a temporary object is seen by other sessions, and stays until it is dropped");
+            Notice(SqlStates.SuccessfulCompletion, "while an instance runs an older version, a temporary object is visible to other sessions, and stays until it is dropped");
             (name, isTemporary, namesOwn) = (new ObjectName(["public", name.Name]), false, false);
         }
 
@@ -67,7 +67,7 @@ internal sealed partial class DdlContext
         }
 
         return Catalog.Path.Named is [var first, ..] ? first
-            : Catalog.Path.Fallback ?? throw new DbException(SqlStates.InvalidSchemaName, "no schema has been selected to create in", hint: "name one, or SET search_path", position: name.Position);
+            : Catalog.Path.Fallback ?? throw new DbException(SqlStates.InvalidSchemaName, "no schema has been selected to create in", hint: "specify a schema, or SET search_path", position: name.Position);
     }
 
     private SchemaDef MakeOwnSchema()

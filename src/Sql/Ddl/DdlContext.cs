@@ -105,7 +105,7 @@ internal sealed partial class DdlContext
     /// <summary>A table whose rows have to stay together, in a tier where they cannot.</summary>
     public static DbException CannotBeIn(TableDef table, IReadOnlyList<int> key) => new(
         SqlStates.FeatureNotSupported, $"table \"{table.Name}\" cannot be in tier '{table.Tier}': its replicasets could not check all keys on their own",
-        hint: $"the primary key and every unique key must contain the distribution key ({string.Join(", ", key.Select(column => table.Columns[column].Name))}), which may not be numeric, and the table may not be UNLOGGED");
+        hint: $"the primary key and every unique key must contain the distribution key ({string.Join(", ", key.Select(column => table.Columns[column].Name))}), which must not have type numeric, and the table must not be UNLOGGED");
 
     /// <summary>For the audit log, when the transaction has committed.</summary>
     public List<AuditEvent> AuditedChanges { get; } = [];

@@ -208,7 +208,7 @@ internal static class DropDdl
         PartitionIndexes.RequireOwn(context, table, index);
         if (index.IsPrimary)
         {
-            throw new DbException(SqlStates.DependentObjectsStillExist, "DROP INDEX on primary index is forbidden", hint: $"table {table.Name} keeps its rows by it");
+            throw new DbException(SqlStates.DependentObjectsStillExist, "DROP INDEX on primary index is forbidden", hint: $"table {table.Name} stores its rows in this index");
         }
 
         if (index.IsConstraint && !statement.IsCascade)
@@ -250,7 +250,7 @@ internal static class DropDdl
             if (new RowPolicies(context.Gate.Users, context.User.Id).Count(table, context.User.Id))
             {
                 // WRITE includes TRUNCATE, and must not reach what policies hide
-                throw new DbException(SqlStates.InsufficientPrivilege, $"row-level security of table \"{table.Name}\" hides rows from TRUNCATE: its owner may do it");
+                throw new DbException(SqlStates.InsufficientPrivilege, $"row-level security of table \"{table.Name}\" hides rows from TRUNCATE: only its owner may truncate it");
             }
 
             if (table.PartitionLink is null)

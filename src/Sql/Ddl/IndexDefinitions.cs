@@ -176,11 +176,11 @@ internal static class IndexDefinitions
 
     private static uint AddUnbuilt(DdlContext context, TableDef table, IndexDefinition definition, KeyClauses? clauses, string obstacle)
     {
-        MemberVersions.Require(context.Transaction, "an index that is kept in the catalog alone");
+        MemberVersions.Require(context.Transaction, "an index that is kept only in the catalog");
         context.CheckFree(definition.UnbuiltName!);
         uint id = table.NextIndexId;
         IndexDdl.PutOptions(context, table, id, IndexDdl.OptionsOf(context, table.Columns, clauses, canDefer: false) with { Definition = definition });
-        context.Notice(SqlStates.SuccessfulCompletion, $"index \"{definition.UnbuiltName}\" is kept in the catalog, and speeds nothing up: {obstacle} here");
+        context.Notice(SqlStates.SuccessfulCompletion, $"index \"{definition.UnbuiltName}\" is kept in the catalog, but is not built or used: {obstacle} here");
         return id;
     }
 }

@@ -122,8 +122,8 @@ internal static class PolicyDdl
             if (ordinal is not { } column || HasSubquery(policy))
             {
                 throw new DbException(
-                    SqlStates.FeatureNotSupported, $"cannot rename what is named in a subquery of a policy: policy {policy.Name} on table {table.Name}",
-                    hint: "drop the policy, and create it anew behind the change, in the same transaction");
+                    SqlStates.FeatureNotSupported, $"cannot rename an object used in a subquery of a policy: policy {policy.Name} on table {table.Name}",
+                    hint: "drop the policy, and create it again after the change, in the same transaction");
             }
 
             string name = relation.Columns[column].Name;

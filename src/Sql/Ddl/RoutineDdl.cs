@@ -52,7 +52,7 @@ internal static class RoutineDdl
         }
 
         string name = (statement.Action as RenameAction)?.NewName ?? throw new DbException(
-            SqlStates.FeatureNotSupported, "this change of a procedure that is one write is not supported", hint: "CREATE OR REPLACE PROCEDURE can say it");
+            SqlStates.FeatureNotSupported, "this change is not supported for a procedure whose body is one INSERT, UPDATE or DELETE", hint: "use CREATE OR REPLACE PROCEDURE");
         context.Gate.Require(AccessCommand.Rename, AccessObject.Of(routine));
         if (context.Catalog.RoutineIn(routine.Schema.Oid, name) is not null)
         {

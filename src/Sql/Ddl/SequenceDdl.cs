@@ -210,7 +210,7 @@ internal static partial class SequenceDdl
                     Rename(context, sequence, rename.NewName);
                     break;
                 case OwnerAction owner when sequence.OwnerTableOid != 0:
-                    throw new DbException(SqlStates.FeatureNotSupported, "cannot change owner of a sequence that fills a column: it is the table's owner", position: owner.Position);
+                    throw new DbException(SqlStates.FeatureNotSupported, "cannot change owner of a sequence that fills a column: it always belongs to the table's owner", position: owner.Position);
                 case OwnerAction owner:
                     Write(context, Made(sequence, sequence.Name, context.NewOwner(owner, sequence)));
                     break;

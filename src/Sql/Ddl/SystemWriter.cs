@@ -59,7 +59,7 @@ internal sealed class SystemWriter(Transaction transaction)
             case WriteOutcome.MustWait:
                 throw new LockWaitException(result.Wait!);
             case WriteOutcome.Duplicate:
-                throw new DbException(SqlStates.DuplicateObject, $"an object with this name or id exists already (unique index \"{result.Index?.Name}\")");
+                throw new DbException(SqlStates.DuplicateObject, $"an object with this name or id already exists (unique index \"{result.Index?.Name}\")");
             case WriteOutcome.Conflict:
                 throw new DbException(SqlStates.SerializationFailure, "could not serialize access due to concurrent update");
             default:

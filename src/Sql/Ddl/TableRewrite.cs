@@ -57,7 +57,7 @@ internal static class TableRewrite
         BoundStatement bound = binder.Bind(statement);
         if (bound.Accesses.Count > 1 || bound.Accesses.Any(access => access.Relation.Oid != table.Oid))
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"cannot use subquery while table \"{table.Name}\" is changed", hint: "change the table first, and its rows by an UPDATE");
+            throw new DbException(SqlStates.FeatureNotSupported, $"cannot use subquery while table \"{table.Name}\" is being altered", hint: "alter the table first, then change its rows with UPDATE");
         }
 
         return ExecutablePlan.Compile(new Planner(context.Transaction.EstimateRows).Plan(bound));

@@ -104,7 +104,7 @@ public sealed partial class ExecutionContext
 
     private DbException TooManySteps() => new(
         SqlStates.ProgramLimitExceeded, $"Reached a limit on max executed vdbe opcodes. Limit: {StepLimit}",
-        hint: "each row that an operator handles and each call of a function counts; OPTION (SQL_VDBE_OPCODE_MAX = n) allows more, 0 any number");
+        hint: "each row that an operator handles and each function call counts as an opcode; OPTION (SQL_VDBE_OPCODE_MAX = n) raises the limit, and 0 removes it");
 }
 
 /// <summary>Memory that one statement holds for sorts, hash tables and kept rows; an estimate, checked against a limit, and taken from the session's share in large portions.</summary>

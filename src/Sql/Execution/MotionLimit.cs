@@ -14,7 +14,7 @@ internal readonly record struct MotionLimit(long Max, bool IsWished)
         if (IsWished && Max > 0 && rows > Max)
         {
             throw new DbException(SqlStates.ProgramLimitExceeded, $"Exceeded maximum number of rows ({Max}) in virtual table: {rows}",
-                hint: "rows that are joined by the distribution keys of their tables do not move; OPTION (SQL_MOTION_ROW_MAX = n) allows more, 0 any number");
+                hint: "rows that are joined by the distribution keys of their tables do not move; OPTION (SQL_MOTION_ROW_MAX = n) raises the limit, and 0 removes it");
         }
     }
 

@@ -243,7 +243,7 @@ public sealed partial class SqlParser
     private RestoreStatement ParseRestore(int position)
     {
         RestoreStep step = Enum.GetValues<RestoreStep>().Cast<RestoreStep?>().FirstOrDefault(one => AcceptWord($"{one}".ToLowerInvariant()))
-            ?? throw ErrorAt(position, "RESTORE is a command of the program: run `picodata restore`", SqlStates.SyntaxError);
+            ?? throw ErrorAt(position, "RESTORE is not an SQL statement: run `picodata restore`", SqlStates.SyntaxError);
         var spaces = new List<uint>();
         if (step is not (RestoreStep.List or RestoreStep.Plan or RestoreStep.Stage or RestoreStep.Finish))
         {

@@ -12,24 +12,24 @@ public static class UnusedClauses
 {
     public static readonly IReadOnlyDictionary<UnusedClause, string> Notices = new Dictionary<UnusedClause, string>
     {
-        [UnusedClause.Analyze] = "ANALYZE has nothing to do here: tables are counted as they are written",
-        [UnusedClause.Clustering] = "CLUSTER has no effect here: rows are kept by the primary key",
+        [UnusedClause.Analyze] = "ANALYZE has no effect here: tables are counted as they are written",
+        [UnusedClause.Clustering] = "CLUSTER has no effect here: rows are stored in primary key order",
         [UnusedClause.Collation] = "COLLATE has no effect here: text is ordered by its code points",
         [UnusedClause.ColumnStorage] = "options of columns have no effect here: rows are in memory",
-        [UnusedClause.Concurrently] = "CONCURRENTLY has no effect here: writers of the table wait until the index is there",
+        [UnusedClause.Concurrently] = "CONCURRENTLY has no effect here: writers of the table wait until the index is built",
         [UnusedClause.Deferrable] = "DEFERRABLE has no effect here: this constraint is checked row by row",
         [UnusedClause.Extension] = "CREATE EXTENSION has no effect here: gen_random_uuid, uuid_generate_v3, _v4, _v5, digest and hmac are built in, other generators and ciphers are missing",
         [UnusedClause.Freeze] = "FREEZE has no effect here",
         [UnusedClause.NoInherit] = "NO INHERIT has no effect here: partitions get all checks, and INHERITS is not supported",
-        [UnusedClause.NotValid] = "NOT VALID has no effect here: the rows that are there are checked",
+        [UnusedClause.NotValid] = "NOT VALID has no effect here: existing rows are checked",
         [UnusedClause.OperatorClass] = "operator classes have no effect here: there is one order for each type",
-        [UnusedClause.Reindex] = "REINDEX has nothing to do here: indexes are built anew at every start",
+        [UnusedClause.Reindex] = "REINDEX has no effect here: indexes are rebuilt at every start",
         [UnusedClause.ReplicaIdentity] = "REPLICA IDENTITY has no effect here: replicas have the whole log",
-        [UnusedClause.SchemaTimeout] = "OPTION (TIMEOUT) has no effect here: a change of the schema is a statement like others, see sql_statement_timeout",
+        [UnusedClause.SchemaTimeout] = "OPTION (TIMEOUT) has no effect here: schema changes are limited, like other statements, by sql_statement_timeout",
         [UnusedClause.Storage] = "storage parameters have no effect here: tables are in memory",
         [UnusedClause.Tablespace] = "TABLESPACE has no effect here: tables are in memory",
         [UnusedClause.Rules] = "there are no rules to enable or disable",
-        [UnusedClause.Vacuum] = "VACUUM has nothing to do here: rows that nobody sees any more are gone",
+        [UnusedClause.Vacuum] = "VACUUM has no effect here: dead rows are removed automatically",
         [UnusedClause.Vinyl] = "USING VINYL has no effect here: the table is kept in memory, and counts against memtx.memory",
     };
 }

@@ -98,7 +98,7 @@ internal sealed class LinkedParts(DdlContext context, Relocation places, Restore
         bool isInside = places.IsRestored(oldChild.Oid) && places.IsRestored(oldParent.Oid);
         if (!isInside && places.Find(oldChild.Oid) is { IsCopy: true })
         {
-            return $"a copy would hold the rows of {oldParent.StoredName} in place. To add it: {add}";
+            return $"on a copy, this foreign key would restrict changes to the rows of {oldParent.StoredName}. To add it: {add}";
         }
 
         if (context.Catalog.FindRelation(places.Oid(oldParent.Oid)) is not TableDef parent)

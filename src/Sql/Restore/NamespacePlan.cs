@@ -33,7 +33,7 @@ internal sealed class NamespacePlan(DdlContext context, RestoreRoots roots, Relo
         roots.Has(one.Schema!.Oid) || wish.From.Schema == wish.To.Schema ? For(one.Schema)
         : Find(wish.To.Schema!) ?? throw new DbException(
             SqlStates.InvalidSchemaName, $"there is no schema {wish.To.Schema} for {wish.To}",
-            hint: "run CREATE SCHEMA, or name another with --as");
+            hint: "run CREATE SCHEMA, or specify another schema with --as");
 
     /// <summary>The schema that stands for one of the past. If it is missing, it is restored without its other members.</summary>
     public SchemaDef For(SchemaDef past) => Find(past) ?? Restore(roots.Find(past.Oid)!, past.Name, null);
@@ -59,7 +59,7 @@ internal sealed class NamespacePlan(DdlContext context, RestoreRoots roots, Relo
         {
             throw new DbException(
                 SqlStates.InvalidCatalogName, $"there is no database {wish.To.Database}",
-                hint: "run CREATE DATABASE, or name another with --as");
+                hint: "run CREATE DATABASE, or specify another database with --as");
         }
 
         if (wish.To.Database is "postgres" or "template0" or "template1")
@@ -76,7 +76,7 @@ internal sealed class NamespacePlan(DdlContext context, RestoreRoots roots, Relo
         if (Existing.FirstOrDefault(one => one.Schema is { } schema && isIn(schema)) is { } member)
         {
             throw new DbException(
-                SqlStates.DuplicateObject, $"{wish.To.Kind} {wish.To} exists and holds {member}, and nothing is ever overwritten",
+                SqlStates.DuplicateObject, $"{wish.To.Kind} {wish.To} exists and holds {member}; a restore never overwrites objects",
                 hint: $"give the restored {wish.To.Kind} another name with --as");
         }
     }

@@ -67,7 +67,8 @@ internal sealed class ObjectPlan
         string name = table.PartitionLink is not null ? Claim(one, schema, wish)
             : free.TryClaim(schema, wish.To.Table ?? table.Name) ? wish.To.Table ?? table.Name
             : throw new DbException(
-                SqlStates.DuplicateTable, $"{(wish.To.Table is null ? one.Name : wish.To)} exists, and nothing is ever overwritten",
+                SqlStates.DuplicateTable,
+                $"{(wish.To.Table is null ? one.Name : wish.To)} already exists; a restore never overwrites objects",
                 hint: "give the restored table another name with --as");
         places.Add(new RestoredObject(one, CatalogOids.Table(space), schema, name)
         {
@@ -185,7 +186,7 @@ internal sealed class ObjectPlan
         StoredFunction? now = present.Catalog.StoredRoutines.Find(schema.Oid, past.Name, [.. past.InputOids.Select(places.TypeOid)]);
         if (now is not null && now.Body != past.Body)
         {
-            report.Note($"{one} has changed since: the stored values are the old ones, and new rows use the present function");
+            report.Note($"{one} has changed since: the stored values are the old ones, and new rows use the current function");
         }
 
         return now?.Oid;

@@ -60,7 +60,7 @@ public sealed class PastCatalog : IDisposable
         SystemCatalog.RegisterFunctions();
         reading.BeginStatement();
         return reading.Schema.Space(PicoSystemTables.Table.Name) is null
-            ? throw new DbException(SqlStates.UndefinedTable, "these rows have no SQL catalog")
+            ? throw new DbException(SqlStates.UndefinedTable, "the restored data has no SQL catalog")
             : CatalogLoader.Load(reading, tiers[0].Name, tiers, (former?.Catalog.Version ?? 0) + 1, former);
     }
 

@@ -16,7 +16,8 @@ internal sealed class RestoreRoots
             || request.Wishes.DistinctBy(wish => wish.From).Count() < request.Wishes.Count)
         {
             throw new DbException(
-                SqlStates.InvalidParameterValue, "one run takes objects of one kind from one database, each once, and puts them into one");
+                SqlStates.InvalidParameterValue,
+                "one restore takes objects of one kind, each named once, from one source database into one target database");
         }
 
         wholes = past.Objects.Where(one => one.Kind.Scope == KindScope.Whole).ToDictionary(one => one.Oid);
@@ -66,7 +67,7 @@ internal sealed class RestoreRoots
             && !Has(top.Oid))
         {
             throw new DbException(
-                SqlStates.FeatureNotSupported, $"{one.Name} is a partition, and its rows are those of {top.StoredName}",
+                SqlStates.FeatureNotSupported, $"{one.Name} is a partition, and its rows are stored in {top.StoredName}",
                 hint: "restore that table with --table and --as, then DETACH the partition from the copy and ATTACH it");
         }
 

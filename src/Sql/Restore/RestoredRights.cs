@@ -23,8 +23,8 @@ internal sealed class RestoredRights(DdlContext context, Relocation places, Rest
         if (present.Users.Count + created.Count >= UserCatalog.CountMax)
         {
             throw new DbException(
-                SqlStates.ProgramLimitExceeded, $"owner {name} does not exist, and the cluster has no room for another role",
-                hint: "drop one");
+                SqlStates.ProgramLimitExceeded, $"owner {name} does not exist, and the cluster has reached its limit of users and roles",
+                hint: "drop a user or a role");
         }
 
         var role = new UserEntry(UserRows.TakeId(context.Transaction, present), name, IsRole: true, UserCatalog.Admin, null, "");
@@ -42,7 +42,8 @@ internal sealed class RestoredRights(DdlContext context, Relocation places, Rest
         if (roles.Length < policy.Roles.Count)
         {
             string missing = string.Join(", ", policy.Roles.Where(role => Find(role) is null).Select(NameOf));
-            report.LeaveOut(part, $"{(roles.Length == 0 ? "it is" : "it is restored, but not")} for {missing}, which does not exist");
+            report.LeaveOut(part,
+                $"{(roles.Length == 0 ? "it applies only" : "it is restored, but no longer applies")} to {missing}, which does not exist");
         }
 
         return roles.Length == 0 && policy.Roles.Count > 0

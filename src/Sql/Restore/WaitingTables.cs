@@ -31,7 +31,7 @@ internal static class WaitingTables
         {
             throw new DbException(
                 SqlStates.ObjectNotInPrerequisiteState,
-                $"table \"{relation.Name}\" waits for its rows",
+                $"table \"{relation.Name}\" is waiting for its rows to be restored",
                 hint: backup.Length == 0 ? null : $"load them with: picodata restore --path .../{backup} --rows --peer ADDRESS");
         }
     }
@@ -77,7 +77,7 @@ internal static class WaitingTables
     private static TableDef Get(DdlContext context, uint space) =>
         context.Catalog.FindTableBySpace(space) is { AwaitedBackup: not null } table
             ? table
-            : throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"space {space} does not wait for its rows");
+            : throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"table {space} is not waiting for its rows");
 
     /// <summary>The row of <c>_space</c> is written again, so that every instance gets a new version of the table.</summary>
     private static void Put(DdlContext context, TableDef table, TableExtras extras)

@@ -102,7 +102,7 @@ internal sealed class PendingChecks
     {
         if (HasRows(transaction) && table.Indexes.Any(index => index.IsDeferrable) && rows.Exists(row => row.Space == table.SpaceId))
         {
-            throw new DbException(SqlStates.ObjectInUse, $"table \"{table.Name}\" has rows that wait for a deferrable constraint", hint: "commit first");
+            throw new DbException(SqlStates.ObjectInUse, $"table \"{table.Name}\" has pending checks of a deferrable constraint", hint: "commit first");
         }
     }
 

@@ -50,7 +50,7 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
         SequenceDef sequence = Find(sequenceOid, AccessCommand.NextValue);
         if (transaction.IsDirect)
         {
-            return Given ?? throw new DbException(SqlStates.FeatureNotSupported, "sequences are at the home");
+            return Given ?? throw new DbException(SqlStates.FeatureNotSupported, "sequences are available only on the home replicaset");
         }
 
         Transaction storage = transaction.Storage!;

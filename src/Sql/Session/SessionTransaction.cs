@@ -268,7 +268,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     {
         if (Isolation == IsolationLevel.Serializable && !hasCheckedMembers)
         {
-            MemberVersions.Require(Storage!, "SERIALIZABLE on tables that are spread over replicasets");
+            MemberVersions.Require(Storage!, "SERIALIZABLE on tables that are sharded over several replicasets");
             hasCheckedMembers = true;
         }
     }

@@ -40,7 +40,7 @@ public sealed partial class SqlEngine
         bool succeeded = isProved && MayLogin(current.Users, entry!);
         if (isLocked)
         {
-            Log.LogWarning("user {User} has failed to log in too often and is locked out; ALTER USER ... LOGIN lets it in again", user);
+            Log.LogWarning("user {User} is locked out after too many failed logins; ALTER USER ... LOGIN unlocks the account", user);
         }
 
         Options.Audit?.Tell(new AuditEvent(succeeded ? "auth_ok" : "auth_fail", AuditSeverity.High, user, succeeded ? $"successfully authenticated user `{user}`" : $"failed to authenticate user `{user}`")

@@ -38,7 +38,7 @@ public sealed partial class SqlEngine
         UserCatalog users = State.Users;
         string? reason = users.Find(loginId) is not { } user ? "its user was dropped"
             : isTrusted ? null
-            : !users.MayLogin(loginId) ? $"user \"{user.Name}\" may not log in any more"
+            : !users.MayLogin(loginId) ? $"user \"{user.Name}\" may no longer log in"
             : IsExpired(user) ? $"user \"{user.Name}\" has expired"
             : null;
         return reason is null ? null : new DbException(SqlStates.AdminShutdown, $"terminating connection because {reason}");

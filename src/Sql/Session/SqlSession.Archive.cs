@@ -22,10 +22,10 @@ public sealed partial class SqlSession
         Gate.RequireAdmin(AccessCommand.WriteLog, "Log");
         if (text.Any(char.IsControl))
         {
-            throw new DbException(SqlStates.InvalidParameterValue, "a line of the log has no control characters");
+            throw new DbException(SqlStates.InvalidParameterValue, "a log message must not contain control characters");
         }
 
-        engine.Log.LogInformation("{User} says: {Text}", LoginName, text);
+        engine.Log.LogInformation("message from user {User}: {Text}", LoginName, text);
     }
 
     bool ISystemAccess.Reload()
@@ -45,17 +45,17 @@ public sealed partial class SqlSession
 
         if (engine.Options.RecoveryWindow is null)
         {
-            throw new DbException(SqlStates.ObjectNotInPrerequisiteState, "the log is not archived: there would be nothing to restore to this point from", hint: "set instance.archive_dir on all instances that hold rows");
+            throw new DbException(SqlStates.ObjectNotInPrerequisiteState, "the log is not archived: a restore point needs an archive", hint: "set instance.archive_dir on all instances that hold rows");
         }
 
         if (name.Length == 0 || name.Any(char.IsControl) || name != name.Trim() || Encoding.UTF8.GetByteCount(name) > LongestPointName)
         {
-            throw new DbException(SqlStates.InvalidParameterValue, $"the name of a restore point has 1 to {LongestPointName} bytes, no control characters, and no blanks around it");
+            throw new DbException(SqlStates.InvalidParameterValue, $"the name of a restore point must be 1 to {LongestPointName} bytes long, without control characters or leading or trailing spaces");
         }
 
         if (engine.Options.RestorePointProblem() is { } problem)
         {
-            AddNotice(NoticeSeverity.Warning, SqlStates.ObjectNotInPrerequisiteState, $"this point cannot be restored as things are: points in time end {problem}");
+            AddNotice(NoticeSeverity.Warning, SqlStates.ObjectNotInPrerequisiteState, $"this restore point cannot be restored at present: restorable points in time end {problem}");
         }
 
         (long lsn, long number) = engine.Database.MarkRestorePoint(name);

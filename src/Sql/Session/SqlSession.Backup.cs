@@ -41,7 +41,7 @@ public sealed partial class SqlSession
 
         if (backup.Root is { Length: 0 })
         {
-            throw new DbException(SqlStates.InvalidParameterValue, "BACKUP TO needs the name of a directory", hint: "without TO the backup goes to the directory that instance.backup_dir names", position: backup.Position);
+            throw new DbException(SqlStates.InvalidParameterValue, "BACKUP TO needs the name of a directory", hint: "without TO the backup goes to the directory set by instance.backup_dir", position: backup.Position);
         }
 
         BackupMaker make = engine.Options.MakeBackup ?? throw Unsupported("BACKUP", null);
@@ -61,7 +61,7 @@ public sealed partial class SqlSession
         }
         catch (OperationCanceledException) when (limit.IsCancellationRequested && !work.Token.IsCancellationRequested)
         {
-            throw new DbException(SqlStates.QueryCanceled, "BACKUP did not end within its TIMEOUT: nothing is left of it");
+            throw new DbException(SqlStates.QueryCanceled, "BACKUP did not finish within its TIMEOUT: the partial files were removed");
         }
     }
 
@@ -91,7 +91,7 @@ public sealed partial class SqlSession
             };
             limit = seconds is > 0 and <= int.MaxValue / 1000
                 ? TimeSpan.FromSeconds(seconds)
-                : throw new DbException(SqlStates.InvalidParameterValue, $"BACKUP knows OPTION (TIMEOUT = seconds), up to {int.MaxValue / 1000}, INCLUDE_PROGRAM = true and ALLOW_PARTIAL = true", position: option.Position);
+                : throw new DbException(SqlStates.InvalidParameterValue, $"BACKUP accepts only the options TIMEOUT = seconds (up to {int.MaxValue / 1000}), INCLUDE_PROGRAM = true and ALLOW_PARTIAL = true", position: option.Position);
         }
 
         return (limit, withProgram, isPartial);

@@ -63,7 +63,7 @@ public sealed partial class SqlSession
 
         if (engine.IsStandby || engine.Options.ClusterRows is not { } cluster)
         {
-            throw new DbException(SqlStates.ReadOnlySqlTransaction, $"{parameter.Name} cannot be changed in a session that only reads, or without a cluster");
+            throw new DbException(SqlStates.ReadOnlySqlTransaction, $"{parameter.Name} cannot be changed in a read-only session, or without a cluster");
         }
 
         await cluster.RequireInSyncAsync(SystemConfiguration.TiersOf(alter, engine.Tiers), (int)value.AsInt, work.Token).ConfigureAwait(false);
@@ -81,7 +81,7 @@ public sealed partial class SqlSession
         transaction.EndStatement();
         return before.Length == after.Length
             ? [.. before.Zip(after).Where(pair => !pair.First.AsSpan().SequenceEqual(pair.Second)).Select(pair => new ChangedRow(pair.First, pair.Second))]
-            : throw new DbException(SqlStates.InsufficientPrivilege, $"rows of {table.Name} come and go with instances: they can only be updated");
+            : throw new DbException(SqlStates.InsufficientPrivilege, $"rows of {table.Name} are added and removed by the cluster: they can only be updated");
     }
 
     private static byte[][] Tuples(Transaction transaction, TableDef table)

@@ -142,7 +142,7 @@ public sealed partial class SqlSession
             ReindexStatement reindex when IndexDdl.ToReindex(Catalog.Catalog, reindex).Length > 0 => RunDdlAsync(statement, context => Done("REINDEX", () => IndexDdl.Reindex(context, reindex))),
             ReindexStatement => new ValueTask<string>(Done("REINDEX", () => AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, UnusedClauses.Notices[UnusedClause.Reindex]))),
             DropAbsentStatement drop => new ValueTask<string>(Done("DROP " + drop.Kind, () =>
-                AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"no {drop.Kind.ToLowerInvariant()} can be made here, skipping"))),
+                AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, $"no {drop.Kind.ToLowerInvariant()} can exist here, skipping"))),
             SetConstraintsStatement set => SetConstraintsAsync(set),
             _ => null,
         };

@@ -68,7 +68,7 @@ public sealed partial class SqlSession
             CreateIndexStatement index => (3, index.Table),
             CreateTriggerStatement trigger => (4, trigger.Table),
             GrantStatement => (5, null),
-            _ => throw new DbException(SqlStates.SyntaxError, "CREATE SCHEMA can hold lasting tables, views, sequences, indexes, triggers and GRANT", position: element.Position),
+            _ => throw new DbException(SqlStates.SyntaxError, "CREATE SCHEMA can contain only permanent tables, views, sequences, indexes, triggers and GRANT", position: element.Position),
         };
         return (made?.Schema ?? schema) == schema ? rank
             : throw new DbException(SqlStates.InvalidSchemaDefinition, $"CREATE specifies a schema ({made!.Schema}) different from the one being created ({schema})");

@@ -104,7 +104,7 @@ public sealed partial class SqlSession : IRoutineSession
         if (engine.StatementMemoryLimit is > 0 and var limit && noticeBytes > limit)
         {
             notices.Clear();
-            throw new DbException(SqlStates.OutOfMemory, $"notices of the statement need more than its limit of {limit} bytes of memory", hint: "raise fewer, or set client_min_messages");
+            throw new DbException(SqlStates.OutOfMemory, $"notices of the statement need more than its limit of {limit} bytes of memory", hint: "raise fewer notices, or set client_min_messages");
         }
     }
 

@@ -246,7 +246,7 @@ public sealed partial class SqlSession
 
         if (modes.Isolation == "serializable" && engine.IsStandby)
         {
-            AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, "SERIALIZABLE reads as REPEATABLE READ does with \"forward = off\" on this instance");
+            AddNotice(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, "SERIALIZABLE behaves like REPEATABLE READ with \"forward = off\" on this instance");
         }
 
         transaction.Modes = next;

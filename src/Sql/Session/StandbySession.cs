@@ -10,7 +10,7 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class StandbySession(SqlSession session, Func<CancellationToken, ValueTask> waitCurrent) : ISqlSession
 {
-    public const string Hint = "connect without it: the session then runs where the rows are";
+    public const string Hint = "connect without forward = off: the session then runs where the rows are";
 
     public TransactionStatus Status => session.Status;
 
@@ -35,7 +35,7 @@ internal sealed class StandbySession(SqlSession session, Func<CancellationToken,
     {
         if (relation is TableDef { IsUnlogged: true })
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"rows of UNLOGGED table \"{relation.Name}\" are at the primary only", hint: Hint);
+            throw new DbException(SqlStates.FeatureNotSupported, $"rows of UNLOGGED table \"{relation.Name}\" exist only on the primary", hint: Hint);
         }
 
         bool isHere = relation switch
@@ -50,7 +50,7 @@ internal sealed class StandbySession(SqlSession session, Func<CancellationToken,
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported, "cannot satisfy \"forward = off\": buckets span multiple nodes and are not present on the current node",
-                detail: $"rows of \"{relation.Name}\" are at another replicaset", hint: Hint);
+                detail: $"rows of \"{relation.Name}\" are on another replicaset", hint: Hint);
         }
     }
 

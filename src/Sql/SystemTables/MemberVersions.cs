@@ -55,7 +55,7 @@ public static class MemberVersions
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported, $"{what} needs all instances to run version {needed} or later: \"{name}\" runs {version}",
-                hint: "exchange the program of the others first");
+                hint: "upgrade the other instances first");
         }
     }
 

@@ -57,7 +57,7 @@ internal static class StoredIdentity
             throw new DbException(
                 SqlStates.ObjectNotInPrerequisiteState,
                 $"instance restarted with a different `{name}`, which is not allowed, was: '{was}' became: '{stated}'",
-                hint: $"start it with '{was}' or without the parameter, or choose the directory of the instance that was meant");
+                hint: $"start it with '{was}' or without the parameter, or choose the directory of the intended instance");
         }
     }
 

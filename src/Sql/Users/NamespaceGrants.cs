@@ -70,7 +70,7 @@ internal static class NamespaceGrants
         }
         else if (isRevoke)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"USAGE on the schema {target.Name} belongs to everybody who may log in");
+            throw new DbException(SqlStates.FeatureNotSupported, $"USAGE on the schema {target.Name} is always granted to every user who may log in");
         }
 
         ddl.Audit(

@@ -84,7 +84,7 @@ internal static class RoleOptions
     {
         if (may && !AccessGate.May(context.Users, context.ActorId, AccessCommand.CreateDatabase, AccessGate.Universe))
         {
-            context.Notify(new Notice(NoticeSeverity.Warning, SqlStates.Warning, "CREATEDB was not given: only who has it can give it"));
+            context.Notify(new Notice(NoticeSeverity.Warning, SqlStates.Warning, "CREATEDB was not granted: only a user with CREATEDB can grant it"));
             return;
         }
 
@@ -111,7 +111,7 @@ internal static class RoleOptions
     {
         if (options.IsSuperuser is { } wanted && wanted != (user.Id == UserCatalog.Admin))
         {
-            throw new DbException(SqlStates.FeatureNotSupported, wanted ? "SUPERUSER is not supported: there is one superuser, admin" : "admin stays superuser", hint: "GRANT gives rights one by one");
+            throw new DbException(SqlStates.FeatureNotSupported, wanted ? "SUPERUSER is not supported: there is one superuser, admin" : "admin stays superuser", hint: "use GRANT to give individual privileges");
         }
     }
 

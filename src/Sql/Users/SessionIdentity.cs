@@ -124,5 +124,5 @@ internal sealed class SessionIdentity(uint login, SessionSettings settings, Func
 
     private uint? Id(string setting) => uint.TryParse(settings.Get(setting), CultureInfo.InvariantCulture, out uint id) ? id : null;
 
-    private static DbException Gone() => new(SqlStates.UndefinedObject, "the role that the session acts for was dropped", hint: "RESET ROLE, or RESET SESSION AUTHORIZATION, goes back to who has logged in");
+    private static DbException Gone() => new(SqlStates.UndefinedObject, "the session's current role was dropped", hint: "RESET ROLE or RESET SESSION AUTHORIZATION returns to the user who logged in");
 }

@@ -73,7 +73,7 @@ internal static class UserStatements
 
         if (statement is GrantStatement { Grantor: { } grantor } && grantor is not ("current_user" or "current_role") && context.Users.Get(grantor).Id != context.ActorId && context.ActorId != UserCatalog.Admin)
         {
-            throw new DbException(SqlStates.InsufficientPrivilege, "only admin may grant in the name of another", position: statement.Position);
+            throw new DbException(SqlStates.InsufficientPrivilege, "only admin may grant on behalf of another user", position: statement.Position);
         }
 
         return statement switch
@@ -99,7 +99,7 @@ internal static class UserStatements
     }
 
     public static DbException TypesAreOpen(GrantStatement grant) => new(
-        SqlStates.FeatureNotSupported, "USAGE of a type belongs to everybody, and cannot be revoked", hint: "put the type into a schema, and revoke USAGE of that", position: grant.Position);
+        SqlStates.FeatureNotSupported, "USAGE of a type is granted to every user, and cannot be revoked", hint: "put the type into a schema, and revoke USAGE on the schema", position: grant.Position);
 
     /// <summary>The stored names of a statement's privileges. ALL gives ALTER, which serves for REFERENCES too, and takes both.</summary>
     public static string[] Stored(UserStatementContext context, GrantStatement grant)
@@ -115,7 +115,7 @@ internal static class UserStatements
         {
             // nobody can tell whether it keeps the policy
             return context.ActorId == UserCatalog.Admin ? (stored, password) : throw new DbException(
-                SqlStates.InsufficientPrivilege, "only admin may give a password that is encrypted already", hint: "give the password itself: ALTER USER name PASSWORD '...'");
+                SqlStates.InsufficientPrivilege, "only admin may give a password that is already encrypted", hint: "give the password itself: ALTER USER name PASSWORD '...'");
         }
 
         Passwords.Check(password, context.Policy);
@@ -238,7 +238,7 @@ internal static class UserStatements
             && !(entry.Privilege is "execute" or UserCatalog.AdminOption && MemberVersions.AreCurrent(context.Transaction))))
         {
             throw new DbException(
-                SqlStates.FeatureNotSupported, $"role \"{role.Name}\" cannot log in: it is built in, or others have it or rights on it", hint: "make a user, and GRANT the role to that");
+                SqlStates.FeatureNotSupported, $"role \"{role.Name}\" cannot log in: it is built in, is granted to others, or others have privileges on it", hint: "create a user, and GRANT the role to that user");
         }
 
         UserEntry user = role with { IsRole = false, Method = "md5" };
@@ -330,7 +330,7 @@ internal static class UserStatements
             }
 
             bool hasGranted = context.Users.Privileges.Any(entry => entry.PassedBy == user.Id && !drop.Names.Any(name => name.Name == context.Users.Find(entry.GranteeId)?.Name));
-            IReadOnlyList<string> owned = [.. context.OwnedObjects(user.Id), .. hasGranted ? (string[])["grantor of privileges: REVOKE its own with CASCADE"] : []];
+            IReadOnlyList<string> owned = [.. context.OwnedObjects(user.Id), .. hasGranted ? (string[])["grantor of privileges: REVOKE this user's privileges with CASCADE"] : []];
             if (owned.Count > 0)
             {
                 throw new DbException(
@@ -479,7 +479,7 @@ internal static class UserStatements
             return;
         }
 
-        string told = $"{string.Join(", ", others).ToUpperInvariant()} on the {(grant.Kind == ObjectKind.Schema ? "schema" : "database")} belongs to everybody who may log in";
+        string told = $"{string.Join(", ", others).ToUpperInvariant()} on the {(grant.Kind == ObjectKind.Schema ? "schema" : "database")} is always granted to every user who may log in";
         if (grant.IsRevoke)
         {
             throw new DbException(SqlStates.FeatureNotSupported, told, hint: "REVOKE rights on its tables, or ALTER USER ... NOLOGIN", position: grant.Position);
@@ -574,7 +574,7 @@ internal static class UserStatements
         {
             if (role.Id < UserCatalog.FirstId)
             {
-                throw new DbException(SqlStates.FeatureNotSupported, $"granting the built-in user \"{name}\" is not supported", hint: "GRANT gives rights one by one");
+                throw new DbException(SqlStates.FeatureNotSupported, $"granting the built-in user \"{name}\" is not supported", hint: "use GRANT to give individual privileges");
             }
 
             MemberVersions.Require(context.Transaction, "granting a user");

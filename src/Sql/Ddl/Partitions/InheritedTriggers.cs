@@ -46,7 +46,7 @@ internal static class InheritedTriggers
         if (differs)
         {
             MemberVersions.Require(
-                context.Transaction, "switching an inherited trigger in one partition", MemberVersions.WithTriggerCopies);
+                context.Transaction, "enabling or disabling an inherited trigger in one partition", MemberVersions.WithTriggerCopies);
             context.Reload();
             TriggerDdl.Put(context, origin with
             {

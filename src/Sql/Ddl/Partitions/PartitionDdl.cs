@@ -127,7 +127,7 @@ internal static class PartitionDdl
 
         if (detach.IsConcurrent)
         {
-            context.Notice(SqlStates.SuccessfulCompletion, "CONCURRENTLY has no effect here: others wait until the rows are moved");
+            context.Notice(SqlStates.SuccessfulCompletion, "CONCURRENTLY has no effect here: other sessions wait until the rows are moved");
         }
 
         TableDef root = parent.Root.Table;

@@ -61,7 +61,7 @@ internal static class PartitionFit
             if ((isOfRows || hasTables) && partition.Order is not null)
             {
                 throw new DbException(
-                    SqlStates.FeatureNotSupported, $"trigger \"{trigger.Name}\" is not supported: partition \"{partition.Table.Name}\" has its columns in another order than \"{partition.Root.Table.Name}\"",
+                    SqlStates.FeatureNotSupported, $"trigger \"{trigger.Name}\" is not supported: partition \"{partition.Table.Name}\" orders its columns differently from \"{partition.Root.Table.Name}\"",
                     hint: "put the trigger on the partitioned table");
             }
         }

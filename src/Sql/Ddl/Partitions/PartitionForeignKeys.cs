@@ -86,5 +86,5 @@ internal static class PartitionForeignKeys
         && key.Columns.SequenceEqual(other.Columns) && key.ParentColumns.SequenceEqual(other.ParentColumns) && key.SetColumns.SequenceEqual(other.SetColumns);
 
     private static DbException OnMiddle(TableDef table) => new(
-        SqlStates.FeatureNotSupported, $"a foreign key of \"{table.Name}\", which is both a partition and partitioned, is not supported", hint: "add it to the topmost table, or to each of the lowest");
+        SqlStates.FeatureNotSupported, $"a foreign key of \"{table.Name}\", which is both a partition and partitioned, is not supported", hint: "add it to the topmost table, or to each leaf partition");
 }

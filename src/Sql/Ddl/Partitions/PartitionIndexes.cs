@@ -237,7 +237,7 @@ internal static class PartitionIndexes
         if (hidden.Index.IsDeferrable)
         {
             throw new DbException(
-                SqlStates.FeatureNotSupported, "a deferrable unique constraint on a partition alone is not supported", hint: $"add it to table {root.Name}, or leave out DEFERRABLE");
+                SqlStates.FeatureNotSupported, "a deferrable unique constraint on a single partition is not supported", hint: $"add it to table {root.Name}, or leave out DEFERRABLE");
         }
 
         try

@@ -82,7 +82,7 @@ internal static class PartitionKeys
 
             // nothing would keep these from being changed or dropped under the rows
             not BoundColumn when ExpressionRewriter.Any(part, node => node is BoundCall { Function.Definition.Stored: not null } || UserType.Of(node.Type) is not null) =>
-                (SqlStates.FeatureNotSupported, "a partition key expression with a function or a type of a user is not supported"),
+                (SqlStates.FeatureNotSupported, "a partition key expression with a user-defined function or type is not supported"),
             _ when UserType.Of(part.Type) is CompositeType => (SqlStates.FeatureNotSupported, "a partition key of a composite type is not supported"),
             _ when method == "hash" && !PartitionHash.Knows(part.Type) => (SqlStates.FeatureNotSupported, $"PARTITION BY HASH is not supported for type {type}"),
             _ => null,
@@ -153,7 +153,7 @@ internal static class PartitionKeys
         BoundExpression value = context.Binder().BindBoundValue(written, column?.DeclaredType ?? type, column?.TypeModifier ?? -1, name);
         if (Conditions.HasSubquery(value) || ExpressionRewriter.Any(value, node => node is BoundParameter or BoundCall { Function.Definition.Stored: not null }))
         {
-            throw new DbException(SqlStates.FeatureNotSupported, "cannot use subquery, parameter or function of a user in partition bound", position: written.Position);
+            throw new DbException(SqlStates.FeatureNotSupported, "cannot use subquery, parameter or user-defined function in partition bound", position: written.Position);
         }
 
         ExecutablePlan plan = ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [new PlanOutput("bound", value)]));

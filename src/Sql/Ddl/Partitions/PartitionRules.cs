@@ -19,8 +19,8 @@ internal static class PartitionRules
         if (action is SwitchAllTriggersAction && partition.Root.Table.HasKeys)
         {
             throw new DbException(
-                SqlStates.FeatureNotSupported, "switching the foreign keys of a partitioned table for one partition is not supported",
-                hint: "switch them on the partitioned table, or SET session_replication_role = replica");
+                SqlStates.FeatureNotSupported, "enabling or disabling the foreign keys of a partitioned table for one partition is not supported",
+                hint: "enable or disable them on the partitioned table, or SET session_replication_role = replica");
         }
 
         Refuse(action, action switch
@@ -75,7 +75,7 @@ internal static class PartitionRules
 
         if (action is SwitchTriggerAction or SwitchAllTriggersAction or DropExpressionAction)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, "this action is not supported for ONLY a partitioned table", hint: "Do not specify the ONLY keyword.", position: action.Position);
+            throw new DbException(SqlStates.FeatureNotSupported, "this action is not supported with ONLY on a partitioned table", hint: "Do not specify the ONLY keyword.", position: action.Position);
         }
 
         Refuse(action, action switch

@@ -55,7 +55,7 @@ internal static class FunctionChanges
         context.Gate.Require(AccessCommand.Comment, function?.AsObject ?? AccessObject.Of(OfPicodata(context, kind, statement.Name, statement.ArgumentTypes)));
         if (function is null)
         {
-            context.Notice(SqlStates.SuccessfulCompletion, $"the comment is not kept: a {statement.Kind} has none here");
+            context.Notice(SqlStates.SuccessfulCompletion, $"the comment is ignored: comments on a {statement.Kind} are not supported");
             return;
         }
 
@@ -214,7 +214,7 @@ internal static class FunctionChanges
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported, $"cannot rename or move one of several functions named \"{function.Name}\" while {caller.What} calls it",
-                hint: "drop that, and create it anew behind the change, in the same transaction");
+                hint: "drop the caller, and create it again after the change, in the same transaction");
         }
 
         FunctionDdl.Put(context, context.Catalog.StoredRoutines.Find(function.Oid)! with { SchemaOid = schema.Oid, Name = name });

@@ -44,7 +44,7 @@ internal static class DatabaseDdl
         {
             case "template" when value is not ("template0" or "template1"):
                 Get(context, value);
-                throw new DbException(SqlStates.FeatureNotSupported, "a copy of a database (TEMPLATE) is not supported", hint: "make an empty one, and load what pg_dump writes");
+                throw new DbException(SqlStates.FeatureNotSupported, "a copy of a database (TEMPLATE) is not supported", hint: "create an empty database, and load the output of pg_dump into it");
             case "encoding" when value != "6" && Types.ClientEncoding.Find(value) != Types.ClientEncoding.Utf8:
                 throw new DbException(SqlStates.FeatureNotSupported, $"encoding \"{value}\" of a database is not supported", hint: "text is kept as UTF8; clients choose client_encoding");
             case "locale" or "lc_collate" or "icu_locale" when value.Split('.')[0] is not ("C" or "POSIX"):

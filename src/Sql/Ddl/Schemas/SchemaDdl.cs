@@ -7,7 +7,7 @@ namespace Picodata.Sql;
 /// <summary>CREATE, ALTER and DROP SCHEMA.</summary>
 internal static class SchemaDdl
 {
-    private const string ByNameOnly = "all objects of users are in the schema public: others exist by name only";
+    private const string ByNameOnly = "all user objects are in schema public: other schemas exist by name only";
 
     public static void Create(DdlContext context, CreateSchemaStatement statement)
     {

@@ -144,7 +144,7 @@ internal sealed record StoredText(string What, string Text, Action<Binder> Bind,
             IReadOnlyList<ResultColumn> results = binder.Bind(new QueryStatement(SqlParser.ParseQuery(view.Text))).ResultColumns!;
             if (!results.Select(column => NarrowIntegers.Wide(column.Type)).SequenceEqual(view.Columns.Select(column => NarrowIntegers.Wide(column.Type))))
             {
-                throw new DbException(SqlStates.InvalidTableDefinition, $"view {view.Name} would have other columns");
+                throw new DbException(SqlStates.InvalidTableDefinition, $"view {view.Name} would have different columns");
             }
         },
         changed =>

@@ -13,7 +13,7 @@ internal static class TypeDdl
     {
         (SchemaDef schema, string name) = (context.SchemaForNew(statement.Name, AccessClass.Type), DdlContext.NewName(new ObjectName([statement.Name.Name])));
         Lock(context);
-        MemberVersions.Require(context.Transaction, "a type of a user");
+        MemberVersions.Require(context.Transaction, "a user-defined type");
         CheckFree(context, schema, name);
         var row = new TypeRow(NewIds(context, 1), TypeKind.Enum, schema.Oid, name, context.User.Id);
         Put(context, statement switch
@@ -104,7 +104,7 @@ internal static class TypeDdl
         {
             throw type is CompositeType
                 ? new DbException(SqlStates.DuplicateTable, $"relation \"{name}\" already exists")
-                : new DbException(SqlStates.DuplicateObject, $"type \"{name}\" already exists", hint: "A relation has a type of its own name, so choose one that no type has.");
+                : new DbException(SqlStates.DuplicateObject, $"type \"{name}\" already exists", hint: "A relation has an associated type of the same name, so choose a name that no type uses.");
         }
     }
 

@@ -38,7 +38,7 @@ internal static class TypeTexts
             {
                 throw new DbException(
                     SqlStates.DependentObjectsStillExist, $"cannot alter type {type.DisplayName} because other objects depend on it",
-                    $"{broken.What} depends on the attributes of type {type.DisplayName}", "Drop it, change the type, and make it anew, in one transaction.");
+                    $"{broken.What} depends on the attributes of type {type.DisplayName}", "Drop it, change the type, and create it again, in one transaction.");
             }
 
             context.Notice(SqlStates.SuccessfulCompletion, $"drop cascades to {broken.What}");

@@ -69,7 +69,7 @@ internal sealed class ExchangeRun(ExchangePlaces places, ExecutionContext contex
     }
 
     private static OutboxReport? ReportOf(IndexCursor sender) =>
-        sender.MoveNext() ? OutboxReport.Read(sender.Current) : throw new DbException(SqlStates.InternalError, "a place did not tell what it sends");
+        sender.MoveNext() ? OutboxReport.Read(sender.Current) : throw new DbException(SqlStates.InternalError, "a replicaset did not report which rows it sends");
 
     /// <param name="Reports">Of each place.</param>
     private sealed record Sent(long Outbox, ExchangedRelation Relation, List<OutboxReport> Reports)

@@ -35,7 +35,7 @@ public sealed partial class SqlSession
         context.Gate.RequireAdmin(AccessCommand.AuditPolicy, "Audit policy");
         if (statement.Policy != UserCatalog.AuditPolicyName)
         {
-            throw new DbException(SqlStates.UndefinedObject, $"audit policy \"{statement.Policy}\" does not exist", hint: $"there is one: {UserCatalog.AuditPolicyName}", position: statement.Position);
+            throw new DbException(SqlStates.UndefinedObject, $"audit policy \"{statement.Policy}\" does not exist", hint: $"the only audit policy is {UserCatalog.AuditPolicyName}", position: statement.Position);
         }
 
         UserEntry target = context.State.Users.Get(statement.User);

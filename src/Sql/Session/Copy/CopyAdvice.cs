@@ -19,7 +19,7 @@ internal static partial class CopyAdvice
             if (other != options.Delimiter && fields < columns && line.AsSpan().Count(other) >= columns - 1)
             {
                 string written = other == '\t' ? @"E'\t'" : $"'{other}'";
-                return $"The fields seem to have another delimiter. Say WITH (FORMAT csv, DELIMITER {written}).";
+                return $"The fields seem to have another delimiter. Specify WITH (FORMAT csv, DELIMITER {written}).";
             }
         }
 

@@ -183,7 +183,7 @@ public sealed partial class SqlSession
     {
         if (when && transaction.IsDirect)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, "a function of a direct statement needs the home");
+            throw new DbException(SqlStates.FeatureNotSupported, "a function in a direct statement can run only on the home replicaset");
         }
     }
 }

@@ -34,7 +34,7 @@ public sealed partial class SqlSession
         var reader = new MsgPackReader(state.Settings);
         if ((reader.ReadUInt32(), reader.ReadUInt32()) != (identity.LoginId, DatabaseOid))
         {
-            throw new DbException(SqlStates.AdminShutdown, "its user or its database is another one now");
+            throw new DbException(SqlStates.AdminShutdown, "its user or its database has been replaced");
         }
 
         settings.Read(ref reader);

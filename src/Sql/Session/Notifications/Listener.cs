@@ -34,7 +34,7 @@ internal sealed class Listener(Action<DbException> terminate)
         if (WaitingBytes > MostBytes)
         {
             End(new DbException(
-                SqlStates.ProgramLimitExceeded, "terminating connection because too many notifications wait for it", $"More than {MostBytes >> 20} MiB of them were not read.",
+                SqlStates.ProgramLimitExceeded, "terminating connection because too many notifications are queued for it", $"More than {MostBytes >> 20} MiB of them were not read.",
                 "a listener must read from its connection, and must not stay in a transaction"));
         }
 

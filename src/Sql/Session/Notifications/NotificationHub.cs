@@ -119,7 +119,7 @@ internal sealed class NotificationHub
             {
                 listener.End(new DbException(
                     SqlStates.AdminShutdown, "terminating connection because it may have missed a notification",
-                    "It is not known whether the transaction that sent it was committed.", "connect again, LISTEN, and look at the tables"));
+                    "It is not known whether the transaction that sent it was committed.", "reconnect, run LISTEN, and check the tables for missed changes"));
             }
         }
     }

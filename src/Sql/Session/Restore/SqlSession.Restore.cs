@@ -170,7 +170,7 @@ public sealed partial class SqlSession
                 {
                     throw result.Outcome != WriteOutcome.Duplicate ? WriteTarget.SerializationFailure() : new DbException(
                         SqlStates.UniqueViolation,
-                        $"a stored row has a key that table \"{table.Name}\" has in index \"{result.Index?.Name}\"");
+                        $"a stored row duplicates a key of table \"{table.Name}\" in index \"{result.Index?.Name}\"");
                 }
             }
         }
@@ -229,6 +229,6 @@ public sealed partial class SqlSession
         private TableDef FindTable() =>
             session.Catalog.Catalog.FindTableBySpace(statement.Spaces[0]) is { IsSystem: false, PrimaryIndex: not null } table
                 ? table
-                : throw new DbException(SqlStates.UndefinedTable, $"no table of a user has space {statement.Spaces[0]}");
+                : throw new DbException(SqlStates.UndefinedTable, $"no user table has id {statement.Spaces[0]}");
     }
 }

@@ -20,7 +20,7 @@ public sealed partial class SqlSession
             if (engine.Options.HoldsGlobalRowsOnly)
             {
                 // a transaction manager would take an empty list for the word that nothing is in doubt
-                throw new DbException(SqlStates.FeatureNotSupported, "cannot satisfy \"forward = off\": prepared transactions are at another replicaset", hint: StandbySession.Hint);
+                throw new DbException(SqlStates.FeatureNotSupported, "cannot satisfy \"forward = off\": prepared transactions are on another replicaset", hint: StandbySession.Hint);
             }
 
             return [.. NamedRecord.All(transaction.Ensure()).Select(record => new PreparedTransactionEntry(
@@ -110,9 +110,9 @@ public sealed partial class SqlSession
                 SqlStates.ObjectNotInPrerequisiteState, "prepared transactions are disabled", hint: $"Set {NamedTransactions.LimitParameter} to a nonzero value with ALTER SYSTEM.")
             : Channels.Mark > 0 ? NotPreparable("executed LISTEN, UNLISTEN, or NOTIFY")
             : transaction.HasDdl || transaction.HasUserChanges || transaction.HasChangedParameters
-                ? NotPreparable("changed the catalog", "commit DDL, GRANT and ALTER SYSTEM by themselves; a value that makes a column bigint changes the catalog too")
+                ? NotPreparable("changed the catalog", "commit DDL, GRANT and ALTER SYSTEM in a separate transaction; a value that widens a column to bigint changes the catalog too")
             : transaction.Isolation == IsolationLevel.Serializable && Array.Find(tables, table => engine.Options.Shards?.IsSpread(table.SpaceId) == true) is { } spread
-                ? NotPreparable($"used table \"{spread.Name}\", which is spread over replicasets, in SERIALIZABLE", "use REPEATABLE READ")
+                ? NotPreparable($"used table \"{spread.Name}\", which is sharded over several replicasets, in SERIALIZABLE", "use REPEATABLE READ")
             : null;
         if (refusal is not null)
         {
@@ -243,7 +243,7 @@ public sealed partial class SqlSession
         if (commits && named.Awaited.Select(catalog.FindTableBySpace).FirstOrDefault() is { } table)
         {
             throw new DbException(
-                SqlStates.ObjectNotInPrerequisiteState, $"table \"{table.Name}\" of the prepared transaction waits for its rows", hint: "picodata restore --rows brings them");
+                SqlStates.ObjectNotInPrerequisiteState, $"table \"{table.Name}\" of the prepared transaction is waiting for its rows to be restored", hint: "load them with `picodata restore --rows`");
         }
     }
 

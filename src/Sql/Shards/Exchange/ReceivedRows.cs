@@ -79,7 +79,7 @@ internal sealed class ReceivedRows(FragmentExchange exchange, Outboxes own, IExc
     {
         if (place != exchange.Self)
         {
-            return (peers ?? throw new DbException(SqlStates.InternalError, "this instance has no way to the rows of others"))
+            return (peers ?? throw new DbException(SqlStates.InternalError, "this instance cannot fetch rows from other replicasets"))
                 .Fetch(exchange.Places[place], outbox, exchange.Self, cancel);
         }
 

@@ -196,10 +196,11 @@ public sealed class TableRestoreTests
         string[] before = cluster.Objects;
         (TypedObject[] Typed, string Words)[] refusals =
         [
-            ([Table("u", "free"), Table("t")], "nothing is ever overwritten"), ([Table("low", "free")], "is a partition"),
+            ([Table("u", "free"), Table("t")], "a restore never overwrites objects"), ([Table("low", "free")], "is a partition"),
             ([Table("u", "nowhere.u")], "no schema nowhere"), ([Table("u", "nowhere.public.u")], "no database nowhere"),
             ([Table("v")], "no table \"v\""), ([Schema("public")], "exists and holds"), ([Database("postgres")], "exists and holds"),
-            ([Schema("public", "pg_catalog")], "cannot be called"), ([Table("u", "a"), Table("t", "a")], "nothing is ever overwritten"),
+            ([Schema("public", "pg_catalog")], "cannot be called"),
+            ([Table("u", "a"), Table("t", "a")], "a restore never overwrites objects"),
         ];
         foreach ((TypedObject[] typed, string words) in refusals)
         {

@@ -103,7 +103,7 @@ public sealed class TwoPhaseTests
         await RunAsync(first, $"comment on table t is '{SqlEngine.AwaitsRowsMark}'");
         await RunAsync(first, "begin; update t set v = 10 where id = 1; prepare transaction 'x'");
         await using SqlBench bench = await AfterPowerLossAsync(first);
-        Assert.Contains("waits for its rows", (await Assert.ThrowsAsync<DbException>(() => RunAsync(bench, "commit prepared 'x'"))).Message, StringComparison.Ordinal);
+        Assert.Contains("is waiting for its rows", (await Assert.ThrowsAsync<DbException>(() => RunAsync(bench, "commit prepared 'x'"))).Message, StringComparison.Ordinal);
         await RunAsync(bench, "delete from t where id = 1; insert into t values (1, 1, 'a'); alter table t rename to whole; comment on table whole is null");
         Assert.Equal("(2) (3) (4)", await RunAsync(bench, "select id from whole order by id for update skip locked"));
         await RunAsync(bench, "commit prepared 'x'");

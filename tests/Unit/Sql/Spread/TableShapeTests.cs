@@ -17,9 +17,9 @@ public sealed class TableShapeTests
     [InlineData("truncate t", "it was truncated")]
     [InlineData("alter table t alter column n type text", "the type of a column was changed")]
     [InlineData("alter table t alter column v type varchar(3)", "the type of a column was changed")]
-    [InlineData("alter table t add column x int default 5", "it got a column with a default or a computed value")]
+    [InlineData("alter table t add column x int default 5", "a column with a default or a computed value was added")]
     [InlineData(
-        "alter table t add column x bigint generated always as (n + 1) stored", "it got a column with a default or a computed value")]
+        "alter table t add column x bigint generated always as (n + 1) stored", "a column with a default or a computed value was added")]
     public async Task A_change_is_named_when_stored_rows_would_be_wrong(string change, string? expected)
     {
         await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
