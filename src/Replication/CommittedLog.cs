@@ -116,7 +116,7 @@ public sealed class CommittedLog : IDisposable
         {
             int start = reader.Position;
             if (!RowHeader.TryRead(ref reader, out RowHeader header, out string problem) || (header.Type != RequestType.Nop && !reader.TrySkip()))
-                throw new InvalidOperationException($"a row of the own log cannot be read: {problem}");
+                throw new InvalidOperationException($"a row of this instance's log cannot be read: {problem}");
             if (header.Lsn > upTo)
                 break;
             if (header.Lsn <= afterLsn)

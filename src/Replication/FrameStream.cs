@@ -83,7 +83,7 @@ internal sealed class FrameStream(Stream stream) : IDisposable
     {
         ReadOnlySpan<byte> span = Body.Span;
         if (span.Length < headLength)
-            throw new InvalidDataException("a frame that is cut off");
+            throw new InvalidDataException("a truncated frame");
         int length = BinaryPrimitives.ReadInt32LittleEndian(span[(headLength - 8)..]);
         uint crc = BinaryPrimitives.ReadUInt32LittleEndian(span[(headLength - 4)..]);
         ReadOnlyMemory<byte> rows = Body[headLength..];
@@ -91,7 +91,7 @@ internal sealed class FrameStream(Stream stream) : IDisposable
         {
             unpacked.Clear();
             if ((codec ??= new ZstdCodec()).Decompress(rows.Span, unpacked, Math.Max(length, 0)) != UnpackResult.Done || unpacked.Length != length)
-                throw new InvalidDataException("packed rows that cannot be unpacked");
+                throw new InvalidDataException("compressed rows that cannot be decompressed");
             rows = unpacked.WrittenMemory;
         }
         return Crc32C.Compute(rows.Span) == crc ? rows : throw new InvalidDataException("rows with a wrong checksum");

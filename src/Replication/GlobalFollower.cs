@@ -96,7 +96,7 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
                     questions.Answer(question);
                     break;
                 default:
-                    throw new InvalidDataException($"a frame {frames.Kind} of {body.Length} bytes that does not belong here");
+                    throw new InvalidDataException($"unexpected frame {frames.Kind} of {body.Length} bytes");
             }
         }
     }

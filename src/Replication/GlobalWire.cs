@@ -50,6 +50,6 @@ internal sealed record GlobalOpening(Guid Cluster, string Name, GlobalPosition P
             && reader.TryReadString(out ReadOnlySpan<byte> uuid) && Guid.TryParse(uuid, out Guid cluster) && reader.TryReadString(out ReadOnlySpan<byte> name)
             && reader.TryReadInt64(out long term) && reader.TryReadInt64(out long lsn)
             ? new GlobalOpening(cluster, System.Text.Encoding.UTF8.GetString(name), new GlobalPosition(term, lsn))
-            : throw new PeerException(PeerFailure.Refused, $"not an opening of the service of global rows, version {GlobalWire.Version}");
+            : throw new PeerException(PeerFailure.Refused, $"invalid request for global rows: expected protocol version {GlobalWire.Version}");
     }
 }

@@ -24,7 +24,7 @@ internal static class LogComparison
             return new LogVerdict(false, null);
 #endif
         if (member.Term > 0 && !primary.Any(reign => reign.Term == member.Term))
-            return Copy(CopyReason.Diverged, $"the member holds rows of term {member.Term}, which no reign after it kept");
+            return Copy(CopyReason.Diverged, $"the member holds rows of term {member.Term}, which no later primary kept");
         foreach (ReignRow reign in primary)
         {
             if (reign.Term > member.Term)

@@ -90,7 +90,7 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
             problem = refusal ?? problem;
             refusal = null;
             // a primary that is away for an hour is one event, not one a second
-            environment.Log.Log(problem == told ? LogLevel.Debug : LogLevel.Information, "no stream from {Primary} at the moment: {Reason}", reign.Primary, problem);
+            environment.Log.Log(problem == told ? LogLevel.Debug : LogLevel.Information, "replication from {Primary} is interrupted: {Reason}", reign.Primary, problem);
             told = problem;
             try
             {
@@ -141,7 +141,7 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
         {
             case FrameKind.Accept when body.Length >= 24 && ReplicationWire.ReadLong(body, 0) == reign.Term:
                 if (told is not null)
-                    environment.Log.LogInformation("the stream from {Primary} is open again", reign.Primary);
+                    environment.Log.LogInformation("replication from {Primary} has resumed", reign.Primary);
                 problem = told = null;
                 node.TakeCommit(reign.Term, ReplicationWire.ReadLong(body, 2));
                 return true;
@@ -162,7 +162,7 @@ internal sealed class PrimaryFollower(ReplicationNode node, Database database, R
                 node.NeedCopy(new CopyNeed((CopyReason)body[0], System.Text.Encoding.UTF8.GetString(body[1..])));
                 return false;
             default:
-                throw new InvalidDataException($"a frame {frames.Kind} of {body.Length} bytes that does not belong here");
+                throw new InvalidDataException($"unexpected frame {frames.Kind} of {body.Length} bytes");
         }
     }
 

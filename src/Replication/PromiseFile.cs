@@ -42,7 +42,7 @@ public sealed class PromiseFile
         string text = Encoding.ASCII.GetString(bytes, 0, file.Read(0, bytes));
         string[] words = text.TrimEnd('\n').Split(' ');
         if (words.Length != 2 || !long.TryParse(words[0], NumberStyles.None, CultureInfo.InvariantCulture, out long found) || text != Line(found))
-            throw new CorruptionException(DamageKinds.ApplyError, path, 0, "a term and its checksum", $"'{text}'", "move the file away only when no election can be under way, then start again");
+            throw new CorruptionException(DamageKinds.ApplyError, path, 0, "a term and its checksum", $"'{text}'", "move the file away only when no election can be in progress, then start the instance again");
         return new PromiseFile(files, directory, found);
     }
 

@@ -32,8 +32,8 @@ internal sealed class Questions(TimeProvider time)
         catch (TimeoutException)
         {
             throw new DbException(
-                SqlStates.ConnectionFailure, $"it is not known whether the rows here are current: no answer from their primary within {Patience.TotalSeconds:F0} s",
-                hint: "`picodata status` tells whether there is one; connect with read_preference = any to read what is here");
+                SqlStates.ConnectionFailure, $"cannot confirm that this instance's rows are current: no answer from the primary within {Patience.TotalSeconds:F0} s",
+                hint: "check with `picodata status` that there is a primary, or connect with read_preference = any to read rows that may be stale");
         }
     }
 

@@ -80,18 +80,18 @@ public static class ReplicaCopy
         while (true)
         {
             if (!await frames.ReadAsync(silence.Token).ConfigureAwait(false))
-                throw new EndOfStreamException("the primary broke off the copy");
+                throw new EndOfStreamException("the primary aborted the copy");
             silence.Begin();
             if (frames.Kind == FrameKind.ImageEnd)
                 break;
             if (frames.Kind != FrameKind.ImageRows)
-                throw new InvalidDataException($"a frame {frames.Kind} in a copy");
+                throw new InvalidDataException($"unexpected frame {frames.Kind} in a copy");
             Take(frames.Rows(ReplicationWire.ImageHead), (space, tuple) => snapshot.Add(space, tuple.Span));
             request.OnProgress(snapshot.Rows);
         }
         long sent = ReplicationWire.ReadLong(frames.Body.Span, 0);
         if (sent != snapshot.Rows)
-            throw new InvalidDataException($"{sent} rows were sent, {snapshot.Rows} came");
+            throw new InvalidDataException($"{sent} rows were sent, but {snapshot.Rows} were received");
         snapshot.Complete();
         return lsn;
     }
@@ -101,7 +101,7 @@ public static class ReplicaCopy
         if (!await frames.ReadAsync(cancel).ConfigureAwait(false))
             throw new EndOfStreamException("the primary closed the stream");
         if (frames.Kind != kind || frames.Body.Length < 8)
-            throw new InvalidDataException($"a frame {frames.Kind} where {kind} should be");
+            throw new InvalidDataException($"expected frame {kind}, got {frames.Kind}");
     }
 
     /// <summary>Tells the rows of an IMAGE_ROWS frame.</summary>
@@ -110,11 +110,11 @@ public static class ReplicaCopy
         while (rows.Length > 0)
         {
             if (rows.Length < 8)
-                throw new InvalidDataException("rows of a copy that are cut off");
+                throw new InvalidDataException("truncated rows in a copy");
             uint space = System.Buffers.Binary.BinaryPrimitives.ReadUInt32LittleEndian(rows.Span);
             int length = System.Buffers.Binary.BinaryPrimitives.ReadInt32LittleEndian(rows.Span[4..]);
             if (length < 0 || length > rows.Length - 8)
-                throw new InvalidDataException("rows of a copy that are cut off");
+                throw new InvalidDataException("truncated rows in a copy");
             tell(space, rows.Slice(8, length));
             rows = rows[(8 + length)..];
         }

@@ -192,7 +192,7 @@ internal sealed class ReplicaFeed : IReplicaFeed, IDisposable
                 await ShipAsync(log, cancel).ConfigureAwait(false);
                 return true;
             }
-            reason = $"the log does not reach back to LSN {cursor} any more";
+            reason = $"the log no longer reaches back to LSN {cursor}";
         }
         catch (CorruptionException hole)
         {
@@ -200,7 +200,7 @@ internal sealed class ReplicaFeed : IReplicaFeed, IDisposable
         }
         catch (FileNotFoundException)
         {
-            reason = $"the log does not reach back to LSN {cursor} any more";
+            reason = $"the log no longer reaches back to LSN {cursor}";
         }
         finally
         {

@@ -32,7 +32,7 @@ public sealed partial class ReplicationNode
         }
         LogVerdict verdict = LogComparison.Compare(database.Reigns(), database.LogLsn, asked.Position);
         if (verdict.IsOlderPrimary)
-            throw new PeerException(PeerFailure.Refused, $"{asked.Name} has rows of term {asked.Position.Term}, this primary is of term {present.Term}");
+            throw new PeerException(PeerFailure.Refused, $"{asked.Name} has rows of term {asked.Position.Term}, but this primary is in term {present.Term}");
         CopyNeed? need = verdict.Need ?? (asked.Component == database.LogComponent ? null
             : new CopyNeed(CopyReason.Diverged, $"the member's log is component {asked.Component} of the vector clock, the primary's {database.LogComponent}"));
         if (need is not null)
@@ -50,7 +50,7 @@ public sealed partial class ReplicationNode
     {
         GlobalOpening asked = GlobalOpening.Decode(opening.Span);
         if (asked.Cluster != options.ClusterUuid)
-            throw new PeerException(PeerFailure.Refused, $"{asked.Name} is of cluster {asked.Cluster}, this is {options.ClusterUuid}");
+            throw new PeerException(PeerFailure.Refused, $"{asked.Name} belongs to cluster {asked.Cluster}, not to {options.ClusterUuid}");
         await AsPrimaryAsync(async (present, ended) =>
         {
             using var feed = new GlobalFeed(present, database, commit => IsCurrent(present, commit), options.MostRowsBehind, environment.Time, stream);
@@ -107,7 +107,7 @@ public sealed partial class ReplicationNode
     {
         Disk.Refused();
         Volatile.Write(ref seenTerm, -1); // the row of a reign may be among them
-        follower?.Break($"the log here cannot be written: {reason}");
+        follower?.Break($"this instance's log cannot be written: {reason}");
         if (primary is not null && Role == ReplicationRole.Primary && lsn < Volatile.Read(ref reignLsn))
         {
             Volatile.Write(ref reignIsLost, true);
@@ -126,22 +126,22 @@ public sealed partial class ReplicationNode
     private PrimaryReign Admit(Opening asked)
     {
         if (asked.Cluster != options.ClusterUuid)
-            throw new PeerException(PeerFailure.Refused, $"{asked.Name} is of cluster {asked.Cluster}, this is {options.ClusterUuid}");
+            throw new PeerException(PeerFailure.Refused, $"{asked.Name} belongs to cluster {asked.Cluster}, not to {options.ClusterUuid}");
         if (asked.Replicaset != database.ReplicasetUuid)
-            throw new PeerException(PeerFailure.Refused, $"{asked.Name} is of replicaset {asked.Replicaset}, this is {database.ReplicasetUuid}");
+            throw new PeerException(PeerFailure.Refused, $"{asked.Name} belongs to replicaset {asked.Replicaset}, not to {database.ReplicasetUuid}");
         if (primary is not { } present || Role != ReplicationRole.Primary || Volatile.Read(ref reignIsLost))
             throw new PeerException(PeerFailure.Refused, $"{options.Name} is not primary");
         if (asked.Promised > present.Term)
-            throw new PeerException(PeerFailure.Refused, $"{asked.Name} has promised term {asked.Promised}, this primary is of term {present.Term}");
+            throw new PeerException(PeerFailure.Refused, $"{asked.Name} has promised term {asked.Promised}, but this primary is in term {present.Term}");
         return present.Reign.Members.Any(member => member.Name == asked.Name && member.Uuid == asked.Instance) ? present
-            : throw new PeerException(PeerFailure.Refused, $"{asked.Name} ({asked.Instance}) is no member of the replicaset, as far as {options.Name} knows");
+            : throw new PeerException(PeerFailure.Refused, $"{asked.Name} ({asked.Instance}) is not a member of the replicaset, as far as {options.Name} knows");
     }
 
     private async Task FeedAsync(PrimaryReign present, Opening asked, Stream stream, CancellationToken cancel)
     {
         using var feed = new ReplicaFeed(present, database, options, environment.Time, asked, stream) { IsCurrent = commit => IsCurrent(present, commit) };
         if (!present.Attach(feed, asked.Instance, asked.Position.Lsn))
-            throw new PeerException(PeerFailure.Refused, $"{options.Name} is not primary of {asked.Name} any more");
+            throw new PeerException(PeerFailure.Refused, $"{options.Name} is no longer the primary of {asked.Name}");
         negotiation.Set();
         try
         {
@@ -149,7 +149,7 @@ public sealed partial class ReplicationNode
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException or InvalidDataException or PeerException or ObjectDisposedException)
         {
-            environment.Log.LogInformation("the stream to {Replica} has ended: {Reason}", asked.Name, ended is OperationCanceledException ? "its connection is closed" : ended.Message);
+            environment.Log.LogInformation("replication to {Replica} has ended: {Reason}", asked.Name, ended is OperationCanceledException ? "its connection is closed" : ended.Message);
         }
         finally
         {
@@ -169,7 +169,7 @@ public sealed partial class ReplicationNode
             // R8: rows of that term are here from before a restart; what the others have beyond them is not known here
             reign = newer;
             SetRole(ReplicationRole.Waiting);
-            problem = $"was primary of term {newer.Term} before it started; waits for a higher term";
+            problem = $"was primary of term {newer.Term} before it restarted; waiting for a higher term";
             return;
         }
         Bar(newer.Term);
@@ -181,7 +181,7 @@ public sealed partial class ReplicationNode
             // R4: only somebody who was never in sync can have less than what is committed
             reign = newer;
             SetRole(ReplicationRole.Fenced);
-            problem = $"cannot be primary: rows up to LSN {known} are committed, the log here ends at {database.SyncedLogLsn}";
+            problem = $"cannot be primary: rows up to LSN {known} are committed, but its log ends at {database.SyncedLogLsn}";
             environment.Log.LogError("{Name} {Problem}", options.Name, problem);
             return;
         }
@@ -251,8 +251,8 @@ public sealed partial class ReplicationNode
     }
 
     private static DbException TooFewCopies(Reign reign) => new(
-        SqlStates.ReadOnlySqlTransaction, $"{reign.InSync.Count} of the replicaset's members are in sync, min_in_sync asks for {reign.MinInSync}",
-        hint: $"bring a replica back, or do with less: ALTER SYSTEM SET min_in_sync = {reign.InSync.Count}");
+        SqlStates.ReadOnlySqlTransaction, $"{reign.InSync.Count} of the replicaset's members are in sync, but min_in_sync requires {reign.MinInSync}",
+        hint: $"bring a replica back, or lower the requirement: ALTER SYSTEM SET min_in_sync = {reign.InSync.Count}");
 
     private async Task FollowAsync(Reign newer)
     {
@@ -398,7 +398,7 @@ public sealed partial class ReplicationNode
 
     private async Task ProposeAsync(PrimaryReign present, InSyncChange change)
     {
-        environment.Log.LogInformation("{Member} is to be {Change} the in-sync set: {Reason}", change.Member, change.Adds ? "taken into" : "taken out of", change.Reason);
+        environment.Log.LogInformation("{Member} will be {Change} the in-sync set: {Reason}", change.Member, change.Adds ? "added to" : "removed from", change.Reason);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(disposing.Token, present.Ended);
         Reign known = present.Reign;
         Reign answer = change.Adds

@@ -19,7 +19,7 @@ public sealed partial class ReplicationNode
     internal DiskWatch Disk { get; }
 
     private static DbException CutOff() => new(
-        SqlStates.AdminShutdown, "this instance has lost touch with its cluster, and another may be primary by now", hint: "connect to another instance; `picodata status` there tells who is primary");
+        SqlStates.AdminShutdown, "this instance has lost contact with its cluster, and another instance may now be primary", hint: "connect to another instance; `picodata status` there shows the primary");
 
     private string? TryDisk(bool tries)
     {
@@ -64,10 +64,10 @@ public sealed partial class ReplicationNode
         else if (!IsCutOff && environment.Time.GetElapsedTime(Volatile.Read(ref touchedAt)) > options.TouchLimit)
         {
             Volatile.Write(ref isCutOff, true);
-            problem = $"no lease for {options.TouchLimit.TotalSeconds:F0} s: this instance has lost touch with its cluster";
+            problem = $"no lease for {options.TouchLimit.TotalSeconds:F0} s: this instance has lost contact with its cluster";
             environment.Log.LogWarning("{Name} ends its sessions: {Problem}", options.Name, problem);
             SetWritable(present);
-            database.FailUnacknowledged("this instance has lost touch with its cluster");
+            database.FailUnacknowledged("this instance has lost contact with its cluster");
         }
     }
 }

@@ -163,7 +163,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
             Disk.Refused();
             pending = newer;
             pendingAt = environment.Time.GetTimestamp();
-            problem = $"the reign of {newer.Primary} cannot be followed: {failure.Message}";
+            problem = $"cannot follow primary {newer.Primary}: {failure.Message}";
             throw;
         }
         finally
@@ -180,7 +180,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
             if (Role is ReplicationRole.Stopped or ReplicationRole.NeedsCopy)
                 throw new PeerException(PeerFailure.Refused, $"{options.Name} cannot be promoted: it is {Role}");
             if (term < promise.Term)
-                throw new PeerException(PeerFailure.Refused, $"{options.Name} has promised term {promise.Term}, {term} is lower");
+                throw new PeerException(PeerFailure.Refused, $"{options.Name} has promised term {promise.Term}, and refuses the lower term {term}");
             if (reign?.Term == term && Role is ReplicationRole.Primary or ReplicationRole.Following)
                 return Position; // a late repetition: that election is over
             // first: when it cannot be kept (a full disk), nothing has happened; when what follows is broken off, the governor sees a promise that nobody has met
@@ -300,10 +300,10 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
             if (!PlantedBugs.SkipsTermCheck)
 #endif
             if (term < Volatile.Read(ref barred))
-                throw new InvalidDataException($"rows of term {term}, but term {barred} was promised");
+                throw new InvalidDataException($"received rows of term {term} after promising term {barred}");
             database.ApplyShipped(rows, afterLsn);
             if (database.LogLsn != lastLsn)
-                throw new InvalidDataException($"rows up to LSN {lastLsn} were announced, {database.LogLsn} was reached");
+                throw new InvalidDataException($"rows up to LSN {lastLsn} were announced, but the log reached LSN {database.LogLsn}");
         }
     }
 
@@ -322,10 +322,10 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
     }
 
     private static DbException NotPrimary() =>
-        new(SqlStates.SerializationFailure, "this instance is not the primary of its replicaset", hint: "connect to the primary, or try again: a new one may be about to be chosen");
+        new(SqlStates.SerializationFailure, "this instance is not the primary of its replicaset", hint: "connect to the primary, or try again: a failover may be in progress");
 
     private static DbException HandingOver() =>
-        new(SqlStates.SerializationFailure, "this instance is handing its role over to another", hint: "run the transaction again");
+        new(SqlStates.SerializationFailure, "this instance is handing the primary role over to another instance", hint: "run the transaction again");
 
     private long SyncedAndLeave()
     {
@@ -367,7 +367,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
         if (Role != ReplicationRole.Waiting)
             return;
         SetRole(ReplicationRole.Fenced);
-        problem = $"has promised term {promise.Term}, the present one is {lower.Term}";
+        problem = $"has promised term {promise.Term}, but the current term is {lower.Term}";
     }
 
     /// <summary>From here on no row of a lower term is applied.</summary>

@@ -87,12 +87,12 @@ internal sealed record Opening(Guid Replicaset, Guid Cluster, string Name, Guid 
     {
         var reader = new MsgPackReader(bytes);
         if (!reader.TryReadArrayHead(out int fields) || fields < 11 || !reader.TryReadInt64(out long version) || version != ReplicationWire.Version)
-            throw new PeerException(PeerFailure.Refused, "not an opening of the replication protocol, version 1");
+            throw new PeerException(PeerFailure.Refused, "invalid replication request: expected protocol version 1");
         if (TryReadUuid(ref reader, out Guid replicaset) && TryReadUuid(ref reader, out Guid cluster) && reader.TryReadString(out ReadOnlySpan<byte> name)
             && TryReadUuid(ref reader, out Guid instance) && reader.TryReadInt32(out int component) && reader.TryReadInt64(out long promised)
             && reader.TryReadInt64(out long term) && reader.TryReadInt64(out long lsn) && reader.TryReadInt64(out long wish) && reader.TryReadBoolean(out bool mayPack))
             return new Opening(replicaset, cluster, System.Text.Encoding.UTF8.GetString(name), instance, component, promised, new ReplicaPosition(term, lsn), wish == 1, mayPack);
-        throw new PeerException(PeerFailure.Refused, "an opening of the replication protocol that cannot be read");
+        throw new PeerException(PeerFailure.Refused, "malformed replication request");
     }
 
     private static bool TryReadUuid(ref MsgPackReader reader, out Guid uuid)

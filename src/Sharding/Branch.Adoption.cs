@@ -34,8 +34,8 @@ public sealed partial class Branch
 
     private static DbException LostBlock() => new(
         SqlStates.SerializationFailure,
-        "the replicaset that ran the transaction has given it up",
-        "an instance or a connection between two of them has failed, or has stood still for about a second",
+        "the replicaset that ran the transaction has aborted it",
+        "an instance or a connection between instances has failed, or has stalled for about a second",
         "run the transaction again");
 
     /// <summary>For the mover. Nobody else may write its table, so a lock in its way belongs to a rollback that is on its way.</summary>

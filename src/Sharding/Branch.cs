@@ -108,7 +108,7 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     public async ValueTask<BranchRows> RunAsync(ReadOnlyMemory<byte> fragment, CancellationToken stop = default)
     {
         await OpenViewAsync(default).ConfigureAwait(false);
-        IFragments engine = Fragments ?? throw new DbException(SqlStates.ConnectionFailure, "the instance that has the rows is starting", hint: "try again");
+        IFragments engine = Fragments ?? throw new DbException(SqlStates.ConnectionFailure, "the instance that holds the rows is starting", hint: "try again");
         var ending = CancellationTokenSource.CreateLinkedTokenSource(statement);
         return await BeginScanAsync(new Scan(engine.Open(transaction, fragment, ending.Token), null, []) { Computing = ending }, stop).ConfigureAwait(false);
     }
@@ -202,7 +202,7 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
                 continue;
             rows.WriteRaw(found.Tuple.Span);
             if (found.Outcome != WriteOutcome.Done || (await WaitHereAsync(() => WriteAsync(BranchWrite.Delete, spaceId, key, default)).ConfigureAwait(false)).Outcome != WriteOutcome.Done)
-                throw new DbException(SqlStates.InternalError, $"a row that moves met {found.Outcome}");
+                throw new DbException(SqlStates.InternalError, $"unexpected result of moving a row: {found.Outcome}");
         }
         return new BranchRows(rows.WrittenMemory, end < primaryKeys.Length ? end : 0);
     }

@@ -82,7 +82,7 @@ internal sealed class BranchFrames(Stream stream)
         if (Kind == BranchCall.Done)
             return new BranchReply(body.ReadInt64(), body.ReadInt64(), body.ReadInt64(), Body[body.Position..]);
         if (Kind != BranchCall.Failed)
-            throw new InvalidDataException($"a frame {Kind} of {Body.Length} bytes that does not belong here");
+            throw new InvalidDataException($"unexpected frame {Kind} of {Body.Length} bytes");
         string? Text(ref MsgPackReader from) => from.TryReadNil() ? null : from.ReadString();
         throw new DbException(Text(ref body)!, Text(ref body)!, Text(ref body), Text(ref body)) { TableName = Text(ref body), ConstraintName = Text(ref body) };
     }

@@ -126,7 +126,7 @@ internal sealed class BranchLink(Stream stream, long number, TimeProvider time, 
                 if (!isPrimary())
                     throw new IOException("another instance is primary");
             }
-            throw new EndOfStreamException("the owner closed the stream");
+            throw new EndOfStreamException("its primary closed the connection");
         }
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
@@ -145,7 +145,7 @@ internal sealed class BranchLink(Stream stream, long number, TimeProvider time, 
     {
         return await ReadAsync(cancel).ConfigureAwait(false) && frames.Kind == BranchCall.Prepared
             ? Uuids(frames.Body.Span)
-            : throw new EndOfStreamException("the owner ended the handshake");
+            : throw new EndOfStreamException("its primary ended the handshake");
     }
 
     public void Close(string reason)
@@ -167,7 +167,7 @@ internal sealed class BranchLink(Stream stream, long number, TimeProvider time, 
 
     private void Break(Exception failure)
     {
-        Close(failure is TimeoutException ? $"the owner was silent for {BranchWire.Silence.TotalSeconds} s" : failure.Message);
+        Close(failure is TimeoutException ? $"its primary did not respond for {BranchWire.Silence.TotalSeconds} s" : failure.Message);
         lost(this);
     }
 

@@ -51,7 +51,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
     {
         BranchOpening asked = BranchOpening.Decode(opening.Span);
         if (asked.Cluster != cluster)
-            throw new PeerException(PeerFailure.Refused, $"{asked.Name} is of cluster {asked.Cluster}, this is {cluster}");
+            throw new PeerException(PeerFailure.Refused, $"{asked.Name} belongs to cluster {asked.Cluster}, not to {cluster}");
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var visit = new Visit(ending);
         Visit[] older = Admit(asked, visit);
@@ -65,7 +65,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException or InvalidDataException or ObjectDisposedException or PeerException or DbException)
         {
-            log.LogDebug("a stream of branches of {Coordinator} has ended: {Reason}", asked.Name, ended.Message);
+            log.LogDebug("a transaction stream from {Coordinator} has ended: {Reason}", asked.Name, ended.Message);
         }
         finally
         {
@@ -77,7 +77,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
 
     /// <summary>Answers another owner's call of <see cref="PartProcedure"/>. Throws <see cref="PeerException"/> when this reign cannot tell.</summary>
     public ValueTask<ReadOnlyMemory<byte>> AnswerPartAsync(ReadOnlyMemory<byte> arguments) =>
-        prepared.Wide?.AnswerAsync(arguments) ?? throw new PeerException(PeerFailure.Refused, "no direct statements run here");
+        prepared.Wide?.AnswerAsync(arguments) ?? throw new PeerException(PeerFailure.Refused, "this instance does not run direct statements");
 
     public async ValueTask DisposeAsync()
     {
@@ -100,13 +100,13 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
         {
             // the database may be closed as soon as this is disposed of
             if (isDisposed)
-                throw new PeerException(PeerFailure.Refused, "not primary any more");
+                throw new PeerException(PeerFailure.Refused, "the instance is no longer primary");
             if (LaterTerm(asked.Term) is { } later)
                 throw Older(asked, later);
             if (known is { } last && !(asked.IsLaterThan(last) || (!asked.IsHandshake && asked.Process == last.Process)))
                 throw Older(asked, last.Term);
             if (!asked.IsHandshake && (!isSettled || !asked.IsOfSameHandshake(known!)))
-                throw new PeerException(PeerFailure.Refused, "a handshake is due", BranchWire.NotShaken);
+                throw new PeerException(PeerFailure.Refused, "a handshake is required first", BranchWire.NotShaken);
             Visit[] older = [];
             if (asked.IsHandshake)
                 (older, known, isSettled) = ([.. visits], asked, false);
@@ -122,7 +122,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
     private void CheckTerm(BranchOpening asked, long term)
     {
         if (LaterTerm(term) is { } later)
-            throw new DbException(SqlStates.SerializationFailure, $"the transaction began in term {term} of the home replicaset, it is in term {later}", hint: "run the transaction again");
+            throw new DbException(SqlStates.SerializationFailure, $"the transaction began in term {term} of the home replicaset, which is now in term {later}", hint: "run the transaction again");
         lock (gate)
         {
             if (asked.Process == known!.Process && term > known.Term)
@@ -131,7 +131,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
     }
 
     private static PeerException Older(BranchOpening asked, long term) =>
-        new(PeerFailure.Refused, $"{asked.Name} coordinates in term {asked.Term}, a coordinator of term {term} is known");
+        new(PeerFailure.Refused, $"{asked.Name} coordinates in term {asked.Term}, but there is already a coordinator of term {term}");
 
     private async Task ShakeAsync(BranchOpening asked, Visit[] older, BranchFrames frames, BranchStream serving, CancellationToken cancel)
     {
@@ -143,10 +143,10 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
             question.WriteBinary(id.ToByteArray());
         await frames.SendAsync(cancel).ConfigureAwait(false);
         if (!await frames.ReadAsync(cancel).ConfigureAwait(false) || frames.Kind != BranchCall.Decided)
-            throw new InvalidDataException("the coordinator did not say what became of transactions");
+            throw new InvalidDataException("the coordinator did not report the outcome of prepared transactions");
         HashSet<Guid> committed = Committed(open, frames.Body.Span);
         await serving.WaitAsync(SettleAsync(committed, cancel)).ConfigureAwait(false);
-        log.LogInformation("{Coordinator} coordinates here in term {Term}; {Committed} of {Count} transactions that were prepared were committed", asked.Name, asked.Term, committed.Count, open.Count);
+        log.LogInformation("{Coordinator} is the transaction coordinator in term {Term}; {Committed} of {Count} prepared transactions were committed", asked.Name, asked.Term, committed.Count, open.Count);
         lock (gate)
             isSettled = asked.IsOfSameHandshake(known!);
         await frames.SendAsync(new BranchReply(Traces.IsOn ? BranchWire.TakesTraces : 0, 0, 0, default), cancel).ConfigureAwait(false);

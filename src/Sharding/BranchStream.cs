@@ -68,7 +68,7 @@ internal sealed class BranchStream(
             {
                 // behind a call that has no answer the next one may be here already
                 if (next.IsCompleted && !await next.ConfigureAwait(false))
-                    throw new IOException("the coordinator has gone");
+                    throw new IOException("the coordinator has disconnected");
                 if (next.IsCompleted && frames.Kind == BranchCall.Stop)
                     await making.CancelAsync().ConfigureAwait(false);
                 if (await EndsWithinAsync(next.IsCompleted ? running : Task.WhenAny(running, next), BranchWire.Heartbeat).ConfigureAwait(false))
@@ -257,7 +257,7 @@ internal sealed class BranchStream(
                 await Running.ConfirmAdoptionAsync().ConfigureAwait(false);
                 return default;
             default:
-                throw new InvalidDataException($"a frame {call} that does not belong here");
+                throw new InvalidDataException($"unexpected frame {call}");
         }
     }
 

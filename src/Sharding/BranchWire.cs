@@ -220,7 +220,7 @@ internal sealed record BranchOpening(Guid Cluster, string Name, long Term, Guid 
             && reader.TryReadInt64(out long term) && reader.TryReadString(out ReadOnlySpan<byte> life) && Guid.TryParse(life, out Guid process)
             && reader.TryReadInt64(out long number) && reader.TryReadBoolean(out bool isHandshake)
             ? new BranchOpening(cluster, System.Text.Encoding.UTF8.GetString(name), term, process, number, isHandshake)
-            : throw new PeerException(PeerFailure.Refused, $"not an opening of the service of branches, version {BranchWire.Version}");
+            : throw new PeerException(PeerFailure.Refused, $"invalid request for a transaction stream: expected protocol version {BranchWire.Version}");
     }
 
     /// <summary>True when this handshake ends what was opened by the other (S5).</summary>

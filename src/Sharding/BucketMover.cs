@@ -104,7 +104,7 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
             catch (Exception problem) when (!cancel.IsCancellationRequested)
             {
                 // the root of the loop: whatever it was, nothing is half done, and the next look finds out how things are
-                Tell($"buckets are not moved at the moment: {problem.Message}");
+                Tell($"rebalancing is delayed: {problem.Message}");
                 rest = Pause;
             }
 
@@ -214,7 +214,7 @@ public sealed class BucketMover(IMovableRows rows, IBucketPlan plan, TimeProvide
 
         refused.TryRemove((table.SpaceId, to), out _);
         Fit(moved);
-        log.LogDebug("{Count} buckets of table {Table} with {Rows} rows went to {Owner} in {Milliseconds:F0} ms", buckets.Count, table.SpaceId, moved.Rows, to, took.TotalMilliseconds);
+        log.LogDebug("{Count} buckets of table {Table} with {Rows} rows moved to {Owner} in {Milliseconds:F0} ms", buckets.Count, table.SpaceId, moved.Rows, to, took.TotalMilliseconds);
         return took;
     }
 

@@ -41,7 +41,7 @@ public sealed partial class Coordinator
         {
             if (life.IsCancellationRequested)
             {
-                throw new PeerException(PeerFailure.Refused, "not primary any more");
+                throw new PeerException(PeerFailure.Refused, "the instance is no longer primary");
             }
 
             permitStreams.RemoveAll(task => task.IsCompleted);
@@ -55,7 +55,7 @@ public sealed partial class Coordinator
         }
         catch (Exception ended) when (PermitWire.IsLoss(ended))
         {
-            environment.Log.LogDebug("a stream of permits of {Owner} has ended: {Reason}", owner.Replicaset, ended.Message);
+            environment.Log.LogDebug("the stream of direct statement permits to {Owner} has ended: {Reason}", owner.Replicaset, ended.Message);
         }
         finally
         {

@@ -78,7 +78,7 @@ public sealed partial class Coordinator
         ShardMap map = places.Count == 0 ? ShardMap.Unplaced(table.BucketCount, Home) : ShardMap.Of(places);
         ImmutableInterlocked.Update(ref spread, (tables, id) => tables.Add(id), table.SpaceId); // before anybody else can see the table
         return home.Insert(SystemSpaces.Schema, map.ToRow(table.SpaceId)).Outcome == WriteOutcome.Done
-            ? true : throw new DbException(SqlStates.InternalError, $"space {table.SpaceId} is new and has a map");
+            ? true : throw new DbException(SqlStates.InternalError, $"new table {table.SpaceId} already has a bucket map");
     }
 
     /// <inheritdoc/>
@@ -177,7 +177,7 @@ public sealed partial class Coordinator
         home.BeginStatement();
         await LockAsync(home, table, mode, cancel).ConfigureAwait(false);
         if (table.Definition is { } known && !ReferenceEquals(Database.Schema.Space(table.SpaceId), known))
-            throw new DbException(SqlStates.LockNotAvailable, "the table was changed in the meantime", hint: "it may be one now whose rows have to stay together");
+            throw new DbException(SqlStates.LockNotAvailable, "the table was changed concurrently", hint: "its rows may now have to stay on one replicaset");
         await move.BeginStatementAsync([new ShardAccess(table, default, needsView)], readsHome: true, cancel).ConfigureAwait(false);
         long moved = await change(move).ConfigureAwait(false);
         home.EndStatement();
@@ -196,8 +196,8 @@ public sealed partial class Coordinator
         catch (TimeoutException)
         {
             // rolling back gives up the wait
-            throw new DbException(SqlStates.LockNotAvailable, "the table is being used by a transaction that takes long",
-                hint: "pg_locks and pg_prepared_xacts show it");
+            throw new DbException(SqlStates.LockNotAvailable, "the table is being used by a long-running transaction",
+                hint: "find the transaction in pg_locks or pg_prepared_xacts");
         }
     }
 }

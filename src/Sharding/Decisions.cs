@@ -117,7 +117,7 @@ internal sealed class Decisions : IDecisions
         foreach (string owner in decision.Owners.Keys)
             row.WriteString(owner);
         if (part.Insert(SystemSpaces.Schema, row.WrittenSpan) is { Outcome: not WriteOutcome.Done } refused)
-            throw new DbException(SqlStates.InternalError, $"the decision of a transaction could not be written: {refused.Outcome}");
+            throw new DbException(SqlStates.InternalError, $"the commit decision of a transaction could not be written: {refused.Outcome}");
     }
 
     /// <summary>The row is acknowledged.</summary>
@@ -139,7 +139,7 @@ internal sealed class Decisions : IDecisions
     /// <summary>Nobody here knows whether the row survives: the next reign will.</summary>
     public static void Lost(Decision decision)
     {
-        decision.Outcome.TrySetException(new DbException(SqlStates.StatementCompletionUnknown, $"whether transaction {decision.Id} was committed is known to the next primary of the replicaset that decides it"));
+        decision.Outcome.TrySetException(new DbException(SqlStates.StatementCompletionUnknown, $"the outcome of transaction {decision.Id} is unknown until the replicaset that decides it has a new primary"));
         _ = decision.Outcome.Task.Exception; // nobody may ever ask
     }
 
@@ -257,7 +257,7 @@ internal sealed class Decisions : IDecisions
             catch (Exception failure) when (failure is DbException or OperationCanceledException)
             {
                 // they go with later ones, or the next reign finds them, and that nobody has such a transaction any more
-                log.LogDebug("rows of {Count} decisions stay for now: {Reason}", rows.Count, failure.Message);
+                log.LogDebug("the records of {Count} commit decisions could not be removed yet: {Reason}", rows.Count, failure.Message);
                 lock (gate)
                 {
                     done.AddRange(rows);

@@ -36,7 +36,7 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Co
 
     /// <summary>The error of a statement that needs an owner that is away.</summary>
     public static DbException Away(string name, Exception? cause) => new(
-        SqlStates.ConnectionFailure, $"replicaset {name} cannot be reached{(cause is null ? "" : ": " + cause.Message)}", hint: "run the transaction again when it has a primary", cause: cause);
+        SqlStates.ConnectionFailure, $"replicaset {name} cannot be reached{(cause is null ? "" : ": " + cause.Message)}", hint: "run the transaction again when the replicaset has a primary", cause: cause);
 
     /// <summary>Begins a branch, behind the handshake that is due. Never called in the gate.</summary>
     public async ValueTask<Place> BeginAsync(IsolationLevel isolation, CancellationToken cancel)

@@ -53,7 +53,7 @@ internal sealed class OwnerLinks(string replicaset, IPeerNetwork network, Owners
                 if (link.IsAlive)
                     return link;
                 open.Remove(link);
-                link.Close("the owner closed the stream");
+                link.Close("its primary closed the connection");
             }
             return null;
         }
@@ -71,7 +71,7 @@ internal sealed class OwnerLinks(string replicaset, IPeerNetwork network, Owners
             }
             open.Remove(link);
         }
-        link.Close("the stream is not needed any more");
+        link.Close("the stream is no longer needed");
     }
 
     /// <summary>Shakes hands, unless somebody has begun to after this call.</summary>
@@ -155,8 +155,8 @@ internal sealed class OwnerLinks(string replicaset, IPeerNetwork network, Owners
                 return link;
             }
         }
-        link.Close("the coordinator ends");
-        throw new PeerException(PeerFailure.Unreachable, "the coordinator ends");
+        link.Close("the coordinator is stopping");
+        throw new PeerException(PeerFailure.Unreachable, "the coordinator is stopping");
     }
 
     /// <summary>L1.</summary>
@@ -173,7 +173,7 @@ internal sealed class OwnerLinks(string replicaset, IPeerNetwork network, Owners
             idle.Clear();
         }
         foreach (BranchLink link in over)
-            link.Close("the connection to the owner is renewed");
+            link.Close("the connection to its primary is being reopened");
     }
 
     private void Forget(BranchLink link)

@@ -79,7 +79,7 @@ internal sealed class ShardMap
             ownerOf.AsSpan(first, behind - first).Fill((ushort)reader.ReadUInt32());
             first = behind;
         }
-        return first == ownerOf.Length ? new ShardMap(owners, ownerOf) : throw new DbException(SqlStates.DataCorrupted, $"the map of space {SpaceOf(row)} ends with bucket {first} of {ownerOf.Length}");
+        return first == ownerOf.Length ? new ShardMap(owners, ownerOf) : throw new DbException(SqlStates.DataCorrupted, $"the bucket map of table {SpaceOf(row)} ends with bucket {first} of {ownerOf.Length}");
     }
 
     /// <param name="bucket">From 1.</param>

@@ -226,5 +226,5 @@ internal sealed partial class ShardedTransaction
     }
 
     private static DbException Unknown(Exception cause) => new(
-        SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {cause.Message}", hint: "look for its effects, then decide whether to run it again", cause: cause);
+        SqlStates.StatementCompletionUnknown, $"it is not known whether the transaction was committed: {cause.Message}", hint: "check whether its changes are present before you run it again", cause: cause);
 }

@@ -17,7 +17,7 @@ internal sealed partial class ShardedTransaction
     public Task? BringHome(SpreadTable table)
     {
         if (IsForLife)
-            throw new DbException(SqlStates.FeatureNotSupported, "a table that is spread over replicasets cannot be changed in REPEATABLE READ", hint: "run it in READ COMMITTED");
+            throw new DbException(SqlStates.FeatureNotSupported, "a table that is sharded over several replicasets cannot be changed in REPEATABLE READ", hint: "run the statement in READ COMMITTED");
         foreach (string owner in coordinator.Maps.Newest(home, table).Owners.Where(owner => owner != coordinator.Home))
             BringHomeAsync(table, PlaceOf(owner, needsView: false)).GetAwaiter().GetResult();
         Forget(table);
@@ -62,7 +62,7 @@ internal sealed partial class ShardedTransaction
     {
         SpreadTable table = found.Table;
         if (found.IsOver)
-            throw new DbException(SqlStates.LockNotAvailable, "the table was changed while rows that move were looked for", hint: "they are looked for anew");
+            throw new DbException(SqlStates.LockNotAvailable, "the table was changed while the rebalancer was scanning it", hint: "the rebalancer will scan it again");
         ShardMap map = coordinator.Maps.Newest(home, table);
         long moved = 0;
         foreach (IGrouping<string, int> group in buckets.Distinct().Where(bucket => map.OwnerOf(bucket) != target).GroupBy(map.OwnerOf))
@@ -100,7 +100,7 @@ internal sealed partial class ShardedTransaction
             {
                 int bucket = BucketHash.Of(page.Span[row], table.KeyFields, table.BucketCount);
                 string target = targets.GetValueOrDefault(bucket)
-                    ?? throw new DbException(SqlStates.InvalidParameterValue, $"a row is of bucket {bucket}, which is not being filled");
+                    ?? throw new DbException(SqlStates.InvalidParameterValue, $"a row belongs to bucket {bucket}, which is not being filled");
                 if (map.OwnerOf(bucket) == lost)
                 {
                     (shares.GetValueOrDefault(target) ?? (shares[target] = new MsgPackWriter())).WriteRaw(page.Span[row]);
@@ -237,6 +237,6 @@ internal sealed partial class ShardedTransaction
     private static void Expect(WriteResult result)
     {
         if (result.Outcome != WriteOutcome.Done)
-            throw new DbException(SqlStates.InternalError, $"a row that moves met {result.Outcome}");
+            throw new DbException(SqlStates.InternalError, $"unexpected result of moving a row: {result.Outcome}");
     }
 }

@@ -135,7 +135,7 @@ internal sealed partial class ShardedTransaction
         foreach ((SpreadTable table, Task<BranchAnswer> write) in all)
         {
             if (ResultOf(Wait(write), table) is { Outcome: not WriteOutcome.Done } result)
-                return result.Wait ?? throw new DbException(SqlStates.InternalError, $"a write to a locked row met {result.Outcome}");
+                return result.Wait ?? throw new DbException(SqlStates.InternalError, $"unexpected result of writing a locked row: {result.Outcome}");
         }
         return null;
     }
@@ -225,7 +225,7 @@ internal sealed partial class ShardedTransaction
 
     private static DbException Unplaced(SpreadTable table, int bucket) => new(
         SqlStates.ObjectNotInPrerequisiteState, $"Failed to get replicaset from bucket {bucket}: no replicaset of tier '{table.Tier}' is filled yet",
-        hint: $"a tier's first replicaset gets the buckets when it has replication_factor instances: start them with --tier {table.Tier}; `picodata status` tells how many there are");
+        hint: $"a tier's first replicaset gets the buckets when it has replication_factor instances: start them with --tier {table.Tier}; `picodata status` shows how many there are");
 
     private WriteResult InsertAt(string owner, SpreadTable table, ReadOnlySpan<byte> tuple)
     {

@@ -304,7 +304,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         if (reach.TryGetValue(table.SpaceId, out Reach? known))
             return known;
         if (!IsForLife)
-            throw new DbException(SqlStates.InternalError, $"a statement reads space {table.SpaceId} and did not say so");
+            throw new DbException(SqlStates.InternalError, $"a statement reads table {table.SpaceId} without having declared it");
         Reach all = ReachOf(new ShardAccess(table, default, NeedsView: true));
         reach.Add(table.SpaceId, all);
         if (IsSerializable)
@@ -333,7 +333,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         if (IsForLife && !places.ContainsKey(owner))
         {
             throw isLate
-                ? new DbException(SqlStates.SerializationFailure, "the transaction read before it came to a table that is spread over replicasets", hint: "run the transaction again")
+                ? new DbException(SqlStates.SerializationFailure, "the transaction took its snapshot before it first used a table that is sharded over several replicasets", hint: "run the transaction again")
                 : Owner.Away(owner, null);
         }
         if (places.TryGetValue(owner, out Place? known) && known.IsLost && known.Statement == statement)
@@ -344,7 +344,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
             Entered(place).BeginStatement(statement, IsForLife, cancel);
         return !needsView || place.HasView ? place
             : place.IsLost || (known is not null && known != place) ? throw Owner.Away(owner, null)
-            : throw new DbException(SqlStates.InternalError, $"a statement reads at {owner} and did not say so");
+            : throw new DbException(SqlStates.InternalError, $"a statement reads from replicaset {owner} without having declared it");
     }
 
     /// <summary>Waits for an owner, on the statement's own thread.</summary>

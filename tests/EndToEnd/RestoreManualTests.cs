@@ -91,7 +91,7 @@ public sealed class RestoreManualTests : IDisposable
         copied.Server = cluster.Directory.Sub("program/picodata");
         if (replicasets > 1)
         {
-            Assert.Contains("lacks their rows at default_2", (await copied.RefusesAsync()).Output);
+            Assert.Contains("lacks those on default_2", (await copied.RefusesAsync()).Output);
             return;
         }
 

@@ -121,7 +121,7 @@ public sealed class AppliedCatalog(Database database, ILogger log) : IAppliedIma
         image.Rows.Where(table => !ReferenceEquals(table.Value, other.Rows.GetValueOrDefault(table.Key))).SelectMany(table => table.Value.Values);
 
     private SpaceDef State() => database.Schema.Space(StateSpace)
-        ?? throw new InvalidOperationException($"the space {StateSpace} is missing: the system tables are made before the catalog is started");
+        ?? throw new InvalidOperationException($"table {StateSpace} is missing: the system tables must be created before the catalog is started");
 
     /// <summary>The system table of that name, when it is one in which rows that belong to the instance alone may be written.</summary>
     private SpaceDef? Projection(string table) => database.Schema.Space(table) is { IsLocal: true, IsView: false, Primary: not null } space ? space : null;
@@ -184,7 +184,7 @@ public sealed class AppliedCatalog(Database database, ILogger log) : IAppliedIma
         return written.Outcome switch
         {
             WriteOutcome.Done => null,
-            WriteOutcome.Duplicate => throw new InvalidDataException($"another row has its key of {written.Index?.Name}"),
+            WriteOutcome.Duplicate => throw new InvalidDataException($"another row has the same key in index {written.Index?.Name}"),
             _ => written.Wait ?? throw new InvalidDataException($"{space.Name}: {written.Outcome}"),
         };
     }
@@ -257,7 +257,7 @@ public sealed class AppliedCatalog(Database database, ILogger log) : IAppliedIma
         {
             reader.ReadArrayHead();
             if (reader.ReadInt64() is var version && version != Version)
-                throw new InvalidDataException($"the applied catalog in {StateSpace} is of version {version}: this program knows {Version}");
+                throw new InvalidDataException($"the applied catalog in {StateSpace} has version {version}: this program supports {Version}");
             long index = reader.ReadInt64(), term = reader.ReadInt64();
             head = CatalogImage.Empty with { Index = index, Term = term, Hash = reader.ReadUInt64() };
         }

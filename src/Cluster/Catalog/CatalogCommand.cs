@@ -49,7 +49,7 @@ public static class CatalogCommand
         int parts = reader.ReadArrayHead();
         long version = parts > 0 ? reader.ReadInt64() : 0;
         if (version != Version || parts != 4)
-            throw new InvalidDataException($"a catalog command of encoding {version} with {parts} parts: this program knows encoding {Version}; run the version that the leader runs");
+            throw new InvalidDataException($"a catalog command of encoding {version} with {parts} parts: this program supports encoding {Version}; run the version that the leader runs");
         Guid id = ReadId(ref reader);
         var expected = ImmutableArray.CreateBuilder<CatalogExpectation>(reader.ReadArrayHead());
         for (int i = expected.Capacity; i > 0; i--)
@@ -59,7 +59,7 @@ public static class CatalogCommand
         }
         ImmutableArray<CatalogChange> changes = ReadChanges(ref reader);
         if (!reader.AtEnd)
-            throw new InvalidDataException($"{reader.Remaining} bytes behind the end of a catalog command");
+            throw new InvalidDataException($"{reader.Remaining} bytes after the end of a catalog command");
         return new CatalogProposal(id, expected.MoveToImmutable(), changes);
     }
 

@@ -81,7 +81,7 @@ public static class CatalogSnapshot
         var reader = new MsgPackReader(bytes[Magic.Length..^SHA256.HashSizeInBytes]);
         Expect(6, reader.ReadArrayHead());
         if (reader.ReadInt64() is var version && version != Version)
-            throw new InvalidDataException($"a catalog snapshot of encoding {version}: this program knows {Version}");
+            throw new InvalidDataException($"a catalog snapshot of encoding {version}: this program supports {Version}");
         long index = reader.ReadInt64(), term = reader.ReadInt64();
         ulong hash = reader.ReadUInt64();
         var tables = ImmutableSortedDictionary.CreateBuilder<string, ImmutableSortedDictionary<string, CatalogRow>>(StringComparer.Ordinal);

@@ -52,7 +52,7 @@ internal static class FeedMessages
         var reader = new MsgPackReader(bytes);
         if (!reader.TryReadArrayHead(out int parts) || parts != 3 || !reader.TryReadInt64(out long version) || version != Version
             || !reader.TryReadInt64(out long index) || !reader.TryReadUInt64(out ulong hash))
-            throw new PeerException(PeerFailure.Refused, "the feed's opening is of another version");
+            throw new PeerException(PeerFailure.Refused, "the request for catalog updates has an unsupported protocol version");
         return (index, hash);
     }
 
@@ -91,7 +91,7 @@ internal static class FeedMessages
             return null;
         int length = BinaryPrimitives.ReadInt32BigEndian(head);
         if (length is <= 0 or > MaxBytes)
-            throw new InvalidDataException($"a message of {length} bytes in the catalog's feed");
+            throw new InvalidDataException($"a message of {length} bytes in the stream of catalog updates");
         byte[] body = new byte[length];
         await stream.ReadExactlyAsync(body, cancel).ConfigureAwait(false);
         return Decode(body);
@@ -114,7 +114,7 @@ internal static class FeedMessages
             case 2:
                 return CatalogSnapshot.DecodeImage(reader.ReadBinary());
             case var kind:
-                throw new InvalidDataException($"a message of kind {kind} in the catalog's feed");
+                throw new InvalidDataException($"a message of kind {kind} in the stream of catalog updates");
         }
     }
 

@@ -20,9 +20,9 @@ public sealed partial class ReplicatedCatalog
     {
         (long index, ulong hash) = FeedMessages.ReadOpening(opening.Span);
         if (!IsVoter)
-            throw new PeerException(PeerFailure.Refused, $"{options.Address} does not vote: it has no feed", CatalogCalls.NotALeader);
+            throw new PeerException(PeerFailure.Refused, $"{options.Address} is not a voter, so it cannot send catalog updates", CatalogCalls.NotALeader);
         FeedStart start = feed.Subscribe(index, hash)
-            ?? throw new PeerException(PeerFailure.Refused, $"{options.Address} is at index {board.Image.Index} of the catalog, behind {index}");
+            ?? throw new PeerException(PeerFailure.Refused, $"{options.Address} is at index {board.Image.Index} of the catalog, and has not reached index {index}");
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancel, stopping.Token);
         try
         {
@@ -92,7 +92,7 @@ public sealed partial class ReplicatedCatalog
             }
             catch (Exception unexpected)
             {
-                log.LogError(unexpected, "following the catalog failed; trying again");
+                log.LogError(unexpected, "receiving catalog updates failed; trying again");
                 await Timing.QuietAsync(environment.Time.WaitAsync(RetryPauseMax, cancel).AsTask()).ConfigureAwait(false);
             }
         }
@@ -120,7 +120,7 @@ public sealed partial class ReplicatedCatalog
         }
         catch (PeerException refused)
         {
-            log.LogDebug("no feed of the catalog from {Source}: {Reason}", source, refused.Message);
+            log.LogDebug("cannot get catalog updates from {Source}: {Reason}", source, refused.Message);
             if (refused.Failure == PeerFailure.Refused)
                 await AskForGroupAsync(source, cancel).ConfigureAwait(false);
         }
@@ -130,7 +130,7 @@ public sealed partial class ReplicatedCatalog
         }
         catch (Exception ended) when (ended is IOException or InvalidDataException or ObjectDisposedException || (ended is OperationCanceledException && !cancel.IsCancellationRequested))
         {
-            log.LogDebug("the catalog's feed from {Source} ended: {Reason}", source, ended.Message);
+            log.LogDebug("the stream of catalog updates from {Source} ended: {Reason}", source, ended.Message);
         }
         return isFed;
     }
@@ -150,7 +150,7 @@ public sealed partial class ReplicatedCatalog
                 Receive(image);
                 return true;
             default:
-                throw new InvalidDataException($"unexpected {message.GetType().Name} in the catalog's feed");
+                throw new InvalidDataException($"unexpected {message.GetType().Name} in the stream of catalog updates");
         }
     }
 
@@ -179,7 +179,7 @@ public sealed partial class ReplicatedCatalog
     /// </summary>
     private void DropImage(string source, DivergedException diverged)
     {
-        log.LogCritical(diverged, "this instance's catalog differs from that of {Source}; it is replaced by a whole image", source);
+        log.LogCritical(diverged, "this instance's catalog differs from that of {Source}; it is replaced by a full snapshot", source);
         lock (gate)
             board.Distrust();
     }

@@ -37,13 +37,13 @@ public sealed partial class ReplicatedCatalog
                 return;
             }
             await ChangePaceAsync(voting, pace.Lengthen, cancel).ConfigureAwait(false);
-            log.LogWarning("elections of the catalog's leader fail although a majority of its voters answers: this machine or another has too much to do; {Address} waits {Times} times as long in them now",
+            log.LogWarning("Raft elections fail although a majority of voters responds: this machine or another is overloaded; {Address} raises its election timeout to {Times} times the default",
                 options.Address, 1 << pace.Level);
         }
         else if (pace.IsTooLong && voting.Leader is not null)
         {
             await ChangePaceAsync(voting, pace.Shorten, cancel).ConfigureAwait(false);
-            log.LogInformation("the catalog's leader has stayed for a while: {Address} waits {Times} times the usual time in elections now", options.Address, 1 << pace.Level);
+            log.LogInformation("the Raft leader is stable: {Address} lowers its election timeout to {Times} times the default", options.Address, 1 << pace.Level);
         }
     }
 
@@ -96,13 +96,13 @@ public sealed partial class ReplicatedCatalog
                 // a full disk empties; damaged files stay so, and a voter that never comes back is one that the others count on
                 if (attempt >= RestartsMax && OtherAddresses.Any() && WhyUnwritable() is null)
                 {
-                    log.LogError(again, "the Raft files in {Directory} are unusable: this instance does not vote until the others admit it anew", RaftDirectory);
+                    log.LogError(again, "the Raft files in {Directory} are unusable: this instance does not vote until the others admit it again", RaftDirectory);
                     GiveUpRaft();
                     return;
                 }
                 if (told != again.Message)
                 {
-                    log.LogError("the catalog's log of {Address} cannot be opened; trying again every {Pause} s: {Reason}", self, RestartPause.TotalSeconds, told = again.Message);
+                    log.LogError("the Raft log of {Address} cannot be opened; trying again every {Pause} s: {Reason}", self, RestartPause.TotalSeconds, told = again.Message);
                 }
                 await environment.Time.WaitAsync(RestartPause, cancel).ConfigureAwait(false);
             }

@@ -14,7 +14,7 @@ public sealed partial class ReplicatedCatalog
         ProposalResult result = await AtLeaderAsync(
             async (voting, token) => await voting.ProposeAsync(proposal, token).ConfigureAwait(false),
             async (leader, token) => CatalogCalls.ReadResult(await environment.Network.CallAsync(leader, CatalogCalls.Propose, CatalogCalls.Arguments(command), token).ConfigureAwait(false)),
-            "the proposal's end is unknown", cancel).ConfigureAwait(false);
+            "the outcome of the change is unknown", cancel).ConfigureAwait(false);
         await ReachAsync(result.Index, cancel).ConfigureAwait(false);
         return result;
     }
@@ -25,7 +25,7 @@ public sealed partial class ReplicatedCatalog
             async (voting, token) => await voting.BarrierAsync(token).ConfigureAwait(false) ? new ProposalResult(true, board.Image.Index) : null,
             async (leader, token) => new ProposalResult(true, CatalogCalls.ReadIndexOf(
                 await environment.Network.CallAsync(leader, CatalogCalls.ReadIndex, CatalogCalls.NoArguments(), token).ConfigureAwait(false))),
-            "no read is known to be current", cancel).ConfigureAwait(false);
+            "the local catalog may be out of date", cancel).ConfigureAwait(false);
         return await ReachAsync(barrier.Index, cancel).ConfigureAwait(false);
     }
 
@@ -39,7 +39,7 @@ public sealed partial class ReplicatedCatalog
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw new CatalogUnavailableException($"{options.Address}: the catalog's index {index} has not come here within {options.Patience.TotalSeconds:0.#} s");
+            throw new CatalogUnavailableException($"{options.Address}: catalog index {index} did not reach this instance within {options.Patience.TotalSeconds:0.#} s");
         }
     }
 
@@ -52,7 +52,7 @@ public sealed partial class ReplicatedCatalog
                 CatalogProposal proposal = ReadProposal(arguments);
                 return await Leading().ProposeAsync(proposal, cancel).ConfigureAwait(false) is { } result
                     ? CatalogCalls.Write(result)
-                    : throw new PeerException(PeerFailure.Refused, $"{options.Address} stopped leading: the proposal's end is unknown", CatalogCalls.ProposalDropped);
+                    : throw new PeerException(PeerFailure.Refused, $"{options.Address} is no longer the Raft leader: the outcome of the change is unknown", CatalogCalls.ProposalDropped);
             case CatalogCalls.ReadIndex:
                 return await Leading().BarrierAsync(cancel).ConfigureAwait(false) ? CatalogCalls.WriteIndex(board.Image.Index) : throw NotLeading();
             case CatalogCalls.Describe:
@@ -60,7 +60,7 @@ public sealed partial class ReplicatedCatalog
             case CatalogCalls.Promote:
                 return CatalogCalls.Write(await PromoteAsync(cancel).ConfigureAwait(false));
             case CatalogCalls.Demote:
-                await DemoteAsync(new Guid(CatalogCalls.ReadArgument(arguments)), "the leader says that it was removed", cancel).ConfigureAwait(false);
+                await DemoteAsync(new Guid(CatalogCalls.ReadArgument(arguments)), "the leader removed it from the voters", cancel).ConfigureAwait(false);
                 return CatalogCalls.NoArguments();
             default:
                 throw new PeerException(PeerFailure.Refused, $"the catalog has no procedure \"{procedure}\"");
@@ -72,7 +72,7 @@ public sealed partial class ReplicatedCatalog
     {
         RaftTransport.Service => voter is { } voting
             ? voting.Transport.ServeAsync(opening, stream, cancel)
-            : throw new PeerException(PeerFailure.Refused, $"{options.Address} does not vote"),
+            : throw new PeerException(PeerFailure.Refused, $"{options.Address} is not a voter"),
         FeedMessages.Service => ServeFeedAsync(opening, stream, cancel),
         _ => throw new PeerException(PeerFailure.Refused, $"the catalog has no service \"{service}\""),
     };
@@ -102,7 +102,7 @@ public sealed partial class ReplicatedCatalog
 
     private RaftVoter Leading() => voter is { IsLeader: true } leading ? leading : throw NotLeading();
 
-    private PeerException NotLeading() => new(PeerFailure.Refused, $"{options.Address} does not lead the catalog; {View.Leader ?? "nobody that it knows"} does", CatalogCalls.NotALeader);
+    private PeerException NotLeading() => new(PeerFailure.Refused, $"{options.Address} is not the Raft leader; the leader is {View.Leader ?? "unknown"}", CatalogCalls.NotALeader);
 
     /// <summary>
     /// Does something at the leader, here or there, until it is done or the patience is over. One attempt may take a third of the patience: a leader that is
@@ -142,7 +142,7 @@ public sealed partial class ReplicatedCatalog
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
-                throw new CatalogUnavailableException($"{options.Address}: no leader of the catalog has answered within {options.Patience.TotalSeconds:0.#} s; {otherwise}", cause);
+                throw new CatalogUnavailableException($"{options.Address}: no Raft leader responded within {options.Patience.TotalSeconds:0.#} s; {otherwise}", cause);
             }
         }
     }

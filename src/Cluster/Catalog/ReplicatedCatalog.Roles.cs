@@ -36,14 +36,14 @@ public sealed partial class ReplicatedCatalog
         if (wanted.Length is 0 or > VotersMax)
             throw new ArgumentException($"{wanted.Length} voters: one to {VotersMax} are possible", nameof(wanted));
         if (voter is not { IsLeader: true } leading)
-            throw new CatalogUnavailableException($"{options.Address} does not lead the catalog");
+            throw new CatalogUnavailableException($"{options.Address} is not the Raft leader");
         try
         {
             await ChangeVotersAsync(leading, wanted, cancel).ConfigureAwait(false);
         }
         catch (Exception failed) when (failed is PeerException or InvalidOperationException or RaftProtocolException or InvalidDataException)
         {
-            throw new CatalogUnavailableException($"the voters of the catalog could not be changed to {string.Join(", ", wanted)}: {failed.Message}", failed);
+            throw new CatalogUnavailableException($"the Raft voters could not be changed to {string.Join(", ", wanted)}: {failed.Message}", failed);
         }
     }
 
@@ -69,10 +69,10 @@ public sealed partial class ReplicatedCatalog
             if (leading.Members.Length >= VotersMax)
                 await RemoveVoterAsync(leading, leading.Members.First(member => member.Address != options.Address && !wanted.Contains(member.Address)), cancel).ConfigureAwait(false);
             if (!await leading.AddAsync(added, cancel).ConfigureAwait(false) && !leading.Members.Contains(added))
-                throw new CatalogUnavailableException($"{address} did not catch up with the catalog's log");
+                throw new CatalogUnavailableException($"{address} did not catch up with the Raft log");
             await UntilAsync(() => leading.Members.Contains(added), cancel).ConfigureAwait(false);
             await TellAdmissionAsync(leading, added, cancel).ConfigureAwait(false);
-            log.LogInformation("{Address} votes for the catalog now", added);
+            log.LogInformation("{Address} is now a Raft voter", added);
         }
         foreach (RaftEndPoint member in leading.Members.Where(member => !wanted.Contains(member.Address)).OrderBy(member => member.Address == options.Address))
             await RemoveVoterAsync(leading, member, cancel).ConfigureAwait(false);
@@ -97,7 +97,7 @@ public sealed partial class ReplicatedCatalog
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            log.LogWarning("{Address} has not confirmed that it votes for the catalog", added);
+            log.LogWarning("{Address} has not confirmed that it is a Raft voter", added);
         }
     }
 
@@ -118,7 +118,7 @@ public sealed partial class ReplicatedCatalog
         }
         catch (Exception failed) when (failed is PeerException or InvalidDataException || (failed is OperationCanceledException && !cancel.IsCancellationRequested))
         {
-            log.LogDebug("{Address} does not say who votes for the catalog: {Reason}", address, failed.Message);
+            log.LogDebug("{Address} did not report the Raft voters: {Reason}", address, failed.Message);
             return null;
         }
     }
@@ -138,7 +138,7 @@ public sealed partial class ReplicatedCatalog
             if (leading.Members.Contains(member))
                 throw;
         }
-        log.LogInformation("{Address} does not vote for the catalog any more", member);
+        log.LogInformation("{Address} is no longer a Raft voter", member);
         if (member.Equals(leading.Self))
         {
             // behind this call: who removes itself does not wait for its own end
@@ -152,7 +152,7 @@ public sealed partial class ReplicatedCatalog
         }
         catch (Exception failed) when (failed is PeerException || (failed is OperationCanceledException && !cancel.IsCancellationRequested))
         {
-            log.LogInformation("{Address} could not be told that it was removed; it will ask: {Reason}", member, failed.Message);
+            log.LogInformation("{Address} could not be notified of its removal from the voters; it will find out from the leader: {Reason}", member, failed.Message);
         }
     }
 
@@ -164,7 +164,7 @@ public sealed partial class ReplicatedCatalog
         switch (options.Start)
         {
             case CatalogStart.Found when hasTraces:
-                throw new InvalidOperationException($"{options.Directory} holds traces of a catalog (index {board.Image.Index}): it is not founded over them");
+                throw new InvalidOperationException($"{options.Directory} already holds catalog data (index {board.Image.Index}): a new catalog cannot be created there");
             case CatalogStart.Found:
                 if (own is null)
                     environment.Identity.SetRaft(own = NewEndPoint());
@@ -190,13 +190,13 @@ public sealed partial class ReplicatedCatalog
         if (own is null)
         {
             if (HasRaftFiles())
-                log.LogWarning("the Raft files in {Directory} are not this instance's own and are not used: {Reason}", RaftDirectory, environment.Identity.Reason);
+                log.LogWarning("the Raft files in {Directory} do not belong to this instance and are not used: {Reason}", RaftDirectory, environment.Identity.Reason);
             ClearRaftFiles();
             return;
         }
         if (own.Address != options.Address && !isAlone)
         {
-            log.LogWarning("this instance voted as {Was} and is {Now} now: it asks to be admitted anew", own, options.Address);
+            log.LogWarning("this instance voted as {Was} but its address is now {Now}: it asks to be admitted as a voter again", own, options.Address);
             GiveUpRaft();
             return;
         }
@@ -207,11 +207,11 @@ public sealed partial class ReplicatedCatalog
         catch (Exception unusable) when (unusable is not (DiskFullException or OperationCanceledException))
         {
             if (WhyUnwritable() is { } reason)
-                throw new DiskFullException($"the catalog's log in {RaftDirectory} cannot be opened, because nothing can be written there: {reason}", unusable);
+                throw new DiskFullException($"the Raft log in {RaftDirectory} cannot be opened, because nothing can be written there: {reason}", unusable);
             if (isAlone)
-                throw new CorruptionException("RAFT_FILES_UNUSABLE", RaftDirectory, -1, "the files of the only voter of the catalog", unusable.Message,
-                    $"start the instance once with the order to found the catalog again on what it has applied (index {board.Image.Index})");
-            log.LogError(unusable, "the Raft files in {Directory} are unusable: this instance does not vote until the others admit it anew", RaftDirectory);
+                throw new CorruptionException("RAFT_FILES_UNUSABLE", RaftDirectory, -1, "usable Raft files of the cluster's only voter", unusable.Message,
+                    $"copy the instance directory and start the copy: it rebuilds the Raft files from the applied catalog (index {board.Image.Index})");
+            log.LogError(unusable, "the Raft files in {Directory} are unusable: this instance does not vote until the others admit it again", RaftDirectory);
             if (isDiverged)
                 board.Distrust();
             isDiverged = false;
@@ -267,7 +267,7 @@ public sealed partial class ReplicatedCatalog
         catch (IOException unwritten)
         {
             // a full disk stops the log too, and that is why this voter is stopped: it has to be started again all the same
-            log.LogWarning("the last term and index of {Address} could not be noted: {Reason}", voting.Self, unwritten.Message);
+            log.LogWarning("the last term and index of {Address} could not be saved: {Reason}", voting.Self, unwritten.Message);
         }
         await voting.DisposeAsync().ConfigureAwait(false);
     }
@@ -311,7 +311,7 @@ public sealed partial class ReplicatedCatalog
         {
             if (voter is not { } voting || voting.Self.Id != id)
                 return;
-            log.LogInformation("{Address} votes no more: {Reason}", voting.Self, why);
+            log.LogInformation("{Address} is no longer a Raft voter: {Reason}", voting.Self, why);
             await StopVoterAsync().ConfigureAwait(false);
             GiveUpRaft();
         }
@@ -404,7 +404,7 @@ public sealed partial class ReplicatedCatalog
             }
             catch (Exception unexpected)
             {
-                log.LogError(unexpected, "keeping the catalog's voter failed; trying again");
+                log.LogError(unexpected, "maintenance of this instance's Raft voter failed; trying again");
                 await Timing.QuietAsync(environment.Time.WaitAsync(RestartPause, cancel).AsTask()).ConfigureAwait(false);
             }
         }
@@ -418,7 +418,7 @@ public sealed partial class ReplicatedCatalog
         {
             if (voter != failed)
                 return;
-            log.LogError("the catalog's log of {Address} failed and is opened again: {Reason}", failed.Self, cause.InnerException?.Message ?? cause.Message);
+            log.LogError("the Raft log of {Address} failed and is being reopened: {Reason}", failed.Self, cause.InnerException?.Message ?? cause.Message);
             if (isDiverged)
             {
                 await GiveUpDivergedAsync(failed).ConfigureAwait(false);
@@ -466,7 +466,7 @@ public sealed partial class ReplicatedCatalog
     {
         if (!voting.IsLeader)
             return;
-        log.LogWarning("{Address} has lost its Raft files or given them up: it is removed from the voters and can be admitted anew", gone);
+        log.LogWarning("{Address} has lost or discarded its Raft files: it is removed from the voters and can be admitted again", gone);
         using TimeLimit limit = environment.Time.Limit(RestartPause + (options.RoundTrip * 4), cancel);
         try
         {
@@ -497,7 +497,7 @@ public sealed partial class ReplicatedCatalog
 
     private async Task GiveUpDivergedAsync(RaftVoter voting)
     {
-        log.LogCritical("{Address} holds another catalog than the others and votes no more until they admit it anew", voting.Self);
+        log.LogCritical("{Address} has a catalog that differs from the other voters' and stops voting until they admit it again", voting.Self);
         await StopVoterAsync().ConfigureAwait(false);
         isDiverged = false;
         board.Distrust();
@@ -516,7 +516,7 @@ public sealed partial class ReplicatedCatalog
             if (isAdmitted && said.IsLeader && said.Group.Term >= voting.Term && !isCounted)
             {
                 Learn(said.Group);
-                await DemoteAsync(voting.Self.Id, $"{address}, which leads, does not count it among the voters", cancel).ConfigureAwait(false);
+                await DemoteAsync(voting.Self.Id, $"the leader {address} does not list it among the voters", cancel).ConfigureAwait(false);
                 return;
             }
             if (!isAdmitted && said.IsVoter && isCounted && said.Group.Leader is null && said.VoterIds.Length == said.Group.Voters.Length)
@@ -540,7 +540,7 @@ public sealed partial class ReplicatedCatalog
         {
             if (voter != voting || IsAdmitted(voting))
                 return;
-            log.LogWarning("{Address} was admitted as a voter without hearing of it; it takes the set of voters from {Voters}", voting.Self, string.Join(", ", said.Group.Voters));
+            log.LogWarning("{Address} was admitted as a voter but missed the notification; it takes the set of voters from {Voters}", voting.Self, string.Join(", ", said.Group.Voters));
             await StopVoterAsync().ConfigureAwait(false);
             await RaftVoter.AdoptAsync(RaftDirectory, said.VoterIds.Zip(said.Group.Voters, (id, address) => new RaftEndPoint(id, address)), cancel).ConfigureAwait(false);
             await StartVoterAsync(voting.Self, isFounder: false, cancel).ConfigureAwait(false);

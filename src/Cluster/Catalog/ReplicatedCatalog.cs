@@ -242,7 +242,7 @@ public sealed partial class ReplicatedCatalog : ICatalog, ICatalogVoters, IPeerS
             {
                 // a full disk, mostly: the image stays in the voters' logs meanwhile
                 if (told != failed.Message)
-                    log.LogWarning("the catalog at index {Index} could not be written through this instance's log; trying again every second: {Reason}", board.Image.Index, told = failed.Message);
+                    log.LogWarning("the catalog at index {Index} could not be written to this instance's log; trying again every second: {Reason}", board.Image.Index, told = failed.Message);
                 await Timing.QuietAsync(environment.Time.WaitAsync(TimeSpan.FromSeconds(1), cancel).AsTask()).ConfigureAwait(false);
             }
         }
@@ -257,7 +257,7 @@ public sealed partial class ReplicatedCatalog : ICatalog, ICatalogVoters, IPeerS
         }
         catch (Exception failed)
         {
-            log.LogWarning(failed, "the catalog at index {Index} could not be written through this instance's log at the end", board.Image.Index);
+            log.LogWarning(failed, "the catalog at index {Index} could not be written to this instance's log at shutdown", board.Image.Index);
         }
     }
 }

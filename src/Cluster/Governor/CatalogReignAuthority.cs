@@ -30,7 +30,7 @@ public sealed class CatalogReignAuthority(string replicaset, ICatalog catalog, C
 
         while (true)
         {
-            row = Present(model) ?? throw new InvalidOperationException($"replicaset {replicaset} has no reign");
+            row = Present(model) ?? throw new InvalidOperationException($"replicaset {replicaset} has no primary yet");
             bool isForeign = row.Term != known.Term || row.Primary != known.Primary || row.Epoch != known.Epoch;
             bool isGone = added is not null && !(model.Instances.TryGetValue(added, out InstanceRow? instance) && !instance.IsExpelled && instance.TargetState.Variant != StateVariant.Expelled && instance.ReplicasetName == replicaset);
             if (isForeign || isGone || change(row) is not { } next)

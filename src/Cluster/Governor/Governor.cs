@@ -115,11 +115,11 @@ public static class Governor
         if (isAlive && primary!.TargetState.Variant != StateVariant.Online && view.Sight(reign.Primary)!.Report.Role == ReplicationRole.Primary)
         {
             return Heir(view, reign) is { } heir
-                ? new GovernorStep.Switchover(replicaset.Name, reign.Primary, heir, primary.TargetState.Variant == StateVariant.Expelled ? "it is being expelled" : "it stops", view.TermAbove(reign))
+                ? new GovernorStep.Switchover(replicaset.Name, reign.Primary, heir, primary.TargetState.Variant == StateVariant.Expelled ? "it is being expelled" : "it is stopping", view.TermAbove(reign))
                 : null;
         }
 
-        string reason = isAlive ? "it was started anew" : view.Sight(reign.Primary) is { IsConnected: false } ? "its connection closed" : "it is silent";
+        string reason = isAlive ? "it was restarted" : view.Sight(reign.Primary) is { IsConnected: false } ? "its connection closed" : "it does not respond";
         return Election(view, reign, $"primary {reign.Primary}: {reason}");
     }
 
@@ -155,7 +155,7 @@ public static class Governor
 
         if (replicaset.TargetMaster != reign.Primary && reign.InSync.Contains(replicaset.TargetMaster) && view.CanRule(replicaset.TargetMaster) && view.CanWrite(replicaset.TargetMaster))
         {
-            return new GovernorStep.Switchover(replicaset.Name, reign.Primary, replicaset.TargetMaster, "it was asked for", view.TermAbove(reign));
+            return new GovernorStep.Switchover(replicaset.Name, reign.Primary, replicaset.TargetMaster, "a switchover was requested", view.TermAbove(reign));
         }
 
         string? stranded = view.Model.MembersOf(replicaset.Name).Select(row => row.Name).FirstOrDefault(name => !reign.InSync.Contains(name) && view.IsStranded(name, reign));

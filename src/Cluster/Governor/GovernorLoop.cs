@@ -75,7 +75,7 @@ public sealed class GovernorLoop(string self, GovernorTools tools)
             }
             catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
             {
-                tools.Log.LogInformation("the governor stops: this instance leads no more");
+                tools.Log.LogInformation("the governor stops: this instance is no longer the Raft leader");
             }
             catch (OperationCanceledException)
             {
@@ -83,7 +83,7 @@ public sealed class GovernorLoop(string self, GovernorTools tools)
             }
             catch (Exception problem)
             {
-                tools.Log.LogWarning(problem, "the governor begins anew");
+                tools.Log.LogWarning(problem, "the governor restarts after an error");
                 await tools.Time.WaitAsync(tools.Timings.StepRetry, CancellationToken.None);
             }
         }

@@ -63,7 +63,7 @@ public sealed class HeartbeatClient(
             }
             catch (Exception problem)
             {
-                log.LogDebug("no heartbeats to the leader: {Problem}", problem.Message);
+                log.LogDebug("cannot send heartbeats to the leader: {Problem}", problem.Message);
             }
 
             try

@@ -76,7 +76,7 @@ public sealed class MemberDesk(Func<IReplicationNode?> node, Func<string> replic
         return Answer(await present.FenceAsync(term, CancellationToken.None));
     }
 
-    private IReplicationNode Node() => node() ?? throw JoinRules.Refused("the instance has no open data at the moment");
+    private IReplicationNode Node() => node() ?? throw JoinRules.Refused("the instance's data is not open yet");
 
     private (long Term, TimeSpan Limit) Check(ReadOnlySpan<byte> arguments)
     {

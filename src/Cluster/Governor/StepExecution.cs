@@ -161,7 +161,7 @@ internal sealed class StepExecution(GovernorTools tools, long governorTerm)
             if (HasLostRows(position, reign.Term, model.Replicasets[step.Replicaset].PromotionPosition, step.AcknowledgedLsn))
             {
                 throw new InvalidOperationException(
-                    $"replicaset {step.Replicaset}: {best.Name} ends at {position}, but {step.AcknowledgedLsn} was acknowledged by {reign.Primary}: an in-sync member has lost rows, nobody is promoted before {reign.Primary} is back or an operator decides");
+                    $"replicaset {step.Replicaset}: {best.Name} ends at {position}, but LSN {step.AcknowledgedLsn} was acknowledged by {reign.Primary}: an in-sync member has lost rows. No replica is promoted until {reign.Primary} is back or an administrator runs `picodata recover`");
             }
 
             var next = new ReignRow(reign.Replicaset, term, reign.Epoch + 1, best.Name, [.. answers.Select(answer => answer.Row.Name)]);
@@ -212,7 +212,7 @@ internal sealed class StepExecution(GovernorTools tools, long governorTerm)
             termsTried[step.Replicaset] = term + 1;
         }
 
-        throw new InvalidOperationException($"replicaset {step.Replicaset}: no in-sync member answered: {problem?.Message ?? "time ran out"}");
+        throw new InvalidOperationException($"replicaset {step.Replicaset}: no in-sync member answered: {problem?.Message ?? "timed out"}");
     }
 
     private async ValueTask<bool> SwitchOverAsync(GovernorStep.Switchover step, ClusterModel model, CancellationToken cancel)
@@ -252,7 +252,7 @@ internal sealed class StepExecution(GovernorTools tools, long governorTerm)
     /// </summary>
     private ProposalBuilder Begin(ClusterModel model) => model.NumberProperty(GovernorLoop.GovernorKey) == governorTerm
         ? new ProposalBuilder(model).Expect(CatalogTables.Property, GovernorLoop.GovernorKey)
-        : throw new InvalidOperationException($"governor {governorTerm} is not in office any more");
+        : throw new InvalidOperationException($"the governor of Raft term {governorTerm} has been replaced");
 
     private async ValueTask<bool> ProposeAsync(ProposalBuilder rows, CancellationToken cancel)
     {

@@ -117,14 +117,14 @@ public static class ActivationRules
     {
         if (update.ClusterUuid != model.ClusterUuid)
         {
-            string past = RescueRules.Continues(model, update.ClusterUuid) ? $"; cluster {update.ClusterUuid:D} {RescueRules.GivenUp}, and begun anew without this directory. {RescueRules.KeepDirectory}" : $"; {RescueRules.OfAnotherCluster}";
+            string past = RescueRules.Continues(model, update.ClusterUuid) ? $"; cluster {update.ClusterUuid:D} {RescueRules.GivenUp}, and was created again without this directory. {RescueRules.KeepDirectory}" : $"; {RescueRules.OfAnotherCluster}";
             throw JoinRules.Refused($"cluster UUID mismatch: expected {model.ClusterUuid:D}, got {update.ClusterUuid:D}{past}");
         }
 
         if (!model.Instances.TryGetValue(update.Name, out InstanceRow? row) || row.Uuid != update.Uuid)
         {
             throw JoinRules.Refused(
-                row is null ? $"instance with name \"{update.Name}\" not found" : $"instance \"{update.Name}\" has UUID {row.Uuid:D}, not {update.Uuid:D}: expel the lost one, then start from an empty directory",
+                row is null ? $"instance with name \"{update.Name}\" not found" : $"instance \"{update.Name}\" has UUID {row.Uuid:D}, not {update.Uuid:D}: expel the lost instance, then start from an empty directory",
                 PeerErrors.NoSuchInstance);
         }
 
@@ -137,7 +137,7 @@ public static class ActivationRules
         if (isHeard && update.Incarnation == 0 && update.Process != process && update.Process != Guid.Empty && process != Guid.Empty)
         {
             throw JoinRules.Refused(
-                $"instance \"{row.Name}\" runs already{(model.AddressOf(row) is { } address ? $" at {address}" : "")}: boot {boots} is activated and heard, this is boot {update.BootCounter}; stop it first if this directory is to take its place",
+                $"instance \"{row.Name}\" is already running{(model.AddressOf(row) is { } address ? $" at {address}" : "")}: its start number {boots} is active and sends heartbeats, and this is start number {update.BootCounter}; to replace it with this directory, stop it first",
                 PeerErrors.InstanceRuns);
         }
 

@@ -40,7 +40,7 @@ public static class EditRules
             {
                 throw new DbException(
                     SqlStates.InvalidParameterValue, $"invalid value for 'min_in_sync': replicasets of tier '{tier.Name}' have {tier.ReplicationFactor} members",
-                    hint: "name a tier (FOR TIER), or raise its replication_factor first");
+                    hint: "specify a tier (FOR TIER), or raise its replication_factor first");
             }
 
             if (model.NumberProperty(FirstMinInSyncKey(tier.Name)) is null)
@@ -146,5 +146,5 @@ public static class EditRules
     }
 
     private static DbException Denied(string table, string columns) =>
-        new(SqlStates.InsufficientPrivilege, $"only some columns of table '{table}' can be changed by hand: {columns}", hint: "the others tell what the cluster has decided");
+        new(SqlStates.InsufficientPrivilege, $"only some columns of table '{table}' can be changed by hand: {columns}", hint: "the other columns are maintained by the cluster");
 }

@@ -39,13 +39,13 @@ public static class EntryRules
         {
             return identity.ClusterUuid != Guid.Empty && identity.Voters.Any(voter => voter != address) ? new EntryDecision(EntryWay.AskForCatalog)
                 : identity.Verdict != IdentityVerdict.Own && hasReigns
-                    ? Refuse($"{place} holds the rows of a replicaset without the catalog of its cluster: it was copied in the moment in which a member received them; take another copy")
+                    ? Refuse($"{place} holds the rows of a replicaset without the catalog of its cluster: it was copied while the instance was still receiving them; use another copy")
                 : new EntryDecision(EntryWay.Found);
         }
 
         InstanceRow? row = ClusterModel.From(applied).FindInstance(instance);
-        return row is null ? Refuse($"the catalog in {place} does not know the instance {instance:D} that its files belong to")
-            : row.IsExpelled ? Refuse($"instance {row.Name} was expelled from the cluster: it cannot come back with its data; start a new one in an empty directory")
+        return row is null ? Refuse($"the catalog in {place} has no entry for instance {instance:D}, to which these files belong")
+            : row.IsExpelled ? Refuse($"instance {row.Name} was expelled from the cluster: it cannot come back with its data; start a new instance in an empty directory")
             : new EntryDecision(EntryWay.Return);
     }
 
@@ -80,8 +80,8 @@ public static class EntryRules
     {
         bool isOnly = model.Reigns.TryGetValue(self.ReplicasetName, out ReignRow? reign) && reign.InSync.All(name => name == self.Name) && model.HoldsRows(self.ReplicasetName);
         return $"{place} is a copy of instance {self.Name}, which runs at {address}: "
-            + (isOnly ? "leave that one running, for nobody else has its newest rows, or" : "stop that one first if the copy is to take its place, or")
-            + " start this copy with --rescue as a cluster of its own. To have one more instance, start it in an empty directory with --peer";
+            + (isOnly ? "keep the original running, because no other instance has its newest rows, or" : "stop the original first if the copy is to replace it, or")
+            + " start this copy with --rescue as a cluster of its own. To add an instance, start it in an empty directory with --peer";
     }
 
     /// <summary>Whose rows a copy of an instance's directory lacks; null unless tables are spread.</summary>
@@ -95,7 +95,7 @@ public static class EntryRules
 
         IEnumerable<string> others = model.OtherHolders.Prepend(home).Where(name => name != self.ReplicasetName)
             .Select(name => $"{name} ({string.Join(", ", model.MembersOf(name).Select(member => member.Name))})");
-        return $"tables are spread, and {place} lacks their rows at {string.Join("; ", others)}: to have all rows, start copies of these replicasets too, or restore what BACKUP has made";
+        return $"sharded tables have rows on several replicasets, and {place} lacks those on {string.Join("; ", others)}: to get all rows, start copies of these replicasets too, or restore a backup";
     }
 
     private static EntryDecision Refuse(string reason) => new(EntryWay.Refuse, reason);

@@ -70,11 +70,11 @@ public static class ExpelRules
     }
 
     private static string WhatFirst(ClusterModel model, string replicaset) =>
-        replicaset == model.DataReplicaset ? $"it holds the schema, and all rows that are not spread; let another instance join '{replicaset}' first"
+        replicaset == model.DataReplicaset ? $"it holds the schema, and all rows that are not sharded over several replicasets; add another instance to '{replicaset}' first"
         : $"it holds rows of sharded tables. If it is lost for good, {LostReplicaset.Advice(replicaset)}.\n"
-            + "While it runs, let another instance join it, or have its rows moved first: "
+            + "If it is running, first add another instance to it, or move its rows away: "
             + $"UPDATE _pico_replicaset SET weight = 0 WHERE name = '{replicaset}'"
-            + (model.Rebalances ? "" : $"; ALTER SYSTEM SET {ClusterModel.RebalancerKey} = true") + "; `picodata status` tells when they are gone";
+            + (model.Rebalances ? "" : $"; ALTER SYSTEM SET {ClusterModel.RebalancerKey} = true") + "; `picodata status` shows when they have moved";
 }
 
 /// <summary>The leader's side of <c>.proc_expel</c>: returns when the instance is expelled, or says that it is not yet.</summary>

@@ -77,7 +77,7 @@ public static class JoinRules
             string wanted = string.Join(',', domain.Labels.Select(pair => $"{pair.Key}={pair.Value}").Concat(missing.Select(label => $"{label}=...")));
             InstanceRow example = others.First(row => row.FailureDomain.Labels.ContainsKey(missing[0]));
             throw Refused(
-                $"missing failure domain names: {string.Join(", ", missing)}; say where this instance stands: --failure-domain {wanted.ToLowerInvariant()}"
+                $"missing failure domain names: {string.Join(", ", missing)}; specify this instance's location: --failure-domain {wanted.ToLowerInvariant()}"
                 + $" ({example.Name} has {string.Join(',', example.FailureDomain.Labels.Select(pair => $"{pair.Key}={pair.Value}")).ToLowerInvariant()})");
         }
     }
@@ -159,7 +159,7 @@ public static class JoinRules
         Version?[] members = [.. model.Instances.Values.Where(row => !row.IsExpelled).Select(row => NumberOf(row.PicodataVersion))];
         if (members.Length > 0 && NumberOf(version) is { } joining && members.Min() is { } lowest && members.All(member => member is not null) && joining < lowest)
         {
-            throw Refused($"version {version} is older than that of all instances of the cluster, and may not know what they have stored: run version {lowest} or later");
+            throw Refused($"version {version} is older than that of all instances of the cluster, and may be unable to read their data: run version {lowest} or later");
         }
     }
 

@@ -60,7 +60,7 @@ public sealed class LeaderRoute(ICatalog catalog, IPeerNetwork network)
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
         {
-            throw JoinRules.Refused($"not done within {span.TotalSeconds:F0} s", PeerErrors.LeaderUnknown);
+            throw JoinRules.Refused($"timed out after {span.TotalSeconds:F0} s", PeerErrors.LeaderUnknown);
         }
     }
 }

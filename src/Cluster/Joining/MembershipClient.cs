@@ -55,7 +55,7 @@ public sealed class MembershipClient(IPeerNetwork network, TimeProvider time, Ch
 
             if (time.GetElapsedTime(told) > WordInterval)
             {
-                log.LogWarning("the instance waits for its cluster; {Reason}", reason);
+                log.LogWarning("the instance is waiting for its cluster; {Reason}", reason);
                 told = time.GetTimestamp();
             }
 

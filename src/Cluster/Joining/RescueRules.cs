@@ -39,11 +39,11 @@ public static class RescueRules
     public const string GivenUp = "was given up by its operator";
 
     /// <summary>What every instance is told that a cluster refuses as one of another.</summary>
-    public const string KeepDirectory = "Nothing in it is changed, and it may hold rows that nobody else has: keep it. To take part, start a new instance in another directory";
+    public const string KeepDirectory = "Nothing in this directory was changed, and it may hold rows that no other instance has: keep it. To join the cluster, start a new instance in another directory";
 
     /// <summary>The same, with the reason, for one whose cluster was not given up.</summary>
-    public const string OfAnotherCluster = $"the directory of who comes belongs to another cluster, or to this one before it was restored. {KeepDirectory}, "
-        + "or restore into it with `picodata restore --join --replace`, which puts its files aside. To go on with its own cluster instead, stop the instance that has refused it";
+    public const string OfAnotherCluster = $"the directory of the connecting instance belongs to another cluster, or to this one before it was restored. {KeepDirectory}, "
+        + "or restore into it with `picodata restore --join --replace`, which moves its files aside. To keep using its own cluster instead, stop the instance that refused it";
 
     /// <summary>True when the cluster has begun anew on what was left of another one.</summary>
     public static bool Continues(ClusterModel anew, Guid former) => anew.ClusterUuid != former && anew.TextProperty(FormerUuidsKey)?.Contains(former.ToString("D"), StringComparison.Ordinal) == true;
@@ -51,8 +51,8 @@ public static class RescueRules
     /// <summary>Why the order does nothing on this catalog, or null when it is to be carried out (S5).</summary>
     /// <param name="named">UUID of the cluster to give up, or null: the plain order.</param>
     public static string? WhyDone(ClusterModel model, InstanceRow self, Guid? named) =>
-        named is { } cluster && cluster != model.ClusterUuid ? $"the cluster is {model.ClusterUuid:D}, not {cluster:D}: --rescue has nothing to do here"
-        : named is null && model.TextProperty(RescuedKey) == self.Uuid.ToString("D") ? $"this instance was rescued before: --rescue is ignored, take it away (to rescue it once more, name the cluster that is lost: --rescue={model.ClusterUuid:D})"
+        named is { } cluster && cluster != model.ClusterUuid ? $"the cluster is {model.ClusterUuid:D}, not {cluster:D}: --rescue is ignored"
+        : named is null && model.TextProperty(RescuedKey) == self.Uuid.ToString("D") ? $"this instance was rescued before: --rescue is ignored, remove the flag (to rescue it again, specify the lost cluster: --rescue={model.ClusterUuid:D})"
         : null;
 
     /// <summary>True when an instance of a cluster that was given up is wanted in the new one, with its rows.</summary>
@@ -77,17 +77,17 @@ public static class RescueRules
         elsewhere = [.. (elsewhere ?? []).Where(name => !others.Any(row => row.ReplicasetName == name))];
         if (model.DataReplicaset is { } holder && holder != self.ReplicasetName)
         {
-            string what = model.HoldsRows(self.ReplicasetName) ? "holds rows of sharded tables only: schema, users and all else are" : "holds no rows: all rows of the cluster are";
+            string what = model.HoldsRows(self.ReplicasetName) ? "holds rows of sharded tables only: the schema, users and other tables are" : "holds no rows: all rows of the cluster are";
             throw JoinRules.Refused($"instance {self.Name} {what} in replicaset {holder}; rescue one of its members: {Members(model, holder)}");
         }
 
         var warnings = ImmutableArray.CreateBuilder<string>();
         if (elsewhere.Count > 0)
         {
-            string missing = $"tables are spread, and their rows at {string.Join("; ", elsewhere.Select(name => $"{name} ({Members(model, name)})"))} are not in this directory";
+            string missing = $"sharded tables have rows on several replicasets, and those on {string.Join("; ", elsewhere.Select(name => $"{name} ({Members(model, name)})"))} are not in this directory";
             if (!isNamed)
             {
-                throw JoinRules.Refused($"{missing}: a cluster that begins with it alone lacks them. If they are lost, or can be done without, name the cluster that is given up: --rescue={model.ClusterUuid:D}");
+                throw JoinRules.Refused($"{missing}: a cluster created from it would lack them. If they are lost or not needed, confirm by specifying the cluster to give up: --rescue={model.ClusterUuid:D}");
             }
 
             warnings.Add($"{missing}: statements that need them fail until `picodata settle` has filled or given up their buckets");
@@ -100,16 +100,16 @@ public static class RescueRules
             if (!isNamed)
             {
                 throw JoinRules.Refused(
-                    $"instance {self.Name} was not in sync: acknowledged rows may be missing here; rescue one of {inSync} if any of them is left, else name the cluster that is given up: --rescue={model.ClusterUuid:D}");
+                    $"instance {self.Name} was not in sync: acknowledged rows may be missing here; rescue one of {inSync} if any of them is left; otherwise confirm by specifying the cluster to give up: --rescue={model.ClusterUuid:D}");
             }
 
-            warnings.Add($"instance {self.Name} was not in sync (in sync were: {inSync}): acknowledged rows may be missing");
+            warnings.Add($"instance {self.Name} was not in sync (the in-sync set was {inSync}): acknowledged rows may be missing");
         }
 
         int minInSync = model.OptionsOf(self.Tier).MinInSync;
         if (minInSync > 1)
         {
-            warnings.Add(string.Create(CultureInfo.InvariantCulture, $"`min_in_sync` is {minInSync}: writes are refused until more instances have joined, or ALTER SYSTEM SET min_in_sync = 1"));
+            warnings.Add(string.Create(CultureInfo.InvariantCulture, $"`min_in_sync` is {minInSync}: writes are refused until more instances have joined, or you run ALTER SYSTEM SET min_in_sync = 1"));
         }
 
         ProposalBuilder rows = Rows(model, self, others, newCluster, addresses, now);

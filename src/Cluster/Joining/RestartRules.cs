@@ -19,7 +19,7 @@ public sealed record ConfiguredSelf(
 /// </summary>
 public static class RestartRules
 {
-    private const string MovedHint = "\nwhere it listens may change: announce the old address, or start it once with --new-address if it has moved for good";
+    private const string MovedHint = "\nonly the listen address may change: advertise the old address, or start it once with --new-address if the instance has moved permanently";
 
     /// <summary>The refusal's text, or null when the instance may start.</summary>
     public static string? Check(ClusterModel model, InstanceRow self, ConfiguredSelf configured)

@@ -134,7 +134,7 @@ public sealed class InstanceIdentity
     {
         if (Verdict == IdentityVerdict.Own && isAlone && hasGivenUp)
         {
-            (Verdict, Reason) = (IdentityVerdict.Copied, "it goes on without rows that it had");
+            (Verdict, Reason) = (IdentityVerdict.Copied, "recovery skipped rows that this instance had");
         }
 
         if (Verdict != IdentityVerdict.Own || LastPosition.Read(files, directory) is not { } last || last.Instance != instance || last.WhyRowsAreOld(end) is not { } reason)
@@ -257,11 +257,11 @@ public sealed class InstanceIdentity
             if (IsSame(was, now))
                 continue;
             Verdict = IdentityVerdict.Copied;
-            Reason = $"{(path.Length == 0 ? directory : path)} is not the one that this was written for (inode {was.Inode} then, {now.Inode} now)";
+            Reason = $"{(path.Length == 0 ? directory : path)} was copied or replaced since the identity file was written (inode {was.Inode} then, {now.Inode} now)";
             return;
         }
         Verdict = IdentityVerdict.Own;
-        Reason = "directory and files are the ones that it was written for";
+        Reason = "the directory and its files match the identity file";
     }
 
     private static bool IsSame(FileIdentity was, FileIdentity now) =>
@@ -274,7 +274,7 @@ public sealed class InstanceIdentity
         var reader = new MsgPackReader(bytes[..^SHA256.HashSizeInBytes]);
         int parts = reader.ReadArrayHead();
         if (parts is not (10 or 11) || reader.ReadInt64() is var version && version != Version)
-            throw new InvalidDataException("the identity file is of another version");
+            throw new InvalidDataException("the identity file has an unsupported version");
         ClusterUuid = CatalogCommand.ReadId(ref reader);
         InstanceUuid = CatalogCommand.ReadId(ref reader);
         (Boots, HighestTerm, HighestIndex) = (reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64());

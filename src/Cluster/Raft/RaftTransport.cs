@@ -31,7 +31,7 @@ internal sealed class RaftTransport(RaftEndPoint self, IPeerNetwork network, Tim
     public async Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
     {
         if (ReadOpening(opening) != self.Id)
-            throw new PeerException(PeerFailure.Refused, $"{self.Address} is not the voter {ReadOpening(opening):N} any more");
+            throw new PeerException(PeerFailure.Refused, $"{self.Address} is no longer voter {ReadOpening(opening):N}");
         var connection = new StreamConnection(stream, self);
         await using (cancel.Register(connection.Abort))
         {
@@ -116,7 +116,7 @@ internal sealed class RaftTransport(RaftEndPoint self, IPeerNetwork network, Tim
     private static Guid ReadOpening(ReadOnlyMemory<byte> opening)
     {
         var reader = new MsgPackReader(opening.Span);
-        return reader.TryReadBinary(out ReadOnlySpan<byte> id) && id.Length == 16 ? new Guid(id) : throw new PeerException(PeerFailure.Refused, "a Raft stream without the voter that is meant");
+        return reader.TryReadBinary(out ReadOnlySpan<byte> id) && id.Length == 16 ? new Guid(id) : throw new PeerException(PeerFailure.Refused, "a Raft stream does not name its target voter");
     }
 
     /// <summary>One stream as the connection that the library wants.</summary>

@@ -115,7 +115,7 @@ internal sealed class RaftVoter : IAsyncDisposable
         string snapshots = Path.Combine(options.Directory, SnapshotFolder);
         CheckCheckpoint(options, files);
         foreach (string bad in RaftStateMachine.Quarantine(snapshots, files))
-            logging.CreateLogger<RaftVoter>().LogError("the catalog's snapshot {Name} in {Directory} is damaged and was set aside", bad, snapshots);
+            logging.CreateLogger<RaftVoter>().LogError("the Raft snapshot {Name} in {Directory} is damaged and was set aside", bad, snapshots);
 
         var membership = new MembershipStorage(Path.Combine(options.Directory, MembershipFile));
         ((IClusterConfigurationStorage<EndPoint>)membership).ConfigurationChanged += (set, _) =>
@@ -273,7 +273,7 @@ internal sealed class RaftVoter : IAsyncDisposable
     {
         long term = ((IPersistentState)log).Term;
         if (term < options.LeastTerm)
-            throw new InvalidDataException($"the Raft files in {options.Directory} know term {term}, but this instance has voted in term {options.LeastTerm}");
+            throw new InvalidDataException($"the Raft files in {options.Directory} end at term {term}, but this instance has voted in term {options.LeastTerm}");
         if (log.LastEntryIndex < options.LeastIndex)
             throw new InvalidDataException($"the Raft log in {options.Directory} ends at index {log.LastEntryIndex}, but this instance has applied index {options.LeastIndex}");
     }

@@ -74,8 +74,8 @@ public sealed record LastPosition(Guid Instance, long Boots, ReplicaPosition End
     /// <summary>Why the rows in a directory cannot be all that its instance has had there, or null.</summary>
     /// <param name="end">Where they end.</param>
     public string? WhyRowsAreOld(ReplicaPosition end) =>
-        !IsInPlace ? $"{FileName} is not the file that this instance has written here: its files were put back"
-        : End.CompareTo(end) > 0 ? $"its rows end at LSN {end.Lsn}, and had reached LSN {End.Lsn}"
+        !IsInPlace ? $"{FileName} is not the file that this instance wrote: the directory was restored from a copy"
+        : End.CompareTo(end) > 0 ? $"its rows end at LSN {end.Lsn}, but had earlier reached LSN {End.Lsn}"
         : null;
 
     private byte[] Encode(FileIdentity own)

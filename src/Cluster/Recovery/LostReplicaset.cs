@@ -23,8 +23,8 @@ public static class LostReplicaset
     /// <summary>Why a replicaset cannot be settled at all; null when it can, once its members are gone.</summary>
     public static string? WhyNot(ClusterModel model, string name) =>
         !model.Replicasets.ContainsKey(name) ? $"there is no replicaset {name}; `picodata status` lists them"
-        : name == model.DataReplicaset ? $"{name} is the home, which has the schema and cannot be settled; see `picodata recover --plan`"
-        : !IsExpelled(model, name) && !model.HoldsRows(name) ? $"{name} holds no rows; `picodata expel` takes its instances out"
+        : name == model.DataReplicaset ? $"{name} is the home, which holds the schema and cannot be settled; see `picodata recover --plan`"
+        : !IsExpelled(model, name) && !model.HoldsRows(name) ? $"{name} holds no rows; remove its instances with `picodata expel`"
         : null;
 
     /// <summary>
@@ -41,8 +41,8 @@ public static class LostReplicaset
 
     /// <summary>For messages that would else say that nothing can be done.</summary>
     public static string Advice(string name) =>
-        $"`picodata settle {name}` shows how its buckets are filled from a backup (--path, --archive) "
-        + "or given up (--give-up); --execute does it";
+        $"`picodata settle {name}` shows how its buckets would be filled from a backup (--path, --archive) "
+        + "or given up (--give-up); add --execute to apply the plan";
 
     /// <summary>Expels the replicaset with all its members at once, and names heirs for its buckets.</summary>
     public static ProposalBuilder Expel(ClusterModel model, string name, DateTimeOffset now)

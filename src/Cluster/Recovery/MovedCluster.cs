@@ -56,9 +56,9 @@ public sealed class MovedCluster
 
     private static string? LackOf(ClusterModel model, InstanceRow row, RecoveryVoice? voice) =>
         voice?.Sight is not { } sight ? $"{row.Name} does not answer at {model.AddressOf(row)}"
-        : sight.HasVote || sight.HasMajority || !sight.AreRowsOld ? $"{row.Name} is where it always was"
+        : sight.HasVote || sight.HasMajority || !sight.AreRowsOld ? $"{row.Name} still runs in its original directory"
         : sight.StoppedInBoot is not { } boot ? $"{row.Name} was killed, or copied while it ran"
-        : boot < model.ProcessOf(row.Uuid).BootCounter ? $"{row.Name} was started again after it was copied, and may have acknowledged more"
+        : boot < model.ProcessOf(row.Uuid).BootCounter ? $"{row.Name} was started again after it was copied, and may have acknowledged more commits"
         : null;
 
     private static RecoverySight? Best(ClusterModel model, RecoverySight[] sights, string replicaset)

@@ -37,7 +37,7 @@ public sealed class RecoveryPlan
         RecoverySight[] sights = [.. voices.Select(voice => voice.Sight).OfType<RecoverySight>()];
         if (sights.Length == 0)
         {
-            Obstacle = $"nobody answers at {string.Join(", ", voices.Select(voice => voice.Address))}.{string.Concat(voices.Select(voice => $"\n {voice.Address}: {voice.Silence}"))}\n Start the instances that are left as always (`picodata run`): they wait for the others. Then ask again.";
+            Obstacle = $"no instance answers at {string.Join(", ", voices.Select(voice => voice.Address))}.{string.Concat(voices.Select(voice => $"\n {voice.Address}: {voice.Silence}"))}\n Start the remaining instances as usual (`picodata run`): they wait for the others. Then run this command again.";
             return;
         }
 
@@ -101,13 +101,13 @@ public sealed class RecoveryPlan
             return text.Append(CultureInfo.InvariantCulture, $" {Obstacle}\n").ToString();
         }
 
-        string votes = Voters.IsEmpty ? "no voter answers: a copy has no vote" : $"{VotesPresent()} of {Voters.Length} voters answer; a majority is {Majority}";
+        string votes = Voters.IsEmpty ? "no voter answers: an instance started from a copied directory cannot vote" : $"{VotesPresent()} of {Voters.Length} voters answer; a majority is {Majority}";
         text.Append(CultureInfo.InvariantCulture, $" CLUSTER {model.ClusterName} {Cluster:D}\n {votes}\n\n");
         AppendInstances(text, model, now);
         foreach (RecoveryVoice old in voices.Where(voice => voice.Sight is { } there && RescueRules.Continues(model, there.Model.ClusterUuid)))
         {
             text.Append(CultureInfo.InvariantCulture, $"\n LEFT BEHIND at {old.Address}: {old.Sight!.Name} still runs for cluster {old.Sight.Model.ClusterUuid:D}, which {RescueRules.GivenUp}.\n")
-                .Append(" Stop it and start it again: then it goes over, or is told that it cannot. Its directory may hold rows that nobody else has: keep it.\n");
+                .Append(" Restart it: it then joins the new cluster, or reports why it cannot. Its directory may hold rows that no other instance has: keep it.\n");
         }
 
         if (Chosen is not { Sight: { } sight })
@@ -123,30 +123,30 @@ public sealed class RecoveryPlan
 
         text.Append(rewind.Text(now));
         string[] lost = [.. Lost(model).Select(row => row.Name)];
-        text.Append(CultureInfo.InvariantCulture, $"\n STEPS\n 1. {sight.Name} ({Chosen.Address}) begins a new cluster with its rows, up to LSN {rewind.EndOf(Chosen).Lsn} of term {rewind.EndOf(Chosen).Term}\n");
+        text.Append(CultureInfo.InvariantCulture, $"\n STEPS\n 1. {sight.Name} ({Chosen.Address}) creates a new cluster with its rows, up to LSN {rewind.EndOf(Chosen).Lsn} of term {rewind.EndOf(Chosen).Term}\n");
         string[] followers = [.. Followers.Select(voice => voice.Sight!.Name)];
         int step = 2;
         foreach (RecoveryVoice voice in Kept)
         {
-            text.Append(CultureInfo.InvariantCulture, $" {step++}. {voice.Sight!.Name} ({voice.Address}) goes over to it, with its rows of sharded tables, up to LSN {rewind.EndOf(voice).Lsn} of term {rewind.EndOf(voice).Term}\n");
+            text.Append(CultureInfo.InvariantCulture, $" {step++}. {voice.Sight!.Name} ({voice.Address}) joins the new cluster, with its rows of sharded tables, up to LSN {rewind.EndOf(voice).Lsn} of term {rewind.EndOf(voice).Term}\n");
         }
 
         if (Replicas.Length > 0)
         {
-            text.Append(CultureInfo.InvariantCulture, $" {step++}. {string.Join(", ", Replicas.Select(voice => voice.Sight!.Name))}: replicas of it, with the rows that they have\n");
+            text.Append(CultureInfo.InvariantCulture, $" {step++}. {string.Join(", ", Replicas.Select(voice => voice.Sight!.Name))}: join as replicas and keep their rows\n");
         }
 
         if (followers.Length > 0)
         {
-            text.Append(CultureInfo.InvariantCulture, $" {step++}. {string.Join(", ", followers)}: old vote given up, old files put aside, joined anew\n");
+            text.Append(CultureInfo.InvariantCulture, $" {step++}. {string.Join(", ", followers)}: joined again; the old vote is dropped and the old files are moved aside\n");
         }
 
         if (lost.Length > 0)
         {
-            text.Append(CultureInfo.InvariantCulture, $" {step}. fenced off for ever: {string.Join(", ", lost)}; should they come back, keep their directories, which may hold newer rows, and start new instances with `--peer {Chosen.Address}`\n");
+            text.Append(CultureInfo.InvariantCulture, $" {step}. excluded permanently: {string.Join(", ", lost)}; if they come back, keep their directories, which may hold newer rows, and start new instances with `--peer {Chosen.Address}`\n");
         }
 
-        return text.Append("\n If the lost machines or newer directories can be had back, have them back instead: with a majority everything goes on by itself, and nothing is lost.\n").ToString();
+        return text.Append("\n If the lost machines or newer directories can be brought back, do that instead: with a majority the cluster resumes automatically, and nothing is lost.\n").ToString();
     }
 
     private int Majority => (Voters.Length / 2) + 1;
@@ -158,8 +158,8 @@ public sealed class RecoveryPlan
     private static string? AddressIn(ClusterModel known, RecoverySight sight) => known.FindInstance(sight.Uuid) is { } row ? known.AddressOf(row) : null;
 
     private string? ObstacleOf(RecoverySight newest) =>
-        newest.HasMajority ? $"the cluster lives ({newest.Name} has just spoken with a majority of its voters). `picodata status` tells the rest."
-        : VotesPresent() >= Majority ? "a majority answers: it finds a leader by itself, mostly within seconds. Ask again; if it does not, the instances' logs say why."
+        newest.HasMajority ? $"the cluster is running ({newest.Name} has just reached a majority of its voters). See `picodata status` for details."
+        : VotesPresent() >= Majority ? "a majority answers and should elect a leader within seconds. Run this command again; if there is still no leader, see the instances' logs."
         : null;
 
     private bool Lags(RecoverySight sight) =>
@@ -174,16 +174,16 @@ public sealed class RecoveryPlan
     private string Rowless()
     {
         IEnumerable<string> holders = model!.MembersOf(model.DataReplicaset ?? "").Select(row => $"{row.Name} ({model.AddressOf(row)})");
-        return $"nobody that answers holds the rows; they are with {string.Join(", ", holders)}.\n Start one of these, or a copy of its directory (`picodata run --rescue`).\n Without a copy, begin a new cluster from a backup (`picodata restore`)."
-            + (model.OtherHolders.Any() ? "\n With --with-directory it keeps the newest rows of the other replicasets." : "");
+        return $"no instance that answers holds the rows; they are on {string.Join(", ", holders)}.\n Start one of these, or a copy of its directory (`picodata run --rescue`).\n Without a copy, create a new cluster from a backup (`picodata restore`)."
+            + (model.OtherHolders.Any() ? "\n With --with-directory the restore keeps the newest rows of the other replicasets." : "");
     }
 
     private string Incomplete(RecoverySight home, string lost)
     {
         IEnumerable<string> holders = model!.MembersOf(lost).Select(row => $"{row.Name} ({model.AddressOf(row)})");
-        return $"nobody that answers holds the rows of {lost}, which sharded tables have there; they are with {string.Join(", ", holders)}.\n Start one of these: then there is a plan with all rows.\n"
+        return $"no instance that answers holds the sharded rows of {lost}; they are on {string.Join(", ", holders)}.\n Start one of these: the plan will then include all rows.\n"
             + $" If they are lost for good: `picodata run --rescue={Cluster:D}` in the directory of {home.Name} "
-            + $"begins a cluster with the rows of {model.DataReplicaset} alone.\n Then {LostReplicaset.Advice(lost)}.";
+            + $"creates a cluster with only the rows of {model.DataReplicaset}.\n Then {LostReplicaset.Advice(lost)}.";
     }
 
     private IEnumerable<InstanceRow> Lost(ClusterModel known) => known.Instances.Values.Where(row => !row.IsExpelled && Present.All(voice => voice.Sight!.Uuid != row.Uuid));
@@ -200,17 +200,17 @@ public sealed class RecoveryPlan
             string state = voice?.Sight is not { } sight ? "LOST   " + (voices.FirstOrDefault(silent => silent.Address == known.AddressOf(row))?.Silence ?? $"no answer at {known.AddressOf(row)}")
                 : !known.HoldsRows(row.ReplicasetName) ? "answers"
                 : sight.Position is { } position ? $"answers  {Rows(sight, position, now)}"
-                : "answers  its rows are not open: see its log";
+                : "answers  its data is not open: see its log";
             text.Append(CultureInfo.InvariantCulture, $" {row.Name.PadRight(name)}{role.PadRight(13)}{state}\n");
         }
     }
 
     private string Missing(ClusterModel known, RecoverySight sight, DateTimeOffset now)
     {
-        string behind = $"behind LSN {sight.Position!.Value.Lsn} ({When(sight.NewestCommit, now)})";
+        string behind = $"after LSN {sight.Position!.Value.Lsn} ({When(sight.NewestCommit, now)})";
         if (sight.AreRowsOld)
         {
-            return $"what {sight.Name} has acknowledged {behind}: its directory was put back from an older copy.";
+            return $"commits that {sight.Name} acknowledged {behind}: its directory was restored from an older copy.";
         }
 
         string replicaset = ReplicasetOf(known, sight)!;
@@ -218,28 +218,28 @@ public sealed class RecoveryPlan
         known.Reigns.TryGetValue(replicaset, out ReignRow? reign);
         if (holders.Length == 0)
         {
-            return "nothing: all that hold rows answer.";
+            return "nothing: all instances that hold rows answer.";
         }
 
         string with = string.Join(", ", holders);
         bool isAsync = known.OptionsOf(known.Replicasets[replicaset].Tier).IsAsync;
         return isAsync && reign?.Primary != sight.Name ? $"rows {behind} that {reign?.Primary} acknowledged: `replication_mode` is async."
             : sight.Position.Value.Term > (reign?.Term ?? 0) || reign?.InSync.Contains(sight.Name) == true
-                ? $"nothing, if {with} died when this cluster stopped: {sight.Name} was in sync.\n If they went on without it: what they acknowledged {behind}."
-                : $"rows {behind}: {sight.Name} was not in sync. Whoever was has them all: {string.Join(", ", reign?.InSync ?? [])}.";
+                ? $"nothing, if {with} died when this cluster stopped: {sight.Name} was in sync.\n If they kept running without it: the commits that they acknowledged {behind}."
+                : $"rows {behind}: {sight.Name} was not in sync. The in-sync members have all rows: {string.Join(", ", reign?.InSync ?? [])}.";
     }
 
     /// <summary>Short enough to be typed.</summary>
     internal static string NameOf(string plan) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(plan)))[..8];
 
     internal static string Rows(RecoverySight sight, ReplicaPosition position, DateTimeOffset now) =>
-        string.Create(CultureInfo.InvariantCulture, $"LSN {position.Lsn} of term {position.Term}, newest commit {When(sight.NewestCommit, now)}{(sight.AreRowsOld ? "; put back from an older copy" : "")}");
+        string.Create(CultureInfo.InvariantCulture, $"LSN {position.Lsn} of term {position.Term}, newest commit {When(sight.NewestCommit, now)}{(sight.AreRowsOld ? "; restored from an older copy" : "")}");
 
     internal static string When(DateTimeOffset? time, DateTimeOffset now)
     {
         if (time is not { } then)
         {
-            return "at a time that its log does not tell any more";
+            return "at an unknown time";
         }
 
         TimeSpan ago = now - then;

@@ -57,10 +57,10 @@ public sealed class ReplicasetRecovery
     public string Text(DateTimeOffset now)
     {
         var text = new StringBuilder();
-        text.Append(CultureInfo.InvariantCulture, $" CLUSTER {model.ClusterName} {Cluster:D} lives\n");
+        text.Append(CultureInfo.InvariantCulture, $" CLUSTER {model.ClusterName} {Cluster:D} is running\n");
         foreach (ReignRow reign in Lost)
         {
-            text.Append(CultureInfo.InvariantCulture, $"\n NOBODY HAS ALL THAT {reign.Replicaset} HAS ACKNOWLEDGED\n");
+            text.Append(CultureInfo.InvariantCulture, $"\n NO INSTANCE HAS ALL COMMITS THAT {reign.Replicaset} ACKNOWLEDGED\n");
             foreach (InstanceRow member in model.MembersOf(reign.Replicaset))
             {
                 text.Append(CultureInfo.InvariantCulture, $" {member.Name}  {(reign.InSync.Contains(member.Name) ? "in sync" : "not in sync")}  {State(member, now)}\n");
@@ -69,15 +69,15 @@ public sealed class ReplicasetRecovery
             text.Append(Best(reign.Replicaset)?.Sight is { Position: { } position } sight
                 ? string.Create(
                     CultureInfo.InvariantCulture,
-                    $"\n MAY BE MISSING: what {reign.Replicaset} has acknowledged behind LSN {position.Lsn} ({RecoveryPlan.When(sight.NewestCommit, now)}), also of transactions that others have whole\n STEP: {sight.Name} goes on as its primary, with the rows that it has; who comes back with more gives that up\n")
+                    $"\n MAY BE MISSING: commits that {reign.Replicaset} acknowledged after LSN {position.Lsn} ({RecoveryPlan.When(sight.NewestCommit, now)}), including its part of transactions that other replicasets keep\n STEP: {sight.Name} becomes its primary, with the rows that it has; a member that returns with newer rows discards them\n")
                 : reign.Replicaset != model.DataReplicaset
-                ? "\n None of them answers with rows. Start one of them, or put a copy of its directory back in its place and start that.\n"
+                ? "\n No member that answers has rows. Start a member, or put a copy of its directory back in its place and start that.\n"
                     + $" If it is lost for good, {WayOut(reign.Replicaset)}.\n"
-                : "\n NOTHING CAN BE DONE HERE: none of them answers with rows. Start one of them, or put a copy of its directory back in its place and start that.\n"
-                    + " Without a copy, stop this cluster and begin a new one from a backup (`picodata restore`).\n");
+                : "\n NOTHING CAN BE DONE HERE: no member that answers has rows. Start a member, or put a copy of its directory back in its place and start that.\n"
+                    + " Without a copy, stop this cluster and create a new one from a backup (`picodata restore`).\n");
         }
 
-        return text.Append("\n If a machine or directory with the newest rows can be had back, have it back instead: then nothing is missing.\n").ToString();
+        return text.Append("\n If a machine or directory with the newest rows can be brought back, do that instead: then nothing is missing.\n").ToString();
     }
 
     private string WayOut(string replicaset) => LostReplicaset.WhyNot(model, replicaset) ?? LostReplicaset.Advice(replicaset);
@@ -91,6 +91,6 @@ public sealed class ReplicasetRecovery
         model.MembersOf(replicaset).Select(row => Voice(row.Name)).Where(voice => voice?.Sight!.Position is not null).MaxBy(voice => voice!.Sight!.Position);
 
     private string State(InstanceRow member, DateTimeOffset now) => Voice(member.Name)?.Sight is not { } sight ? "LOST: does not answer"
-        : sight.Position is not { } position ? "answers; its rows are not open"
+        : sight.Position is not { } position ? "answers; its data is not open"
         : RecoveryPlan.Rows(sight, position, now);
 }

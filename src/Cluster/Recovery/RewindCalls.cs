@@ -79,6 +79,6 @@ public sealed record RewindOrder(Guid Cluster, ClusterMark Mark)
         reader.ReadArrayHead();
         Guid cluster = Guid.Parse(reader.ReadString());
         ClusterMark? mark = ClusterMark.Read(SystemSpaces.Schema, reader.ReadBinary());
-        return new RewindOrder(cluster, mark ?? throw new InvalidDataException("the order has no mark"));
+        return new RewindOrder(cluster, mark ?? throw new InvalidDataException("the rewind request has no mark"));
     }
 }

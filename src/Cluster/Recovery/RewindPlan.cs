@@ -32,8 +32,9 @@ public sealed record RewindPlan(RewindOrder? Order, IReadOnlyList<RewindStep> St
     {
         if (Obstacle is not null)
         {
-            return "\n TRANSACTIONS MAY BE THERE IN PART\n The replicasets keep rows of different moments: " + Obstacle + ".\n"
-                + " A transaction that wrote at several of them may be at some only. Check your invariants before clients come back.\n";
+            return "\n TRANSACTIONS MAY BE INCOMPLETE\n The replicasets hold rows from different points in time: " + Obstacle + ".\n"
+                + " A transaction that wrote to several of them may be present on only some. "
+                + "Check your invariants before clients come back.\n";
         }
 
         if (Order is null)
@@ -47,7 +48,8 @@ public sealed record RewindPlan(RewindOrder? Order, IReadOnlyList<RewindStep> St
             return $"\n ONE POINT IN TIME\n All replicasets have the rows of {mark}. No commit is dropped.\n";
         }
 
-        var text = new StringBuilder($"\n ONE POINT IN TIME\n The copies were made at different times. All go back to {mark}.\n");
+        var text = new StringBuilder(
+            $"\n ONE POINT IN TIME\n The copies were made at different times. All replicasets are rolled back to {mark}.\n");
         foreach (RewindStep step in Steps)
         {
             text.Append(
@@ -57,7 +59,7 @@ public sealed record RewindPlan(RewindOrder? Order, IReadOnlyList<RewindStep> St
         }
 
         return text.Append(
-            $" With {KeepFlag} these commits stay. Then a transaction that wrote at several replicasets may be at some only.\n")
+            $" With {KeepFlag} these commits are kept. Then a transaction that wrote to several replicasets may be present on only some.\n")
             .ToString();
     }
 }

@@ -84,10 +84,10 @@ public static class ClusterStatus
         var text = new StringBuilder();
         text.Append(CultureInfo.InvariantCulture, $" NO LEADER: {self.Name} reaches {present} of {voters.Count} voters{(present == voters.Count ? "" : $", a majority is {majority}")}\n\n");
         text.Append(present >= majority
-            ? " A majority is here: it finds a leader by itself, mostly within seconds. Ask again; if it does not, the instances' logs say why.\n\n"
+            ? " A majority is reachable and should elect a leader within seconds. Run this command again; if there is still no leader, see the instances' logs.\n\n"
             : CutOffAdvice.Text(self.Name, silent, [.. lost.Select(address => InstanceAt(model, address))]) + CutOffAdvice.LastResort(own, silent.Length > 0));
         text.Append(Instances(model, row => row.Name == self.Name ? "answers" : model.AddressOf(row) is { } address && answers(address) ? "answers" : "silent"));
-        text.Append(CultureInfo.InvariantCulture, $" WHAT {self.Name} KNEW LAST: it may be old\n\n");
+        text.Append(CultureInfo.InvariantCulture, $" LAST STATE KNOWN TO {self.Name}: it may be out of date\n\n");
         foreach (ReplicasetRow replicaset in model.Replicasets.Values.Where(row => row.State != ReplicasetState.Expelled))
         {
             text.Append(model.Reigns.TryGetValue(replicaset.Name, out ReignRow? reign)
@@ -154,9 +154,9 @@ public static class ClusterStatus
         {
             // whoever came back from an old copy lacks what was acknowledged since: it is never promoted
             string[] away = [.. reign.InSync.Where(name => !NeedsCopy(name, sights))];
-            text.Append("   nobody here has all that was acknowledged: ");
-            text.Append(away.Length > 0 ? $"start {string.Join(" or ", away)} again; if that is lost for good" : $"{string.Join(", ", reign.InSync)} was put back from an older copy; if there is no newer one");
-            text.Append(", `picodata recover --plan` tells what would be missing\n");
+            text.Append("   no reachable member has all acknowledged commits: ");
+            text.Append(away.Length > 0 ? $"start {string.Join(" or ", away)} again; if it is lost for good" : $"{string.Join(", ", reign.InSync)} was restored from an older copy; if there is no newer copy");
+            text.Append(", `picodata recover --plan` shows what would be missing\n");
             if (LostReplicaset.WhyNot(model, replicaset.Name) is null)
             {
                 text.Append(CultureInfo.InvariantCulture, $"   if no copy is left, {LostReplicaset.Advice(replicaset.Name)}\n");
@@ -187,20 +187,20 @@ public static class ClusterStatus
             return;
         }
 
-        text.Append(CultureInfo.InvariantCulture, $"\n BUCKETS{(model.Rebalances ? "" : $" (they stay where they are: {ClusterModel.RebalancerKey} is false)")}\n\n");
+        text.Append(CultureInfo.InvariantCulture, $"\n BUCKETS{(model.Rebalances ? "" : $" (not rebalanced: {ClusterModel.RebalancerKey} is false)")}\n\n");
         foreach (ReplicasetRow row in model.Replicasets.Values.Where(row => row.State != ReplicasetState.Expelled && model.Tiers[row.Tier].BucketCount > 0))
         {
             (long here, long coming, long going) = BucketsOf(model, row);
             text.Append(CultureInfo.InvariantCulture, $" {row.Name}: {here} of {model.Tiers[row.Tier].BucketCount}, weight {row.Weight}")
-                .Append(coming > 0 ? string.Create(CultureInfo.InvariantCulture, $", {coming} are coming") : "")
-                .Append(going > 0 ? string.Create(CultureInfo.InvariantCulture, $", {going} are leaving") : "")
+                .Append(coming > 0 ? string.Create(CultureInfo.InvariantCulture, $", {coming} incoming") : "")
+                .Append(going > 0 ? string.Create(CultureInfo.InvariantCulture, $", {going} outgoing") : "")
                 .Append(here + coming > 0 && model.HoldsRows(row.Name) ? "\n" : $"; {WithoutBuckets(model, row.Name)}\n");
         }
     }
 
     private static string WithoutBuckets(ClusterModel model, string replicaset) =>
-        replicaset == model.DataReplicaset ? "it is the home, and keeps the schema and all tables that are not spread"
-        : model.HoldsRows(replicaset) ? "statements need it still: it is not known yet that all rows have left it"
+        replicaset == model.DataReplicaset ? "it is the home, and keeps the schema and all tables that are not sharded over several replicasets"
+        : model.HoldsRows(replicaset) ? "statements still use it until all its rows are confirmed to have moved"
         : "it holds no rows: its instances may be expelled";
 
     /// <summary>Replicasets that could take a share of the home's rows.</summary>
@@ -209,8 +209,8 @@ public static class ClusterStatus
         string[] idle = [.. model.Replicasets.Values.Where(row => row is { State: ReplicasetState.Ready, Weight: > 0 } && row.Tier == model.HomeTier && row.Name != model.DataReplicaset).Select(row => row.Name)];
         if (idle.Length > 0)
         {
-            text.Append(CultureInfo.InvariantCulture, $"\n IDLE: no rows are at {string.Join(", ", idle)}. ALTER SYSTEM SET {ClusterModel.RebalancerKey} = true shares them out;")
-                .Append(" from then on a copy of one directory holds a part of them, and BACKUP all.\n");
+            text.Append(CultureInfo.InvariantCulture, $"\n IDLE: no rows are stored on {string.Join(", ", idle)}. ALTER SYSTEM SET {ClusterModel.RebalancerKey} = true distributes sharded tables over all replicasets;")
+                .Append(" after that a copy of one directory holds only part of the rows, and only BACKUP saves them all.\n");
         }
     }
 
@@ -231,10 +231,10 @@ public static class ClusterStatus
     {
         string costs = string.Join(", ", new[]
         {
-            verdict.LostReplicasets.IsEmpty ? null : $"the last in-sync copy of {string.Join(", ", verdict.LostReplicasets)} would go",
-            verdict.LosesMajority ? "the catalog would lose its majority" : null,
+            verdict.LostReplicasets.IsEmpty ? null : $"the last in-sync copy of {string.Join(", ", verdict.LostReplicasets)} would be lost",
+            verdict.LosesMajority ? "the cluster would lose its majority of voters" : null,
             verdict.ShortenedReplicasets.IsEmpty ? null : $"the last acknowledged rows of {string.Join(", ", verdict.ShortenedReplicasets)} may be lost (async)",
         }.OfType<string>());
-        text.Append(CultureInfo.InvariantCulture, $" {verdict.Loss}: {(verdict.IsSurvived ? "yes" : verdict.KeepsService ? "service goes on, but " : "no: ")}{costs}\n");
+        text.Append(CultureInfo.InvariantCulture, $" {verdict.Loss}: {(verdict.IsSurvived ? "yes" : verdict.KeepsService ? "service continues, but " : "no: ")}{costs}\n");
     }
 }

@@ -30,7 +30,7 @@ public static class PartnerAdvice
 
         string[] labels = [.. members.SelectMany(member => lonely.SelectMany(other => DifferingLabels(member, other))).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
         string help = options.Survive is null && labels.Length > 0
-            ? $"; tier option `survive: {labels[0].ToLowerInvariant()}` would let instances be partners that differ in {labels[0]} only (it is read when instances join)"
+            ? $"; tier option `survive: {labels[0].ToLowerInvariant()}` would allow members of a replicaset to differ in {labels[0]} only (it is read when instances join)"
             : "";
         return $"{head}: {string.Join("; ", reasons)}; start an instance {Wanted(options, members)}{help}";
     }
@@ -42,7 +42,7 @@ public static class PartnerAdvice
             string[] values = [.. members.Select(member => member.FailureDomain.Labels.GetValueOrDefault(key)).OfType<string>().Order(StringComparer.Ordinal)];
             return values.Length == members.Length
                 ? $"with {key} other than {string.Join(", ", values)}"
-                : $"(its members lack the label {key}, which `survive` asks for: give them one, then expel and join them anew)";
+                : $"(its members lack the label {key}, which `survive` requires: give them the label, then expel them and join them again)";
         }
 
         string[] taken = [.. members.SelectMany(member => member.FailureDomain.Labels).Select(pair => $"{pair.Key}={pair.Value}").Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];

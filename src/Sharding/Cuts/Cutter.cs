@@ -58,7 +58,8 @@ internal sealed class Cutter(Coordinator coordinator, CutOrder order, Cancellati
                 EndBranches();
             }
 
-            throw new DbException(SqlStates.LockNotAvailable, "a replicaset or a large commit takes too long for a cut of the cluster");
+            throw new DbException(SqlStates.LockNotAvailable,
+                "timed out taking a consistent snapshot of the cluster: a replicaset or a large commit is too slow");
         }
         catch
         {

@@ -71,10 +71,10 @@ internal sealed class MarkBacklog(Func<long?> homeArchivedLsn)
             {
                 return archived is null
                     ? $"the primary of replicaset {part.Replicaset} does not archive its log: set instance.archive_dir on all its members"
-                    : $"the archive of replicaset {part.Replicaset} is late: the log of its primary says why";
+                    : $"the archive of replicaset {part.Replicaset} is lagging: see the log of its primary";
             }
         }
 
-        return homeArchivedLsn() >= lsn ? null : "the archive of the home replicaset is late: the log of its primary says why";
+        return homeArchivedLsn() >= lsn ? null : "the archive of the home replicaset is lagging: see the log of its primary";
     }
 }

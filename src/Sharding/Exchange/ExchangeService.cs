@@ -25,7 +25,7 @@ public sealed class ExchangeService(Func<Outboxes?> outboxes)
         Outbox outbox = outboxes()?.Find(id) ?? throw new PeerException(PeerFailure.Refused, "it has lost the rows of this statement");
         if (!outbox.IsFor(place))
         {
-            throw new PeerException(PeerFailure.Refused, $"outbox {id} has nothing for a place {place}");
+            throw new PeerException(PeerFailure.Refused, $"outbox {id} has no rows for receiver {place}");
         }
 
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, outbox.Released);
@@ -63,6 +63,6 @@ public sealed class ExchangeService(Func<Outboxes?> outboxes)
         return reader.TryReadArrayHead(out int fields) && fields >= 3 && reader.TryReadInt64(out long version) && version == Version
             && reader.TryReadInt64(out long outbox) && reader.TryReadInt64(out long place) && place is >= 0 and <= ushort.MaxValue
             ? (outbox, (int)place)
-            : throw new PeerException(PeerFailure.Refused, $"not an opening of the service of exchanges, version {Version}");
+            : throw new PeerException(PeerFailure.Refused, $"invalid request for a row exchange: expected protocol version {Version}");
     }
 }

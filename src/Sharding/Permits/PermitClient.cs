@@ -218,7 +218,7 @@ internal sealed class PermitClient(
         }
         catch (Exception ended) when (PermitWire.IsLoss(ended))
         {
-            log.LogDebug("no permit for direct statements comes from the home at the moment: {Reason}", ended.Message);
+            log.LogDebug("cannot get a permit for direct statements from the home: {Reason}", ended.Message);
             return false;
         }
         finally
@@ -316,7 +316,7 @@ internal sealed class PermitClient(
 
         List<byte[]> maps = frames.Kind == BranchCall.Grant && open is not null
             ? MapsIn(frames.Body.Span, out Guid from, out long lsn)
-            : throw new InvalidDataException($"a frame {frames.Kind} that does not belong here");
+            : throw new InvalidDataException($"unexpected frame {frames.Kind}");
 #if PLANTED_BUGS
         definitions = PlantedBugs.AcceptsOldDefinitions ? lsn : definitions;
 #endif

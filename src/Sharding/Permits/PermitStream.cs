@@ -41,7 +41,7 @@ internal sealed class PermitStream(Coordinator coordinator, PermitHolder owner, 
             {
                 BranchCall.Ask => AnswerAsync(SpacesIn(frames.Body.Span), cancel),
                 BranchCall.Returned => TakeBack(),
-                _ => throw new InvalidDataException($"a frame {frames.Kind} that does not belong here"),
+                _ => throw new InvalidDataException($"unexpected frame {frames.Kind}"),
             }).ConfigureAwait(false);
         }
     }

@@ -46,7 +46,7 @@ internal static class PermitWire
         var reader = new MsgPackReader(opening);
         return reader.TryReadArrayHead(out int fields) && fields >= 4 && reader.TryReadInt64(out long version) && version == Version && reader.ReadString() == cluster.ToString("D")
             ? new PermitHolder(reader.ReadString(), reader.ReadInt64())
-            : throw new PeerException(PeerFailure.Refused, $"not an opening of the service of permits, version {Version}, in cluster {cluster}");
+            : throw new PeerException(PeerFailure.Refused, $"invalid request for permits: expected protocol version {Version} and cluster {cluster}");
     }
 
     /// <summary>True for what ends a stream and nothing else.</summary>

@@ -59,7 +59,7 @@ internal static class SettlementRules
             bool? isCommitted = all.Find(one => one.Id == id)?.IsCommitted ?? (logged.TryGetValue(id, out bool known) ? known : null);
             if (isCommitted != false)
             {
-                string why = isCommitted is null ? $"it does not wait for {order.Replicaset}" : "it is known to be committed";
+                string why = isCommitted is null ? $"it is not waiting for {order.Replicaset}" : "it is known to be committed";
                 throw new DbException(SqlStates.InvalidParameterValue, $"transaction {id} cannot be rolled back: {why}");
             }
         }

@@ -47,7 +47,7 @@ public sealed record TableShape(IReadOnlyList<string> Types, IReadOnlyList<int> 
         Truncations != earlier.Truncations ? "it was truncated"
         : !Key.SequenceEqual(earlier.Key) ? "its primary key was changed"
         : Types.Zip(earlier.Types).Any(field => field.First.Length > 0 && field.First != field.Second) ? "the type of a column was changed"
-        : Computed.Any(field => field >= earlier.Types.Count) ? "it got a column with a default or a computed value"
+        : Computed.Any(field => field >= earlier.Types.Count) ? "a column with a default or a computed value was added"
         : null;
 
     private static (string Type, bool IsComputed) Describe(FieldDef field)

@@ -76,7 +76,8 @@ internal sealed class AppliedParts
         }
         catch (DbException failure)
         {
-            log.LogDebug("rows of {Count} applied parts stay for now: {Reason}", forgotten.Length, failure.Message);
+            log.LogDebug(
+                "the records of {Count} applied transaction parts could not be removed yet: {Reason}", forgotten.Length, failure.Message);
         }
 
         Interlocked.Exchange(ref isSweeping, 0);

@@ -85,8 +85,8 @@ internal sealed partial class PreparedParts
             throw new DbException(
                 SqlStates.ConnectionFailure,
                 $"replicaset {part.Decider} cannot be reached",
-                $"it alone knows whether a transaction was committed that has written these rows of {wire.Replicaset}",
-                $"run the transaction again when it has a primary; if it is lost for good, see `picodata settle {part.Decider}`");
+                $"only that replicaset knows the outcome of a transaction that wrote these rows on {wire.Replicaset}",
+                $"run the transaction again when the replicaset has a primary; if it is lost for good, see `picodata settle {part.Decider}`");
         }
 
         await part.Buckets.Ended.Task.WaitAsync(wire.Pause, prepared.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -163,7 +163,7 @@ internal sealed partial class PreparedParts
             }
             catch (DbException failure)
             {
-                log.LogDebug("a prepared transaction cannot be ended at the moment: {Reason}", failure.Message);
+                log.LogDebug("a prepared transaction cannot be resolved yet: {Reason}", failure.Message);
             }
         }
     }
@@ -183,7 +183,7 @@ internal sealed partial class PreparedParts
         else if (!part.IsReported)
         {
             part.IsReported = true;
-            log.LogWarning("transaction {Id} keeps its rows locked here until replicaset {Decider} answers, which knows whether it was committed", part.Id, part.Decider);
+            log.LogWarning("transaction {Id} keeps its rows locked here until replicaset {Decider} reports whether it was committed", part.Id, part.Decider);
         }
     }
 }

@@ -33,7 +33,7 @@ internal sealed class WideBlocks : IAsyncDisposable
         }
         catch (Exception failure) when (failure is DbException or OperationCanceledException)
         {
-            throw new PeerException(PeerFailure.Refused, failure is DbException ? failure.Message : "not primary any more");
+            throw new PeerException(PeerFailure.Refused, failure is DbException ? failure.Message : "the instance is no longer primary");
         }
     }
 
@@ -73,7 +73,7 @@ internal sealed class WideBlocks : IAsyncDisposable
             PartCall.Ask => AnswerOf(Decider.AnswerAsync(arguments.ReadString(), TimeSpan.FromMicroseconds(arguments.ReadInt64()), BlocksIn(ref arguments))),
             PartCall.Doubts => TellDoubtsAsync(arguments.ReadString()),
             PartCall.Settle => AnswerOf(Parts.SettleAsync(new Guid(arguments.ReadBinary()), arguments.ReadBoolean())),
-            _ => throw new PeerException(PeerFailure.Refused, $"call {call} of {PartWire.Procedure} is not known here"),
+            _ => throw new PeerException(PeerFailure.Refused, $"call {call} of {PartWire.Procedure} is not supported by this instance"),
         };
     }
 
@@ -81,7 +81,7 @@ internal sealed class WideBlocks : IAsyncDisposable
     {
         if (expelled.Length > 0 && wire.FateOf(expelled) == ReplicasetFate.Member)
         {
-            throw new PeerException(PeerFailure.Refused, $"it has not heard yet that {expelled} is expelled");
+            throw new PeerException(PeerFailure.Refused, $"it does not know yet that {expelled} is expelled");
         }
 
         OwnerDoubts doubts;

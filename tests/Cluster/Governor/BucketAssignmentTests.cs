@@ -156,14 +156,14 @@ public sealed class BucketAssignmentTests
     {
         Assert.DoesNotMatch("BUCKETS|IDLE", Status());
         Ready(2);
-        Assert.Contains("IDLE: no rows are at default_2. ALTER SYSTEM SET rebalancer_enabled = true", Status(), StringComparison.Ordinal);
+        Assert.Contains("IDLE: no rows are stored on default_2. ALTER SYSTEM SET rebalancer_enabled = true", Status(), StringComparison.Ordinal);
         Assign();
-        Assert.Contains("default_1: 3000 of 3000, weight 1, 1500 are leaving\n default_2: 0 of 3000, weight 1, 1500 are coming\n", Status(), StringComparison.Ordinal);
+        Assert.Contains("default_1: 3000 of 3000, weight 1, 1500 outgoing\n default_2: 0 of 3000, weight 1, 1500 incoming\n", Status(), StringComparison.Ordinal);
         Assert.Contains("rebalancer_enabled is false", Status(), StringComparison.Ordinal);
         builder.Apply(new ProposalBuilder(builder.Model).PutProperty(ClusterModel.RebalancerKey, 1));
         Ready(3);
         Assert.Contains("default_3: 0 of 3000, weight 1; it holds no rows: its instances may be expelled\n", Status(), StringComparison.Ordinal);
-        Assert.Contains(" instance default_2_1: no: the last in-sync copy of default_2 would go", Status(), StringComparison.Ordinal);
+        Assert.Contains(" instance default_2_1: no: the last in-sync copy of default_2 would be lost", Status(), StringComparison.Ordinal);
         builder.Apply(BucketAssignment.Replace(
             new ProposalBuilder(builder.Model), builder.Model, "default",
             [new BucketRow("default", 1, 3000, "active", "default_2", null)]));

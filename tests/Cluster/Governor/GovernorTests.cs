@@ -330,7 +330,7 @@ public sealed class GovernorTests
         builder.Online("default_2_1").Apply(new ProposalBuilder(builder.Model).PutOptions("default", TierOptions.Default with { IsAsync = true }));
         ImmutableArray<InstanceSight> sights = [builder.Sight("default_1_1", role: ReplicationRole.Primary), builder.Sight("default_1_2"), builder.Sight("default_2_1")];
         string text = ClusterStatus.Full(builder.Model, builder.See([.. sights]).Sights, ["host:3301", "host:3302", "host:3303"]);
-        Assert.Contains(" instance default_1_1: service goes on, but the last acknowledged rows of default_1 may be lost (async)\n", text, StringComparison.Ordinal);
+        Assert.Contains(" instance default_1_1: service continues, but the last acknowledged rows of default_1 may be lost (async)\n", text, StringComparison.Ordinal);
         Assert.Contains(" instance default_1_2: yes\n", text, StringComparison.Ordinal);
         Assert.Contains(" instance default_2_1: yes\n", text, StringComparison.Ordinal);
     }
@@ -356,17 +356,17 @@ public sealed class GovernorTests
         InstanceSight old = builder.Sight("default_1_2", role: ReplicationRole.NeedsCopy);
         string text = ClusterStatus.Full(builder.Model, builder.See(builder.Sight("default_1_1", role: ReplicationRole.Primary), old).Sights, ["host:3301", "host:3302"]);
         Assert.Contains("default_1_2: being copied anew", text, StringComparison.Ordinal);
-        Assert.Contains(" instance default_1_1: no: the last in-sync copy of default_1 would go", text, StringComparison.Ordinal);
-        Assert.DoesNotContain("nobody here", text, StringComparison.Ordinal);
+        Assert.Contains(" instance default_1_1: no: the last in-sync copy of default_1 would be lost", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("no reachable member", text, StringComparison.Ordinal);
         text = ClusterStatus.Full(builder.Model, builder.See(builder.Sight("default_1_1", isConnected: false), old).Sights, ["host:3301", "host:3302"]);
-        Assert.Contains("nobody here has all that was acknowledged: start default_1_1 again", text, StringComparison.Ordinal);
+        Assert.Contains("no reachable member has all acknowledged commits: start default_1_1 again", text, StringComparison.Ordinal);
 
         builder.Join(3, Domain("zone=3"), replicaset: "default_2");
         builder.Online("default_2_1");
         string Survived(params ImmutableArray<string> voters) =>
             ClusterStatus.Full(builder.Model, builder.See(builder.Sight("default_1_1", role: ReplicationRole.Primary), builder.Sight("default_1_2"), builder.Sight("default_2_1")).Sights, voters);
         Assert.Contains(" instance default_1_1: yes", Survived("host:3301", "host:3302", "host:3303"), StringComparison.Ordinal);
-        Assert.Contains(" instance default_1_1: no: the catalog would lose its majority", Survived("host:3301", "", "host:3303"), StringComparison.Ordinal);
+        Assert.Contains(" instance default_1_1: no: the cluster would lose its majority of voters", Survived("host:3301", "", "host:3303"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -377,7 +377,7 @@ public sealed class GovernorTests
         builder.Join(2, Domain("region=us", "zone=2"));
         string text = PartnerAdvice.For(builder.Model).First().Text;
         Assert.Equal(
-            "replicaset default_1 has 1 of 2 members: default_2_1 shares REGION=US; start an instance that has none of REGION=US, ZONE=1; tier option `survive: zone` would let instances be partners that differ in ZONE only (it is read when instances join)",
+            "replicaset default_1 has 1 of 2 members: default_2_1 shares REGION=US; start an instance that has none of REGION=US, ZONE=1; tier option `survive: zone` would allow members of a replicaset to differ in ZONE only (it is read when instances join)",
             text);
     }
 }

@@ -30,7 +30,7 @@ public sealed class StatusTests
     {
         ClusterBuilder builder = Three();
         string text = ClusterStatus.WithoutLeader(builder.Model, builder.Model.Instances["default_1_1"], ["host:3301", "host:3302", "host:3303"], static _ => false, []);
-        Assert.StartsWith(" NO LEADER: default_1_1 reaches 1 of 3 voters, a majority is 2\n\n THE FAULT MAY BE ON THIS SIDE. default_1_1 does not reach host:3302, host:3303: ", text);
+        Assert.StartsWith(" NO LEADER: default_1_1 reaches 1 of 3 voters, a majority is 2\n\n THE FAULT MAY BE ON THIS SIDE. default_1_1 cannot reach host:3302, host:3303: ", text);
         int elsewhere = text.IndexOf("picodata status --peer host:3302", StringComparison.Ordinal), recover = text.IndexOf("picodata recover", StringComparison.Ordinal);
         Assert.True(elsewhere > 0 && recover > elsewhere, text);
         Assert.DoesNotContain("Online", text);
@@ -54,6 +54,6 @@ public sealed class StatusTests
         ClusterBuilder builder = Three();
         string text = ClusterStatus.WithoutLeader(builder.Model, builder.Model.Instances["default_1_1"], ["host:3301", "host:3302"], static _ => true, ["host:3302"]);
         Assert.StartsWith(" NO LEADER: default_1_1 reaches 1 of 2 voters, a majority is 2\n\n default_1_2 cannot vote", text);
-        Assert.Contains("how to go on with it: picodata recover --plan --peer host:3301", text);
+        Assert.Contains("how to recover: picodata recover --plan --peer host:3301", text);
     }
 }

@@ -168,7 +168,7 @@ public sealed class JoinRulesTests
         Assert.Equal("default_1", builder.Model.Instances[name].ReplicasetName);
         Assert.Equal("{DC: B, X: Y}", builder.Model.Instances[name].FailureDomain.ToString());
         var refusal = Assert.Throws<PeerException>(() => ActivationRules.Decide(builder.Model, Start(Domain("x=y")), DateTimeOffset.UnixEpoch));
-        Assert.Equal("missing failure domain names: DC; say where this instance stands: --failure-domain x=y,dc=... (default_1_2 has dc=b)", refusal.Message);
+        Assert.Equal("missing failure domain names: DC; specify this instance's location: --failure-domain x=y,dc=... (default_1_2 has dc=b)", refusal.Message);
         Assert.Throws<PeerException>(() => ActivationRules.Decide(builder.Model, Start(Domain("dc=b")) with { ClusterUuid = Uuid(5) }, DateTimeOffset.UnixEpoch));
         builder.State(name, StateVariant.Expelled, StateVariant.Expelled);
         refusal = Assert.Throws<PeerException>(() => ActivationRules.Decide(builder.Model, Start(Domain("dc=b")), DateTimeOffset.UnixEpoch));

@@ -44,7 +44,7 @@ public sealed class RescueRulesTests
     [Fact]
     public void Rows_of_spread_tables_that_others_hold_are_missed_only_by_a_word_of_the_operator()
     {
-        Assert.Contains("rows at default_2 (default_2_1 (host:3303)) are not in this directory", Assert.Throws<PeerException>(() => Rescue("default_1_2", isNamed: false, "default_2")).Message);
+        Assert.Contains("those on default_2 (default_2_1 (host:3303)) are not in this directory", Assert.Throws<PeerException>(() => Rescue("default_1_2", isNamed: false, "default_2")).Message);
         builder.Apply(new ProposalBuilder(builder.Model).PutProperty(ClusterModel.RowsKey("default_2"), 1));
         Rescue rescue = Rescue("default_1_2", isNamed: true, "default_2");
         Assert.Contains("statements that need them fail", Assert.Single(rescue.Warnings));

@@ -40,8 +40,8 @@ public sealed class LastPositionTests
         Noted.Write(disk, Place, isDurable: true);
         Assert.Null(LastPosition.Read(disk, Place)!.WhyRowsAreOld(new ReplicaPosition(3, 4711)));
         Assert.Null(LastPosition.Read(disk, Place)!.WhyRowsAreOld(new ReplicaPosition(4, 4000)));
-        Assert.Contains("had reached LSN 4711", LastPosition.Read(disk, Place)!.WhyRowsAreOld(new ReplicaPosition(3, 4710)));
+        Assert.Contains("had earlier reached LSN 4711", LastPosition.Read(disk, Place)!.WhyRowsAreOld(new ReplicaPosition(3, 4710)));
         disk.Place(File, disk.Fetch(File));
-        Assert.Contains("put back", LastPosition.Read(disk, Place)!.WhyRowsAreOld(new ReplicaPosition(3, 4711)));
+        Assert.Contains("restored from a copy", LastPosition.Read(disk, Place)!.WhyRowsAreOld(new ReplicaPosition(3, 4711)));
     }
 }

@@ -41,7 +41,7 @@ public sealed class MovedClusterTests
     [Theory]
     [InlineData("missing", "default_1_2 does not answer at host:3302")]
     [InlineData("killed", "default_1_2 was killed, or copied while it ran")]
-    [InlineData("stayed", "default_1_2 is where it always was")]
+    [InlineData("stayed", "default_1_2 still runs in its original directory")]
     [InlineData("went on", "default_1_2 was started again after it was copied")]
     public void Whatever_may_have_gone_on_elsewhere_hinders_it_and_is_named(string what, string lack)
     {

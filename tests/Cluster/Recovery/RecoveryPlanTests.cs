@@ -24,13 +24,13 @@ public sealed class RecoveryPlanTests
         Assert.Equal(["default_1_3", "default_2_1"], plan.Followers.Select(voice => voice.Sight!.Name));
         string text = plan.Text(Now);
         Assert.Contains("nothing, if default_1_1 died when this cluster stopped: default_1_2 was in sync", text);
-        Assert.Contains("behind LSN 90 (2026-01-02 02:34:05 UTC, 30 min ago)", text);
-        Assert.Contains("fenced off for ever: default_1_1, default_2_2;", text);
+        Assert.Contains("after LSN 90 (2026-01-02 02:34:05 UTC, 30 min ago)", text);
+        Assert.Contains("excluded permanently: default_1_1, default_2_2;", text);
 
         // rows count, not what an old catalog says of who was in sync
         RecoveryPlan other = Plan(Voice("default_1_2", 3, 200), Voice("default_1_3", 4, 80));
         Assert.Equal("default_1_3", other.Chosen!.Sight!.Name);
-        Assert.Contains("default_1_3 was not in sync. Whoever was has them all: default_1_1, default_1_2", other.Text(Now));
+        Assert.Contains("default_1_3 was not in sync. The in-sync members have all rows: default_1_1, default_1_2", other.Text(Now));
         Assert.NotEqual(plan.Id, other.Id);
     }
 
@@ -44,12 +44,12 @@ public sealed class RecoveryPlanTests
     [Fact]
     public void There_is_no_plan_while_the_cluster_can_come_back_or_when_nobody_has_the_rows()
     {
-        Assert.Contains("the cluster lives", Plan(Voice("default_1_2", 4, 90, hasMajority: true)).Text(Now));
+        Assert.Contains("the cluster is running", Plan(Voice("default_1_2", 4, 90, hasMajority: true)).Text(Now));
         Assert.Contains("a majority answers", Plan(Voice("default_1_1", 4, 90), Voice("default_1_2", 4, 90)).Text(Now));
         RecoveryPlan rowless = Plan(Voice("default_2_1", 4, 90));
         Assert.Null(rowless.Chosen);
-        Assert.Contains("nobody that answers holds the rows; they are with default_1_1 (host:3301), default_1_2 (host:3302)", rowless.Text(Now));
-        Assert.Contains("Start the instances that are left", RecoveryPlan.Make([new RecoveryVoice("host:3301", null, "connection refused")]).Text(Now));
+        Assert.Contains("no instance that answers holds the rows; they are on default_1_1 (host:3301), default_1_2 (host:3302)", rowless.Text(Now));
+        Assert.Contains("Start the remaining instances", RecoveryPlan.Make([new RecoveryVoice("host:3301", null, "connection refused")]).Text(Now));
     }
 
     [Fact]
@@ -59,13 +59,13 @@ public sealed class RecoveryPlanTests
         RecoveryPlan whole = Plan(Voice("default_1_2", 4, 90), Voice("default_2_1", 2, 500), Voice("default_1_3", 4, 80));
         Assert.Equal(["default_2_1"], whole.Kept.Select(voice => voice.Sight!.Name));
         Assert.Equal(["default_1_3"], whole.Followers.Select(voice => voice.Sight!.Name));
-        Assert.Contains("2. default_2_1 (host:3304) goes over to it, with its rows of sharded tables, up to LSN 500", whole.Text(Now));
+        Assert.Contains("2. default_2_1 (host:3304) joins the new cluster, with its rows of sharded tables, up to LSN 500", whole.Text(Now));
         Assert.Contains("of default_2: nothing", whole.Text(Now));
 
         RecoveryPlan plan = Plan(Voice("default_1_2", 4, 90));
         Assert.Null(plan.Chosen);
         string text = plan.Text(Now);
-        Assert.Contains("nobody that answers holds the rows of default_2", text);
+        Assert.Contains("no instance that answers holds the sharded rows of default_2", text);
         Assert.Contains($"--rescue={ClusterBuilder.ClusterUuid:D}` in the directory of default_1_2", text);
     }
 
@@ -76,7 +76,7 @@ public sealed class RecoveryPlanTests
         RecoveryPlan plan = Plan(voices);
         Assert.Equal(["default_1_3"], plan.ComeAlong.Select(voice => voice.Sight!.Name));
         Assert.Equal(["default_2_1"], plan.Followers.Select(voice => voice.Sight!.Name));
-        Assert.Contains("2. default_1_3: replicas of it, with the rows that they have", plan.Text(Now));
+        Assert.Contains("2. default_1_3: join as replicas and keep their rows", plan.Text(Now));
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class RecoveryPlanTests
         RecoveryVoice leader = Voice("default_1_1", 4, 90, hasMajority: true), old = Voice("default_2_1", 2, 500, areRowsOld: true);
         ReplicasetRecovery plan = ReplicasetRecovery.Make([Hearing(leader, "default_1_1"), old, Voice("default_2_2", 2, 480)])!;
         Assert.Equal(["default_2_1"], plan.Chosen.Select(voice => voice.Sight!.Name));
-        Assert.Contains("MAY BE MISSING: what default_2 has acknowledged behind LSN 500 (2026-01-02 02:34:05 UTC, 30 min ago)", plan.Text(Now));
+        Assert.Contains("MAY BE MISSING: commits that default_2 acknowledged after LSN 500 (2026-01-02 02:34:05 UTC, 30 min ago)", plan.Text(Now));
         Assert.NotEqual(plan.Id, ReplicasetRecovery.Make([Hearing(leader, "default_1_1"), Voice("default_2_1", 2, 501, areRowsOld: true)])!.Id);
 
         // the leader hears one that the operator does not reach; one answers and has all; nobody leads
@@ -103,7 +103,7 @@ public sealed class RecoveryPlanTests
 
         ReplicasetRecovery hopeless = ReplicasetRecovery.Make([Hearing(leader, "default_1_1")])!;
         Assert.Empty(hopeless.Chosen);
-        Assert.Contains("default_2 holds no rows; `picodata expel`", hopeless.Text(Now));
+        Assert.Contains("default_2 holds no rows; remove its instances with `picodata expel`", hopeless.Text(Now));
 
         ReignRow reign = builder.Model.Reigns["default_2"];
         builder.Apply(ReplicasetRecovery.Propose(builder.Model, builder.Model.Instances["default_2_2"], 480));

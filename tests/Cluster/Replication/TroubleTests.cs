@@ -65,7 +65,7 @@ public sealed class TroubleTests
     {
         await using TestReplicaset set = await TestReplicaset.StartAsync(2);
         set["b"].Disk.Capacity = 1 << 20;
-        await TestReplicaset.Until(() => set["b"].Node!.Problem is { } problem && problem.Contains("no room is left", StringComparison.Ordinal), "the full disk is noticed");
+        await TestReplicaset.Until(() => set["b"].Node!.Problem is { } problem && problem.Contains("no space is left", StringComparison.Ordinal), "the full disk is noticed");
         set["b"].Disk.Capacity = long.MaxValue / 2;
         await TestReplicaset.Until(() => set["b"].Node is { Problem: null, UnwritableFor.Ticks: 0 }, "it is over");
     }
@@ -103,7 +103,7 @@ public sealed class TroubleTests
         DbException told = await Assert.ThrowsAsync<DbException>(() => a.Database.WaitDurableAsync(unknown, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromSeconds(20)));
         Assert.Equal(SqlStates.StatementCompletionUnknown, told.SqlState);
         Assert.True(a.Node!.IsCutOff);
-        Assert.Contains("lost touch", a.Node.Problem);
+        Assert.Contains("lost contact", a.Node.Problem);
         Assert.Equal(SqlStates.AdminShutdown, Assert.Throws<DbException>(() => a.Put(3, 3)).SqlState);
         Assert.False(set["b"].Node!.IsCutOff);
 

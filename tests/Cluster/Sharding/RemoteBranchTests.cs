@@ -218,7 +218,7 @@ public sealed class RemoteBranchTests
         await database.DisposeAsync();
         byte[] opening = new BranchOpening(TestOwner.Cluster, "home", 1, Guid.Empty, 1, IsHandshake: true).Encode();
         PeerException refused = await Assert.ThrowsAsync<PeerException>(() => service.ServeAsync(opening, Stream.Null, CancellationToken.None));
-        Assert.Equal("not primary any more", refused.Message);
+        Assert.Equal("the instance is no longer primary", refused.Message);
     }
 
     [Fact]

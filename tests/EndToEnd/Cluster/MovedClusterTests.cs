@@ -94,7 +94,7 @@ public sealed partial class MovedClusterTests : IDisposable
 
         string[] recover = ["recover", "--peer", $"{copy.IprotoAddress},{replica.IprotoAddress}"];
         string told = "";
-        for (var watch = Stopwatch.StartNew(); !told.Contains("default_1_2: replicas of it", StringComparison.Ordinal);)
+        for (var watch = Stopwatch.StartNew(); !told.Contains("default_1_2: join as replicas", StringComparison.Ordinal);)
         {
             Assert.True(watch.Elapsed < Limit * 2, told);
             (_, told, _) = await Peer.RunAsync(InstanceProcess.Program, [.. recover, "--plan"]);

@@ -101,14 +101,14 @@ public sealed class ScenarioCopyTests : IDisposable
         await HotCopier.CopyAsync(second.Directory, copy, 1, new Random(1), TimeSpan.Zero);
         (int exitCode, string output) = await InstanceProcess.StartRefusedAsync(copy, "--iproto-advertise", second.IprotoAddress);
         Assert.NotEqual(0, exitCode);
-        Assert.Contains("runs already", output, StringComparison.Ordinal);
+        Assert.Contains("is already running", output, StringComparison.Ordinal);
         Assert.Equal(0L, await second.ScalarAsync("SELECT count(*) FROM rows"));
         await first.ScalarAsync("INSERT INTO rows VALUES (1)");
         await ScenarioCluster.InSyncAsync(first, 2);
     }
 
     private static int Admissions(InstanceProcess[] instances) =>
-        instances.Sum(instance => File.ReadAllText(instance.LogFile).Split("votes for the catalog now").Length - 1);
+        instances.Sum(instance => File.ReadAllText(instance.LogFile).Split("is now a Raft voter").Length - 1);
 
     /// <summary>Starts the copy alone beside the running cluster; a copy of the copy is kept as it was.</summary>
     private static async Task RescueAsync(string copy, long[] acknowledgedBefore)

@@ -35,7 +35,7 @@ public sealed class ScenarioFullTests : IDisposable
 
         Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), $"writes took {watch.Elapsed}");
         string status = await ScenarioCluster.UntilSaysAsync(first, "trouble: ", "status");
-        Assert.Contains("no room is left on the disk of", status[status.IndexOf("default_1_2: ", StringComparison.Ordinal)..], StringComparison.Ordinal);
+        Assert.Contains("no space is left on the disk of", status[status.IndexOf("default_1_2: ", StringComparison.Ordinal)..], StringComparison.Ordinal);
 
         await disk.FreeAsync();
         await ScenarioCluster.InSyncAsync(first, 2);

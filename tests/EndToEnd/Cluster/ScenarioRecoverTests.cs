@@ -24,7 +24,7 @@ public sealed partial class ScenarioRecoverTests : IDisposable
         await first.ScalarAsync("CREATE TABLE rows (id INT PRIMARY KEY)");
         await second.ScalarAsync("INSERT INTO rows SELECT g FROM generate_series(1, 500) AS x(g)");
         (int exitCode, string output) = await RecoverAsync("--instance-dir", third.Directory);
-        Assert.True(exitCode == 1 && output.Contains("the cluster lives", StringComparison.Ordinal), output);
+        Assert.True(exitCode == 1 && output.Contains("the cluster is running", StringComparison.Ordinal), output);
 
         // two of three voters are lost; one member with the rows is left, and one that has none
         first.Kill();
@@ -34,8 +34,8 @@ public sealed partial class ScenarioRecoverTests : IDisposable
         Assert.True(exitCode == 0, output);
         Assert.Contains("1 of 3 voters answer; a majority is 2", output);
         Assert.Contains("default_1_3 was in sync", output);
-        Assert.Contains($"1. default_1_3 ({third.IprotoAddress}) begins a new cluster with its rows", output);
-        Assert.Contains("fenced off for ever: default_1_1, default_1_2;", output);
+        Assert.Contains($"1. default_1_3 ({third.IprotoAddress}) creates a new cluster with its rows", output);
+        Assert.Contains("excluded permanently: default_1_1, default_1_2;", output);
         string plan = Plan().Match(output).Groups[1].Value;
 
         (exitCode, output) = await RecoverAsync("--peer", third.IprotoAddress, "--execute", "00000000");
@@ -78,15 +78,15 @@ public sealed partial class ScenarioRecoverTests : IDisposable
         for (int start = 0; start < 2; start++)
         {
             await second.StartAgainAsync();
-            await ScenarioCluster.UntilSaysAsync(first, "default_2_1 was put back from an older copy; if there is no newer one", "status");
+            await ScenarioCluster.UntilSaysAsync(first, "default_2_1 was restored from an older copy; if there is no newer copy", "status");
             await Assert.ThrowsAsync<Npgsql.PostgresException>(() => first.ScalarAsync(Count));
             second.Kill();
         }
 
         await second.StartAgainAsync();
-        await ScenarioCluster.UntilSaysAsync(first, "default_2_1 was put back from an older copy; if there is no newer one", "status");
+        await ScenarioCluster.UntilSaysAsync(first, "default_2_1 was restored from an older copy; if there is no newer copy", "status");
         (int exitCode, string output) = await RecoverAsync("--plan", "--peer", first.IprotoAddress);
-        Assert.True(exitCode == 0 && output.Contains("MAY BE MISSING: what default_2 has acknowledged behind LSN", StringComparison.Ordinal), output);
+        Assert.True(exitCode == 0 && output.Contains("MAY BE MISSING: commits that default_2 acknowledged after LSN", StringComparison.Ordinal), output);
         (exitCode, output) = await RecoverAsync("--peer", first.IprotoAddress, "--execute", Plan().Match(output).Groups[1].Value);
         Assert.True(exitCode == 0 && output.Contains("DONE", StringComparison.Ordinal), output);
 
@@ -97,7 +97,7 @@ public sealed partial class ScenarioRecoverTests : IDisposable
         await second.StartAgainAsync();
         Assert.Equal(500L, await ScenarioCluster.PatientlyAsync(first, $"{Count} WHERE v = 3"));
         (exitCode, output) = await RecoverAsync("--plan", "--peer", first.IprotoAddress);
-        Assert.True(exitCode == 1 && output.Contains("the cluster lives", StringComparison.Ordinal), output);
+        Assert.True(exitCode == 1 && output.Contains("the cluster is running", StringComparison.Ordinal), output);
     }
 
     private static async Task<(int ExitCode, string Output)> RecoverAsync(params string[] arguments)

@@ -51,7 +51,7 @@ public sealed class ScenarioReplicationTests : IDisposable
         Task waiting = first.ScalarAsync("INSERT INTO t VALUES (1)");
         await ScenarioCluster.UntilSaysAsync(first, "writes are refused: 2 in sync, `min_in_sync` is 3", "status");
         PostgresException refused = await Assert.ThrowsAsync<PostgresException>(() => first.ScalarAsync("INSERT INTO t VALUES (2)"));
-        Assert.Equal(("25006", "bring a replica back, or do with less: ALTER SYSTEM SET min_in_sync = 2"), (refused.SqlState, refused.Hint));
+        Assert.Equal(("25006", "bring a replica back, or lower the requirement: ALTER SYSTEM SET min_in_sync = 2"), (refused.SqlState, refused.Hint));
         Assert.False(waiting.IsCompleted);
         await first.ScalarAsync("ALTER SYSTEM SET min_in_sync = 2");
         await waiting;

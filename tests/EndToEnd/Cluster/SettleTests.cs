@@ -48,7 +48,7 @@ public sealed class SettleTests : IDisposable
         string plan = await SettleAsync(3, $"{waiting} waits at default_2 (t): commit; PRESUMED", Lost, "--plan");
         Assert.Contains("t: 1000 of 3000 buckets", plan, StringComparison.Ordinal);
         await SettleAsync(1, "nothing was done", Lost, "--execute");
-        await SettleAsync(1, "does not wait for", Lost, "--give-up", "--rollback", $"{Guid.NewGuid()}", "--execute");
+        await SettleAsync(1, "is not waiting for", Lost, "--give-up", "--rollback", $"{Guid.NewGuid()}", "--execute");
         await WaitAsync(Home, $"SELECT state FROM _pico_replicaset WHERE name = '{Lost}'", "ready");
 
         await SettleAsync(0, "DONE", Lost, "--give-up", "--rollback", waiting, "--execute");

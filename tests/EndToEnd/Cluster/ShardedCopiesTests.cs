@@ -47,7 +47,7 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
     {
         await CopyAroundShiftAsync("i1", "i2");
         (InstanceProcess home, string plan, string[] execute) = await cluster.PlanRecoveryAsync("i1-copy", "i2-copy", "--keep-partial");
-        Assert.Contains("TRANSACTIONS MAY BE THERE IN PART", plan, StringComparison.Ordinal);
+        Assert.Contains("TRANSACTIONS MAY BE INCOMPLETE", plan, StringComparison.Ordinal);
         await Peer.PicodataAsync(0, execute);
         Assert.Equal("1 2, 100", await cluster.AnswerAsync(home, Shifts));
     }
@@ -74,7 +74,7 @@ public sealed class ShardedCopiesTests : IAsyncLifetime
         string refused = await Peer.PicodataAsync(
             1, [.. fromBackup, "--archive", cluster.Directory.Sub("typo"), "--instance-dir", cluster.Directory.Sub("refused")]);
         Assert.Contains("typo: there is no such directory", refused, StringComparison.Ordinal);
-        Assert.Contains("It would leave out:\n  whatever the home, default_1, committed", refused, StringComparison.Ordinal);
+        Assert.Contains("It would leave out:\n  everything that the home, default_1, committed", refused, StringComparison.Ordinal);
         Assert.Contains(
             "belongs to the home replicaset",
             await Peer.PicodataAsync(

@@ -20,14 +20,14 @@ public sealed class SpreadCopyTests
         await cluster["i1"].ScalarAsync("CREATE TABLE behind (id int PRIMARY KEY)");
         (string Name, string Lacks, string Restore)[] copies =
         [
-            ("i1", "default_2 (i2)", "rows in other replicasets than default_1, which this copy of i1 lacks"),
+            ("i1", "default_2 (i2)", "rows on replicasets other than default_1, and this copy of i1 lacks"),
             ("i2", "default_1 (i1)", "this copy of i2 lacks the rows of default_1"),
         ];
         foreach ((string name, string lacks, string restore) in copies)
         {
             string copy = directory.Sub(name);
             Assert.Equal(0, (await Peer.RunAsync("cp", ["-r", cluster[name].Directory, copy])).ExitCode);
-            Assert.Contains($"tables are spread, and {copy} lacks their rows at {lacks}:", (await InstanceProcess.StartRefusedAsync(copy)).Output);
+            Assert.Contains($"sharded tables have rows on several replicasets, and {copy} lacks those on {lacks}:", (await InstanceProcess.StartRefusedAsync(copy)).Output);
             Assert.Contains(restore, await Peer.PicodataAsync(1, "restore", "--path", copy, "--instance-dir", directory.Sub($"from-{name}")));
         }
 
@@ -36,6 +36,6 @@ public sealed class SpreadCopyTests
         cluster.Kill("i2");
         using InstanceProcess alone = InstanceProcess.Planned(directory.Sub("i2"), []);
         alone.Launch();
-        await cluster.UntilAsync("the copy says what it lacks", () => Task.FromResult(alone.LogLines().Any(line => line.Contains("lacks their rows at default_1 (i1)", StringComparison.Ordinal))));
+        await cluster.UntilAsync("the copy says what it lacks", () => Task.FromResult(alone.LogLines().Any(line => line.Contains("lacks those on default_1 (i1)", StringComparison.Ordinal))));
     }
 }

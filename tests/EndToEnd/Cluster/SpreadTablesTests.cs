@@ -117,7 +117,7 @@ public sealed class SpreadTablesTests : IDisposable
 
         (int exitCode, string output) = await ScenarioCluster.CommandAsync(cluster[left[0]], "recover", "--plan");
         Assert.True(exitCode == 0, output);
-        Assert.Contains($"{left[1]} ({cluster[left[1]].IprotoAddress}) goes over to it, with its rows", output);
+        Assert.Contains($"{left[1]} ({cluster[left[1]].IprotoAddress}) joins the new cluster, with its rows", output);
         string plan = output[(output.IndexOf("--execute ", StringComparison.Ordinal) + 10)..].Trim();
         (exitCode, output) = await ScenarioCluster.CommandAsync(cluster[left[0]], "recover", "--execute", plan);
         Assert.True(exitCode == 0, output);
@@ -155,7 +155,7 @@ public sealed class SpreadTablesTests : IDisposable
         }
 
         (_, string refused) = await InstanceProcess.StartRefusedAsync(copy, "--rescue");
-        Assert.Contains("tables are spread, and their rows at default_2 (i3", refused);
+        Assert.Contains("sharded tables have rows on several replicasets, and those on default_2 (i3", refused);
         string[] members = await ScenarioCluster.RowsAsync(home, "SELECT uuid FROM _pico_instance WHERE replicaset_name = 'default_2' ORDER BY name");
         (int exitCode, string output) = await ScenarioCluster.CommandAsync(home, "expel", members[1], "--force");
         Assert.True(exitCode == 0, output);

@@ -28,13 +28,13 @@ public sealed record Remedy(string Name, string Says, bool IsAboutFiles, Func<Ad
             await who.RemoveAsync(directory); // the source may have changed since; a new copy is a step of its own
             return null;
         }),
-        new("all is gone: begin anew in an empty directory", "to begin anew, choose an empty directory", true, async (who, directory, _) =>
+        new("all is gone: begin anew in an empty directory", "to create a new instance, choose an empty directory", true, async (who, directory, _) =>
         {
             await who.RemoveAsync(directory);
             return null;
         }),
         new("a copy of one that runs: --rescue", "start this copy with --rescue", false, (who, directory, _) => AgainAsync(who, directory, "--rescue")),
-        new("a copy of one that runs: a new instance instead", "To have one more instance, start it in an empty directory with --peer", false, async (who, directory, _) =>
+        new("a copy of one that runs: a new instance instead", "To add an instance, start it in an empty directory with --peer", false, async (who, directory, _) =>
         {
             if (!directory.StartsWith('i') || who.Existing.FirstOrDefault(who.Serves) is not { } other)
             {
@@ -44,12 +44,12 @@ public sealed record Remedy(string Name, string Says, bool IsAboutFiles, Func<Ad
             await who.RemoveAsync(directory);
             return await who.Machines.RunAsync(directory, "--peer", who.Machines.AddressOf(other));
         }),
-        new("a copy of one that runs: stop that one", @"which runs at (\S+): stop that one first", false, async (who, directory, said) =>
+        new("a copy of one that runs: stop that one", @"which runs at (\S+): stop the original first", false, async (who, directory, said) =>
         {
             await who.EndAsync(who.Machines.DirectoryAt(said.Groups[1].Value), isKill: false);
             return await who.Machines.RunAsync(directory);
         }),
-        new("another one has its place: leave it there, or stop it", @"is already running at (\S+): .* first stop the instance", false, async (who, directory, said) =>
+        new("another one has its place: leave it there, or stop it", @"is already running at (\S+): .* (?:first stop the instance|stop it first)", false, async (who, directory, said) =>
         {
             string other = who.Machines.DirectoryAt(said.Groups[1].Value);
             if (who.Serves(other))

@@ -75,7 +75,7 @@ public sealed class PeerDoorTests : IAsyncLifetime
     [InlineData("", "shop", "11111111-2222-4333-8444-555555555555", "credentials")]
     [InlineData("Cookie1", "other", "11111111-2222-4333-8444-555555555555", "cluster_name mismatch: cluster_name of the instance = \"other\", cluster_name of the cluster = \"shop\"")]
     [InlineData("Cookie1", "shop", "99999999-2222-4333-8444-555555555555", "cluster UUID mismatch")]
-    [InlineData("Cookie1", "shop", "99999999-2222-4333-8444-555555555555", "it may hold rows that nobody else has: keep it")]
+    [InlineData("Cookie1", "shop", "99999999-2222-4333-8444-555555555555", "it may hold rows that no other instance has: keep it")]
     public async Task Strangers_stay_outside(string password, string cluster, string uuid, string reason)
     {
         await using PeerNetwork network = Network(password, cluster, Guid.Parse(uuid));
