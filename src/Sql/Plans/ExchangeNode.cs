@@ -21,7 +21,7 @@ public sealed record ExchangeNode(FragmentNode Query, ExchangedRelation Relation
     public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Query).Columns;
 
     /// <inheritdoc/>
-    public override string Title => $"Send {(Key.Count == 0 ? "to all replicasets" : "by hash")} as {Relation.Name}";
+    public override string Title => $"Send {(Key.Count == 0 ? "to all places" : "by hash")} as {Relation.Name}";
 
     /// <inheritdoc/>
     public override IEnumerable<string> Details => [.. StackGuard.Checked(Query).Details, .. Lines(("Hash Key", string.Join(", ", Key.Select(column => Relation.Columns[column].Name))))];

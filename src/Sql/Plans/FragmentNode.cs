@@ -26,7 +26,7 @@ public sealed record FragmentNode(IReadOnlyList<TableScanNode> Scans, string Sql
     public string Program { get; init; } = "";
 
     /// <inheritdoc/>
-    public override string Title => $"Gather from all replicasets of {string.Join(", ", Scans.Select(scan => scan.Target))}";
+    public override string Title => $"Gather from all places of {string.Join(", ", Scans.Select(scan => scan.Target))}";
 
     /// <inheritdoc/>
     public override IEnumerable<string> Details => Lines(("At each place", Sql), ("With", List(Parameters.Select(parameter => parameter.Value))), ("Merge Key", PlanText.Sort(Order)));
@@ -48,8 +48,8 @@ public sealed record TogetherNode(PlanNode Plan, IReadOnlyList<PlanNode> Brought
     public override IReadOnlyList<PlanNode> Children => [Plan, .. Brought, .. Exchanges];
 
     /// <inheritdoc/>
-    public override string Title => Exchanges.Count > 0 ? "Exchange rows between replicasets"
-        : Brought.Count == 0 ? "Join where the rows are" : "Join where most rows are, and send the other rows there";
+    public override string Title => Exchanges.Count > 0 ? "Exchange rows between the places"
+        : Brought.Count == 0 ? "Join where the rows are" : "Join where most rows are, and bring the others there";
 
     /// <summary>What the places send to each other before <see cref="Plan"/> runs, in this order. When there is no room for that, <see cref="Apart"/> runs.</summary>
     public IReadOnlyList<ExchangeNode> Exchanges { get; init; } = [];

@@ -68,7 +68,7 @@ internal static class PhysicalText
 
         if (node is TogetherNode { Apart: var apart } together && statistics?.Of(apart).Loops > 0)
         {
-            string why = together.Exchanges.Count == 0 ? "the rows were on different replicasets, or too many to send" : "the replicasets could not exchange rows, or there were too many";
+            string why = together.Exchanges.Count == 0 ? "the rows were not together, or too many to be brought" : "the places could not exchange rows, or these were too many";
             Add(apart, inner, $"At home: {why}", costs, statistics, lines);
         }
     }

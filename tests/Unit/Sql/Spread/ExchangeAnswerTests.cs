@@ -115,7 +115,7 @@ public sealed class ExchangeAnswerTests
         await places.SpreadAsync();
         await client.RunAsync("insert into big select i, i % 12000 from generate_series(1, 60000) i; insert into small select i, i::numeric(9, 2) from generate_series(1, 6000) i");
         const string sql = "select count(*), count(small.id) from big left join small on big.n = small.n";
-        Assert.Matches(@"Send to all replicasets as brought.x0 .*rows=6000 ", await client.LinesAsync("explain (analyze, costs off) " + sql));
+        Assert.Matches(@"Send to all places as brought.x0 .*rows=6000 ", await client.LinesAsync("explain (analyze, costs off) " + sql));
         Assert.Equal("(60000,30000)", await client.RunAsync(sql));
     }
 

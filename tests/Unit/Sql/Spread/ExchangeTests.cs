@@ -9,7 +9,7 @@ public sealed class ExchangeTests : IAsyncLifetime
 {
     private const string Join = "select count(*), sum(a.id) from a join b on a.k = b.k", Answer = "(600,180300)";
 
-    private const string AtHome = "At home: the replicasets could not exchange rows";
+    private const string AtHome = "At home: the places could not exchange rows";
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
@@ -33,7 +33,7 @@ public sealed class ExchangeTests : IAsyncLifetime
     public async Task Explain_tells_what_is_sent_and_one_row_of_each_place_comes_home()
     {
         string plan = await AnalyzeAsync(Join);
-        Assert.Contains("Exchange rows between replicasets", plan);
+        Assert.Contains("Exchange rows between the places", plan);
         Assert.Matches(@"Send by hash as brought.x0 \(actual time=\S+ rows=600 loops=1\)", plan);
         Assert.Matches(@"Hash Key: c\d\s+Sent: bytes=\d+", plan);
         Assert.Matches(@"home: rows=1 .*\s+owner1: rows=1 .*\s+owner2: rows=1 ", plan);

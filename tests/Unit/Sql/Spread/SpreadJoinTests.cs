@@ -66,7 +66,7 @@ public sealed class SpreadJoinTests
 
             string plan = await spread.RunAsync("explain (costs off) " + sql);
             together += plan.Contains("Join where the rows are", StringComparison.Ordinal) ? 1 : 0;
-            brought += plan.Contains("send the other rows there", StringComparison.Ordinal) ? 1 : 0;
+            brought += plan.Contains("bring the others there", StringComparison.Ordinal) ? 1 : 0;
             exchanged += plan.Contains("Send by hash", StringComparison.Ordinal) ? 1 : 0;
         }
 
