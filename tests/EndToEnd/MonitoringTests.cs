@@ -27,7 +27,7 @@ public sealed class MonitoringTests : IDisposable
         Assert.Equal((HttpStatusCode.OK, """{"status":"ok"}"""), await GetAsync(door, "/api/v1/health/ready"));
         (HttpStatusCode startup, string why) = await GetAsync(door, "/api/v1/health/startup");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, startup);
-        Assert.StartsWith("""{"status":"not_ready","reason":"the replicaset has not had all its members yet""", why, StringComparison.Ordinal);
+        Assert.StartsWith("""{"status":"not_ready","reason":"the replicaset is still waiting for members""", why, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.NotFound, (await GetAsync(door, "/api/v1/health")).Status);
 
         (_, string text) = await GetAsync(door, "/metrics");

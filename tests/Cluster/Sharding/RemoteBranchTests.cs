@@ -51,7 +51,7 @@ public sealed class RemoteBranchTests
         Assert.Equal((WriteOutcome.Duplicate, 0u), (duplicate.Outcome, duplicate.IndexId));
         Assert.Equal(WriteOutcome.Gone, (await branch.WriteAsync(BranchWrite.Delete, TestOwner.Table, TestTables.Tuple(0), default)).Outcome);
         DbException unknown = await Assert.ThrowsAsync<DbException>(async () => await branch.GetAsync(9999, 0, TestTables.Tuple(1), isLatest: false));
-        Assert.Equal((SqlStates.UndefinedTable, "space 9999 does not exist"), (unknown.SqlState, unknown.Message));
+        Assert.Equal((SqlStates.UndefinedTable, "table 9999 does not exist"), (unknown.SqlState, unknown.Message));
         await await branch.CommitAsync();
         Assert.Equal(20_000, owner.Rows().Count);
         Assert.All(owner.Waited, lsn => Assert.Equal(42, lsn));

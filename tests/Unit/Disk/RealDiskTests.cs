@@ -82,7 +82,7 @@ public sealed class RealDiskTests : IDisposable
         file.Write(0, new byte[100]);
         kept = long.MaxValue / 2;
         file.Write(0, new byte[4096]);
-        Assert.Contains("kept", Assert.Throws<DiskFullException>(() => file.Write(4096, new byte[1])).Message, StringComparison.Ordinal);
+        Assert.Contains("reserved", Assert.Throws<DiskFullException>(() => file.Write(4096, new byte[1])).Message, StringComparison.Ordinal);
         Assert.Throws<DiskFullException>(() => file.Reserve(0, 8192));
         Assert.Equal(0, keeping.AvailableBytes(root));
         using (IFile vote = new RealFileSystem().Create(Path.Combine(root, "vote")))
