@@ -115,6 +115,7 @@ public sealed class BackupTests : IDisposable
     /// <summary>Both begin at once until they meet, which is soon.</summary>
     /// <summary>6.8.13 of Picodata's scenarios, and the program's own code.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_backup_holds_the_program_and_the_files_in_share_dir()
     {
         string keys = directory.Sub("keys"), share = Directory.CreateDirectory(directory.Sub("share")).FullName, back = Directory.CreateDirectory(directory.Sub("back")).FullName, backup;

@@ -38,6 +38,7 @@ public sealed class WholeDirectoryTests : IDisposable
 
     /// <summary><c>rm *.xlog</c> frees a disk.</summary>
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_directory_without_its_logs_is_refused_and_starts_without_them_when_told_to()
     {
         using InstanceProcess instance = await StartAsync("i1", rows: 50);

@@ -76,6 +76,7 @@ public sealed class WhoseBackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Exit_codes_tell_a_whole_restore_from_one_that_lacks_something()
     {
         InstanceProcess instance = await BeginAsync("i1", "demo");

@@ -12,6 +12,7 @@ public sealed class ToolTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Statistics_follow_checkpoints_the_archive_and_replicas()
     {
         await using ClusterProcesses cluster = await StartPairAsync();

@@ -65,6 +65,7 @@ public sealed class NotificationTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Nothing_is_sent_before_the_replica_has_the_commit()
     {
         await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(directory.Sub("c"), 2, ClusterProcesses.Apart(2));

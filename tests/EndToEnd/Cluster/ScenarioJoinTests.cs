@@ -38,6 +38,7 @@ public sealed class ScenarioJoinTests : IDisposable
     }
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task A_start_that_waits_for_others_ends_when_its_time_is_over()
     {
         string[] shortly = ["-c", "instance.boot_timeout=1"];

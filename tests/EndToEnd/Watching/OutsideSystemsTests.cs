@@ -19,6 +19,7 @@ public sealed class OutsideSystemsTests : IDisposable
     [Theory]
     [InlineData(true, 2)]
     [InlineData(false, 0)]
+    [Trait("speed", "slow")]
     public async Task Each_table_has_its_own_series_unless_names_are_switched_off(bool names, int series)
     {
         int port = Ports.Next();

@@ -20,6 +20,7 @@ public sealed class BucketArchiveTests(ITestOutputHelper output)
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("speed", "slow")]
     public async Task Small_logs_become_large_ones_and_every_moment_stays(bool isSealed)
     {
         using var signer = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -20,6 +20,7 @@ public sealed class ProtocolFuzzTests
     public Task Messages_after_login_for_long() => RunAsync(1_000_000, seed: 7);
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task First_messages()
     {
         var random = new Random(99);

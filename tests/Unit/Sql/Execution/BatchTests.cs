@@ -14,6 +14,7 @@ public sealed class BatchTests
     public static TheoryData<string> Scripts() => GoldenSqlTests.Files();
 
     [Fact]
+    [Trait("speed", "slow")]
     public Task Random_queries_give_what_they_give_row_by_row() => CompareAsync(seed: 1, queries: 250);
 
     [Fact]

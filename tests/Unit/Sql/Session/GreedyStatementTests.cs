@@ -95,6 +95,7 @@ public sealed class GreedyStatementTests : IAsyncLifetime
     public ValueTask DisposeAsync() => server.DisposeAsync();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Each_ends_within_a_second()
     {
         var late = new List<string>();
