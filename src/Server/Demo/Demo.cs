@@ -83,7 +83,7 @@ internal sealed partial class Demo(string root, TimeSpan phase, int writers, IAn
         IReadOnlyList<string> problems = await TransferLoad.CheckAsync(fromCopy, before, cancel);
         stage.Judge("P2: a copy of the running directory is a backup", before.Count, problems, $"all {before.Count:N0} transfers acknowledged before the copy began are in it, and the books balance");
         IReadOnlyList<string> original = await TransferLoad.CheckAsync(instance, load.AcknowledgedNow(), cancel);
-        stage.Judge("P1: the original kept running undisturbed", load.Acknowledged - before.Count, original, $"{load.Acknowledged:N0} acknowledged transfers, all there");
+        stage.Judge("P1: the original ran on undisturbed", load.Acknowledged - before.Count, original, $"{load.Acknowledged:N0} acknowledged transfers, all there");
     }
 
     /// <summary>Copies file by file in the order of the listing, as any tool would.</summary>
