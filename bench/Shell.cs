@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net;
 using System.Net.Sockets;
 
 namespace Picodata.Bench;
@@ -28,12 +27,7 @@ internal static class Shell
         return Process.Start(start)!;
     }
 
-    public static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
-    }
+    public static int FreePort() => EndToEnd.Ports.Next();
 
     /// <summary>Resident memory of a process in bytes, from the kernel.</summary>
     public static long ResidentBytes(int processId)

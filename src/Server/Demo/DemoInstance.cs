@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Net;
 using System.Net.Sockets;
 
 namespace Picodata.Server;
@@ -32,7 +31,7 @@ internal sealed class DemoInstance : IDisposable
     public static async Task<DemoInstance> StartAsync(string directory, CancellationToken cancel, params string[] options)
     {
         string log = directory + ".log";
-        (int pg, int iproto) = Ports.GetOrAdd(directory, static _ => (FreePort(), FreePort()));
+        (int pg, int iproto) = Ports.GetOrAdd(directory, static _ => (DemoPorts.Next(), DemoPorts.Next()));
         ProcessStartInfo start = ProgramFiles.Again(
             [
                 "run", "--instance-dir", directory, "--pg-listen", $"127.0.0.1:{pg}", "--iproto-listen", $"127.0.0.1:{iproto}", "--memtx-memory", "512M",
@@ -98,12 +97,5 @@ internal sealed class DemoInstance : IDisposable
                 await Task.Delay(50, cancel);
             }
         }
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }
