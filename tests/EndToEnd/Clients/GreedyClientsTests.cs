@@ -1,3 +1,4 @@
+using System.Data;
 using System.Diagnostics;
 using Npgsql;
 using Xunit;
@@ -85,6 +86,7 @@ public sealed class GreedyClientsTests : IDisposable
                 wrong.Add($"{failure.Message}: {shown}");
             }
 
+            Assert.True(session.State == ConnectionState.Open, $"the connection was lost: {shown}\n{running.Exception}");
             await new NpgsqlCommand("ROLLBACK", session).ExecuteNonQueryAsync();
         }
 
@@ -98,7 +100,10 @@ public sealed class GreedyClientsTests : IDisposable
         {
             string user = $"user{number}";
             await instance.ScalarAsync($"CREATE USER {user} PASSWORD '{Password}'; CREATE SCHEMA {user} AUTHORIZATION {user}");
-            await using var session = new NpgsqlConnection($"{instance.ConnectionString};Username={user};Password={Password}");
+
+            // By default Npgsql closes the connection two seconds after a cancel. Here the patience decides.
+            await using var session =
+                new NpgsqlConnection($"{instance.ConnectionString};Username={user};Password={Password};Cancellation Timeout=0");
             await session.OpenAsync();
             await new NpgsqlCommand(GreedyStatements.Setup, session).ExecuteNonQueryAsync();
             return await ActAsync(session, new Random((seed * 1000) + number), length, patience);
