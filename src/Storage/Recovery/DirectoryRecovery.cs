@@ -53,7 +53,7 @@ internal sealed class DirectoryRecovery(Engine engine, StorageOptions options, S
         {
             PreviousLog = last is null ? null : LogBefore(last, clock),
             Lines = kept.MaxBy(file => (file.Signature, file.IsLog))?.Origin.Lines ?? HistoryLines.Unknown,
-            HasLog = kept.Any(file => file.IsLog) && missing is null,
+            HasLog = kept.Any(file => file.IsLog) && missing is null && !setAside.Exists(aside => aside.Ending == SetAside.BeyondGap),
             Unfinished = last is { End.IsFinished: false } ? last : null,
             LogBytes = logs.Sum(log => log.Length),
             Leftovers = directory.Leftovers,

@@ -18,6 +18,15 @@ public sealed partial class DirectoryHistoryTests
     [Fact]
     public Task Random_histories_of_earlier_releases_start() => RunAsync(first: 1, seeds: 8, isOld: true);
 
+    /// <summary>In this history the log that begins at the newest snapshot is lost, and later ones are set aside.</summary>
+    [Fact]
+    public async Task A_recovery_to_a_gap_at_the_snapshot_leaves_a_directory_that_starts()
+    {
+        var ends = new Dictionary<string, int>();
+        await new Story(10482, ends, isOld: false).RunAsync(steps: 60);
+        Assert.Contains("to the gap", ends.Keys);
+    }
+
     [Fact]
     [Trait("speed", "long")]
     public Task Random_histories_are_whole_or_refused_long() => RunAsync(first: 10000, seeds: 1000);
