@@ -100,9 +100,10 @@ public static class ClusterStatus
 
     private static string InstanceAt(ClusterModel model, string address) => model.Instances.Values.FirstOrDefault(row => model.AddressOf(row) == address)?.Name ?? address;
 
-    /// <summary>Up as the leader sees it; as the catalog says where it does not look.</summary>
-    private static bool IsUp(InstanceRow row, IReadOnlyDictionary<string, InstanceSight> sights) =>
-        sights.TryGetValue(row.Name, out InstanceSight? sight) ? sight.IsHeard && row.TargetState.Variant == StateVariant.Online : row.IsOnline;
+    /// <summary>Without sights the catalog decides. A new leader has no sight of an instance that died before its election.</summary>
+    private static bool IsUp(InstanceRow row, IReadOnlyDictionary<string, InstanceSight> sights) => sights.Count == 0
+        ? row.IsOnline
+        : sights.GetValueOrDefault(row.Name) is { IsHeard: true } && row.TargetState.Variant == StateVariant.Online;
 
     /// <summary>What the cluster would survive now, by what the leader sees.</summary>
     /// <param name="voters">As of <see cref="Full"/>.</param>
@@ -129,7 +130,7 @@ public static class ClusterStatus
         long? head = sights.TryGetValue(reign.Primary, out InstanceSight? primary) ? primary.Report.Position.Lsn : null;
         foreach (InstanceRow member in model.MembersOf(replicaset.Name))
         {
-            string role = member.Name == reign.Primary ? "primary" : NeedsCopy(member.Name, sights) ? "being copied anew" : reign.InSync.Contains(member.Name) ? "in sync" : "not in sync";
+            string role = member.Name == reign.Primary ? "primary" : NeedsCopy(member.Name, sights) ? "being copied again" : reign.InSync.Contains(member.Name) ? "in sync" : "not in sync";
             text.Append(CultureInfo.InvariantCulture, $"   {member.Name}: {role}");
             if (sights.TryGetValue(member.Name, out InstanceSight? sight))
             {
@@ -138,7 +139,7 @@ public static class ClusterStatus
                 text.Append(sight.IsHeard ? "" : string.Create(CultureInfo.InvariantCulture, $", silent for {sight.SilentFor.TotalSeconds:F0} s"));
             }
 
-            text.Append('\n');
+            text.Append(sight is null && sights.Count > 0 ? ", silent since the leader's election\n" : "\n");
             if (sight is { IsHeard: true, Report.Trouble: { } trouble })
             {
                 text.Append(CultureInfo.InvariantCulture, $"     trouble: {trouble}\n");

@@ -355,7 +355,7 @@ public sealed class GovernorTests
         ClusterBuilder builder = Pair();
         InstanceSight old = builder.Sight("default_1_2", role: ReplicationRole.NeedsCopy);
         string text = ClusterStatus.Full(builder.Model, builder.See(builder.Sight("default_1_1", role: ReplicationRole.Primary), old).Sights, ["host:3301", "host:3302"]);
-        Assert.Contains("default_1_2: being copied anew", text, StringComparison.Ordinal);
+        Assert.Contains("default_1_2: being copied again", text, StringComparison.Ordinal);
         Assert.Contains(" instance default_1_1: no: the last in-sync copy of default_1 would be lost", text, StringComparison.Ordinal);
         Assert.DoesNotContain("no reachable member", text, StringComparison.Ordinal);
         text = ClusterStatus.Full(builder.Model, builder.See(builder.Sight("default_1_1", isConnected: false), old).Sights, ["host:3301", "host:3302"]);

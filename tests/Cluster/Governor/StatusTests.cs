@@ -24,6 +24,18 @@ public sealed class StatusTests
         Assert.Contains("   default_1_2: in sync, at 10@1, 0 rows behind\n     trouble: no room is left\n", text);
     }
 
+    /// <summary>The catalog calls the killed leader Online for half a minute more.</summary>
+    [Fact]
+    public void An_instance_that_the_new_leader_has_never_heard_counts_as_lost()
+    {
+        ClusterBuilder builder = Three().Reign("default_1", 2, "default_1_2", "default_1_3");
+        Observations seen = builder.See(builder.Sight("default_1_2", role: ReplicationRole.Primary), builder.Sight("default_1_3"));
+        string text = ClusterStatus.Full(builder.Model, seen.Sights, ["host:3301", "host:3302", "host:3303"]);
+        Assert.Contains("   default_1_1: not in sync, silent since the leader's election\n", text);
+        Assert.Contains(" instance default_1_2: no: the cluster would lose its majority of voters\n", text);
+        Assert.DoesNotContain(": yes", text);
+    }
+
     /// <summary>It must not say that all is well, nor send anybody to give up rows first.</summary>
     [Fact]
     public void Who_is_cut_off_says_first_that_the_fault_may_be_its_own()
