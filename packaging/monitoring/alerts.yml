@@ -9,8 +9,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'The cluster does not hear instance {{ $labels.name }} of replicaset {{ $labels.replicaset }}'
-          description: 'Start it again. If its machine is gone for good, `picodata expel` it and start a new instance. `picodata status` says what the next loss would cost.'
+          summary: 'Instance {{ $labels.name }} of replicaset {{ $labels.replicaset }} sends no heartbeats'
+          description: 'Start the instance. If its machine is permanently lost, run `picodata expel` and start a new instance. `picodata status` shows which further losses the cluster survives.'
 
       - alert: PicodataNotScraped
         expr: up{job=~".*picodata.*"} == 0
@@ -19,7 +19,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Prometheus gets no metrics from {{ $labels.instance }}'
-          description: 'With PicodataInstanceLost, the instance is down. Without it, look at `instance.http.listen` and the network. When all instances have this alert, no other can fire.'
+          description: 'If PicodataInstanceLost fires too, the instance is down. Otherwise check `instance.http.listen` and the network. While all instances have this alert, no other alert can fire.'
 
       - alert: PicodataNoRaftLeader
         expr: pico_raft_leader_id == 0
@@ -28,7 +28,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Instance {{ $labels.instance_name }} knows no Raft leader'
-          description: 'Nobody can take over from a lost primary now. Bring back a majority of the voters, or mend the network. If they are lost for good, see `picodata recover --plan`.'
+          description: 'Failover is impossible now. Start a majority of the voters, or repair the network. If the voters are permanently lost, run `picodata recover --plan`.'
 
       - alert: PicodataNoPrimary
         expr: min by (job, cluster_name, replicaset) (tnt_read_only * on (job, instance) group_left (cluster_name, replicaset) (pico_info_uptime > bool 0)) == 1
@@ -37,7 +37,7 @@ groups:
           severity: critical
         annotations:
           summary: 'Replicaset {{ $labels.replicaset }} has no primary'
-          description: '`picodata status` says what the replicaset waits for. Mostly it is a member that has all acknowledged rows: start that one.'
+          description: '`picodata status` shows what the replicaset waits for. Usually you must start a member that has all acknowledged commits.'
 
       - alert: PicodataPrimaryWithoutLease
         expr: pico_may_answer == 0 and on (job, instance) pico_replication_role{role="Primary"} == 1
@@ -45,8 +45,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Primary {{ $labels.instance }} has no lease and answers nobody'
-          description: 'It cannot reach the Raft leader, or the leader has no majority. Look at the network between the instances.'
+          summary: 'Primary {{ $labels.instance }} has no lease and does not serve clients'
+          description: 'The primary cannot reach the Raft leader, or the leader has no majority. Check the network between the instances.'
 
       - alert: PicodataReplicaOutOfSync
         expr: max by (job, replicaset) (pico_replicaset_members - pico_replicaset_in_sync) > 0
@@ -72,8 +72,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Replication is hindered on {{ $labels.instance }}: {{ $labels.trouble }}'
-          description: 'The label says what is wrong, and the log of the instance since when.'
+          summary: 'Replication has a problem on {{ $labels.instance }}: {{ $labels.trouble }}'
+          description: 'The label `trouble` names the problem. The log of the instance shows when it began.'
 
       - alert: PicodataDiskRefuses
         expr: pico_disk_takes_writes == 0
@@ -81,8 +81,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'The disk of {{ $labels.instance }} takes no writes'
-          description: 'Make room on it, or replace it. Remove no snap or xlog file yourself.'
+          summary: 'The disk of {{ $labels.instance }} does not accept writes'
+          description: 'Free some space, or replace the disk. Do not delete snap or xlog files.'
 
       - alert: PicodataDiskFilling
         expr: pico_disk_free_bytes < 0.1 * pico_disk_size_bytes or pico_disk_free_bytes < pico_memtx_used_bytes
@@ -90,7 +90,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The disk of {{ $labels.instance }} has less than a tenth free, or less than the rows take'
+          summary: 'The disk of {{ $labels.instance }} has less than 10 % free, or less than the size of the rows'
           description: 'The next snapshot may not fit. Enlarge the disk, or move backups elsewhere. Logs pile up while the archive or a replica is behind.'
 
       - alert: PicodataCheckpointFailed
@@ -99,7 +99,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} could not write a snapshot'
-          description: 'The log of the instance has the reason. Until a snapshot succeeds, logs pile up and a start takes longer.'
+          description: 'The log of the instance has the reason. Until a snapshot succeeds, logs pile up and a restart takes longer.'
 
       - alert: PicodataMemoryNearlyFull
         expr: pico_memtx_used_bytes > 0.9 * pico_memtx_limit_bytes
@@ -108,7 +108,7 @@ groups:
           severity: warning
         annotations:
           summary: 'Rows and indexes on {{ $labels.instance }} take more than 90 % of their memory'
-          description: 'At the limit, writes fail with 53200. Raise `instance.memtx.memory` on all members, delete rows, or spread tables over more replicasets.'
+          description: 'At the limit, writes fail with 53200. Raise `instance.memtx.memory` on all members, delete rows, or shard tables over more replicasets.'
 
       - alert: PicodataClientMemoryNearlyFull
         expr: pico_client_memory_bytes > 0.9 * pico_client_memory_limit_bytes
@@ -125,7 +125,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Every tenth commit on {{ $labels.instance }} takes more than 200 ms'
+          summary: '10 % of the commits on {{ $labels.instance }} take more than 200 ms'
           description: 'A commit waits for the slowest disk of the in-sync set, and for the network. pico_replication_lag_seconds shows which replica is late.'
 
       - alert: PicodataPreparedTransactionStuck
@@ -135,7 +135,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} has had prepared transactions for 15 minutes'
-          description: 'They hold locks. Look into `pg_prepared_xacts`, and end forgotten ones with COMMIT PREPARED or ROLLBACK PREPARED.'
+          description: 'Prepared transactions hold locks. Check `pg_prepared_xacts`, and end forgotten ones with COMMIT PREPARED or ROLLBACK PREPARED.'
 
       - alert: PicodataNoBackup
         expr: pico_backups == 0
@@ -144,7 +144,7 @@ groups:
           severity: warning
         annotations:
           summary: 'The backup directory of {{ $labels.instance }} has no backup of this cluster'
-          description: 'Say BACKUP, and set `backup_schedule`. After a failover this also means that the instances do not share their `instance.backup_dir`.'
+          description: 'Run BACKUP, and set `backup_schedule`. After a failover, this alert can mean that the instances do not share their `instance.backup_dir`.'
 
       - alert: PicodataBackupOld
         expr: pico_backup_age_seconds > 26 * 3600
@@ -153,7 +153,7 @@ groups:
           severity: critical
         annotations:
           summary: 'The newest backup is {{ $value | humanizeDuration }} old'
-          description: 'Say BACKUP, and look for "backup FAILED" in the log. The limit suits a daily `backup_schedule`: change it for another.'
+          description: 'Run BACKUP, and look for "backup FAILED" in the log. The limit of this rule assumes a daily `backup_schedule`.'
 
       - alert: PicodataBackupOverdue
         expr: pico_backup_overdue_seconds > 3600
@@ -161,15 +161,15 @@ groups:
           severity: warning
         annotations:
           summary: 'The scheduled backup is {{ $value | humanizeDuration }} late'
-          description: 'The log has the reason if it fails. If backups take that long, raise the limit of this rule.'
+          description: 'If the backup fails, the log has the reason. If backups take that long, raise the limit of this rule.'
 
       - alert: PicodataScheduledBackupFailed
         expr: increase(pico_backup_schedule_failures_total[1h]) > 0
         labels:
           severity: warning
         annotations:
-          summary: 'A scheduled backup has failed, or could not be proved'
-          description: 'Look for "the scheduled backup FAILED" in the log. It is tried again every five minutes.'
+          summary: 'A scheduled backup or its trial restore has failed'
+          description: 'Look for "the scheduled backup FAILED" in the log. The backup is retried every five minutes.'
 
       - alert: PicodataBackupDirectoryUnreadable
         expr: pico_backup_dir_readable == 0
@@ -178,7 +178,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.instance }} cannot read its backup directory'
-          description: '`SELECT * FROM _pico_backup` gives the reason. Mend the mount, the rights or the credentials.'
+          description: '`SELECT * FROM _pico_backup` gives the reason. Check the mount, the permissions and the credentials.'
 
       - alert: PicodataArchiveBehind
         expr: pico_archive_lag_seconds > 60
@@ -187,20 +187,20 @@ groups:
           severity: critical
         annotations:
           summary: 'Commits of the last {{ $value | humanizeDuration }} are not archived'
-          description: 'They cannot be restored from the archive yet. The log says why `instance.archive_dir` takes nothing. If it lasts, the archive gets a gap.'
+          description: 'These commits cannot be restored yet. The log shows why writes to `instance.archive_dir` fail. If the failure lasts, the archive gets a gap.'
 
       - alert: PicodataArchiveGap
         expr: increase(pico_archive_gaps_total[1h]) > 0
         labels:
           severity: critical
         annotations:
-          summary: 'The archive of the log has a gap'
-          description: 'Say BACKUP now: moments behind the gap can be restored only from a backup that was made behind it.'
+          summary: 'The log archive has a gap'
+          description: 'Run BACKUP now. Points in time after the gap can be restored only from a backup made after the gap.'
 
       - alert: PicodataAuditEventsLost
         expr: increase(pico_audit_events_lost_total[1h]) > 0
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.instance }} has lost events of the audit log'
-          description: 'Its destination (`instance.audit`) takes nothing. The log of the instance has the reason.'
+          summary: '{{ $labels.instance }} has lost audit events'
+          description: 'Writes to the audit destination (`instance.audit`) fail. The log of the instance has the reason.'

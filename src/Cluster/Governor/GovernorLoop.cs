@@ -210,7 +210,7 @@ public sealed class GovernorLoop(string self, GovernorTools tools)
                 pausedUntil.TryRemove(step.Subject, out _);
                 if (complained.TryRemove(step.Subject, out _) || step is not GovernorStep.ConfirmVersions)
                 {
-                    tools.Log.LogInformation("governor: {Step}", step);
+                    tools.Log.LogInformation("governor: done: {Step}", step);
                     tools.StepDone?.Invoke();
                 }
 
@@ -225,7 +225,7 @@ public sealed class GovernorLoop(string self, GovernorTools tools)
         {
             if (complained.TryAdd(step.Subject, true))
             {
-                tools.Log.LogWarning("governor: {Step} failed, it will be tried again: {Problem}", step, problem.Message);
+                tools.Log.LogWarning("governor: failed to {Step}, and will try again: {Problem}", step, problem.Message);
             }
         }
 

@@ -7,15 +7,34 @@ namespace Picodata.Cluster;
 /// </summary>
 public abstract record GovernorStep(string Subject)
 {
+    /// <summary>The step in words, for the log.</summary>
+    public sealed override string ToString() => this switch
+    {
+        Resign => "hand the leadership over to another voter",
+        ChangeVoters step => $"set the voters to {string.Join(", ", step.Wanted)}",
+        FindOffline step => $"mark instance {step.Instance} Offline ({step.Reason})",
+        SetCurrent step => $"bring instance {step.Instance} to its target state",
+        BeginReign step => $"make {step.Primary} the first primary of replicaset {step.Replicaset} (term {step.Term})",
+        Elect step => $"elect a primary of replicaset {step.Replicaset} from {string.Join(", ", step.Ask)} "
+            + $"(term {step.Term}, acknowledged LSN {step.AcknowledgedLsn}; {step.Reason})",
+        Switchover step when step.From == step.To =>
+            $"start term {step.Term} of replicaset {step.Replicaset} with the same primary {step.To} ({step.Reason})",
+        Switchover step =>
+            $"switch the primary of replicaset {step.Replicaset} from {step.From} to {step.To} (term {step.Term}; {step.Reason})",
+        MakeReady step => $"mark replicaset {step.Replicaset} ready",
+        MapBuckets step => $"give the buckets of tier {step.Tier} to replicaset {step.Replicaset}",
+        AssignBuckets step => $"reassign the buckets of tier {step.Tier}",
+        PrepareExpel step => $"prepare the removal of replicaset {step.Replicaset}",
+        Expel step => $"expel instance {step.Instance}{(step.IsLast ? ", the last of its replicaset" : "")}",
+        ConfirmVersions => "confirm the configuration versions",
+        _ => GetType().Name,
+    };
+
     /// <summary>This instance stops: another voter shall lead.</summary>
     public sealed record Resign() : GovernorStep("raft");
 
     /// <summary>The set of voters (iproto addresses) changes by one.</summary>
-    public sealed record ChangeVoters(ImmutableArray<string> Wanted) : GovernorStep("raft")
-    {
-        /// <inheritdoc/>
-        public override string ToString() => $"ChangeVoters {{ Wanted = {string.Join(", ", Wanted)} }}";
-    }
+    public sealed record ChangeVoters(ImmutableArray<string> Wanted) : GovernorStep("raft");
 
     /// <summary>An instance was silent for too long: target Offline.</summary>
     public sealed record FindOffline(string Instance, string Reason) : GovernorStep("instance:" + Instance);
@@ -30,11 +49,7 @@ public abstract record GovernorStep(string Subject)
     /// <param name="Ask">Members of the in-sync set that seem alive.</param>
     /// <param name="AcknowledgedLsn">What the old primary is known to have acknowledged.</param>
     /// <param name="Term">Of the new reign.</param>
-    public sealed record Elect(string Replicaset, string Reason, ImmutableArray<string> Ask, long AcknowledgedLsn, long Term) : GovernorStep("replicaset:" + Replicaset)
-    {
-        /// <inheritdoc/>
-        public override string ToString() => $"Elect {{ Replicaset = {Replicaset}, Reason = {Reason}, Ask = {string.Join(", ", Ask)}, AcknowledgedLsn = {AcknowledgedLsn}, Term = {Term} }}";
-    }
+    public sealed record Elect(string Replicaset, string Reason, ImmutableArray<string> Ask, long AcknowledgedLsn, long Term) : GovernorStep("replicaset:" + Replicaset);
 
     /// <summary>A planned change of the primary, or of its term alone; both are alive.</summary>
     public sealed record Switchover(string Replicaset, string From, string To, string Reason, long Term) : GovernorStep("replicaset:" + Replicaset);

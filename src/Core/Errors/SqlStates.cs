@@ -14,7 +14,7 @@ public static class SqlStates
 
     public const string ProtocolViolation = "08P01";
 
-    /// <summary>The product does not do that. The message names it.</summary>
+    /// <summary>The feature that the message names is not supported.</summary>
     public const string FeatureNotSupported = "0A000";
 
     public const string InvalidGrantOperation = "0LP01";
@@ -70,7 +70,7 @@ public static class SqlStates
     public const string InvalidTransactionState = "25000";
     public const string ActiveSqlTransaction = "25001";
 
-    /// <summary>The session only reads, or fewer members are in sync than `min_in_sync` asks for. Nothing was written.</summary>
+    /// <summary>The session is read-only, or fewer members are in sync than `min_in_sync` requires. Nothing was written.</summary>
     public const string ReadOnlySqlTransaction = "25006";
 
     public const string NoActiveSqlTransaction = "25P01";
@@ -97,10 +97,10 @@ public static class SqlStates
     /// <summary>The transaction was rolled back, by a conflict or by a change of the primary. Run it again.</summary>
     public const string SerializationFailure = "40001";
 
-    /// <summary>Nobody knows yet whether the commit counts. Look for its effects before you run it again.</summary>
+    /// <summary>The commit's outcome is unknown. Check for its effects before you run the transaction again.</summary>
     public const string StatementCompletionUnknown = "40003";
 
-    /// <summary>The transaction waited in a circle with others. Roll back, and run it again.</summary>
+    /// <summary>The transaction deadlocked with another one. Roll back, and run it again.</summary>
     public const string DeadlockDetected = "40P01";
 
     public const string InsufficientPrivilege = "42501";
@@ -144,10 +144,10 @@ public static class SqlStates
     public const string WindowingError = "42P20";
     public const string WithCheckOptionViolation = "44000";
 
-    /// <summary>The disk is full, and the transaction was rolled back. Free some space; writing goes on without a restart.</summary>
+    /// <summary>The disk is full, and the transaction was rolled back. Free some space; writing resumes without a restart.</summary>
     public const string DiskFull = "53100";
 
-    /// <summary>Rows have filled `memtx_memory`, a statement has passed `sql_statement_memory_max` or its share of `instance.client_memory`, or open transactions have filled the work memory. The message tells which.</summary>
+    /// <summary>Rows have filled `memtx_memory`, a statement has exceeded `sql_statement_memory_max` or its share of `instance.client_memory`, or open transactions have filled the work memory. The message tells which.</summary>
     public const string OutOfMemory = "53200";
 
     /// <summary>The instance, the user or the database has no connection left. Close some, or use a pool.</summary>
@@ -155,7 +155,7 @@ public static class SqlStates
 
     public const string ConfigurationLimitExceeded = "53400";
 
-    /// <summary>The statement has passed a limit, as `sql_motion_row_max` or the size of a row. The message names it.</summary>
+    /// <summary>The statement has exceeded a limit, such as `sql_motion_row_max` or the size of a row. The message names it.</summary>
     public const string ProgramLimitExceeded = "54000";
 
     public const string StatementTooComplex = "54001";
@@ -168,13 +168,13 @@ public static class SqlStates
     /// <summary>Another transaction holds the lock, and NOWAIT or `lock_timeout` has ended the wait. Try again.</summary>
     public const string LockNotAvailable = "55P03";
 
-    /// <summary>Somebody has cancelled the statement, or its time is over.</summary>
+    /// <summary>The statement was cancelled, or has timed out.</summary>
     public const string QueryCanceled = "57014";
 
     /// <summary>The session was ended: its instance stops, the primary has changed, or an administrator asked for it. Connect again.</summary>
     public const string AdminShutdown = "57P01";
 
-    /// <summary>The instance starts or stops, or no primary is known. Connect again, also to another instance.</summary>
+    /// <summary>The instance is starting or stopping, or no primary is known. Connect again, to any instance.</summary>
     public const string CannotConnectNow = "57P03";
 
     public const string IdleSessionTimeout = "57P05";
@@ -188,7 +188,7 @@ public static class SqlStates
     public const string TooManyRows = "P0003";
     public const string AssertFailure = "P0004";
 
-    /// <summary>A fault of the product. Please report it, with the server's log.</summary>
+    /// <summary>This is a bug. Please report it, with the server's log.</summary>
     public const string InternalError = "XX000";
 
     /// <summary>Stored bytes are damaged. Run `picodata inspect` on the directory; a replica or a backup has the rows.</summary>

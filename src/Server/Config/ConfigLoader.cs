@@ -354,7 +354,9 @@ internal sealed class ConfigLoader
 
         if (usedFile is not null && !values.ContainsKey("cluster.name"))
         {
-            throw new ConfigException("empty `cluster.name` parameter which is required to define instance membership");
+            throw new ConfigException(
+                "empty `cluster.name` parameter which is required to define instance membership: "
+                    + "add `name:` to the file's `cluster:` section, or pass --cluster-name");
         }
 
         Inheritance inherited = Inherit(Path.GetFullPath(values.GetValueOrDefault("instance.instance_dir")?.Text ?? ".", currentDirectory));

@@ -36,7 +36,7 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("cluster.name", ConfigKind.Text, "demo")
         {
             Flags = ["--cluster-name", "--cluster-id"], Environment = ["PICODATA_CLUSTER_NAME", "PICODATA_CLUSTER_ID"],
-            Help = "Name of the cluster; an instance cannot join a cluster with another name",
+            Help = "Name of the cluster; an instance cannot join a cluster with another name. Required when a configuration file is used",
         },
         new("cluster.default_replication_factor", ConfigKind.Byte, "1")
         {

@@ -1,5 +1,7 @@
+using System.Text;
 using Picodata.Core;
 using Picodata.Storage;
+using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
 
@@ -8,7 +10,18 @@ internal sealed class SystemWriter(Transaction transaction)
 {
     public Transaction Transaction => transaction;
 
-    public void Insert(uint space, ReadOnlyMemory<byte> row) => Check(transaction.Insert(space, row.Span));
+    public void Insert(uint space, ReadOnlyMemory<byte> row)
+    {
+        WriteResult result = transaction.Insert(space, row.Span);
+        if (result.Outcome == WriteOutcome.Duplicate && NameIn(row.Span) is { } name)
+        {
+            throw new DbException(
+                SqlStates.DuplicateObject, $"object \"{name}\" already exists",
+                hint: "choose another name; if another session created an object at the same time, run the statement again");
+        }
+
+        Check(result);
+    }
 
     /// <summary>Replaces the row with this key, or adds it.</summary>
     public void Put(uint space, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> row)
@@ -59,11 +72,26 @@ internal sealed class SystemWriter(Transaction transaction)
             case WriteOutcome.MustWait:
                 throw new LockWaitException(result.Wait!);
             case WriteOutcome.Duplicate:
-                throw new DbException(SqlStates.DuplicateObject, $"an object with this name or id already exists (unique index \"{result.Index?.Name}\")");
+                throw new DbException(SqlStates.DuplicateObject, $"the change would duplicate a key of unique index \"{result.Index?.Name}\"");
             case WriteOutcome.Conflict:
                 throw new DbException(SqlStates.SerializationFailure, "could not serialize access due to concurrent update");
             default:
                 throw new LockWaitException(Task.CompletedTask);
         }
+    }
+
+    /// <summary>The first string of a system row is the name of its object.</summary>
+    private static string? NameIn(ReadOnlySpan<byte> row)
+    {
+        var reader = new MsgPackReader(row);
+        for (int left = reader.ReadArrayHead(); left > 0; left--, reader.Skip())
+        {
+            if (reader.TryReadString(out ReadOnlySpan<byte> name))
+            {
+                return Encoding.UTF8.GetString(name);
+            }
+        }
+
+        return null;
     }
 }
