@@ -86,8 +86,9 @@ async function backUp() {
 
 async function cancelStatement() {
   await go('Sessions');
-  await order('begin', "SELECT pg_sleep(600), '<img src=x onerror=alert(1)>'");
+  await order('begin', "SELECT pg_sleep(600), '<img src=x onerror=alert(1)>' -- \u202e");
   await sees('.statement', '<img src=x onerror=alert(1)>');
+  await sees('.statement', '-- \\u202e');
   await look(page, 'sessions');
   await page.locator('tr', { hasText: 'pg_sleep' }).getByRole('button', { name: 'Cancel' }).click();
   assert.equal(await order('end', ''), '57014');

@@ -21,6 +21,16 @@ public sealed partial class SqlSession
         .. engine.Named.All.SelectMany(prepared => DescribeLocks(Catalog.Catalog, prepared.HolderId, [], prepared.Holder)),
     ];
 
+    IEnumerable<int> ISystemAccess.BlockersOf(int processId)
+    {
+        IReadOnlyList<Transaction> blockers =
+            engine.Sessions.FirstOrDefault(session => session.ProcessId == processId)?.transaction.Storage?.Blockers() ?? [];
+        return engine.Sessions.Where(session => blockers.Contains(session.transaction.Storage)).Select(session => session.ProcessId)
+            .Concat(engine.Named.All.Where(prepared => blockers.Contains(prepared.Holder)).Select(_ => 0))
+            .Concat(engine.AdvisoryLocks.BlockersOf(processId).Select(holder => Math.Max(holder, 0)))
+            .Distinct().Order();
+    }
+
     private static TableLockMode LockModeOf(string name) => name switch
     {
         "access share" or "row share" => TableLockMode.Shared,

@@ -116,6 +116,17 @@ public sealed class AdvisoryLocks
         }
     }
 
+    /// <summary>The holders of the lock that a session waits for. A prepared transaction has a negative id.</summary>
+    internal List<int> BlockersOf(int processId)
+    {
+        lock (gate)
+        {
+            return waiting.TryGetValue(processId, out (AdvisoryKey Key, bool Shared) wanted)
+                ? [.. Blockers(wanted.Key, processId, wanted.Shared)]
+                : [];
+        }
+    }
+
     /// <summary>The locks that end with the session's transaction.</summary>
     internal List<(AdvisoryKey Key, bool IsShared)> OfTransaction(int processId)
     {

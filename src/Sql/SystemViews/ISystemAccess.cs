@@ -155,6 +155,9 @@ public interface ISystemAccess
 
     IReadOnlyCollection<LockEntry> Locks => [];
 
+    /// <summary>Process ids of the sessions that a session waits for; 0 stands for a prepared transaction.</summary>
+    IEnumerable<int> BlockersOf(int processId) => [];
+
     /// <summary>Of all databases.</summary>
     IReadOnlyCollection<PreparedTransactionEntry> PreparedTransactions => [];
 

@@ -21,7 +21,8 @@ internal static class SessionFunctions
             Datum.Text($"PostgreSQL {context.Settings?.Get("server_version") ?? "15"} compatible, Picodata.NET {typeof(SessionFunctions).Assembly.GetName().Version?.ToString(3)}"));
         Add("pg_is_in_recovery", SqlType.Bool, [], (_, context) => Datum.Bool(context.Settings?.Get("in_hot_standby") == "on"));
         Add("pg_is_wal_replay_paused", SqlType.Bool, [], (_, _) => Datum.False);
-        Add("pg_blocking_pids", SqlType.ArrayOf(SqlType.Int4), [I], (_, _) => Datum.Array(DatumArray.Of(SqlType.Int4)));
+        Add("pg_blocking_pids", SqlType.ArrayOf(SqlType.Int4), [I], (arguments, context) => Datum.Array(
+            DatumArray.Of(SqlType.Int4, [.. context.System().BlockersOf((int)arguments[0].AsInt).Select(id => Datum.Int(id))])), Volatility.Volatile);
         NotificationFunctions.Register();
         Addresses();
         AdvisoryLocking();

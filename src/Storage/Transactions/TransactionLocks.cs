@@ -199,6 +199,15 @@ public sealed unsafe partial class Transaction
         }
     }
 
+    /// <summary>The transactions that this one waits for. Any thread may ask.</summary>
+    public IReadOnlyList<Transaction> Blockers()
+    {
+        lock (engine.Gate)
+        {
+            return Waiting is { } wait ? [.. engine.Locks.BlockersOf(wait)] : [];
+        }
+    }
+
     /// <summary>Table locks that are held or waited for now. Any thread may ask.</summary>
     public IReadOnlyList<(uint SpaceId, TableLockMode Mode, bool IsGranted)> TableLocks()
     {

@@ -166,6 +166,19 @@ public sealed class PageRoutesTests(PagedInstance instance) : IClassFixture<Page
     }
 
     [Fact]
+    public async Task A_waiting_session_is_shown_with_its_blocker()
+    {
+        using PageClient admin = await instance.VisitAsync("admin");
+        await using NpgsqlConnection holder = await ConnectAsync("owner"), waiter = await ConnectAsync("neighbour");
+        await new NpgsqlCommand("SELECT pg_advisory_lock(41)", holder).ExecuteNonQueryAsync();
+        Task waiting = new NpgsqlCommand("SELECT pg_advisory_lock(41)", waiter).ExecuteNonQueryAsync();
+        await PageClient.UntilAsync("the holder is named", async () => (await admin.AskAsync("activity"))["sessions"]!.AsArray()
+            .Single(row => (int)row!["pid"]! == waiter.ProcessID)!["blockedBy"]!.ToJsonString() == $"[{holder.ProcessID}]");
+        await new NpgsqlCommand("SELECT pg_advisory_unlock(41)", holder).ExecuteNonQueryAsync();
+        await waiting;
+    }
+
+    [Fact]
     [Trait("speed", "slow")]
     public async Task A_verification_is_noted_beside_its_backup_and_so_is_damage()
     {

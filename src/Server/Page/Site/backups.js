@@ -17,6 +17,9 @@ let refusal = null;
 
 /** @type {string | null} Id of the job that this page has ordered last. */
 let ordered = null;
+
+/** @type {string | null} Id of the last ordered job whose end this page has shown. */
+let ended = null;
 let showsAll = false;
 
 /** @param {Shelf} seen */
@@ -52,6 +55,7 @@ function ordering(seen, route, body) {
 /** @param {Shelf} seen */
 function workView(seen) {
   const { job, progress } = seen;
+  ended = job?.ended && job.id === ordered ? job.id : ended;
   if (isBusy(seen)) {
     const own = job?.ended === null ? job : null;
     const percent = own && own.kind !== 'backup' ? own.percent : progress && 100 * progress.bytesDone / Math.max(1, progress.bytesTotal);
@@ -62,7 +66,7 @@ function workView(seen) {
       h('progress', percent === null ? { key: 'unknown', 'aria-label': what } : { 'aria-label': what, max: 100, value: percent }));
   }
 
-  if (ordered !== null && seen.directory !== null && !job) {
+  if (ordered !== ended && seen.directory !== null && !job) {
     return notice('warn', t.jobLost);
   }
 

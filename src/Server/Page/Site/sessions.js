@@ -43,6 +43,14 @@ async function stop(session, signal) {
   redraw();
 }
 
+/**
+ * Escapes the characters that reorder text, so that a statement reads as the server reads it.
+ * @param {string} text
+ */
+function visible(text) {
+  return text.replace(/\p{Bidi_Control}/gu, mark => `\\u${mark.charCodeAt(0).toString(16).padStart(4, '0')}`);
+}
+
 /** @param {Session} session */
 function row(session) {
   const isSlow = session.state !== 'idle' && session.seconds >= SLOW;
@@ -50,9 +58,10 @@ function row(session) {
   const kind = session.waitsForLock || session.state.startsWith('idle in') ? 'Behind' : session.state === 'active' && 'InSync';
   return h('tr', { key: session.pid, 'data-pid': session.pid },
     cell(t.client, h('b', null, session.user), h('small', null, [`#${session.pid}`, session.database, session.application, session.address].filter(Boolean).join(' · '))),
-    cell(t.state, !isHidden && h('span.tag', { class: kind }, session.waitsForLock ? t.waitsForLock : t.sessionStates[session.state] ?? session.state)),
+    cell(t.state, !isHidden && h('span.tag', { class: kind }, session.waitsForLock ? t.waitsForLock : t.sessionStates[session.state] ?? session.state),
+      session.blockedBy.length > 0 && h('small', null, t.heldBy(session.blockedBy.map(pid => pid === 0 ? t.prepared : `#${pid}`).join(', ')))),
     cell(t.time, !isHidden && h(isSlow ? 'b.warn' : 'span', null, duration(session.seconds))),
-    cell(t.statement, isHidden ? h('span.quiet', null, t.notYours) : h('code.statement', { tabindex: session.query.length > 150 || session.query.includes('\n') ? 0 : null }, session.query)),
+    cell(t.statement, isHidden ? h('span.quiet', null, t.notYours) : h('code.statement', { tabindex: session.query.length > 150 || session.query.includes('\n') ? 0 : null }, visible(session.query))),
     h('td.buttons', null, !isHidden && [
       session.state === 'active' && h('button', { key: 'cancel', onclick: () => stop(session, 'cancel') }, t.cancel),
       h('button.danger', { onclick: () => stop(session, 'terminate') }, t.terminate),

@@ -115,6 +115,7 @@
  * @property {number} sessionStart
  * @property {number | null} statementStart
  * @property {string} query
+ * @property {number[]} blockedBy
  */
 
 /** @typedef {{ instance: string, sessions: Session[] }} Activity */

@@ -71,8 +71,12 @@ function replicasetLines(picture) {
 function outlook(picture) {
   const kinds = kindsOfLoss(picture);
   const fatal = kinds.flatMap(kind => kind.costly).filter(loss => loss.lost.length > 0 || loss.losesMajority);
+
+  // a region, its zone and its instance may be the same machine
+  const alike = Map.groupBy(fatal, loss => instancesOf(picture).filter(one => holds(loss, one)).map(one => one.name).join('\n'));
+  const distinct = [...alike.values()].flatMap(losses => losses.slice(0, 1));
   const safe = kinds.filter(kind => kind.all.length > 0 && kind.costly.length === 0).map(kind => kind.name);
-  return [safe.length > 0 && t.survivesAny(safe.join(t.or)), fatal.length > 0 && t.nextLoss(list(fatal.map(nameOf)))];
+  return [safe.length > 0 && t.survivesAny(safe.join(t.or)), fatal.length > 0 && t.nextLoss(list(distinct.map(nameOf)))];
 }
 
 /**

@@ -10,7 +10,8 @@ internal sealed record SessionsAnswer(string Instance, SessionAnswer[] Sessions)
 /// <param name="Seconds">Since its statement began; in an idle transaction since that began; else since it is idle.</param>
 /// <param name="SessionStart">Microseconds since 1970, as <paramref name="StatementStart"/>.</param>
 /// <param name="Query">Its beginning, when it is long.</param>
-internal sealed record SessionAnswer(int Pid, string User, string Database, string Application, string? Address, string State, bool WaitsForLock, double Seconds, long SessionStart, long? StatementStart, string Query);
+/// <param name="BlockedBy">Sessions whose locks it waits for; 0 stands for a prepared transaction.</param>
+internal sealed record SessionAnswer(int Pid, string User, string Database, string Application, string? Address, string State, bool WaitsForLock, double Seconds, long SessionStart, long? StatementStart, string Query, int[] BlockedBy);
 
 /// <summary>The statements by which the page looks at sessions and stops them.</summary>
 internal static class SessionActivity
@@ -18,7 +19,8 @@ internal static class SessionActivity
     public static readonly string Query = $"""
         SELECT pid, usename, datname, application_name, client_addr, state, wait_event_type,
             extract(epoch FROM clock_timestamp() - coalesce(CASE WHEN state = 'active' THEN query_start WHEN state <> 'idle' THEN xact_start END, state_change, backend_start))::float8,
-            {Microseconds("backend_start")}, {Microseconds("query_start")}, left(query, 2000)
+            {Microseconds("backend_start")}, {Microseconds("query_start")}, left(query, 2000),
+            CASE WHEN state = 'active' THEN array_to_string(pg_blocking_pids(pid), ' ') END
         FROM pg_catalog.pg_stat_activity WHERE pid <> pg_backend_pid()
         """;
 
@@ -39,5 +41,6 @@ internal static class SessionActivity
     private static SessionAnswer Read(string?[] row) => new(
         int.Parse(row[0]!, CultureInfo.InvariantCulture), row[1] ?? "", row[2] ?? "", row[3] ?? "", row[4], row[5] ?? "", row[6] == "Lock",
         Math.Max(0, double.Parse(row[7] ?? "0", CultureInfo.InvariantCulture)), long.Parse(row[8] ?? "0", CultureInfo.InvariantCulture),
-        row[9] is { } start ? long.Parse(start, CultureInfo.InvariantCulture) : null, row[10] ?? "");
+        row[9] is { } start ? long.Parse(start, CultureInfo.InvariantCulture) : null, row[10] ?? "",
+        [.. (row[11] ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pid => int.Parse(pid, CultureInfo.InvariantCulture))]);
 }
