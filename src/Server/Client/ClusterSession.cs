@@ -14,7 +14,8 @@ internal static class ClusterSession
     {
         for (var watch = Stopwatch.StartNew(); ; await Task.Delay(LookInterval, cancel))
         {
-            (string asked, ClusterModel model) = await LookAsync(reach, cancel);
+            (string asked, RecoverySight sight) = await LookAsync(reach, cancel);
+            ClusterModel model = sight.Model;
             string reason = "no primary is known";
             if (model.DataReplicaset is { } home && model.ReignOf(home)?.Primary is { } primary && model.Instances.GetValueOrDefault(primary) is { } row && model.AddressOf(row) is { } address)
             {
@@ -36,10 +37,11 @@ internal static class ClusterSession
     }
 
     /// <summary>UUID of the cluster that is reached.</summary>
-    public static async Task<Guid> FindUuidAsync(PeerReach reach, CancellationToken cancel) => (await LookAsync(reach, cancel)).Model.ClusterUuid;
+    public static async Task<Guid> FindUuidAsync(PeerReach reach, CancellationToken cancel) => (await SeeAsync(reach, cancel)).Model.ClusterUuid;
 
     /// <summary>The catalog as the instance that is reached knows it.</summary>
-    public static async Task<ClusterModel> ReadCatalogAsync(PeerReach reach, CancellationToken cancel) => (await LookAsync(reach, cancel)).Model;
+    /// <summary>The catalog and the voters, from the first instance that answers.</summary>
+    public static async Task<RecoverySight> SeeAsync(PeerReach reach, CancellationToken cancel) => (await LookAsync(reach, cancel)).Sight;
 
     private static async Task<PgClient> BeginAsync(PeerReach reach, string address, string database, CancellationToken cancel)
     {
@@ -56,14 +58,14 @@ internal static class ClusterSession
     }
 
     /// <summary>The catalog as the first instance knows it that answers.</summary>
-    private static async Task<(string Address, ClusterModel Model)> LookAsync(PeerReach reach, CancellationToken cancel)
+    private static async Task<(string Address, RecoverySight Sight)> LookAsync(PeerReach reach, CancellationToken cancel)
     {
         var failures = new List<string>();
         foreach (string address in reach.Addresses)
         {
             try
             {
-                return (address, RecoverySight.Decode((await reach.CallAsync(address, RecoverySight.Procedure, [0x90], cancel)).Span).Model);
+                return (address, RecoverySight.Decode((await reach.CallAsync(address, RecoverySight.Procedure, [0x90], cancel)).Span));
             }
             catch (PeerException failed)
             {

@@ -31,6 +31,9 @@ internal sealed class PgClient : IDisposable
     private int start, end;
     private bool isCopying;
 
+    /// <summary>The text as an SQL string constant.</summary>
+    public static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
+
     /// <summary>The error of the present exchange: a FATAL one is followed by the end of the connection.</summary>
     private PgServerException? error;
 

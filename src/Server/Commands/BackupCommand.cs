@@ -153,7 +153,7 @@ internal static class BackupCommand
         {
             using var stop = new StopSignal(cancel);
             BucketOptions.Refuse(parsed);
-            string to = parsed.GetValue(root) is { } directory ? $" TO '{BackupPath.Full(directory).Replace("'", "''", StringComparison.Ordinal)}'" : "";
+            string to = parsed.GetValue(root) is { } directory ? $" TO {PgClient.Literal(BackupPath.Full(directory))}" : "";
             string[] wanted = [.. parsed.GetValue(program) ? ["INCLUDE_PROGRAM = true"] : Array.Empty<string>(), .. parsed.GetValue(partial) ? ["ALLOW_PARTIAL = true"] : Array.Empty<string>()];
             string options = wanted.Length == 0 ? "" : $" OPTION ({string.Join(", ", wanted)})";
             try

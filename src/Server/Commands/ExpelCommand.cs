@@ -19,7 +19,7 @@ internal static class ExpelCommand
             PeerReach reach = peer.Reach(parsed);
             string named = parsed.GetValue(instance)!;
             bool isUuid = Guid.TryParse(named, out Guid uuid);
-            uuid = isUuid ? uuid : UuidOf(await ClusterSession.ReadCatalogAsync(reach, cancel), named);
+            uuid = isUuid ? uuid : UuidOf((await ClusterSession.SeeAsync(reach, cancel)).Model, named);
             try
             {
                 await reach.CallFirstAsync(ExpelDesk.Procedure, new ExpelRequest(Guid.Empty, uuid, parsed.GetValue(force), reach.Limit).Encode(), cancel);

@@ -32,7 +32,7 @@ internal sealed class LaterRows(IFileSystem files, string path, BackupKeys keys,
         var restoration = new Restoration(new StorageEnvironment(files), Guid.NewGuid, progress);
         await using LocalSql sql = await LocalSql.OpenAsync(await restoration.OpenAsync(directory, cancel), cancel);
         await sql.Session.RestoreAsync(
-            $"HOLD {string.Join(", ", tables.Select(table => table.Id))} {RestoreCalls.Literal(backup)}", cancel);
+            $"HOLD {string.Join(", ", tables.Select(table => table.Id))} {PgClient.Literal(backup)}", cancel);
     }
 
     /// <summary>

@@ -26,7 +26,5 @@ internal static class RestoreCalls
 
     /// <summary>Writes a line into the log of the home's primary.</summary>
     public static Task LogAsync(this PgClient cluster, string text, CancellationToken cancel) =>
-        cluster.QueryAsync($"SELECT pico_log({Literal(string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c)))})", cancel);
-
-    public static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
+        cluster.QueryAsync($"SELECT pico_log({PgClient.Literal(string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c)))})", cancel);
 }

@@ -27,7 +27,7 @@ internal static class SequenceAdvance
             foreach (string?[] use in (await session.QueryAsync(Columns, cancel))[0].Rows)
             {
                 (string sequence, string table, string column, bool ascends) = (use[0]!, use[1]!, use[2]!, use[3] == "t");
-                string literal = RestoreCalls.Literal(sequence);
+                string literal = PgClient.Literal(sequence);
                 string advance = $"""
                     SELECT setval({literal}, used.value)
                     FROM (SELECT {(ascends ? "max" : "min")}({column}) AS value FROM {table}) used, {sequence} now, pg_sequence s

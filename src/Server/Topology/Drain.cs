@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Picodata.Cluster;
 
 namespace Picodata.Server;
@@ -25,11 +26,12 @@ internal sealed class Drain(string replicaset) : TopologyChange
 
         return row is { Weight: 0, IsWeightByUser: true }
             ? null
-            : $"UPDATE _pico_replicaset SET weight = 0, weight_origin = 'user' WHERE name = {Literal(replicaset)}";
+            : $"UPDATE _pico_replicaset SET weight = 0, weight_origin = 'user' WHERE name = {PgClient.Literal(replicaset)}";
     }
 
     // the home always holds the schema and the tables that are not sharded
-    public override string? Pending(ClusterModel model) => Buckets(model) is > 0 and var left ? $"{left} buckets are left"
+    public override string? Pending(ClusterModel model, ImmutableArray<string> voters) =>
+        Buckets(model) is > 0 and var left ? $"{left} buckets are left"
         : replicaset != model.DataReplicaset && model.HoldsRows(replicaset) ? "waiting until the last rows have left"
         : null;
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Picodata.Cluster;
 
 namespace Picodata.Server;
@@ -10,9 +11,9 @@ internal sealed class FactorChange(string? tier, int factor) : TopologyChange
 
     public override string? Statement(ClusterModel model) => Find(model) is var row && row.ReplicationFactor == factor
         ? null
-        : $"UPDATE _pico_tier SET replication_factor = {factor} WHERE name = {Literal(row.Name)}";
+        : $"UPDATE _pico_tier SET replication_factor = {factor} WHERE name = {PgClient.Literal(row.Name)}";
 
-    public override string? Pending(ClusterModel model)
+    public override string? Pending(ClusterModel model, ImmutableArray<string> voters)
     {
         string name = Find(model).Name;
         string[] replicasets = [.. model.Replicasets.Values.Where(row => row.Tier == name && row.IsLive).Select(row => row.Name)];
@@ -20,6 +21,7 @@ internal sealed class FactorChange(string? tier, int factor) : TopologyChange
         string[] copying = [.. replicasets.Where(one => (model.Reigns.GetValueOrDefault(one)?.InSync.Count ?? 0) < factor)];
         return missing > 0 ? $"start {missing} more {(missing == 1 ? "instance" : "instances")} of tier {name}"
             : copying.Length > 0 ? $"waiting until the replicas of {string.Join(", ", copying)} are in sync"
+            : VoterChoice.Next(model, voters, row => row.IsOnline) is not null ? "waiting until the new instances vote"
             : null;
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Picodata.Cluster;
 
 namespace Picodata.Server;
@@ -18,10 +19,11 @@ internal sealed class Switchover(string instance) : TopologyChange
 
         return model.Replicasets[row.ReplicasetName].TargetMaster == instance
             ? null
-            : $"UPDATE _pico_replicaset SET target_master_name = {Literal(instance)} WHERE name = {Literal(row.ReplicasetName)}";
+            : $"UPDATE _pico_replicaset SET target_master_name = {PgClient.Literal(instance)} "
+                + $"WHERE name = {PgClient.Literal(row.ReplicasetName)}";
     }
 
-    public override string? Pending(ClusterModel model)
+    public override string? Pending(ClusterModel model, ImmutableArray<string> voters)
     {
         string replicaset = Find(model).ReplicasetName;
         ReignRow? reign = model.Reigns.GetValueOrDefault(replicaset);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Picodata.Cluster;
 
 namespace Picodata.Server;
@@ -13,9 +14,8 @@ internal abstract class TopologyChange
     public abstract string? Statement(ClusterModel model);
 
     /// <summary>What the cluster still has to do; null when the change is complete.</summary>
-    public abstract string? Pending(ClusterModel model);
-
-    protected static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
+    /// <param name="voters">iproto addresses of the Raft voters.</param>
+    public abstract string? Pending(ClusterModel model, ImmutableArray<string> voters);
 
     protected static ConfigException Unknown(string kind, string name, IEnumerable<string> known) =>
         new($"the cluster has no {kind} '{name}'; it has {string.Join(", ", known.Order(StringComparer.Ordinal))}");

@@ -21,9 +21,10 @@ internal sealed class TopologyRun(TopologyChange change, PeerReach reach, TextWr
         string? shown = null;
         for (var watch = Stopwatch.StartNew(); ; await Task.Delay(LookInterval, cancel))
         {
-            ClusterModel model = await ClusterSession.ReadCatalogAsync(calls, cancel);
+            RecoverySight sight = await ClusterSession.SeeAsync(calls, cancel);
+            ClusterModel model = sight.Model;
             string? statement = change.Statement(model);
-            string? pending = statement is null ? change.Pending(model) : await AskAsync(statement, cancel);
+            string? pending = statement is null ? change.Pending(model, sight.Voters) : await AskAsync(statement, cancel);
             if (pending is null || (statement is null && !waits))
             {
                 output.WriteLine(pending is null ? change.Result : $"the change is recorded: {pending}");
