@@ -17,8 +17,7 @@ internal static class PrivilegeRows
 
     /// <summary>Whether a stored privilege includes another one. ALL gives <c>alter</c>, which serves for REFERENCES too.</summary>
     public static bool Includes(string stored, string wanted) =>
-        stored == wanted || (stored == Write && wanted is "insert" or "update" or "delete" or "truncate")
-        || (stored, wanted) is ("alter", "references");
+        stored == wanted || (stored == Write && WriteParts.Contains(wanted)) || (stored, wanted) is ("alter", "references");
 
     /// <summary>The entry, or its four parts.</summary>
     public static IEnumerable<PrivilegeEntry> PartsOf(PrivilegeEntry entry) =>

@@ -38,11 +38,7 @@ internal static class InheritedTriggers
     public static void Switch(DdlContext context, Partition partition, StoredTrigger origin, char firing)
     {
         bool differs = firing != FiringIn(partition.Parent!, origin);
-        foreach (StoredTrigger copy in partition.Tree.Select(below => CopyIn(below, origin)).OfType<StoredTrigger>())
-        {
-            TriggerDdl.DeleteRow(context, copy);
-        }
-
+        DeleteCopies(context, partition, origin);
         if (differs)
         {
             MemberVersions.Require(
@@ -66,10 +62,7 @@ internal static class InheritedTriggers
     {
         foreach (StoredTrigger origin in Origins(partition))
         {
-            foreach (StoredTrigger copy in partition.Tree.Select(below => CopyIn(below, origin)).OfType<StoredTrigger>())
-            {
-                TriggerDdl.DeleteRow(context, copy);
-            }
+            DeleteCopies(context, partition, origin);
         }
 
         context.Reload();
@@ -79,6 +72,14 @@ internal static class InheritedTriggers
     public static StoredTrigger RequireOwn(TableDef table, StoredTrigger trigger) => !trigger.IsInherited ? trigger : throw new DbException(
         SqlStates.DependentObjectsStillExist, $"trigger \"{trigger.Name}\" on table \"{table.Name}\" is inherited from a partitioned table",
         hint: "change the trigger on the partitioned table");
+
+    private static void DeleteCopies(DdlContext context, Partition partition, StoredTrigger origin)
+    {
+        foreach (StoredTrigger copy in partition.Tree.Select(below => CopyIn(below, origin)).OfType<StoredTrigger>())
+        {
+            TriggerDdl.DeleteRow(context, copy);
+        }
+    }
 
     private static StoredTrigger? CopyIn(Partition partition, StoredTrigger origin) =>
         partition.Table.Triggers.FirstOrDefault(trigger => trigger.IsInherited && trigger.Name == origin.Name);
