@@ -14,12 +14,18 @@ CREATE TABLE hashed_0 PARTITION OF hashed FOR VALUES WITH (MODULUS 2, REMAINDER 
 CREATE TABLE hashed_1 PARTITION OF hashed FOR VALUES WITH (MODULUS 2, REMAINDER 1);
 INSERT INTO hashed SELECT generate_series(1, 30);
 GRANT SELECT ON event_old TO clerk;
+CREATE TABLE guarded (id int PRIMARY KEY) PARTITION BY RANGE (id);
+CREATE TABLE guarded_low PARTITION OF guarded FOR VALUES FROM (0) TO (10);
+CREATE TABLE guarded_high PARTITION OF guarded FOR VALUES FROM (10) TO (20);
+CREATE FUNCTION refuse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'refused'; END $$;
+CREATE TRIGGER refusing BEFORE INSERT ON guarded FOR EACH ROW EXECUTE FUNCTION refuse();
 
 --- change
 CREATE TABLE event_future (kind text NOT NULL, year int NOT NULL, id int NOT NULL, PRIMARY KEY (id, year, kind));
 INSERT INTO event_future VALUES ('a', 2035, 61);
 ALTER TABLE event ATTACH PARTITION event_future FOR VALUES FROM (2030) TO (2040);
 UPDATE event SET year = 2025 WHERE id = 2;
+ALTER TABLE guarded_high DISABLE TRIGGER refusing;
 
 --- use
 SELECT count(*) FROM event => 61
@@ -28,3 +34,5 @@ INSERT INTO event VALUES (100, 2021, 'z')
 SELECT count(*) FROM event_new_rest => 16
 INSERT INTO event VALUES (101, 2050) => 23514
 INSERT INTO hashed VALUES (7) => 23505
+INSERT INTO guarded VALUES (1) => P0001
+INSERT INTO guarded VALUES (11)

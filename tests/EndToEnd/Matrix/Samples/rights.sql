@@ -27,10 +27,14 @@ GRANT SELECT, INSERT, DELETE ON letter TO readers;
 CREATE TABLE notice (id int PRIMARY KEY);
 GRANT SELECT ON notice TO clerk WITH GRANT OPTION;
 GRANT SELECT ON letter TO stranger;
+CREATE TABLE wage (id int PRIMARY KEY, gone int, name text, amount int) DISTRIBUTED BY (id) :placed;
+INSERT INTO wage SELECT g, g, 'n' || g, g FROM generate_series(1, 10) AS x(g);
+GRANT SELECT (id, name), UPDATE (name) ON wage TO stranger;
 
 --- change
 CREATE POLICY public_only ON letter AS RESTRICTIVE USING (NOT secret);
 REVOKE SELECT ON letter FROM stranger;
+ALTER TABLE wage DROP COLUMN gone;
 -- a restore must not apply this to the tables that are older
 ALTER DEFAULT PRIVILEGES IN SCHEMA rights GRANT SELECT ON TABLES TO stranger;
 
@@ -40,6 +44,10 @@ SELECT has_table_privilege('stranger', 'fresh', 'SELECT') => t
 SET ROLE stranger
 SELECT count(*) FROM letter => 42501
 SELECT count(*) FROM notice => 42501
+UPDATE wage SET name = 'new' WHERE id = 3
+SELECT name FROM wage WHERE id = 3 => new
+SELECT amount FROM wage => 42501
+UPDATE wage SET amount = 0 => 42501
 SET ROLE keeper
 SELECT count(*) FROM letter => 9
 SET ROLE clerk
