@@ -26,6 +26,9 @@ public sealed record RecoverySight(
 {
     public const string Procedure = ".proc_recovery_sight";
 
+    /// <summary>Arguments <c>[true]</c>: leave out <see cref="NewestCommit"/>, which takes reading a log. Older releases ignore them.</summary>
+    public static ReadOnlyMemory<byte> WithoutNewestCommit { get; } = new byte[] { 0x91, 0xc3 };
+
     public ClusterModel Model => ClusterModel.From(Image);
 
     /// <summary>It is one of the voters: not when its directory was put back from a copy.</summary>

@@ -65,7 +65,8 @@ internal static class ClusterSession
         {
             try
             {
-                return (address, RecoverySight.Decode((await reach.CallAsync(address, RecoverySight.Procedure, [0x90], cancel)).Span));
+                byte[] question = RecoverySight.WithoutNewestCommit.ToArray();
+                return (address, RecoverySight.Decode((await reach.CallAsync(address, RecoverySight.Procedure, question, cancel)).Span));
             }
             catch (PeerException failed)
             {

@@ -44,7 +44,7 @@ internal sealed class PeerLooks(InstanceContext here)
         limit.CancelAfter(SightLimit);
         try
         {
-            return new RecoveryVoice(address, RecoverySight.Decode((await here.Network.CallAsync(address, RecoverySight.Procedure, new byte[] { 0x90 }, limit.Token)).Span), null);
+            return new RecoveryVoice(address, RecoverySight.Decode((await here.Network.CallAsync(address, RecoverySight.Procedure, RecoverySight.WithoutNewestCommit, limit.Token)).Span), null);
         }
         catch (Exception silent) when (silent is PeerException or OperationCanceledException && !cancel.IsCancellationRequested)
         {

@@ -17,13 +17,14 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
     /// <summary>What the operator has ordered this process to begin anew with, in the same directory; null: nothing.</summary>
     public RecoveryChoice? Ordered { get; private set; }
 
-    public async ValueTask<ReadOnlyMemory<byte>> TellSightAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel) => (await SightAsync(cancel)).Encode();
+    public async ValueTask<ReadOnlyMemory<byte>> TellSightAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
+        (await SightAsync(cancel, withNewestCommit: !arguments.Span.SequenceEqual(RecoverySight.WithoutNewestCommit.Span))).Encode();
 
     /// <summary>What this instance knows of itself and its cluster.</summary>
-    public async ValueTask<RecoverySight> SightAsync(CancellationToken cancel)
+    public async ValueTask<RecoverySight> SightAsync(CancellationToken cancel, bool withNewestCommit = false)
     {
         DataPath? path = rows.Data;
-        DateTimeOffset? newest = path is null ? rows.OldRows?.Newest : await Task.Run(path.Database.NewestSharedTime, cancel);
+        DateTimeOffset? newest = path is null ? rows.OldRows?.Newest : withNewestCommit ? await NewestCommitAsync(path, cancel) : null;
         bool hasMajority = await HasMajorityAsync(cancel);
         return new RecoverySight(member.Self.Name, member.Self.Uuid, member.Catalog.Image, member.Catalog.Voters, hasMajority, path?.Node.Position ?? rows.OldRows?.Position, newest)
         {
@@ -35,6 +36,20 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
             StoppedInBoot = path is null ? rows.OldRows?.StoppedInBoot : null,
             SharesRows = path is null ? rows.OldRows?.SharesRows : rows.SharesRows(path.Database),
         };
+    }
+
+    /// <summary>The time only informs the operator, so a log with a transaction too large to read must not stop a recovery.</summary>
+    private async Task<DateTimeOffset?> NewestCommitAsync(DataPath path, CancellationToken cancel)
+    {
+        try
+        {
+            return await Task.Run(path.Database.NewestSharedTime, cancel);
+        }
+        catch (OutOfMemoryException)
+        {
+            here.Log.LogWarning("the time of the newest commit is unknown: there is not enough memory to read the log");
+            return null;
+        }
     }
 
     private async ValueTask<bool> HasMajorityAsync(CancellationToken cancel)
@@ -120,7 +135,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
             throw new PeerException(PeerFailure.Refused, "the cluster has no leader right now: run `picodata recover --plan` again");
         }
 
-        RecoverySight known = RecoverySight.Decode((await here.Network.CallAsync(leader, RecoverySight.Procedure, new byte[] { 0x90 }, cancel)).Span);
+        RecoverySight known = RecoverySight.Decode((await here.Network.CallAsync(leader, RecoverySight.Procedure, RecoverySight.WithoutNewestCommit, cancel)).Span);
         ClusterModel model = known.Model;
         ReignRow reign = model.Reigns[member.Self.ReplicasetName];
         if (reign.InSync.FirstOrDefault(known.Heard.Contains) is { } whole)

@@ -48,6 +48,18 @@ public sealed class TopologyCommandTests : IDisposable
         Assert.Equal(100L, await ScenarioCluster.PatientlyAsync(first, "SELECT count(*) FROM t"));
     }
 
+    /// <summary>Reading a log takes as much memory as its largest transaction.</summary>
+    [Fact]
+    public async Task A_command_does_not_make_the_instance_read_its_log()
+    {
+        InstanceProcess only = await cluster.StartAsync("i1");
+        await only.ScalarAsync("CREATE TABLE t AS SELECT g, md5(g::text) FROM generate_series(1, 200000) g");
+        long BytesRead() => long.Parse(File.ReadLines($"/proc/{only.ProcessId}/io").First()["rchar:".Length..]);
+        long before = BytesRead();
+        await SaysAsync(only, 0, "default_1_1 is the primary", "switchover", "default_1_1");
+        Assert.InRange(BytesRead() - before, 0, 1 << 20);
+    }
+
     private static async Task SaysAsync(InstanceProcess peer, int expected, string text, params string[] command)
     {
         (int exitCode, string output, string errors) =
