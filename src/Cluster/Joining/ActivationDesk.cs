@@ -130,7 +130,7 @@ public static class ActivationRules
 
         if (row.IsExpelled || (row.TargetState.Variant == StateVariant.Expelled && update.Target == StateVariant.Offline))
         {
-            throw JoinRules.Refused($"cannot update expelled instance \"{row.Name}\"", PeerErrors.InstanceExpelled);
+            throw JoinRules.Refused($"cannot update expelled instance \"{row.Name}\": it cannot return; start a new instance in an empty directory", PeerErrors.InstanceExpelled);
         }
 
         (Guid process, long boots) = model.ProcessOf(row.Uuid);

@@ -26,7 +26,10 @@ internal static class ExpelCommand
             }
             catch (ConfigException refused) when (!parsed.GetValue(force) && refused.Message.Contains("attempt to expel", StringComparison.Ordinal))
             {
-                throw new ConfigException($"{refused.Message}\nrerun with --force if you still want to expel the instance");
+                string delay = refused.Message.Contains("is not Offline", StringComparison.Ordinal)
+                    ? "\nan instance that has died becomes Offline after governor_auto_offline_timeout (30 s by default)"
+                    : "";
+                throw new ConfigException($"{refused.Message}{delay}\nrerun with --force if you still want to expel the instance");
             }
 
             Console.Out.WriteLine($"instance {(isUuid ? $"{uuid:D}" : named)} is expelled");

@@ -169,7 +169,7 @@ internal sealed class InstanceRows(InstanceContext here, Membership member, SqlI
     /// <summary>Null below 90 %, the threshold of the alert.</summary>
     private static string? MemoryTrouble(Database? database) =>
         database is not null && 100.0 * database.UsedMemory / database.Options.MemtxMemory is >= 90 and var percent
-            ? $"memtx_memory is {percent:F0} % full: delete rows, raise it, or lower the weight of this replicaset"
+            ? $"memtx_memory is {percent:F0} % full: delete rows, raise it, or move buckets to other replicasets"
             : null;
 
     /// <summary>Takes over the catalog's word about the own replicaset.</summary>

@@ -112,7 +112,9 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
 
     /// <summary>The parameter with this name; refuses unknown ones.</summary>
     public static SystemParameter Find(string name) => TryFind(name)
-        ?? throw new DbException(SqlStates.UndefinedObject, $"unknown parameter: '{name}'");
+        ?? throw new DbException(
+            SqlStates.UndefinedObject, $"unknown parameter: '{name}'",
+            hint: "_pico_db_config lists the parameters of ALTER SYSTEM; `picodata run --help` lists those that are set at the start");
 
     /// <summary>Checks a value given by a user (text of a literal, with the kind it was written as); gives it as it is stored.</summary>
     public Datum Check(Datum value)
@@ -132,7 +134,8 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
             (SystemParameterType.Double, DatumKind.Int) => Datum.Double(value.AsInt),
             (SystemParameterType.Double, DatumKind.Double) => value,
             (SystemParameterType.Double, DatumKind.Numeric) => Datum.Double(double.Parse(value.AsNumeric.ToString()!, CultureInfo.InvariantCulture)),
-            _ => throw new DbException(SqlStates.InvalidParameterValue, $"invalid value for '{Name}': expected {TypeName(Type)}, got {TypeName(value)}"),
+            _ => throw new DbException(SqlStates.InvalidParameterValue, $"invalid value for '{Name}': expected {TypeName(Type)}, got {TypeName(value)}",
+                hint: Type == SystemParameterType.Unsigned ? "give a whole number, without quotes or a unit" : null),
         };
         CheckRange(stored);
         return stored;

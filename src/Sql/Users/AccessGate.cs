@@ -166,7 +166,9 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
         }
 
         string exact = command == AccessCommand.Grant ? "grant" : Word(AccessRules.Find(command, target.Class) ?? AccessRight.Admin), right = InMessages(exact);
-        string? detail = exact == right ? null : $"The statement needs the {exact.ToUpperInvariant()} privilege.";
+        string? detail = exact != right ? $"The statement needs the {exact.ToUpperInvariant()} privilege."
+            : exact == "read" && target.Class == AccessClass.Table ? "The statement needs the SELECT privilege on every column that it reads."
+            : null;
         string type = target.Class switch { AccessClass.Routine => "function", AccessClass.User => "user", AccessClass.Role => "role", AccessClass.Schema or AccessClass.Database => target.Type, _ => "space" };
         return new DbException(SqlStates.InsufficientPrivilege, $"{Capital(right)} access to {type} '{target.Name}' is denied for user '{user}'", detail)
         {

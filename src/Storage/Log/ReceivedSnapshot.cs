@@ -97,7 +97,7 @@ public sealed class ReceivedSnapshot : IDisposable
         BeginLog(files, directory, Path.Combine(directory, received));
         files.Rename(Path.Combine(directory, received), Path.Combine(directory, received[..^Received.Length]));
         files.SyncDirectory(directory);
-        environment.Log.LogInformation("{Directory} now holds a new copy of the rows; its old files end in {Ending}", directory, Superseded);
+        environment.Log.LogInformation("{Directory} now holds a new copy of the rows; old files, if any, end in {Ending}", directory, Superseded);
     }
 
     /// <summary>

@@ -172,7 +172,7 @@ public sealed class JoinRulesTests
         Assert.Throws<PeerException>(() => ActivationRules.Decide(builder.Model, Start(Domain("dc=b")) with { ClusterUuid = Uuid(5) }, DateTimeOffset.UnixEpoch));
         builder.State(name, StateVariant.Expelled, StateVariant.Expelled);
         refusal = Assert.Throws<PeerException>(() => ActivationRules.Decide(builder.Model, Start(Domain("dc=b")), DateTimeOffset.UnixEpoch));
-        Assert.Equal("cannot update expelled instance \"default_1_1\"", refusal.Message);
+        Assert.StartsWith("cannot update expelled instance \"default_1_1\": it cannot return", refusal.Message);
     }
 
     /// <summary>Else the next instance in the same zone would become its partner.</summary>
