@@ -30,6 +30,11 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.TrustsOldDeciderHold)] = new WideBlockTests().A_view_that_lacks_a_block_keeps_it_open_or_knows_that_it_has_not,
         [nameof(PlantedBugs.LeavesNoTrace)] =
             new SettlementTests().A_part_that_another_place_has_applied_is_committed_and_cannot_be_rolled_back,
+        [nameof(PlantedBugs.KeepsReturnedPermit)] = new DirectBlockTests().A_handshake_ends_blocks_only_when_the_coordinator_is_a_new_one,
+        [nameof(PlantedBugs.ForgetsUnansweredStatement)] =
+            new DirectBlockTests().A_block_with_a_statement_that_its_client_has_not_heard_of_is_not_adopted,
+        [nameof(PlantedBugs.TellsUnsyncedDecision)] =
+            new WideBlockTests().A_block_whose_decider_is_lost_before_it_has_decided_is_rolled_back_and_frees_its_row,
         [nameof(PlantedBugs.HidesWaiters)] = new DirectBlockTests().A_circle_that_began_at_the_owner_is_found_at_home,
     };
 
