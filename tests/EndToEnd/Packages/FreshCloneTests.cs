@@ -2,7 +2,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd.Packages;
 
-/// <summary>What is committed is enough for the README's first command.</summary>
+/// <summary>What is committed is enough for the README's commands.</summary>
 [Trait("peer", "git")]
 [Trait("speed", "long")]
 public sealed class FreshCloneTests : IDisposable
@@ -12,20 +12,30 @@ public sealed class FreshCloneTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
-    public async Task A_clone_builds_and_serves_by_the_first_command_of_the_readme()
+    public async Task A_clone_builds_and_serves_by_the_commands_of_the_readme()
     {
         using Terminal outside = Terminal.In(directory.Path);
         await outside.RunAsync($"{Peer.Require("git")} clone --quiet file://{InstanceProcess.Root} clone");
-        string[] readme = await File.ReadAllLinesAsync(directory.Sub("clone/README.md"));
-        string start = readme[Array.IndexOf(readme, "```shell") + 1];
+        ManualPage readme = ManualPage.Read(directory.Sub("clone/README.md"));
+        Queue<string> commands = new(readme.Headings.SelectMany(readme.Under));
+        string start = commands.Dequeue();
         Assert.Contains("./picodata run", start, StringComparison.Ordinal);
+
+        // Every run of CI begins with the test command.
+        Assert.Contains($"{commands.Dequeue()} || code=1", await File.ReadAllLinesAsync(directory.Sub("clone/.ci/run")));
 
         // The usual ports may be somebody's.
         int port = Ports.Next();
         using Terminal shell = Terminal.In(
             directory.Sub("clone"), null, $"PICODATA_PG_LISTEN=127.0.0.1:{port}", $"PICODATA_IPROTO_LISTEN=127.0.0.1:{Ports.Next()}", $"PICODATA_HTTP_LISTEN=127.0.0.1:{Ports.Next()}");
         shell.Start(start);
-        Assert.Equal("1", await shell.UntilAsync($"PGPASSWORD=T0psecret {Peer.Require("psql")} -h 127.0.0.1 -p {port} -U admin -Atc 'SELECT 1'", TimeSpan.FromMinutes(30)));
+        Peer.Require("psql");
+        Assert.Contains("(1 row)", await shell.UntilAsync(commands.Dequeue().Replace("4327", $"{port}"), TimeSpan.FromMinutes(30)));
+        while (commands.TryDequeue(out string? command))
+        {
+            await shell.RunAsync(command);
+        }
+
         shell.Dispose();
 
         await shell.RunAsync("dotnet pack src/Server --disable-build-servers --output ../tool; dotnet tool install picodata --source ../tool --tool-path ../tool");
