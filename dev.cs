@@ -1,12 +1,16 @@
 #!/usr/bin/env dotnet
 // The one developer entry: dotnet dev.cs <verb>. Without a verb it lists them.
 using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 
 string root = FindRoot(), calledIn = Directory.GetCurrentDirectory();
 Directory.SetCurrentDirectory(root);
 string verb = args.FirstOrDefault() ?? "help";
 string[] rest = args.Skip(1).ToArray();
+(string Project, string Assembly)[] suites = [("tests/Unit", "Unit"), ("tests/Cluster", "ClusterUnit"), ("tests/EndToEnd", "EndToEnd")];
 
 return verb switch
 {
@@ -29,6 +33,7 @@ int Help()
           build              build everything (Release)
           test               the everyday tests that need nothing but the SDK (under 6 minutes on 2 cores)
           test ci            those that take their time, and those that need more: PostgreSQL, tarantool, Swift, network namespaces; .ci/run installs them, and what is missing fails
+          test slice [MIN]   the long tests that this commit's hash selects, shortened, for 4 minutes or MIN; `test ci` ends with them
           test all           all of these and the long ones (kill -9 loops, hot copies, fuzzing, damage); what is missing is skipped
           test NAME          everyday tests of both kinds in classes whose name contains it
           golden [--rewrite] the golden scripts; --rewrite accepts what the product prints now
@@ -123,23 +128,61 @@ int Test(string[] options)
     }
 
     var watch = Stopwatch.StartNew();
-    Outcome unit = TestRun("tests/Unit", "Unit", filter);
-    Outcome cluster = TestRun("tests/Cluster", "ClusterUnit", filter);
-    Outcome endToEnd = TestRun("tests/EndToEnd", "EndToEnd", filter);
-    Outcome sum = new(
-        unit.Total + cluster.Total + endToEnd.Total,
-        unit.Failed + cluster.Failed + endToEnd.Failed,
-        unit.Skipped + cluster.Skipped + endToEnd.Skipped);
+    List<Outcome> outcomes = name == "slice" ? [] : [.. suites.Select(suite => TestRun(suite.Project, suite.Assembly, filter))];
+    if (name == "slice" || (peers && name is null))
+    {
+        outcomes.AddRange(Slice(TimeSpan.FromMinutes(options is ["slice", var minutes] ? int.Parse(minutes) : 4)));
+    }
+
+    Outcome sum = new(outcomes.Sum(one => one.Total), outcomes.Sum(one => one.Failed), outcomes.Sum(one => one.Skipped));
     Console.WriteLine($"finished in {watch.Elapsed.TotalSeconds:F0} s");
     Console.WriteLine($"{sum.Total - sum.Failed - sum.Skipped} passed, {sum.Failed} failed, {sum.Skipped} skipped");
     return sum.Failed == 0 && sum.Total > 0 ? 0 : 1;
 }
 
+// Runs long tests one at a time, in an order that the commit decides, and starts none after the given time. Of a theory it runs one row.
+// A test whose outside program is missing is skipped, because CI does not install the applications.
+List<Outcome> Slice(TimeSpan length)
+{
+    string commit = Output("git", "rev-parse", "HEAD").Trim();
+    string Rank(string name) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(commit + name)));
+    var chosen = suites.SelectMany(suite => LongTests(suite.Project, suite.Assembly))
+        .GroupBy(test => test.Method).OrderBy(rows => Rank(rows.Key)).Select(rows => rows.MinBy(row => Rank(row.Name))!).ToList();
+
+    Environment.SetEnvironmentVariable("PICODATA_BRIEF", "1");
+    Environment.SetEnvironmentVariable("PICODATA_TEST_REQUIRE_PEERS", null);
+    var outcomes = new List<Outcome>();
+    var watch = Stopwatch.StartNew();
+    foreach (LongTest test in chosen.TakeWhile(_ => watch.Elapsed < length))
+    {
+        Console.WriteLine($"== slice: {test.Name}");
+        outcomes.Add(TestRun(test.Project, test.Assembly, ["-preEnumerateTheories", "-id", test.Id]));
+    }
+
+    return outcomes;
+}
+
+List<LongTest> LongTests(string project, string assembly)
+{
+    using var list = JsonDocument.Parse(
+        Output(
+            TestProgram(project, assembly),
+            "-noColor", "-preEnumerateTheories", "-trait", "speed=long", "-trait-", "slice=never", "-list", "full/json"));
+    return
+    [
+        .. list.RootElement.EnumerateArray().Select(test => new LongTest(
+            project, assembly, $"{test.GetProperty("Class")}.{test.GetProperty("Method")}", $"{test.GetProperty("DisplayName")}",
+            $"{test.GetProperty("ID")}")),
+    ];
+}
+
+string TestProgram(string project, string assembly) => Path.Combine(root, project, "bin", "Release", "net10.0", "Picodata." + assembly);
+
 // Runs one test program (xunit v3 projects are executables) and reads its closing figures. A runner that dies without
 // closing figures counts as a failure, however many tests had passed before.
 Outcome TestRun(string project, string assembly, List<string> filter)
 {
-    string program = Path.Combine(root, project, "bin", "Release", "net10.0", "Picodata." + assembly);
+    string program = TestProgram(project, assembly);
     if (!File.Exists(program) && Run("dotnet", "build", project, "-c", "Release", "-v", "quiet", "--nologo") != 0)
     {
         return new Outcome(1, 1, 0);
@@ -183,6 +226,12 @@ int Run(string program, params string[] arguments)
     return process.ExitCode;
 }
 
+static string Output(string program, params string[] arguments)
+{
+    using Process process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true })!;
+    return process.StandardOutput.ReadToEnd();
+}
+
 static string FindRoot()
 {
     for (DirectoryInfo? folder = new(Directory.GetCurrentDirectory()); folder is not null; folder = folder.Parent)
@@ -197,3 +246,5 @@ static string FindRoot()
 }
 
 internal sealed record Outcome(int Total, int Failed, int Skipped);
+
+internal sealed record LongTest(string Project, string Assembly, string Method, string Name, string Id);

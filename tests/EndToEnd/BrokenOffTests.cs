@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -15,7 +16,7 @@ public enum Accident
 }
 
 /// <summary>
-/// BACKUP and all kinds of restore are broken off at random moments (K1, K2, N2, T1-T3 of docs/internals/backup.md): what is there behind that is a whole backup or none, the old rows or the restored ones, a whole table or
+/// BACKUP and all kinds of restore are broken off at random moments (K1, K2, N2 of docs/internals/backup.md): what is there behind that is a whole backup or none, the old rows or the restored ones, a whole table or
 /// none, and the next run goes on as if nothing had been. What losses of power do at each operation is in tests/Unit/Backup.
 /// <c>PICODATA_ROUNDS</c> says how many moments of each kind of restore; of BACKUP there are three times as many.
 /// </summary>
@@ -24,7 +25,7 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
     private const int Rows = 40_000, Room = 1024;
     private const string Shown = "SELECT count(*) || ' ' || min(v) || ' ' || max(v) FROM ";
 
-    private static readonly int Rounds = int.TryParse(Environment.GetEnvironmentVariable("PICODATA_ROUNDS"), out int told) ? told : 34;
+    private static readonly int Rounds = int.TryParse(Environment.GetEnvironmentVariable("PICODATA_ROUNDS"), out int told) ? told : Soak.Count(34);
 
     private readonly TempDirectory directory = new();
 
@@ -45,10 +46,9 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
         for (int round = 1; round <= 3 * Rounds; round++)
         {
             await instance.ScalarAsync($"UPDATE accounts SET v = {round}");
-            int before = Directory.GetDirectories(shelf).Length;
+            string[] before = Directory.GetDirectories(shelf);
             Task<object?> backup = instance.ScalarAsync($"BACKUP TO '{shelf}' {(round % 2 == 0 ? "INCREMENTAL" : "")}");
-            await Task.Delay(length * chance.NextDouble());
-            bool wasLate = backup.IsCompleted;
+            await Task.Delay(Moment(round, length, chance));
             disk?.Fill();
             if (disk is null)
             {
@@ -69,7 +69,9 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
             }
 
             Assert.Equal($"{Rows} {round} {round}", await instance.ScalarAsync(Shown + "accounts"));
-            Assert.True(failure is not null || Directory.GetDirectories(shelf).Length > before || wasLate);
+
+            // Names are compared, because a backup also removes the directory that a killed one has left.
+            Assert.True(failure is not null || Directory.GetDirectories(shelf).Except(before).Any(), $"round {round} made no backup");
         }
 
         await instance.ScalarAsync($"BACKUP TO '{shelf}'");
@@ -80,7 +82,7 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
         }
 
         Report($"{accident}: {none} of {none + whole} backups were broken off");
-        Assert.True(none > (none + whole) / 4, $"only {none} were broken off");
+        Assert.True(none > Soak.Count((none + whole) / 4, brief: 0), $"only {none} were broken off");
     }
 
     [Theory]
@@ -112,7 +114,7 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
             old = $"{Rows} {100 + round} {100 + round}";
             instance.Kill();
             Forget(target);
-            (int exitCode, string output) = await BreakOffAsync(disk, length * chance.NextDouble(), command);
+            (int exitCode, string output) = await BreakOffAsync(disk, Moment(round, length, chance), command);
             broken += exitCode == 0 ? 0 : 1;
             old = exitCode == 0 ? restored : old;
             Assert.True(exitCode is 0 or 1 or 137, $"exit code {exitCode}: {output}");
@@ -124,7 +126,7 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
         await instance.StartAgainAsync();
         Assert.Equal(restored, await instance.ScalarAsync(Shown + "accounts"));
         Report($"{kind}, {accident}: {broken} of {Rounds} restores were broken off, {changed} times the new rows were there");
-        Assert.True(broken > Rounds / 4, $"only {broken} were broken off");
+        Assert.True(broken > Soak.Count(Rounds / 4, brief: 0), $"only {broken} were broken off");
     }
 
     /// <summary>The command is killed or the primary, in turn, or the disk of both is full.</summary>
@@ -146,7 +148,7 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
         {
             await instance.ScalarAsync("DROP TABLE IF EXISTS earlier");
             bool killsPrimary = disk is null && round % 2 == 0;
-            (int exitCode, string output) = await BreakOffAsync(disk, length * chance.NextDouble(), command, temporary, killsPrimary ? instance : null);
+            (int exitCode, string output) = await BreakOffAsync(disk, Moment(round, length, chance), command, temporary, killsPrimary ? instance : null);
             Assert.True(exitCode is 0 or 1 or 137, $"exit code {exitCode}: {output}");
             broken += exitCode == 0 ? 0 : 1;
             await UntilAloneAsync(instance);
@@ -167,8 +169,11 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
         Assert.Equal(0L, await instance.ScalarAsync("SELECT count(*) FROM pg_class WHERE relname LIKE 'restoring%'"));
         Assert.Empty(Directory.EnumerateFileSystemEntries(temporary, "picodata-*")); // others are the runtime's
         Report($"{accident}: {broken} of {Rounds} restores were broken off, {there} times the table was there");
-        Assert.True(broken > Rounds / 4, $"only {broken} were broken off");
+        Assert.True(broken > Soak.Count(Rounds / 4, brief: 0), $"only {broken} were broken off");
     }
+
+    /// <summary>The first rounds break off at once, so that even a brief run interrupts something.</summary>
+    private static TimeSpan Moment(int round, TimeSpan length, Random chance) => round <= 1 ? TimeSpan.Zero : length * chance.NextDouble();
 
     /// <summary>Runs a command, and breaks it off behind a time: by the full disk, or the death of the instance that it works with, or its own.</summary>
     private static async Task<(int ExitCode, string Output)> BreakOffAsync(SmallDisk? disk, TimeSpan? after, string[] command, string? temporary = null, InstanceProcess? victim = null)

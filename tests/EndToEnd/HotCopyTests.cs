@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -33,7 +34,7 @@ public sealed class HotCopyTests : IDisposable
     [Trait("peer", "rsync")]
     [Trait("speed", "long")]
     public Task Copies_by_rsync_cp_tar_and_in_random_order_start_100_times(int seed) =>
-        CopyAsync(copies: 100, seed, HotCopier.Rsync, HotCopier.Cp, HotCopier.Tar, HotCopier.SlowRsync, HotCopier.InRandomOrder);
+        CopyAsync(copies: Soak.Count(100), seed, HotCopier.Rsync, HotCopier.Cp, HotCopier.Tar, HotCopier.SlowRsync, HotCopier.InRandomOrder);
 
     private async Task CopyAsync(int copies, int seed, params int[] ways)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -25,7 +26,7 @@ public sealed class KillRestartTests : IDisposable
     [InlineData(2)]
     [InlineData(3)]
     [Trait("speed", "long")]
-    public Task Nothing_acknowledged_is_lost_by_100_times_kill_9(int seed) => KillAsync(kills: 100, seed);
+    public Task Nothing_acknowledged_is_lost_by_100_times_kill_9(int seed) => KillAsync(kills: Soak.Count(100), seed);
 
     private async Task KillAsync(int kills, int seed)
     {

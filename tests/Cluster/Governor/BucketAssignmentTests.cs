@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Picodata.ClusterUnit;
 
-/// <summary>Who should own which bucket: docs/internals/scenarios.md.</summary>
+/// <summary>Who should own which bucket.</summary>
 public sealed class BucketAssignmentTests
 {
     private readonly ClusterBuilder builder = new(1);

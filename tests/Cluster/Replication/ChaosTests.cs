@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Replication;
 using Xunit;
 
@@ -23,7 +24,7 @@ public sealed class ChaosTests
     [Trait("speed", "long")]
     public async Task Acknowledged_rows_outlive_faults_long()
     {
-        for (int seed = 100; seed < 200; seed++)
+        for (int seed = 100; seed < 100 + Soak.Count(100); seed++)
             await RunAsync(seed, actions: 25);
     }
 

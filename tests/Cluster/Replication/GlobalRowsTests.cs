@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -157,7 +158,7 @@ public sealed class GlobalRowsTests
     [Trait("speed", "long")]
     public async Task Global_rows_are_equal_in_long_runs(int seed)
     {
-        for (int i = 0; i < 30; i++)
+        for (int i = 0; i < Soak.Count(30); i++)
             await ChangeAndCompareAsync(seed + i, 200);
     }
 

@@ -1,4 +1,5 @@
 using Picodata.ClusterUnit.Simulation;
+using Picodata.Peers;
 using Picodata.Sharding;
 using Xunit;
 
@@ -20,7 +21,7 @@ public sealed class SettlementChaosTests
     [Trait("speed", "long")]
     public async Task So_they_do_under_many_seeds()
     {
-        int first = SimulationTests.Number("PICODATA_FIRST_SEED", 1), count = SimulationTests.Number("PICODATA_SEEDS", 500);
+        int first = SimulationTests.Number("PICODATA_FIRST_SEED", 1), count = SimulationTests.Number("PICODATA_SEEDS", Soak.Count(500));
         var reasons = new List<SettlementReason>();
         await Parallel.ForEachAsync(Enumerable.Range(first, count), new ParallelOptions { MaxDegreeOfParallelism = 3 }, async (seed, _) =>
         {

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Picodata.ClusterUnit.Simulation;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.ClusterUnit.Sharding;
@@ -32,7 +33,7 @@ public sealed class SpreadChaosTests
     [Trait("speed", "long")]
     public async Task And_under_many_seeds()
     {
-        int first = SimulationTests.Number("PICODATA_FIRST_SEED", 1), count = SimulationTests.Number("PICODATA_SEEDS", 500), done = 0;
+        int first = SimulationTests.Number("PICODATA_FIRST_SEED", 1), count = SimulationTests.Number("PICODATA_SEEDS", Soak.Count(500)), done = 0;
         int rounds = SimulationTests.Number("PICODATA_ROUNDS", 2);
         ChaosCounts all = default;
         var clock = Stopwatch.StartNew();

@@ -25,6 +25,7 @@ public sealed class PlantedBugSearch : IDisposable
     /// <summary>All that are named, or those in <c>PICODATA_PLANTED</c>, each by <c>PICODATA_SEEDS</c> seeds at most. Prints the promises that they break.</summary>
     [Fact]
     [Trait("speed", "long")]
+    [Trait("slice", "never")]
     public void Every_planted_bug_is_found()
     {
         string? only = Environment.GetEnvironmentVariable("PICODATA_PLANTED");

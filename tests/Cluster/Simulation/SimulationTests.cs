@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.ClusterUnit.Simulation;
@@ -20,11 +21,11 @@ public sealed class SimulationTests
 
     [Fact]
     [Trait("speed", "long")]
-    public void The_same_under_many_seeds() => Run(Number("PICODATA_FIRST_SEED", 1), Number("PICODATA_SEEDS", 2000), AllTroubles);
+    public void The_same_under_many_seeds() => Run(Number("PICODATA_FIRST_SEED", 1), Number("PICODATA_SEEDS", Soak.Count(2000)), AllTroubles);
 
     [Fact]
     [Trait("speed", "long")]
-    public void Full_disks_under_many_seeds() => Run(Number("PICODATA_FIRST_SEED", 1), Number("PICODATA_SEEDS", 2000), static simulation => simulation.RunWithFullDisk());
+    public void Full_disks_under_many_seeds() => Run(Number("PICODATA_FIRST_SEED", 1), Number("PICODATA_SEEDS", Soak.Count(2000)), static simulation => simulation.RunWithFullDisk());
 
     private static void AllTroubles(ClusterSimulation simulation) => simulation.Run(Trouble);
 

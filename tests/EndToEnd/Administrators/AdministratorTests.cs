@@ -1,4 +1,5 @@
 using Picodata.Harness.Administrators;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Administrators;
@@ -11,7 +12,7 @@ public sealed class AdministratorTests
     [Trait("peer", "rsync")]
     public async Task Every_end_is_whole_or_refused_with_a_remedy_that_works()
     {
-        var trials = new Trials(sequence => new ProcessMachines(sequence.ReplicationFactor), standard: 300);
+        var trials = new Trials(sequence => new ProcessMachines(sequence.ReplicationFactor), standard: Soak.Count(300, brief: 1));
         await trials.RunAsync();
         TestContext.Current.TestOutputHelper?.WriteLine(trials.Summary);
         Assert.True(trials.Failures.Count == 0, trials.Summary);

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -42,7 +43,7 @@ public sealed class BadNeighboursTests : IDisposable
 
     [Fact]
     [Trait("speed", "long")]
-    public Task One_client_costs_the_others_little_for_an_hour() => RunAsync(TimeSpan.FromHours(1), Environment.TickCount, mostMilliseconds: 100, mostGrowth: 0.1);
+    public Task One_client_costs_the_others_little_for_an_hour() => RunAsync(Soak.Minutes(60), Environment.TickCount, mostMilliseconds: 100, mostGrowth: 0.1);
 
     [Fact]
     public async Task A_statement_ends_when_its_client_has_gone()

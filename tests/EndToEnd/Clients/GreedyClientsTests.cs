@@ -1,6 +1,7 @@
 using System.Data;
 using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -20,11 +21,9 @@ public sealed class GreedyClientsTests : IDisposable
     [Trait("speed", "slow")]
     public Task Greedy_statements_end_and_the_instance_lives() => RunAsync(TimeSpan.FromSeconds(20), seed: 1, TimeSpan.FromSeconds(30));
 
-    /// <summary><c>PICODATA_MINUTES</c> shortens the run.</summary>
     [Fact]
     [Trait("speed", "long")]
-    public Task So_it_is_for_an_hour() => RunAsync(
-        TimeSpan.FromMinutes(int.Parse(Environment.GetEnvironmentVariable("PICODATA_MINUTES") ?? "60")), seed: 2, TimeSpan.FromSeconds(1));
+    public Task So_it_is_for_an_hour() => RunAsync(Soak.Minutes(60), seed: 2, TimeSpan.FromSeconds(1));
 
     [Fact]
     [Trait("speed", "long")]
@@ -86,8 +85,17 @@ public sealed class GreedyClientsTests : IDisposable
                 wrong.Add($"{failure.Message}: {shown}");
             }
 
-            Assert.True(session.State == ConnectionState.Open, $"the connection was lost: {shown}\n{running.Exception}");
-            await new NpgsqlCommand("ROLLBACK", session).ExecuteNonQueryAsync();
+            if (session.State == ConnectionState.Open)
+            {
+                await new NpgsqlCommand("ROLLBACK", session).ExecuteNonQueryAsync();
+                continue;
+            }
+
+            // Npgsql itself closes a connection after an error of class 53.
+            Assert.True(
+                running.Exception?.GetBaseException() is PostgresException { SqlState: "53200", Severity: "ERROR" },
+                $"the connection was lost: {shown}\n{running.Exception}");
+            await session.OpenAsync();
         }
 
         return (count, wrong);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -13,7 +14,7 @@ public sealed class EnduranceTests(ITestOutputHelper output)
     /// <summary>With the writers and those who watch they are the thousand that an instance admits.</summary>
     private const int Readers = 985, Writers = 4, LargeRows = 300_000;
 
-    private static readonly TimeSpan Length = TimeSpan.FromMinutes(double.Parse(Environment.GetEnvironmentVariable("PICODATA_MINUTES") ?? "120"));
+    private static readonly TimeSpan Length = Soak.Minutes(120);
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(60), Round = TimeSpan.FromMinutes(2), Alone = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentQueue<string> silences = new();

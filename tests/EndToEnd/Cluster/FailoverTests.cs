@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -30,7 +31,7 @@ public sealed class FailoverTests : IDisposable
     [InlineData(2)]
     [InlineData(3)]
     [Trait("speed", "long")]
-    public Task Nothing_acknowledged_is_lost_by_200_kills(int replicationFactor) => KillAsync(instances: 3, replicationFactor, rounds: 200);
+    public Task Nothing_acknowledged_is_lost_by_200_kills(int replicationFactor) => KillAsync(instances: 3, replicationFactor, rounds: Soak.Count(200));
 
     private async Task KillAsync(int instances, int replicationFactor, int rounds)
     {

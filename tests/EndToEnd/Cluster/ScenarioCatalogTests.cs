@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>An administrator's UPDATE of the cluster's tables, from any instance: docs/internals/scenarios.md.</summary>
+/// <summary>An administrator's UPDATE of the cluster's tables, from any instance.</summary>
 public sealed class ScenarioCatalogTests : IDisposable
 {
     private const string Masters = "SELECT current_master_name, target_master_name FROM _pico_replicaset WHERE name = 'default_1'";

@@ -4,7 +4,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>docs/internals/scenarios.md: what differs in how far rows have come when they are acknowledged.</summary>
+/// <summary>What differs in how far rows have come when they are acknowledged.</summary>
 public sealed class ScenarioReplicationTests : IDisposable
 {
     private readonly ScenarioCluster cluster = new();

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>TLS between instances (docs/internals/scenarios.md): catalog, rows, relayed sessions and commands go through it; switched on after the cluster began.</summary>
+/// <summary>TLS between instances: catalog, rows, relayed sessions and commands go through it; switched on after the cluster began.</summary>
 public sealed class ScenarioTlsTests : IDisposable
 {
     private readonly ScenarioCluster cluster = new();

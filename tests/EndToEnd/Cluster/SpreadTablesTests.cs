@@ -109,7 +109,7 @@ public sealed class SpreadTablesTests : IDisposable
         await SpreadAsync(cluster);
         await cluster["i1"].ScalarAsync("INSERT INTO t SELECT g, g FROM generate_series(1, 5000) AS x(g)");
         await WholeAsync(cluster);
-        string voters = cluster.Names.SelectMany(name => cluster[name].LogLines()).Where(line => line.Contains("ChangeVoters", StringComparison.Ordinal)).Order(StringComparer.Ordinal).Last();
+        string voters = cluster.Names.SelectMany(name => cluster[name].LogLines()).Where(line => line.Contains("governor: done: set the voters", StringComparison.Ordinal)).Order(StringComparer.Ordinal).Last();
         bool Votes(string name) => voters.Contains(cluster[name].IprotoAddress, StringComparison.Ordinal);
         string[] lost = [Votes("i1") ? "i1" : "i2", Votes("i3") ? "i3" : "i4"], left = [.. cluster.Names.Except(lost)];
         Array.ForEach(lost, cluster.Kill);
@@ -131,7 +131,6 @@ public sealed class SpreadTablesTests : IDisposable
         Assert.Contains("was given up by its operator", (await cluster[lost[1]].RefusesAsync()).Output);
     }
 
-    /// <summary>docs/internals/scenarios.md.</summary>
     [Fact]
     [Trait("speed", "long")]
     public async Task A_replicaset_is_drained_before_it_leaves_and_meanwhile_nothing_pretends_to_be_whole()

@@ -3,7 +3,7 @@ using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>Tables in tiers (docs/internals/scenarios.md): rows are on replicasets of their tier and nowhere else, and everybody reads and writes them.</summary>
+/// <summary>Tables in tiers: rows are on replicasets of their tier and nowhere else, and everybody reads and writes them.</summary>
 public sealed class TierTests : IDisposable
 {
     private readonly ScenarioCluster cluster = new();

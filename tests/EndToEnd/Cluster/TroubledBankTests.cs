@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -27,7 +28,7 @@ public sealed class TroubledBankTests : IDisposable
     [Trait("peer", "ip")]
     public async Task Nothing_is_lost_and_every_backup_is_one_moment()
     {
-        int seed = Number("PICODATA_SEED", 1), seconds = Number("PICODATA_SECONDS", 600);
+        int seed = Number("PICODATA_SEED", 1), seconds = Number("PICODATA_SECONDS", Soak.Count(600));
         var chance = new Random(seed);
         NodePlan[] plans = [.. ClusterProcesses.Apart(6)];
         await using NamespaceNetwork network = await NamespaceNetwork.CreateAsync(plans.Select(plan => plan.Name));

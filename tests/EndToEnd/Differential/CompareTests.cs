@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Differential;
@@ -7,6 +8,8 @@ namespace Picodata.EndToEnd.Differential;
 [Trait("peer", "postgres")]
 public sealed class CompareTests
 {
+    private static readonly int Million = Soak.Count(1_000_000, brief: 20_000);
+
     private static readonly string Folder = Path.Combine(InstanceProcess.Root, "tests", "Compare");
 
     internal static IEnumerable<string> Corpus => Directory.GetFiles(Path.Combine(Folder, "corpus"), "*.sql").Order(StringComparer.Ordinal);
@@ -22,7 +25,7 @@ public sealed class CompareTests
 
     [Fact]
     [Trait("speed", "long")]
-    public Task So_do_a_million() => AssertEqualAsync(1_000_000, "--generate", "1000000");
+    public Task So_do_a_million() => AssertEqualAsync(Million, "--generate", $"{Million}");
 
     [Fact]
     public async Task Each_kind_of_difference_is_told()

@@ -1,4 +1,5 @@
 using Picodata.Harness.Administrators;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.Unit.Administrators;
@@ -11,7 +12,7 @@ public sealed class AdministratorTests
 
     [Fact]
     [Trait("speed", "long")]
-    public Task Every_end_is_whole_or_refused_with_a_remedy_that_works_long() => RunAsync(5000);
+    public Task Every_end_is_whole_or_refused_with_a_remedy_that_works_long() => RunAsync(Soak.Count(5000));
 
     [Theory]
     [InlineData(3599)] // a copy that has lost its first log must not go on as the original

@@ -203,7 +203,7 @@ public sealed class CrashTests
         {
             database = await Open(disk);
         }
-        catch (IOException) when (disk.IsDark)
+        catch (Exception failure) when (disk.IsDark && failure is IOException or DbException { SqlState: SqlStates.IoError })
         {
             return;
         }

@@ -47,7 +47,7 @@ public sealed class BucketTests
         Assert.Equal("(1934)", await server.RunAsync("SELECT bucket_id FROM s"));
     }
 
-    /// <summary>What Picodata's users write (docs/internals/scenarios.md): with the distribution key in the primary key, before it, and beside it.</summary>
+    /// <summary>What Picodata's users write: with the distribution key in the primary key, before it, and beside it.</summary>
     [Theory]
     [InlineData("PRIMARY KEY (bucket_id, a)", "(a)", 1934)]
     [InlineData("PRIMARY KEY (bucket_id, a, b)) DISTRIBUTED BY (a", "(a, b)", 1934)]
