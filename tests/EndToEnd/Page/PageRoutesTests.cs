@@ -169,7 +169,7 @@ public sealed class PageRoutesTests(PagedInstance instance) : IClassFixture<Page
     public async Task A_waiting_session_is_shown_with_its_blocker()
     {
         using PageClient admin = await instance.VisitAsync("admin");
-        await using NpgsqlConnection holder = await ConnectAsync("owner"), waiter = await ConnectAsync("neighbour");
+        await using NpgsqlConnection holder = await ConnectAsync("admin"), waiter = await ConnectAsync("admin");
         await new NpgsqlCommand("SELECT pg_advisory_lock(41)", holder).ExecuteNonQueryAsync();
         Task waiting = new NpgsqlCommand("SELECT pg_advisory_lock(41)", waiter).ExecuteNonQueryAsync();
         await PageClient.UntilAsync("the holder is named", async () => (await admin.AskAsync("activity"))["sessions"]!.AsArray()
