@@ -43,6 +43,7 @@ public sealed class BadNeighboursTests : IDisposable
 
     [Fact]
     [Trait("speed", "long")]
+    [Trait("slice", "never")]
     public Task One_client_costs_the_others_little_for_an_hour() => RunAsync(Soak.Minutes(60), Environment.TickCount, mostMilliseconds: 100, mostGrowth: 0.1);
 
     [Fact]

@@ -23,6 +23,7 @@ public sealed class GreedyClientsTests : IDisposable
 
     [Fact]
     [Trait("speed", "long")]
+    [Trait("slice", "never")]
     public Task So_it_is_for_an_hour() => RunAsync(Soak.Minutes(60), seed: 2, TimeSpan.FromSeconds(1));
 
     [Fact]

@@ -22,6 +22,7 @@ public sealed class EnduranceTests(ITestOutputHelper output)
 
     [Fact]
     [Trait("speed", "long")]
+    [Trait("slice", "never")]
     public async Task No_connection_and_no_instance_stops_answering()
     {
         using var folder = new TempDirectory();
