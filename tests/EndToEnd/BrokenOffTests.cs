@@ -95,7 +95,8 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
     [Trait("speed", "long")]
     public async Task A_directory_holds_the_old_rows_or_the_restored_ones(string kind, Accident accident)
     {
-        using SmallDisk? disk = accident == Accident.FullDisk ? await SmallDisk.MountAsync(directory.Sub("small"), Room) : null;
+        // Filling a larger disk takes longer than the restore.
+        using SmallDisk? disk = accident == Accident.FullDisk ? await SmallDisk.MountAsync(directory.Sub("small"), Room / 16) : null;
         string target = Path.Combine(disk?.Path ?? directory.Path, "i1");
         (string[] what, int v) = past.Of(kind);
         string[] command = ["restore", .. what, "--instance-dir", target, "--replace"];

@@ -1,4 +1,5 @@
 using Npgsql;
+using Picodata.EndToEnd.Watching;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -16,10 +17,9 @@ public sealed class MemoryLimitTests : IDisposable
     [Fact]
     public async Task Large_transactions_stay_under_the_limit()
     {
-        int port = Ports.Next();
+        string door = $"127.0.0.1:{Ports.Next()}";
         using InstanceProcess instance =
-            await InstanceProcess.StartAsync(directory.Sub("i1"), ["--memory-limit", $"{Limit}M", .. PageClient.Listening(port)]);
-        using var page = new PageClient($"http://127.0.0.1:{port}");
+            await InstanceProcess.StartAsync(directory.Sub("i1"), ["--memory-limit", $"{Limit}M", .. Scraped.Listen(door)]);
         Assert.Contains(instance.LogLines(), line => line.Contains("512 MiB for the process, 128 MiB for rows", StringComparison.Ordinal));
         await instance.ScalarAsync(
             "CREATE TABLE wide (id bigint PRIMARY KEY, a bigint, s text); CREATE TABLE thin (id bigint PRIMARY KEY)");
@@ -29,7 +29,8 @@ public sealed class MemoryLimitTests : IDisposable
             await instance.ScalarAsync("UPDATE wide SET a = a + 1");
 
             // A statement that begins before the old versions are freed keeps them until it ends (docs/operate/sizing.md).
-            await PageClient.UntilAsync("the old versions are freed", async () => await UsedBytesAsync(page) < 64 << 20);
+            await PageClient.UntilAsync(
+                "the old versions are freed", async () => (await Scraped.FromAsync(door)).Sum("pico_memtx_used_bytes") < 64 << 20);
         }
 
         Assert.Equal(5L, await instance.ScalarAsync("SELECT min(a) FROM wide"));
@@ -43,7 +44,4 @@ public sealed class MemoryLimitTests : IDisposable
             File.ReadLines($"/proc/{instance.ProcessId}/status").Single(line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
         Assert.InRange(long.Parse(peak[6..^2]) >> 10, 100, Limit);
     }
-
-    private static async Task<double> UsedBytesAsync(PageClient page) => double.Parse((await page.Http.GetStringAsync("/metrics"))
-        .Split('\n').Single(line => line.StartsWith("pico_memtx_used_bytes", StringComparison.Ordinal)).Split(' ')[^1]);
 }

@@ -12,10 +12,11 @@ namespace Picodata.ClusterUnit.Sharding;
 
 /// <summary>A block has a row at "east", "west" and "north". Its decider "east" is lost for good (docs/internals/settling.md).</summary>
 [Collection(nameof(Picodata.ClusterUnit.Replication))]
+[Trait("speed", "slow")]
 public sealed class SettlementTests
 {
     private static readonly SpreadTable Table = SpreadLists.Spread;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30), PermitTime = TimeSpan.FromMilliseconds(400);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30), PermitTime = TimeSpan.FromSeconds(1.5);
     private static readonly long East = KeyIn(bucket => bucket % 3 == 0), West = KeyIn(bucket => bucket % 3 == 1);
     private static readonly long North = KeyIn(bucket => bucket % 6 == 2);
 
