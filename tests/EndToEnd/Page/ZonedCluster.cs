@@ -15,7 +15,7 @@ internal sealed class ZonedCluster : IDisposable
     public string AddressOf(string name) => $"http://127.0.0.1:{nodes[name].Port}";
 
     /// <summary>Returns when the loss of any zone would be survived.</summary>
-    /// <param name="firstProgram">What i1 runs; null: the program of this build.</param>
+    /// <param name="firstProgram">The release that founds the cluster, and that i1 keeps running; null: this build.</param>
     public async Task StartAsync(string? firstProgram = null)
     {
         string file = Directory.Sub("cluster.yaml");
@@ -34,12 +34,23 @@ internal sealed class ZonedCluster : IDisposable
             int port = Ports.Next();
             string[] peer = nodes.Count == 0 ? [] : ["--peer", this["i1"].IprotoAddress];
             var node = InstanceProcess.Planned(Directory.Sub(name), ["--config", file, "--instance-name", name, "--failure-domain", $"region=eu,zone={zone}", "--tier", tier, .. peer, .. PageClient.Listening(port)]);
-            node.Server = (nodes.Count == 0 ? firstProgram : null) ?? InstanceProcess.Program;
+            node.Server = firstProgram ?? InstanceProcess.Program;
             nodes.Add(name, (node, port));
             await node.StartAgainAsync();
         }
 
-        await PageClient.UntilAsync("the cluster is whole", async () =>
+        await UntilWholeAsync();
+
+        // A new instance cannot join a release that is two versions older, but a member can be upgraded.
+        foreach (InstanceProcess node in firstProgram is null ? [] : new[] { this["i2"], this["i3"] })
+        {
+            await node.StopAsync();
+            node.Server = InstanceProcess.Program;
+            await node.StartAgainAsync();
+            await UntilWholeAsync();
+        }
+
+        Task UntilWholeAsync() => PageClient.UntilAsync("the cluster is whole", async () =>
             (await Peer.RunAsync(InstanceProcess.Program, ["status", "--peer", this["i3"].IprotoAddress])).Output.Split('\n').Count(line => line.Contains(" ZONE=") && line.EndsWith(": yes", StringComparison.Ordinal)) == 3);
     }
 
