@@ -1,5 +1,6 @@
 # The instance of picodata.service. `picodata config default` prints all parameters; /usr/share/doc/picodata/docs/start/install.md explains these.
 # As it is, the first start begins a cluster of one on loopback. For a cluster of several, fill in what is commented out before the first start.
+# With integrity control on, sign every change of this file before you restart: sudo picodata integrity renew
 cluster:
   name: demo
   # default_replication_factor: 3

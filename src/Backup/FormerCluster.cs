@@ -13,9 +13,6 @@ namespace Picodata.Backup;
 /// <param name="Until">When the other one began; null: not known.</param>
 public sealed record FormerCluster(Guid ClusterUuid, long? Lsn, DateTimeOffset? Until)
 {
-    /// <summary>Key of the row.</summary>
-    internal const string Key = "pico:continues";
-
     /// <summary>So many stand in the header of an archived log, which has little room.</summary>
     private const int InHeader = 4;
 
@@ -29,7 +26,7 @@ public sealed record FormerCluster(Guid ClusterUuid, long? Lsn, DateTimeOffset? 
         byte[] row = Row([former, .. (older ?? []).Where(other => other.ClusterUuid != former.ClusterUuid)]); // who was interrupted notes it again
         using Transaction change = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         change.BeginStatement();
-        WriteResult written = older is null ? change.Insert(SystemSpaces.Schema, row) : change.Update(SystemSpaces.Schema, SystemSpaces.SchemaKey(Key), row);
+        WriteResult written = older is null ? change.Insert(SystemSpaces.Schema, row) : change.Update(SystemSpaces.Schema, SystemSpaces.SchemaKey(KeyFamily.FormerClusters.Text), row);
         if (written.Outcome != WriteOutcome.Done)
         {
             throw new InvalidOperationException("another transaction is writing to a directory that is being opened");
@@ -43,7 +40,7 @@ public sealed record FormerCluster(Guid ClusterUuid, long? Lsn, DateTimeOffset? 
     internal static IReadOnlyList<FormerCluster>? Read(uint spaceId, ReadOnlySpan<byte> tuple)
     {
         var reader = new MsgPackReader(tuple);
-        if (spaceId != SystemSpaces.Schema || !reader.TryReadArrayHead(out int fields) || fields != 2 || !reader.TryReadString(out ReadOnlySpan<byte> key) || !key.SequenceEqual("pico:continues"u8))
+        if (spaceId != SystemSpaces.Schema || !reader.TryReadArrayHead(out int fields) || fields != 2 || !reader.TryReadString(out ReadOnlySpan<byte> key) || !KeyFamily.FormerClusters.Matches(key))
         {
             return null;
         }
@@ -63,7 +60,7 @@ public sealed record FormerCluster(Guid ClusterUuid, long? Lsn, DateTimeOffset? 
     {
         var writer = new MsgPackWriter();
         writer.WriteArrayHead(2);
-        writer.WriteString(Key);
+        writer.WriteString(KeyFamily.FormerClusters.Text);
         writer.WriteArrayHead(clusters.Count);
         foreach (FormerCluster cluster in clusters)
         {

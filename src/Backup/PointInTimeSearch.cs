@@ -19,7 +19,6 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
     private readonly string path = Path.TrimEndingDirectorySeparator(path);
     private readonly List<string> remarks = [];
     private readonly bool isShelf = !files.FileExists(Path.Combine(path, BackupManifest.FileName));
-    private readonly Dictionary<Guid, string[]> runs = [];
     private IReadOnlyList<ShelvedBackup> shelved = [];
     private bool needsAllReplicasets;
 
@@ -39,6 +38,12 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     private string Shelf => isShelf ? path : BackupPath.Parent(path);
+
+    private ShelfLogs Logs => field ??= new ShelfLogs(files, Shelf, archives, Keys, remarks, cancel);
+
+    private MissingCommits Missing => new(files, isShelf ? shelved : [], archives);
+
+    private UnreachableTarget Unreachable => new(files, archives, remarks);
 
     /// <summary>Throws <see cref="BackupException"/> when the moment cannot be reached.</summary>
     /// <param name="wish">Null: that of the backup, or of the newest one.</param>
@@ -77,8 +82,10 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         return Find(RecoveryTarget.Newest);
     }
 
-    /// <summary>The log of a replicaset other than the home, from the archives and the incremental backups.</summary>
-    internal ArchiveIndex ArchiveOfPart(Guid cluster, Guid replicaset) => ArchiveIndex.ReadPart(new UnsealedFiles(files, Keys), archives, cluster, replicaset, RunsOf(cluster));
+    /// <inheritdoc cref="ShelfLogs.OfPart"/>
+    internal ArchiveIndex ArchiveOfPart(Guid cluster, Guid replicaset) => Logs.OfPart(shelved, cluster, replicaset);
+
+    private ArchiveIndex Archive(Guid cluster) => Logs.OfHome(shelved, cluster);
 
     /// <summary>Others that go on from a cluster, and have newer moments.</summary>
     private static IEnumerable<string> Later(ShelfClusters clusters, Guid cluster, PointInTime found) =>
@@ -87,7 +94,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
     /// <summary>The backup is given, and leads to moments of its own cluster alone.</summary>
     private PointInTime FindBehind(BackupManifest manifest, RecoveryTarget? wish)
     {
-        PointInTime found = Find([(path, manifest)], Archive(manifest.ClusterUuid), wish) ?? throw Unreachable(wish!, null, [(path, manifest)]);
+        PointInTime found = Find([(path, manifest)], Archive(manifest.ClusterUuid), wish) ?? throw Unreachable.Error(wish!, null, [(path, manifest)]);
         if (wish != RecoveryTarget.Newest)
         {
             return found;
@@ -120,7 +127,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         string problem = $"cluster {cluster.Uuid:D}{(cluster.Began is { } began ? $", which was created at {RecoveryTarget.Format(began)}," : "")} has no backup to restore from; its history reaches {RecoveryTarget.Format(cluster.Newest)}";
         if (member == line.Length - 1 || !(target == RecoveryTarget.Newest || AcceptsLess))
         {
-            throw backups.Length == 0 ? new BackupException($"{target} cannot be reached, and nothing was changed: {problem}") : Unreachable(target, null, backups);
+            throw backups.Length == 0 ? new BackupException($"{target} cannot be reached, and nothing was changed: {problem}") : Unreachable.Error(target, null, backups);
         }
         // what it began with is the last that is left of it
         RecoveryTarget start = cluster.Continues[0].Lsn is { } last ? RecoveryTarget.AtLsn(last) : RecoveryTarget.Newest;
@@ -170,90 +177,6 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         return remarks.Count == 0 ? null : throw new BackupException($"no backup that leads to {target} is intact, and nothing was changed:\n  {string.Join("\n  ", remarks)}");
     }
 
-    /// <summary>F3: what tells that there was more than was reached.</summary>
-    /// <param name="passed">Backups that are not whole.</param>
-    private IEnumerable<string> Missing(PointInTime found, bool wantsArchive, List<BackupManifest> passed)
-    {
-        (ArchiveIndex archive, long reached) = (found.Archive, found.Place.Lsn);
-        foreach (BackupManifest damaged in passed.Where(damaged => damaged.Lsn > reached))
-        {
-            yield return $"the contents of backup {damaged.Name}, up to LSN {damaged.Lsn}: the backup is damaged";
-        }
-
-        foreach (ShelvedBackup partial in shelved.Where(backup => isShelf && backup.Manifest is { IsPartial: true } later && later.ClusterUuid == found.Cluster && later.Lsn > reached && later.Moment > found.Time && !wantsArchive))
-        {
-            yield return $"the contents of the partial backup {partial.Name}: to restore it, specify it with --path";
-        }
-
-        foreach (ShelvedBackup unreadable in shelved.Where(backup => isShelf && backup is { Manifest: null, IsUnfinished: false } && IsNewer(backup.Name, found, wantsArchive)))
-        {
-            yield return $"the contents of {unreadable.Name}, if it belongs to this cluster: {unreadable.Problem}";
-        }
-
-        if (!wantsArchive)
-        {
-            yield break;
-        }
-
-        if (archive.End > reached)
-        {
-            yield return $"everything committed after LSN {reached} and up to LSN {archive.End}, {archive.End - reached} rows of the log: damaged, or missing in the archive; restoring past the gap needs a backup made after it";
-        }
-        else if (archive.DamageBehind(found.Place).Any())
-        {
-            yield return $"everything committed after LSN {reached}: damaged in the archive";
-        }
-
-        if (archive.NotedEnd > Math.Max(reached, archive.End))
-        {
-            yield return $"everything committed after LSN {reached} and up to LSN {archive.NotedEnd}: it was archived, but is now missing from the archive";
-        }
-
-        foreach (string missing in archives.Where(root => !files.DirectoryExists(root)))
-        {
-            yield return $"everything in the archive {missing}: there is no such directory";
-        }
-
-        if (archive.ArchivedEnd is not { } end)
-        {
-            yield return $"everything committed after LSN {reached}: {string.Join(" and ", archives)} {(archives.Count == 1 ? "has" : "have")} no log of cluster {found.Cluster:D}. Is it the right directory, and is it mounted?";
-        }
-        else if (end + 1 < found.Manifest.Lsn)
-        {
-            yield return $"everything committed after LSN {reached}: the archive ends at LSN {end}, before the backup was made";
-        }
-    }
-
-    /// <summary>Names may run some seconds ahead of the clock.</summary>
-    private static bool IsNewer(string name, PointInTime found, bool isArchived) =>
-        isArchived ? BackupName.TimeOf(name) > found.Time + TimeSpan.FromMinutes(1) : string.CompareOrdinal(name, found.Manifest.Name) > 0;
-
-    /// <summary>Incremental backups hold pieces of the log, too.</summary>
-    private ArchiveIndex Archive(Guid cluster) => ArchiveIndex.Read(new UnsealedFiles(files, Keys), archives, cluster, runs: RunsOf(cluster));
-
-    private string[] RunsOf(Guid cluster) => runs.TryGetValue(cluster, out string[]? known) ? known : runs[cluster] = [.. BackupShelf.Runs(shelved, Shelf, cluster).Where(IsVouchedFor)];
-
-    /// <summary>Where signatures are asked for, an incremental backup's logs count only as the ones that were signed.</summary>
-    private bool IsVouchedFor(string backup)
-    {
-        if (Keys.Signers.Count == 0)
-        {
-            return true;
-        }
-
-        try
-        {
-            string? changed = BackupManifest.Read(files, backup, Keys).Files.Where(file => !files.FileExists(Path.Combine(backup, file.Name)) || BackupCheck.Sum(files, Path.Combine(backup, file.Name), static _ => { }, cancel).Sha256 != file.Sha256)
-                .Select(file => file.Name).FirstOrDefault();
-            return changed is null ? true : throw new InvalidDataException($"{changed}: its contents have changed since the backup was signed");
-        }
-        catch (InvalidDataException refused)
-        {
-            remarks.Add($"{backup}: {refused.Message}");
-            return false;
-        }
-    }
-
     private BackupManifest ReadManifest()
     {
         try
@@ -289,7 +212,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
 
         if (wish is null && passed.Count == 0 && (manifest.Term is null || manifest.OtherReplicasets.Count > 0))
         {
-            return found with { LeftOut = [.. Missing(found, false, passed)] };
+            return found with { LeftOut = [.. Missing.After(found, false, passed)] };
         }
 
         if (manifest.Term is null)
@@ -308,7 +231,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         found = walk.Choose(home, replicaset => ArchiveOfPart(archive.Cluster, replicaset), needsAllReplicasets);
         if (wish is null || wish == RecoveryTarget.Newest)
         {
-            return found with { LeftOut = [.. found.LeftOut, .. Missing(home, wish is not null, passed)] };
+            return found with { LeftOut = [.. found.LeftOut, .. Missing.After(home, wish is not null, passed)] };
         }
 
         long end = archive.End, reached = home.Place.Lsn;
@@ -322,7 +245,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
             return found;
         }
 
-        return AcceptsLess ? found with { LeftOut = [.. found.LeftOut, $"everything committed between LSN {reached} and {target}"] } : throw Unreachable(target, found, backups);
+        return AcceptsLess ? found with { LeftOut = [.. found.LeftOut, $"everything committed between LSN {reached} and {target}"] } : throw Unreachable.Error(target, found, backups);
     }
 
     /// <summary>For a backup of a sharded cluster whose replicasets wrote no parts.</summary>
@@ -337,23 +260,5 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
         string reason = $"everything committed after backup {manifest.Name}: the cluster was sharded, and an instance ran a version before 0.3.0, which archives only the home's log. "
             + "Restore that backup without --archive and without a point in time";
         return AcceptsLess ? found with { LeftOut = [reason] } : throw new BackupException($"{target} cannot be reached, and nothing was changed. A restore would leave out {reason}");
-    }
-
-    private BackupException Unreachable(RecoveryTarget target, PointInTime? before, IReadOnlyList<(string, BackupManifest)> backups)
-    {
-        string advice = archives.Count == 0 ? ". Without --archive a point in time between backups can be reached only through incremental backups" : "";
-        IEnumerable<string> findings = [.. archives.Where(root => !files.DirectoryExists(root)).Select(root => $"the archive {root}: there is no such directory"), .. remarks];
-        return new BackupException($"{target} cannot be reached, and nothing was changed. {Nearest(before, target, backups)}{advice}{string.Concat(findings.Select(finding => $"\n  {finding}"))}");
-    }
-
-    /// <summary>F2: where the log ends behind the backup before, and the first backup behind the moment.</summary>
-    private static string Nearest(PointInTime? before, RecoveryTarget target, IReadOnlyList<(string Directory, BackupManifest Manifest)> backups)
-    {
-        (string Directory, BackupManifest Manifest) after = backups.LastOrDefault(backup => !target.MayBeginWith(backup.Manifest));
-        string earlier = before is null ? "No backup is older" : $"The nearest point in time before it is {RecoveryTarget.Format(before.Time)}, LSN {before.Place.Lsn}";
-        string later = after.Directory is null
-            ? "later commits are in no archive; omit the target to restore the newest available point in time"
-            : $"the nearest after it is {RecoveryTarget.Format(after.Manifest.Moment)}, LSN {after.Manifest.Lsn}: backup {after.Manifest.Name}";
-        return $"{earlier}; {later}";
     }
 }

@@ -8,24 +8,19 @@ namespace Picodata.Backup;
 /// <summary>Rows of <c>_schema</c> that mean something to backups: its first field is a key.</summary>
 internal static class SchemaKeys
 {
-    private static readonly byte[][] Bookkeeping =
-    [
-        .. ((string[])["mark", "news", "reign:", "backup", "restore_point", "decided:", "prepared:", "applied:", "settled:", "continues"]).Select(key => Encoding.ASCII.GetBytes("pico:" + key)),
-    ];
-
     /// <summary>The name of a restore point, when the row is one.</summary>
     public static string? RestorePoint(uint spaceId, ReadOnlySpan<byte> tuple)
     {
         var reader = new MsgPackReader(tuple);
         return spaceId == SystemSpaces.Schema && reader.TryReadArrayHead(out int fields) && fields == 2 && reader.TryReadString(out ReadOnlySpan<byte> key)
-            && key.SequenceEqual("pico:restore_point"u8) ? reader.ReadString() : null;
+            && KeyFamily.RestorePoint.Matches(key) ? reader.ReadString() : null;
     }
 
     /// <summary>True for what instances tell each other behind a transaction (<see cref="Database.Announce"/>): it changes nothing.</summary>
     public static bool IsNews(uint spaceId, ReadOnlySpan<byte> tuple)
     {
         var reader = new MsgPackReader(tuple);
-        return spaceId == SystemSpaces.Schema && reader.TryReadArrayHead(out _) && reader.TryReadString(out ReadOnlySpan<byte> key) && key.SequenceEqual("pico:news"u8);
+        return spaceId == SystemSpaces.Schema && reader.TryReadArrayHead(out _) && reader.TryReadString(out ReadOnlySpan<byte> key) && KeyFamily.News.Matches(key);
     }
 
     /// <summary>True for the map of a table of which others than the home have buckets.</summary>
@@ -36,24 +31,24 @@ internal static class SchemaKeys
     public static (uint Table, string[] Owners)? Map(uint spaceId, ReadOnlySpan<byte> tuple)
     {
         var reader = new MsgPackReader(tuple);
-        if (spaceId != SystemSpaces.Schema || !reader.TryReadArrayHead(out int fields) || fields < 3 || !reader.TryReadString(out ReadOnlySpan<byte> key) || !key.StartsWith("pico:shards:"u8))
+        if (spaceId != SystemSpaces.Schema || !reader.TryReadArrayHead(out int fields) || fields < 3 || !reader.TryReadString(out ReadOnlySpan<byte> key) || !KeyFamily.BucketMap.Matches(key))
             return null;
         reader.Skip();
         string[] owners = new string[reader.ReadArrayHead()];
         for (int i = 0; i < owners.Length; i++)
             owners[i] = reader.ReadString();
-        return (uint.Parse(key["pico:shards:"u8.Length..], CultureInfo.InvariantCulture), owners);
+        return (uint.Parse(key[KeyFamily.BucketMap.Text.Length..], CultureInfo.InvariantCulture), owners);
     }
 
     /// <summary>The transaction that a decision's row or key names. Null for all other rows.</summary>
     public static Guid? Decision(uint spaceId, ReadOnlySpan<byte> tupleOrKey) =>
-        spaceId == SystemSpaces.Schema && KeyOf(tupleOrKey) is var key && key.StartsWith("pico:decided:"u8)
-            ? Guid.ParseExact(Encoding.ASCII.GetString(key["pico:decided:"u8.Length..]), "N") : null;
+        spaceId == SystemSpaces.Schema && KeyOf(tupleOrKey) is var key && KeyFamily.Decided.Matches(key)
+            ? Guid.ParseExact(Encoding.ASCII.GetString(key[KeyFamily.Decided.Text.Length..]), "N") : null;
 
     /// <summary>The transaction that a decision or a prepared record belongs to. Null for all other rows.</summary>
     public static Guid? SharedTransaction(uint spaceId, ReadOnlySpan<byte> tupleOrKey) =>
-        spaceId == SystemSpaces.Schema && KeyOf(tupleOrKey) is var key && key.StartsWith("pico:prepared:"u8)
-            ? Guid.ParseExact(Encoding.ASCII.GetString(key.Slice("pico:prepared:"u8.Length, 32)), "N") : Decision(spaceId, tupleOrKey);
+        spaceId == SystemSpaces.Schema && KeyOf(tupleOrKey) is var key && KeyFamily.Prepared.Matches(key)
+            ? Guid.ParseExact(Encoding.ASCII.GetString(key.Slice(KeyFamily.Prepared.Text.Length, 32)), "N") : Decision(spaceId, tupleOrKey);
 
     /// <summary>The transactions whose decisions a replicaset has not forgotten.</summary>
     public static List<Guid> Decisions(ReplayedRows replicaset)
@@ -79,9 +74,9 @@ internal static class SchemaKeys
             if (row.Header.Type == RequestType.Nop || body.SpaceId == SystemSpaces.Cluster)
                 continue;
             ReadOnlySpan<byte> key = body.SpaceId == SystemSpaces.Schema ? KeyOf(transaction.Block.Bytes(body.Tuple.Exists ? body.Tuple : body.Key)) : default;
-            if (key.SequenceEqual("pico:home"u8))
+            if (KeyFamily.HomePosition.Matches(key))
                 return false;
-            changes |= !IsBookkeeping(key);
+            changes |= !KeyFamily.Of(key).IsBookkeeping;
         }
         return changes;
     }
@@ -98,7 +93,7 @@ internal static class SchemaKeys
                 return false;
             ReadOnlySpan<byte> tupleOrKey = transaction.Block.Bytes(body.Tuple.Exists ? body.Tuple : body.Key), key = KeyOf(tupleOrKey);
             bool isPromise = body.Tuple.Exists && SharedTransaction(body.SpaceId, tupleOrKey) is not null;
-            if (isPromise || !(IsBookkeeping(key) || key.SequenceEqual("pico:home"u8)))
+            if (isPromise || !(KeyFamily.Of(key).IsBookkeeping || KeyFamily.HomePosition.Matches(key)))
                 return false;
         }
         return true;
@@ -122,17 +117,7 @@ internal static class SchemaKeys
     }
 
     /// <summary>True for a row that a replicaset keeps for itself. Other replicasets do not follow it.</summary>
-    public static bool IsOwn(ReadOnlySpan<byte> tuple) => KeyOf(tuple).StartsWith("pico:"u8);
-
-    private static bool IsBookkeeping(ReadOnlySpan<byte> key)
-    {
-        foreach (byte[] prefix in Bookkeeping)
-        {
-            if (key.StartsWith(prefix))
-                return true;
-        }
-        return false;
-    }
+    public static bool IsOwn(ReadOnlySpan<byte> tuple) => KeyFamily.Operational.Matches(KeyOf(tuple));
 
     private static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> tupleOrKey)
     {

@@ -4,15 +4,12 @@ using Picodata.Storage.Files;
 namespace Picodata.Backup;
 
 /// <summary>
-/// Makes the rows of a replicaset those of an instance that stands alone. Three things say who somebody is: the replicaset's UUID in <c>_schema</c>, its reigns there
-/// (<c>pico:reign:*</c>, with <c>pico:home</c> of replicasets that follow another, and <c>pico:backup_log</c>, an LSN), and the members in <c>_cluster</c>. Which replicaset has which rows, and what several are about to commit
-/// together (<c>pico:shards:*</c>, <c>pico:decided:*</c>, <c>pico:prepared:*</c>), means nothing to it either. Rows come in the order of a snapshot; one thread.
+/// Makes the rows of a replicaset those of an instance that stands alone. The members in <c>_cluster</c> become this one instance, and each
+/// row of <c>_schema</c> is kept, replaced or left out as its <see cref="KeySubject"/> says. Rows come in the order of a snapshot; one thread.
 /// </summary>
 /// <param name="former">The cluster whose rows these are, when another one will begin with them; null: they stay that one's.</param>
 internal sealed class StandaloneRows(Guid instance, Guid replicaset, FormerCluster? former = null)
 {
-    private static readonly string[] Sharding = ["pico:shards:", "pico:decided:", "pico:prepared:", "pico:applied:", "pico:settled:"];
-
     private bool isRegistered, isTold = former is null;
 
     /// <summary>For the snapshot of one replicaset among several: its maps, decisions and prepared records stay.</summary>
@@ -27,14 +24,13 @@ internal sealed class StandaloneRows(Guid instance, Guid replicaset, FormerClust
     {
         if (spaceId != SystemSpaces.Schema)
             return spaceId == SystemSpaces.Cluster;
-        string key = KeyOf(tupleOrKey);
-        return IsReplicaset(key) || IsHistory(key);
+        return FamilyOf(tupleOrKey).Subject is KeySubject.Identity or KeySubject.Positions or KeySubject.Announcements;
     }
 
     /// <summary>A row of <c>_schema</c> that comes before this one: it names the clusters that the next one goes on from. Null where there is none.</summary>
     public byte[]? Before(uint spaceId, ReadOnlySpan<byte> tuple)
     {
-        if (isTold || spaceId < SystemSpaces.Schema || (spaceId == SystemSpaces.Schema && string.CompareOrdinal(KeyOf(tuple), FormerCluster.Key) < 0))
+        if (isTold || spaceId < SystemSpaces.Schema || (spaceId == SystemSpaces.Schema && string.CompareOrdinal(KeyOf(tuple), KeyFamily.FormerClusters.Text) < 0))
             return null;
         isTold = true;
         return FormerCluster.Row([former!, .. FormerCluster.Read(spaceId, tuple) ?? []]);
@@ -51,17 +47,23 @@ internal sealed class StandaloneRows(Guid instance, Guid replicaset, FormerClust
         }
         if (spaceId != SystemSpaces.Schema)
             return true;
-        string key = KeyOf(tuple);
-        if (IsReplicaset(key))
-            own = Row(writer => writer.WriteString(key), replicaset);
-        return !IsHistory(key) && (KeepsSharding || !IsSharding(key)) && (former is null || key != FormerCluster.Key);
+        KeyFamily family = FamilyOf(tuple);
+        if (family.Subject == KeySubject.Identity)
+            own = Row(writer => writer.WriteString(family.Text), replicaset);
+        return family.Subject switch
+        {
+            KeySubject.Positions or KeySubject.Announcements => false,
+            KeySubject.Sharding => KeepsSharding,
+            _ => former is null || family != KeyFamily.FormerClusters,
+        };
     }
 
-    private static bool IsReplicaset(string key) => key is "cluster" or "replicaset_uuid";
-
-    private static bool IsHistory(string key) => key is "pico:home" or "pico:backup_log" or "pico:news" or ClusterMark.Key || key.StartsWith("pico:reign:", StringComparison.Ordinal);
-
-    private static bool IsSharding(string key) => Array.Exists(Sharding, prefix => key.StartsWith(prefix, StringComparison.Ordinal));
+    private static KeyFamily FamilyOf(ReadOnlySpan<byte> tupleOrKey)
+    {
+        var reader = new MsgPackReader(tupleOrKey);
+        reader.ReadArrayHead();
+        return KeyFamily.Of(reader.ReadStringBytes());
+    }
 
     private static string KeyOf(ReadOnlySpan<byte> tupleOrKey)
     {

@@ -38,7 +38,8 @@ public interface ISessionRouter
     /// </summary>
     /// <param name="place">The client's wish.</param>
     /// <param name="trustedUser">The user that the other side is to take for proved (admin socket); null: it asks for a proof.</param>
-    /// <param name="remoteAddress">The client's address, for the other side's logs.</param>
+    /// <param name="client">The client's address, and whether its connection is private.</param>
     /// <param name="kind">For a resumed session there is a stream also when it runs here.</param>
-    ValueTask<Stream?> OpenAsync(SessionPlace place, string? trustedUser, string? remoteAddress, CancellationToken cancel, RelayKind kind = RelayKind.Plain);
+    ValueTask<Stream?> OpenAsync(
+        SessionPlace place, string? trustedUser, Sql.LoginOrigin client, CancellationToken cancel, RelayKind kind = RelayKind.Plain);
 }

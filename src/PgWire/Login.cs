@@ -1,6 +1,7 @@
 // Authentication: AuthenticationRequest messages (R, int32 kind) and answers (p).
 //
 //   md5    R 5 salt                              p "md5..."
+//   ldap   R 3                                   p password
 //   scram  R 10 mechanisms   p mechanism, data   R 11 data   p data   R 12 data
 //
 // Invariants
@@ -21,14 +22,27 @@ internal sealed class Login(ISqlEngine engine, LoginOrigin origin, FrameWriter w
     /// <param name="binding">Channel-binding data when the connection is encrypted, else null.</param>
     public async Task AuthenticateAsync(string user, byte[]? binding)
     {
-        AuthenticationRequirement requirement = engine.GetAuthentication(user);
-        bool proved = requirement.Method == AuthenticationMethod.Md5
-            ? await Md5Async(user, requirement.Secret).ConfigureAwait(false)
-            : await ScramAsync(user, requirement.Secret, binding).ConfigureAwait(false);
+        AuthenticationRequirement requirement = engine.GetAuthentication(user, origin);
+        bool proved = await (requirement.Method switch
+        {
+            AuthenticationMethod.Md5 => Md5Async(user, requirement.Secret),
+            AuthenticationMethod.ClearText => ClearTextAsync(user),
+            _ => ScramAsync(user, requirement.Secret, binding),
+        }).ConfigureAwait(false);
         if (!proved)
         {
-            throw FatalException.Of(SqlStates.InvalidPassword, $"password authentication failed for user \"{user}\"");
+            throw FatalException.Of(SqlStates.InvalidPassword, $"password authentication failed for user \"{user}\"", hint: requirement.Hint);
         }
+    }
+
+    private async Task<bool> ClearTextAsync(string user)
+    {
+        Request(3, []);
+        await writer.FlushAsync().ConfigureAwait(false);
+        var parser = new MessageParser((await read().ConfigureAwait(false)).Span);
+        string password = Encoding.UTF8.GetString(parser.CStringBytes());
+        parser.End();
+        return await engine.ProveAsync(user, password, origin).ConfigureAwait(false);
     }
 
     private async Task<bool> Md5Async(string user, string stored)

@@ -186,12 +186,14 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         Volatile.Write(ref _input, opened.Input);
 
         ThrowIfEnding();
+        using IDisposable? admitted = service.Options.Gate?.Admit(opened.Startup.User, connection.RemoteEndPoint?.ToString(), Terminate);
 
         // a direct statement has no spans
         DirectStatements? direct = opened.Startup.Place == SessionPlace.Anywhere && !Traces.IsOn ? service.Options.Direct : null;
         RelayKind wanted = direct is { Places.MaySpread: true } ? RelayKind.WithNotes : RelayKind.Plain;
         if (service.Options.Router is { } router
-            && await router.OpenAsync(opened.Startup.Place, service.Options.TrustedUser, connection.RemoteEndPoint?.ToString(), _openingCancel.Token, wanted).ConfigureAwait(false) is { } upstream)
+            && await router.OpenAsync(opened.Startup.Place, service.Options.TrustedUser, OriginOf(opened), _openingCancel.Token, wanted)
+                .ConfigureAwait(false) is { } upstream)
         {
             await deadline.DisposeAsync().ConfigureAwait(false);
             await RelayAsync(opened, upstream, wanted == RelayKind.Plain ? null : direct).ConfigureAwait(false);
@@ -221,7 +223,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
 
         // a connection that was made before this instance became the home's primary has its session behind another door
         RelayKind kind = service.Options.Direct is { Places.MaySpread: true } ? RelayKind.Resumed : RelayKind.Plain;
-        if (await router.OpenAsync(SessionPlace.Anywhere, service.Options.TrustedUser, connection.RemoteEndPoint?.ToString(), _openingCancel.Token, kind).ConfigureAwait(false) is { } upstream)
+        if (await router.OpenAsync(SessionPlace.Anywhere, service.Options.TrustedUser, OriginOf(opened), _openingCancel.Token, kind).ConfigureAwait(false) is { } upstream)
         {
             await using (upstream)
             {
@@ -244,7 +246,7 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         DirectRelay? sorting = direct is null ? null : new DirectRelay(opened.Input, opened.Output, upstream, direct)
         {
             Startup = opened.Packet,
-            Reopen = cancel => service.Options.Router!.OpenAsync(SessionPlace.Anywhere, null, connection.RemoteEndPoint?.ToString(), cancel, RelayKind.Resumed),
+            Reopen = cancel => service.Options.Router!.OpenAsync(SessionPlace.Anywhere, null, OriginOf(opened), cancel, RelayKind.Resumed),
         };
         var relay = new SessionRelay(opened.Input, opened.Output, upstream, Traces.IsOn ? new TracedRelay(new TraceChoice(service.Options.TraceRatio)) : null, sorting);
         if (!await relay.RunAsync(opened.Packet, _openingCancel.Token).ConfigureAwait(false))
@@ -277,10 +279,19 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         _notes = Kind == RelayKind.Plain ? null : new SessionNotes(_session!, CancelKeyOf(_session!.ProcessId, CancelSecret));
     }
 
+    /// <summary>For a relayed connection, only the instance that relays it knows how the client is connected.</summary>
+    private LoginOrigin OriginOf(OpenedConnection opened)
+    {
+        string? address = connection.RemoteEndPoint?.ToString();
+        return connection.Items.TryGetValue(typeof(LoginOrigin), out object? relayed)
+            ? (LoginOrigin)relayed!
+            : new LoginOrigin(address, IsPrivate: opened.Tls is not null || Loopback.Is(address));
+    }
+
     private async Task AuthenticateAsync(OpenedConnection opened)
     {
         StartupPacket startup = opened.Startup!;
-        var login = new Login(service.Engine, new LoginOrigin(connection.RemoteEndPoint?.ToString()), _writer!, ReadPasswordAsync);
+        var login = new Login(service.Engine, OriginOf(opened), _writer!, ReadPasswordAsync);
         try
         {
             await login.AuthenticateAsync(startup.User, opened.Tls is null ? null : _tls!.Binding).ConfigureAwait(false);

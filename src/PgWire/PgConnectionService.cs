@@ -149,7 +149,9 @@ public sealed class PgConnectionService
 
     /// <summary>Serves one connection that comes by a stream instead of a socket of the server's own.</summary>
     /// <param name="kind">What the instance that it comes from has asked for (<see cref="ISessionRouter.OpenAsync"/>).</param>
-    public async Task RunAsync(Stream stream, string? remoteAddress, CancellationToken closed, RelayKind kind = RelayKind.Plain)
+    /// <param name="isPrivate">See <see cref="LoginOrigin.IsPrivate"/>.</param>
+    public async Task RunAsync(
+        Stream stream, string? remoteAddress, CancellationToken closed, RelayKind kind = RelayKind.Plain, bool isPrivate = false)
     {
         var transport = new StreamTransport(stream);
         await using var connection = new DefaultConnectionContext(Guid.CreateVersion7().ToString("N"), transport, transport)
@@ -158,6 +160,7 @@ public sealed class PgConnectionService
             RemoteEndPoint = IPEndPoint.TryParse(remoteAddress ?? "", out IPEndPoint? address) ? address : null,
         };
         connection.Items[typeof(RelayKind)] = kind;
+        connection.Items[typeof(LoginOrigin)] = new LoginOrigin(address?.ToString(), IsPrivate: isPrivate);
         await RunAsync(connection).ConfigureAwait(false);
     }
 

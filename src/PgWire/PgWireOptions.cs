@@ -41,6 +41,9 @@ public sealed record PgWireOptions
     /// </summary>
     public bool IsProved { get; init; }
 
+    /// <summary>Decides who may connect at all; null: everybody.</summary>
+    public LoginGate? Gate { get; init; }
+
     /// <summary>Share of the statements without a <c>traceparent</c> that get spans while <see cref="Core.Traces"/> are on, 0 to 1.</summary>
     public double TraceRatio { get; init; }
 

@@ -24,6 +24,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 

@@ -4,6 +4,7 @@
 // the stream loses the client; anything else is a protocol violation that ends the connection.
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Types;
 
 namespace Picodata.PgWire;
 

@@ -29,8 +29,11 @@ internal static class Commands
         root.Subcommands.Add(SettleCommand.Create());
         root.Subcommands.Add(ConfigCommand.Create());
         root.Subcommands.Add(InspectCommand.Create());
+        root.Subcommands.Add(AuditCommand.Create());
         root.Subcommands.Add(BackupCommand.Create());
         root.Subcommands.Add(RestoreCommand.Create());
+        root.Subcommands.Add(IntegrityCommand.Create());
+        root.Subcommands.Add(ShredCommand.Create());
         root.Subcommands.Add(DemoCommand.Create());
         if (root.Options.FirstOrDefault(option => option is VersionOption) is { } version)
         {

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Storage;
@@ -33,7 +32,7 @@ internal sealed class Decision(Guid id, Dictionary<string, long> owners)
 /// </summary>
 internal sealed class Decisions : IDecisions
 {
-    private const string Prefix = "pico:decided:";
+    private static readonly string Prefix = KeyFamily.Decided.Text;
 
     private readonly Lock gate = new();
     private readonly Database home;

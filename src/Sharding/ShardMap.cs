@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text;
 using Picodata.Core;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -15,7 +14,7 @@ namespace Picodata.Sharding;
 /// </summary>
 internal sealed class ShardMap
 {
-    private const string Prefix = "pico:shards:";
+    private static readonly string Prefix = KeyFamily.BucketMap.Text;
 
     private readonly string[] owners;
     private readonly ushort[] ownerOf;
@@ -39,7 +38,7 @@ internal sealed class ShardMap
         [.. Enumerable.Range(1, ownerOf.Length).Where(bucket => bucket == ownerOf.Length || ownerOf[bucket] != ownerOf[bucket - 1]).Select(bucket => (bucket, OwnerOf(bucket)))];
 
     /// <summary>Keys of all maps in <c>_schema</c>.</summary>
-    public static KeyRange AllKeys { get; } = new(SystemSpaces.SchemaKey(Prefix), true, SystemSpaces.SchemaKey("pico:shards;"), false);
+    public static KeyRange AllKeys { get; } = new(SystemSpaces.SchemaKey(Prefix), true, SystemSpaces.SchemaKey(Prefix[..^1] + ";"), false);
 
     /// <summary>All buckets are one replicaset's.</summary>
     public static ShardMap Whole(int buckets, string owner) => new([owner], new ushort[buckets]);

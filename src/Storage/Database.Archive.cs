@@ -7,9 +7,6 @@ namespace Picodata.Storage;
 /// <summary>What the archive of the log, and restoring to a point in time, need of the storage (docs/internals/backup.md).</summary>
 public sealed partial class Database
 {
-    /// <summary><c>_schema</c>: ["pico:restore_point", name]. Whoever reads the log finds there the moments that have names.</summary>
-    public const string RestorePointKey = "pico:restore_point";
-
     /// <summary>LSN behind which the oldest log of the directory begins; null when there is no log.</summary>
     public long? OldestLogLsn()
     {
@@ -24,7 +21,7 @@ public sealed partial class Database
     public ClusterMark? LastMark()
     {
         using ReadView view = Engine.OpenReadView();
-        using IndexCursor row = view.OpenCursor(SystemSpaces.Schema, 0, KeyRange.Prefix(SystemSpaces.SchemaKey(ClusterMark.Key)), false);
+        using IndexCursor row = view.OpenCursor(SystemSpaces.Schema, 0, KeyRange.Prefix(SystemSpaces.SchemaKey(KeyFamily.Mark.Text)), false);
         return row.MoveNext() ? ClusterMark.Read(SystemSpaces.Schema, row.Current) : null;
     }
 
@@ -39,12 +36,12 @@ public sealed partial class Database
         }
     }
 
-    /// <summary>Gives this moment of the log a name, in a commit of its own. Returns the commit's LSN, and its number to wait for.</summary>
+    /// <summary>Names this point of the log with the row <c>["pico:restore_point", name]</c>, in a commit of its own. Returns the commit's LSN, and its number to wait for.</summary>
     public (long Lsn, long Number) MarkRestorePoint(string name)
     {
         var row = new MsgPackWriter(64);
         row.WriteArrayHead(2);
-        row.WriteString(RestorePointKey);
+        row.WriteString(KeyFamily.RestorePoint.Text);
         row.WriteString(name);
         lock (Engine.Gate)
         {

@@ -8,7 +8,8 @@ namespace Picodata.Storage;
 /// </summary>
 public sealed partial class Database
 {
-    private static readonly byte[] BackupKey = [0x91, 0xab, .. "pico:backup"u8], BackupLogKey = [0x91, 0xaf, .. "pico:backup_log"u8];
+    private static readonly byte[] BackupKey = SystemSpaces.SchemaKey(KeyFamily.BackupSecond.Text);
+    private static readonly byte[] BackupLogKey = SystemSpaces.SchemaKey(KeyFamily.BackupLog.Text);
 
     /// <summary>
     /// Takes a second that no backup of these rows has had or will have, also when clocks go back, primaries change, or the rows are restored: it is noted before the

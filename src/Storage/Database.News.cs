@@ -14,7 +14,7 @@ public sealed partial class Database
     {
         var row = new MsgPackWriter(news.Length + 16);
         row.WriteArrayHead(2);
-        row.WriteString(GlobalRows.NewsKey);
+        row.WriteString(KeyFamily.News.Text);
         row.WriteBinary(news);
         lock (Engine.Gate)
             return Engine.CommitRow(SystemSpaces.Schema, row.WrittenSpan);

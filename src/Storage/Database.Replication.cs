@@ -18,8 +18,6 @@ public readonly record struct ReignRow(long Term, long StartLsn, Guid Primary);
 /// </summary>
 public sealed partial class Database
 {
-    private const string ReignPrefix = "pico:reign:";
-
     /// <summary>A log that grows takes room in steps of this size.</summary>
     private const int TrialBytes = 1 << 20;
 
@@ -267,7 +265,7 @@ public sealed partial class Database
     {
         var row = new MsgPackWriter(64);
         row.WriteArrayHead(3);
-        row.WriteString(ReignPrefix + reign.Term.ToString(CultureInfo.InvariantCulture));
+        row.WriteString(KeyFamily.Reign.Text + reign.Term.ToString(CultureInfo.InvariantCulture));
         row.WriteInt64(reign.StartLsn);
         row.WriteString(reign.Primary.ToString("D"));
         return row.ToArray();
@@ -278,9 +276,9 @@ public sealed partial class Database
     {
         reign = default;
         var reader = new MsgPackReader(tuple);
-        if (!reader.TryReadArrayHead(out int fields) || fields < 3 || !reader.TryReadString(out ReadOnlySpan<byte> key) || !key.StartsWith("pico:reign:"u8))
+        if (!reader.TryReadArrayHead(out int fields) || fields < 3 || !reader.TryReadString(out ReadOnlySpan<byte> key) || !KeyFamily.Reign.Matches(key))
             return false;
-        if (!long.TryParse(key[ReignPrefix.Length..], NumberStyles.None, CultureInfo.InvariantCulture, out long term)
+        if (!long.TryParse(key[KeyFamily.Reign.Text.Length..], NumberStyles.None, CultureInfo.InvariantCulture, out long term)
             || !reader.TryReadInt64(out long lsn) || !reader.TryReadString(out ReadOnlySpan<byte> uuid) || !Guid.TryParse(uuid, out Guid primary))
             return false;
         reign = new ReignRow(term, lsn, primary);

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -78,25 +79,64 @@ public sealed class AuditTests : IDisposable
         Assert.NotEmpty(await File.ReadAllTextAsync(log));
     }
 
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task The_commands_of_the_page_check_a_log_across_a_rotation_and_a_restart()
+    {
+        Queue<string> commands = ManualPage.Read("docs/operate/audit.md").Under("Finding tampering");
+        string log = directory.Sub("audit.log"), key = directory.Sub("audit.key");
+        Assert.Equal(0, (await RunAsync(commands.Dequeue())).ExitCode);
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), "--audit", log, "--audit-key-file", key);
+        await instance.ScalarAsync("CREATE TABLE t (id INT PRIMARY KEY)");
+        await UntilAsync(log, "create_table");
+        Assert.Equal(0, await instance.StopAsync());
+        Assert.Equal("signal SIGTERM", Text(await UntilAsync(log, "local_shutdown"), "reason"));
+        await RunAsync($"gzip -c {log} > {log}.2.gz; rm {log}");
+        await instance.StartAgainAsync();
+        await UntilAsync(log, "connect_local_db");
+        File.Move(log, log + ".1");
+        await instance.HangUpAsync();
+        await UntilExistsAsync(log, instance);
+        Assert.Equal(0, await instance.StopAsync());
+
+        string verify = Assert.Single(commands);
+        (int exitCode, string output) = await RunAsync(verify);
+        Assert.True(exitCode == 0 && output.Contains("chains: 1"), output);
+        (exitCode, output) = await RunAsync(verify.Replace(" audit.log.1", ""));
+        Assert.True(exitCode == 1 && output.Contains("audit.log:1: the line before it is missing"), output);
+        (exitCode, output) = await RunAsync($"sed -i '$d' {log}; {verify}");
+        Assert.True(exitCode == 1 && output.Contains("the log was cut short"), output);
+    }
+
+    private async Task<(int ExitCode, string Output)> RunAsync(string command)
+    {
+        string script = command.Replace("/etc/picodata/", "").Replace("/var/lib/picodata", "i1")
+            .Replace("picodata audit", $"{InstanceProcess.Program} audit");
+        using Process shell = Process.Start(
+            new ProcessStartInfo("sh", ["-c", $"exec 2>&1; {script}"])
+            {
+                RedirectStandardOutput = true,
+                WorkingDirectory = directory.Sub(""),
+            })!;
+        string output = await shell.StandardOutput.ReadToEndAsync();
+        await shell.WaitForExitAsync();
+        return (shell.ExitCode, output);
+    }
+
     private static async Task UntilExistsAsync(string file, InstanceProcess instance)
     {
-        for (var watch = Stopwatch.StartNew(); !File.Exists(file); await Task.Delay(10))
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(20), $"{file} was not opened anew:\n{instance.LogTail()}");
-        }
+        await Poll.UntilAsync(() => File.Exists(file), $"{file} is opened again", detail: () => instance.LogTail());
     }
 
     private static async Task<JsonElement> UntilAsync(string file, string title)
     {
-        for (var watch = Stopwatch.StartNew(); ; await Task.Delay(20))
-        {
-            if (Read(file).FirstOrDefault(what => Text(what, "title") == title) is { ValueKind: JsonValueKind.Object } found)
-            {
-                return found;
-            }
-
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(20), $"{title} is not in {file}:\n{File.ReadAllText(file)}");
-        }
+        JsonElement found = default;
+        await Poll.UntilAsync(
+            () => (found = Read(file).FirstOrDefault(what => Text(what, "title") == title)).ValueKind == JsonValueKind.Object,
+            $"{title} is in {file}",
+            pauseMs: 20,
+            detail: () => File.ReadAllText(file));
+        return found;
     }
 
     private static JsonElement[] Read(string file) => !File.Exists(file) ? []

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -52,8 +53,9 @@ public sealed partial class BackupManualTests : IDisposable
         }
 
         await cluster.FillAsync(first, isSharded: replicasets > 1);
-        await ManualCluster.UntilAsync(async () => (await cluster.TryAsync("picodata status --peer i1:3301")).Output.Split('\n').Count(
-            line => line.StartsWith(" instance ", StringComparison.Ordinal) && line.EndsWith(": yes", StringComparison.Ordinal)) == replicasets + 2);
+        await Poll.UntilAsync(async () => (await cluster.TryAsync("picodata status --peer i1:3301")).Output.Split('\n').Count(
+            line => line.StartsWith(" instance ", StringComparison.Ordinal)
+                && line.EndsWith(": yes", StringComparison.Ordinal)) == replicasets + 2, pauseMs: 200);
         lost.Kill();
         Directory.Delete(lost.Directory, recursive: true);
         Queue<string> commands = Page.Under("One directory is lost");
@@ -135,7 +137,7 @@ public sealed partial class BackupManualTests : IDisposable
         await cluster.UntilArchivedAsync();
         DateTimeOffset before = DateTimeOffset.UtcNow.AddMilliseconds(1);
         Names["2026-12-17T14:00"] = Names["2026-12-17T14:04"] = before.ToString("yyyy-MM-ddTHH:mm:ss.fffZ", CultureInfo.InvariantCulture);
-        await ManualCluster.UntilAsync(() => Task.FromResult(DateTimeOffset.UtcNow > before.AddMilliseconds(1)));
+        await Poll.UntilAsync(() => Task.FromResult(DateTimeOffset.UtcNow > before.AddMilliseconds(1)), pauseMs: 200);
         await home.ScalarAsync("UPDATE accounts SET balance = 0");
         await cluster.UntilArchivedAsync();
 
@@ -196,8 +198,9 @@ public sealed partial class BackupManualTests : IDisposable
         }
 
         string plan = commands.Dequeue();
-        await ManualCluster.UntilAsync(async () => (await cluster.TryAsync(plan)).Output is var told
-            && !told.Contains("LOST", StringComparison.Ordinal) && (Names["PLAN"] = Plan().Match(told).Groups[1].Value).Length > 0);
+        await Poll.UntilAsync(async () => (await cluster.TryAsync(plan)).Output is var told
+            && !told.Contains("LOST", StringComparison.Ordinal) && (Names["PLAN"] = Plan().Match(told).Groups[1].Value).Length > 0,
+            pauseMs: 200);
         await cluster.SayAsync(commands.Dequeue());
         await Task.WhenAll(cluster.Machines.Select(machine => machine.UntilReadyAsync()));
         Assert.Equal(100L, await cluster.Machines[1].ScalarAsync(Rows));

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Npgsql;
 using Picodata.EndToEnd.Interop;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -178,10 +179,9 @@ public sealed class BackupTests : IDisposable
         for (int round = 0; round < 4; round++)
         {
             Task backup = Record.ExceptionAsync(async () => await instance.ScalarAsync("BACKUP")).AsTask();
-            while (!backup.IsCompleted && !(Directory.Exists(root) && Directory.EnumerateFiles(root, "unfinished", SearchOption.AllDirectories).Any()))
-            {
-                await Task.Delay(1);
-            }
+            await Poll.UntilAsync(
+                () => backup.IsCompleted || (Directory.Exists(root) && Directory.EnumerateFiles(root, "unfinished", SearchOption.AllDirectories).Any()),
+                pauseMs: 1);
 
             await Task.Delay(round * 40);
             instance.Kill();

@@ -47,6 +47,12 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
         {
             await instance.ScalarAsync($"UPDATE accounts SET v = {round}");
             string[] before = Directory.GetDirectories(shelf);
+            disk?.Leave(megabytes: 8);
+            if (round == 1)
+            {
+                disk?.Fill();
+            }
+
             Task<object?> backup = instance.ScalarAsync($"BACKUP TO '{shelf}' {(round % 2 == 0 ? "INCREMENTAL" : "")}");
             await Task.Delay(Moment(round, length, chance));
             disk?.Fill();
@@ -213,10 +219,10 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
     /// <summary>What a killed command has begun ends, too.</summary>
     private static async Task UntilAloneAsync(InstanceProcess instance)
     {
-        for (var watch = Stopwatch.StartNew(); await instance.ScalarAsync("SELECT count(*) FROM pg_stat_activity WHERE pid <> pg_backend_pid()") is not 0L; await Task.Delay(5))
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(60), "a session of the killed command is there still");
-        }
+        await Poll.UntilAsync(
+            async () => await instance.ScalarAsync("SELECT count(*) FROM pg_stat_activity WHERE pid <> pg_backend_pid()") is 0L,
+            "the sessions of the killed command end",
+            pauseMs: 5);
     }
 
     private static async Task<InstanceProcess> StartAsync(string directory, params string[] arguments)

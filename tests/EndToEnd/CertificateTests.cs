@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Npgsql;
 using Picodata.Harness;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -36,12 +37,7 @@ public sealed class CertificateTests : IDisposable
         Assert.Equal(first, await SerialAsync(instance));
         File.Copy(nextKey, key, overwrite: true);
         await instance.HangUpAsync();
-        var limit = System.Diagnostics.Stopwatch.StartNew();
-        while (await SerialAsync(instance) == first)
-        {
-            Assert.True(limit.Elapsed < TimeSpan.FromSeconds(20), instance.LogTail());
-            await Task.Delay(20);
-        }
+        await Poll.UntilAsync(async () => await SerialAsync(instance) != first, seconds: 20, detail: () => instance.LogTail());
 
         Assert.Equal(0, await instance.StopAsync());
     }

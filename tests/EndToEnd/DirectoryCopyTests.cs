@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -25,7 +25,8 @@ public sealed class DirectoryCopyTests : IDisposable
         {
             await original.ScalarAsync($"CREATE TABLE t (id int PRIMARY KEY, v text); CREATE PROCEDURE p() LANGUAGE sql AS $${LargeRow}$$");
             await original.ScalarAsync("ALTER SYSTEM SET backup_include_program = true");
-            await UntilAsync(original, () => File.Exists(Path.Combine(original.Directory, "program.tar.gz")));
+            await Poll.UntilAsync(
+                () => File.Exists(Path.Combine(original.Directory, "program.tar.gz")), pauseMs: 20, detail: () => original.LogTail());
             await RsyncAsync(original.Directory, copy);
         }
 
@@ -44,7 +45,8 @@ public sealed class DirectoryCopyTests : IDisposable
             await started.ScalarAsync("CALL p()");
             await started.ScalarAsync("BACKUP");
             await started.ScalarAsync("ALTER SYSTEM SET backup_include_program = false");
-            await UntilAsync(started, () => !File.Exists(Path.Combine(started.Directory, "program.tar.gz")));
+            await Poll.UntilAsync(
+                () => !File.Exists(Path.Combine(started.Directory, "program.tar.gz")), pauseMs: 20, detail: () => started.LogTail());
         }
 
         Assert.Equal(archived, Directory.GetFiles(archive, "*", SearchOption.AllDirectories));
@@ -100,13 +102,5 @@ public sealed class DirectoryCopyTests : IDisposable
     {
         (int exitCode, _, string errors) = await Peer.RunAsync(Peer.Require("rsync"), ["-r", from + "/", to]);
         Assert.True(exitCode == 0, errors);
-    }
-
-    private static async Task UntilAsync(InstanceProcess instance, Func<bool> condition)
-    {
-        for (var watch = Stopwatch.StartNew(); !condition(); await Task.Delay(20))
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(60), instance.LogTail());
-        }
     }
 }

@@ -113,8 +113,7 @@ public sealed class HotCopyTests : IDisposable
             var pause = Stopwatch.StartNew();
             await command.ExecuteNonQueryAsync();
             Volatile.Write(ref checkpointed, checkpointed + 1);
-            while (pause.Elapsed < CheckpointInterval && !over.IsCancellationRequested)
-                await Task.Delay(10);
+            await Poll.TryUntilAsync(() => over.IsCancellationRequested, (CheckpointInterval - pause.Elapsed).TotalSeconds);
         }
     }
 

@@ -40,7 +40,7 @@ public sealed class KillRestartTests : IDisposable
             var noted = new ConcurrentBag<long>();
             using var over = new CancellationTokenSource();
             Task[] writers = [.. Enumerable.Range(0, Writers).Select(writer => Task.Run(() => WriteAsync(instance, (kill * 1_000_000L) + (writer * 100_000L), noted, over.Token)))];
-            await UntilAsync(() => noted.Count >= Writers, TimeSpan.FromSeconds(20));
+            await Poll.UntilAsync(() => noted.Count >= Writers, "the writers get going", pauseMs: 1);
             var watch = Stopwatch.StartNew();
             TimeSpan life = TimeSpan.FromMilliseconds(chance.Next(5, 250));
             if (kill % 3 == 2)
@@ -104,15 +104,5 @@ public sealed class KillRestartTests : IDisposable
             ids.Add(reader.GetInt64(0));
         }
         return ids;
-    }
-
-    private static async Task UntilAsync(Func<bool> condition, TimeSpan limit)
-    {
-        var watch = Stopwatch.StartNew();
-        while (!condition())
-        {
-            Assert.True(watch.Elapsed < limit, "the writers did not get going");
-            await Task.Delay(1);
-        }
     }
 }

@@ -1,4 +1,5 @@
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -23,15 +24,6 @@ internal sealed class ManualCluster : IDisposable
     public List<InstanceProcess> Machines { get; } = [];
 
     public InstanceProcess Home => Machines[0];
-
-    public static async Task UntilAsync(Func<Task<bool>> isDone)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(2));
-        while (!await isDone())
-        {
-            await Task.Delay(200, limit.Token);
-        }
-    }
 
     public void Dispose()
     {
@@ -81,7 +73,7 @@ internal sealed class ManualCluster : IDisposable
         {
             await home.ScalarAsync("ALTER SYSTEM SET rebalancer_enabled = true");
             await using NpgsqlConnection connection = await home.OpenAsync();
-            await UntilAsync(() => ClusterProcesses.HasMovedAsync(connection, "accounts"));
+            await Poll.UntilAsync(() => ClusterProcesses.HasMovedAsync(connection, "accounts"), pauseMs: 200);
             await UntilNoneAsync(home, "_pico_bucket WHERE state <> 'active' OR target_replicaset_name IS NOT NULL");
         }
     }
@@ -94,9 +86,9 @@ internal sealed class ManualCluster : IDisposable
     }
 
     /// <summary>Waits until the cluster keeps its majority without any one instance.</summary>
-    public Task UntilAllVoteAsync() => UntilAsync(async () =>
+    public Task UntilAllVoteAsync() => Poll.UntilAsync(async () =>
         await TryAsync("picodata status --peer i1:3301") is (0, var status)
-            && !status.Contains("lose its majority", StringComparison.Ordinal));
+            && !status.Contains("lose its majority", StringComparison.Ordinal), pauseMs: 200);
 
     public Task StopAllAsync() => Task.WhenAll(Machines.Where(machine => !machine.HasExited).Select(machine => machine.StopAsync()));
 
@@ -143,7 +135,7 @@ internal sealed class ManualCluster : IDisposable
     }
 
     private static Task UntilNoneAsync(InstanceProcess instance, string rows) =>
-        UntilAsync(async () => await instance.ScalarAsync($"SELECT count(*) FROM {rows}") is 0L);
+        Poll.UntilAsync(async () => await instance.ScalarAsync($"SELECT count(*) FROM {rows}") is 0L, pauseMs: 200);
 
     private string Fill(string command) =>
         Names.OrderByDescending(

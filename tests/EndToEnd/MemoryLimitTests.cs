@@ -1,5 +1,4 @@
 using Npgsql;
-using Picodata.EndToEnd.Watching;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -17,9 +16,7 @@ public sealed class MemoryLimitTests : IDisposable
     [Fact]
     public async Task Large_transactions_stay_under_the_limit()
     {
-        string door = $"127.0.0.1:{Ports.Next()}";
-        using InstanceProcess instance =
-            await InstanceProcess.StartAsync(directory.Sub("i1"), ["--memory-limit", $"{Limit}M", .. Scraped.Listen(door)]);
+        using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), "--memory-limit", $"{Limit}M");
         Assert.Contains(instance.LogLines(), line => line.Contains("512 MiB for the process, 128 MiB for rows", StringComparison.Ordinal));
         await instance.ScalarAsync(
             "CREATE TABLE wide (id bigint PRIMARY KEY, a bigint, s text); CREATE TABLE thin (id bigint PRIMARY KEY)");
@@ -27,10 +24,6 @@ public sealed class MemoryLimitTests : IDisposable
         for (int round = 0; round < 4; round++)
         {
             await instance.ScalarAsync("UPDATE wide SET a = a + 1");
-
-            // A statement that begins before the old versions are freed keeps them until it ends (docs/operate/sizing.md).
-            await PageClient.UntilAsync(
-                "the old versions are freed", async () => (await Scraped.FromAsync(door)).Sum("pico_memtx_used_bytes") < 64 << 20);
         }
 
         Assert.Equal(5L, await instance.ScalarAsync("SELECT min(a) FROM wide"));

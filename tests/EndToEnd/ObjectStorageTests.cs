@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Text;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -54,7 +54,7 @@ public sealed class ObjectStorageTests : IDisposable
 
         await instance.ScalarAsync("SELECT pico_create_restore_point('good')");
         await instance.ScalarAsync("DROP TABLE t");
-        await UntilAsync(instance, async () => await instance.ScalarAsync("SELECT count(*) FROM _pico_recovery_window WHERE state <> 'reachable'") is 0L);
+        await Poll.UntilAsync(async () => await instance.ScalarAsync("SELECT count(*) FROM _pico_recovery_window WHERE state <> 'reachable'") is 0L, detail: () => instance.LogTail());
         instance.Kill();
         Assert.Contains("DROP t", await Peer.PicodataAsync(0, ["backup", "log", Shelf, "--archive", Log, .. Reach(storage)]), StringComparison.Ordinal);
         await Peer.PicodataAsync(0, ["restore", "--path", Shelf, "--archive", Log, "--to-name", "good", "--instance-dir", directory.Sub("r1"), .. Reach(storage)]);
@@ -66,7 +66,7 @@ public sealed class ObjectStorageTests : IDisposable
         // who comes back goes on with the archive where it was cut off
         await instance.StartAgainAsync();
         await instance.ScalarAsync("CREATE TABLE u (id INT PRIMARY KEY)");
-        await UntilAsync(instance, async () => await instance.ScalarAsync("SELECT count(*) FROM _pico_recovery_window WHERE state <> 'reachable'") is 0L);
+        await Poll.UntilAsync(async () => await instance.ScalarAsync("SELECT count(*) FROM _pico_recovery_window WHERE state <> 'reachable'") is 0L, detail: () => instance.LogTail());
         Assert.Contains("CREATE u", await Peer.PicodataAsync(0, ["backup", "log", Shelf, "--archive", Log, .. Reach(storage)]), StringComparison.Ordinal);
     }
 
@@ -78,7 +78,7 @@ public sealed class ObjectStorageTests : IDisposable
         using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), ["--backup-dir", Shelf, "--memtx-memory", "1G", .. Reach(storage)]);
         await FillAsync(instance, rows: 150_000);
         Task<Exception?> cut = Record.ExceptionAsync(() => instance.ScalarAsync("BACKUP")).AsTask();
-        await UntilAsync(instance, async () => (await storage.UploadsAsync()).Count > 0);
+        await Poll.UntilAsync(async () => (await storage.UploadsAsync()).Count > 0, detail: () => instance.LogTail());
         instance.Kill();
         await cut;
         Assert.NotEmpty(await storage.UploadsAsync());
@@ -92,7 +92,7 @@ public sealed class ObjectStorageTests : IDisposable
         await instance.ScalarAsync("ALTER SYSTEM SET backup_keep = 1");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_full_every = 1");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = '* * * * * *'");
-        await UntilAsync(instance, () => Task.FromResult(instance.LogLines().Count(line => line.Contains("passed a test restore", StringComparison.Ordinal)) >= 2));
+        await Poll.UntilAsync(() => Task.FromResult(instance.LogLines().Count(line => line.Contains("passed a test restore", StringComparison.Ordinal)) >= 2), detail: () => instance.LogTail());
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = ''");
         Assert.True((long)(await instance.ScalarAsync("SELECT count(*) FROM _pico_backup WHERE restore_seconds > 0"))! >= 1);
         Assert.InRange((await storage.KeysAsync()).Count(key => key.EndsWith("/manifest.json", StringComparison.Ordinal)), 1, 2);
@@ -130,13 +130,5 @@ public sealed class ObjectStorageTests : IDisposable
 
         Assert.Contains("credentials_file", text.ToString(), StringComparison.Ordinal);
         return text.ToString();
-    }
-
-    private static async Task UntilAsync(InstanceProcess instance, Func<Task<bool>> condition)
-    {
-        for (var watch = Stopwatch.StartNew(); !await condition(); await Task.Delay(20))
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(120), instance.LogTail());
-        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -78,7 +79,7 @@ public sealed class RestoreManualTests : IDisposable
     {
         await cluster.BeginAsync(replicasets);
         await cluster.Home.ScalarAsync("ALTER SYSTEM SET backup_include_program = true");
-        await ManualCluster.UntilAsync(() => Task.FromResult(File.Exists(Path.Combine(cluster.Home.Directory, "program.tar.gz"))));
+        await Poll.UntilAsync(() => Task.FromResult(File.Exists(Path.Combine(cluster.Home.Directory, "program.tar.gz"))), pauseMs: 200);
         Queue<string> commands = Copies.Under("");
         await cluster.SayAsync(commands.Dequeue());
         string run = commands.Dequeue(), copy = cluster.Directory.Sub("copy");
@@ -122,8 +123,9 @@ public sealed class RestoreManualTests : IDisposable
         if (replicasets > 1)
         {
             string plan = "";
-            await ManualCluster.UntilAsync(
-                async () => (plan = (await cluster.TryAsync("picodata recover --peer i1:3301")).Output).Contains("To do this: "));
+            await Poll.UntilAsync(
+                async () => (plan = (await cluster.TryAsync("picodata recover --peer i1:3301")).Output).Contains("To do this: "),
+                pauseMs: 200);
             await cluster.SayAsync(plan.Split("To do this: ")[1].Trim());
             await cluster.Machines[1].UntilReadyAsync();
         }

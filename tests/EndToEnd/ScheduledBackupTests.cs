@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -22,9 +22,9 @@ public sealed class ScheduledBackupTests : IDisposable
         await instance.ScalarAsync("ALTER SYSTEM SET backup_keep = 2");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_full_every = 2");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = '* * * * * *'");
-        await UntilAsync(instance, () => instance.LogLines().Count(line => line.Contains("passed a test restore", StringComparison.Ordinal)) >= 4);
+        await Poll.UntilAsync(() => instance.LogLines().Count(line => line.Contains("passed a test restore", StringComparison.Ordinal)) >= 4, pauseMs: 50, detail: () => instance.LogTail());
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = ''");
-        await UntilAsync(instance, () => Directory.GetDirectories(shelf, "restore-trial*").Length == 0);
+        await Poll.UntilAsync(() => Directory.GetDirectories(shelf, "restore-trial*").Length == 0, pauseMs: 50, detail: () => instance.LogTail());
         Assert.True((long)(await instance.ScalarAsync("SELECT count(*) FROM _pico_backup WHERE restore_seconds > 0 AND restored > moment AND rows > 1000 AND problem IS NULL"))! >= 2);
         Assert.InRange(Directory.GetDirectories(shelf).Length, 2, 4); // an incremental one keeps the one that it continues
         Assert.Contains(instance.LogLines(), line => line.Contains(", based on ", StringComparison.Ordinal));
@@ -32,7 +32,7 @@ public sealed class ScheduledBackupTests : IDisposable
         Directory.Delete(shelf, recursive: true);
         await File.WriteAllTextAsync(shelf, "no directory");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = '* * * * * *'");
-        await UntilAsync(instance, () => instance.LogLines().Any(line => line.Contains(" E> the scheduled backup FAILED", StringComparison.Ordinal)));
+        await Poll.UntilAsync(() => instance.LogLines().Any(line => line.Contains(" E> the scheduled backup FAILED", StringComparison.Ordinal)), pauseMs: 50, detail: () => instance.LogTail());
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class ScheduledBackupTests : IDisposable
         await instance.ScalarAsync("ALTER SYSTEM SET backup_full_every = 7");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_include_program = true");
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = '* * * * * *'");
-        await UntilAsync(instance, () => instance.LogLines().Any(line => line.Contains("scheduled backup FAILED", StringComparison.Ordinal)));
+        await Poll.UntilAsync(() => instance.LogLines().Any(line => line.Contains("scheduled backup FAILED", StringComparison.Ordinal)), pauseMs: 50, detail: () => instance.LogTail());
         await instance.ScalarAsync("ALTER SYSTEM SET backup_schedule = ''");
         Assert.Single(Directory.GetFiles(shelf, "program.tar.gz", SearchOption.AllDirectories));
 
@@ -75,21 +75,13 @@ public sealed class ScheduledBackupTests : IDisposable
         int Proved(InstanceProcess instance) => instance.LogLines().Count(line => line.Contains("passed a test restore", StringComparison.Ordinal));
         foreach (InstanceProcess each in new[] { bank, shop })
         {
-            await UntilAsync(each, () => Proved(each) >= 4);
+            await Poll.UntilAsync(() => Proved(each) >= 4, pauseMs: 50, detail: () => each.LogTail());
             await each.ScalarAsync("ALTER SYSTEM SET backup_schedule = ''");
         }
 
-        await UntilAsync(shop, () => Directory.GetDirectories(shelf, "restore-trial*").Length == 0);
+        await Poll.UntilAsync(() => Directory.GetDirectories(shelf, "restore-trial*").Length == 0, pauseMs: 50, detail: () => shop.LogTail());
         Assert.All(new[] { bank, shop }, each => Assert.DoesNotContain(each.LogLines(), line => line.Contains("the scheduled backup FAILED", StringComparison.Ordinal)));
         Assert.True((long)(await bank.ScalarAsync("SELECT count(*) FROM _pico_backup WHERE cluster = 'bank' AND problem IS NULL"))! >= 4);
         Assert.InRange((long)(await bank.ScalarAsync("SELECT count(*) FROM _pico_backup WHERE cluster = 'shop'"))!, 1, 2); // the last may have been made behind the last pruning
-    }
-
-    private static async Task UntilAsync(InstanceProcess instance, Func<bool> condition)
-    {
-        for (var watch = Stopwatch.StartNew(); !condition(); await Task.Delay(50))
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(120), instance.LogTail());
-        }
     }
 }

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -134,9 +134,9 @@ public sealed class StrictStorageTests : IDisposable
 
     private static async Task UntilArchivedAsync(InstanceProcess instance)
     {
-        for (var watch = Stopwatch.StartNew(); await instance.ScalarAsync("SELECT count(*) FROM _pico_recovery_window WHERE state <> 'reachable'") is not 0L; await Task.Delay(50))
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), instance.LogTail());
-        }
+        await Poll.UntilAsync(
+            async () => await instance.ScalarAsync("SELECT count(*) FROM _pico_recovery_window WHERE state <> 'reachable'") is 0L,
+            pauseMs: 50,
+            detail: () => instance.LogTail());
     }
 }

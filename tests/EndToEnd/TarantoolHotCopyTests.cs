@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -59,11 +60,8 @@ public sealed class TarantoolHotCopyTests : IDisposable
             long acknowledged = 0;
             writer.OutputDataReceived += (_, line) => Volatile.Write(ref acknowledged, long.TryParse(line.Data, out long n) ? n : acknowledged);
             writer.BeginOutputReadLine();
-            while (Volatile.Read(ref acknowledged) == 0)
-            {
-                Assert.False(writer.HasExited);
-                await Task.Delay(20);
-            }
+            await Poll.UntilAsync(() => Volatile.Read(ref acknowledged) > 0 || writer.HasExited);
+            Assert.NotEqual(0, Volatile.Read(ref acknowledged));
             int good = 0, refused = 0, silentlyShort = 0;
             var chance = new Random(1);
             for (int copy = 0; copy < Copies; copy++)

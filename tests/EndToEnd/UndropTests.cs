@@ -1,4 +1,5 @@
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -76,11 +77,7 @@ public sealed class UndropTests : IDisposable
         using InstanceProcess other = await InstanceProcess.StartAsync(directory.Sub("i2"), [.. flags, "--peer", home.IprotoAddress]);
         const string owners =
             "SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket WHERE target_replicaset_name IS NULL AND state = 'active'";
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        while (await home.ScalarAsync(owners) is not 2L)
-        {
-            await Task.Delay(50, limit.Token);
-        }
+        await Poll.UntilAsync(async () => await home.ScalarAsync(owners) is 2L, pauseMs: 50);
 
         await home.ScalarAsync("BACKUP");
         for (int id = 1; id <= 20; id++)

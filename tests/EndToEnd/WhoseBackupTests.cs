@@ -1,3 +1,4 @@
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -111,7 +112,7 @@ public sealed class WhoseBackupTests : IDisposable
         Directory.Move(directory.Sub("copy"), instance.Directory);
         await instance.StartAgainAsync();
         await instance.ScalarAsync("INSERT INTO t VALUES (3, 'c')");
-        await UntilAsync(instance, async () => await instance.ScalarAsync("SELECT count(*) FROM _pico_backup WHERE problem IS NULL") is 2L && await instance.ScalarAsync("SELECT count(*) FROM _pico_recovery_window WHERE state = 'pending'") is 0L);
+        await Poll.UntilAsync(async () => await instance.ScalarAsync("SELECT count(*) FROM _pico_backup WHERE problem IS NULL") is 2L && await instance.ScalarAsync("SELECT count(*) FROM _pico_recovery_window WHERE state = 'pending'") is 0L, pauseMs: 50, detail: () => instance.LogTail());
         instance.Kill();
         Directory.Delete(instance.Directory, recursive: true);
         await Peer.PicodataAsync(0, "restore", "--path", Shelf, "--archive", Archive, "--instance-dir", directory.Sub("new"));
@@ -172,14 +173,6 @@ public sealed class WhoseBackupTests : IDisposable
             (int exitCode, string output, string errors) = await Peer.RunAsync(
                 setpriv, ["--reuid=65534", "--regid=65534", "--clear-groups", InstanceProcess.Program, "backup", "verify", path, "--audit", ""], new Dictionary<string, string> { ["HOME"] = "/nonexistent" });
             Assert.True(exitCode == 1 && (output + errors).Contains("ermission denied", StringComparison.Ordinal), $"{exitCode}: {output}{errors}");
-        }
-    }
-
-    private static async Task UntilAsync(InstanceProcess instance, Func<Task<bool>> condition)
-    {
-        for (var watch = System.Diagnostics.Stopwatch.StartNew(); !await condition(); await Task.Delay(50))
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(60), instance.LogTail());
         }
     }
 

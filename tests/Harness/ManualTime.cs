@@ -21,20 +21,15 @@ public sealed class ManualTime : TimeProvider
         return timer;
     }
 
-    /// <summary>Waits until at least so many timers are set.</summary>
-    public async Task UntilTimersAsync(int count)
+    /// <summary>The number of timers that are set.</summary>
+    public int Timers
     {
-        while (true)
+        get
         {
             lock (_timers)
             {
-                if (_timers.Count >= count)
-                {
-                    return;
-                }
+                return _timers.Count;
             }
-
-            await Task.Yield();
         }
     }
 

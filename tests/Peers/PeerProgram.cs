@@ -22,7 +22,7 @@ internal static class PeerProgram
             Assert.Fail($"this test needs {program}, and must say so: [Trait(\"{Trait}\", \"{program}\")]");
         }
 
-        string[] folders = [.. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':'), "/usr/lib/postgresql/15/bin"];
+        string[] folders = [.. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':'), "/usr/lib/postgresql/15/bin", "/usr/sbin"];
         string? found = folders.Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
         if (found is null)
         {

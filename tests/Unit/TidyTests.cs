@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
+using Picodata.Unit.Structure;
 using Xunit;
 
 namespace Picodata.Unit;
@@ -9,8 +10,11 @@ public sealed partial class TidyTests
 {
     private const int LinesOfFileMax = 800;
     private const int LinesOfMethodMax = 70;
+    private const int LinesOfClassMax = 1500;
+    private const int FieldsOfClassMax = 20;
+    private const int LengthOfLineMax = 140;
 
-    private static readonly string Root = FindRoot();
+    internal static readonly string Root = FindRoot();
 
     private static readonly string[] BannedSuffixes = ["Manager", "Helper", "Helpers", "Utils", "Util", "Common", "Handler", "Processor", "Info", "Impl"];
 
@@ -50,6 +54,54 @@ public sealed partial class TidyTests
             .Where(file => !file.Contains("/obj/") && !file.Contains("/bin/"));
 
     private static string Name(string file) => Path.GetRelativePath(Root, file);
+
+    private static string[] Listed(string list) => File.ReadAllLines(Path.Combine(Root, "tests", "Format", list));
+
+    private static void AssertOnlyListed(string list, IEnumerable<(string Name, int Size)> overLimit)
+    {
+        string[] violations = [.. new Allowances(Listed(list)).Violations(overLimit)];
+        Assert.True(violations.Length == 0, $"tests/Format/{list} may only shrink:\n{string.Join('\n', violations)}");
+    }
+
+    [Fact]
+    [Trait("speed", "slow")]
+    public void Classes_stay_small()
+    {
+        (string Name, ClassSizes Sizes)[] projects =
+            [.. References.Keys.Select(name => (name, new ClassSizes(new SourceProject(Root, name))))];
+        IEnumerable<(string, int)> Over(string unit, Func<ClassSizes, IEnumerable<(string Name, int Size)>> measure) =>
+            projects.SelectMany(project => measure(project.Sizes).Select(type => ($"{project.Name}/{type.Name}:{unit}", type.Size)));
+
+        AssertOnlyListed(
+            "large-classes.txt",
+            [
+                .. Over("lines", sizes => sizes.WithMoreLinesThan(LinesOfClassMax)),
+                .. Over("fields", sizes => sizes.WithMoreFieldsThan(FieldsOfClassMax)),
+            ]);
+    }
+
+    [Fact]
+    public void New_files_have_short_lines() => AssertOnlyListed(
+        "long-lines.txt",
+        Sources("src", "tests", "bench").Select(Name).Append("dev.cs").Except(Listed("older.txt"))
+            .Select(file => (Name: file, Size: File.ReadLines(Path.Combine(Root, file)).Count(line => line.Length > LengthOfLineMax)))
+            .Where(file => file.Size > 0));
+
+    [Fact]
+    public void Older_files_are_listed_by_their_paths() =>
+        Assert.DoesNotContain(Listed("older.txt"), file => !File.Exists(Path.Combine(Root, file)));
+
+    /// <summary>The simulated cluster is exempt: its loops model the product's own retries.</summary>
+    [Fact]
+    public void Tests_wait_for_conditions_only_through_Poll()
+    {
+        string[] loops =
+        [
+            .. Sources("tests").Select(Name).Where(file => file != "tests/Peers/Poll.cs" && !file.StartsWith("tests/Harness/Cluster/"))
+                .SelectMany(file => PollingLoops.In(File.ReadAllText(Path.Combine(Root, file))).Select(line => $"{file}:{line}")),
+        ];
+        Assert.True(loops.Length == 0, $"use tests/Peers/Poll.cs in place of these waits:\n{string.Join('\n', loops)}");
+    }
 
     [Fact]
     public void Files_stay_short() =>

@@ -76,6 +76,10 @@ public sealed record RecoverySight(
         return writer.ToArray();
     }
 
+    /// <summary>Asks an instance for its sight, without <see cref="NewestCommit"/>.</summary>
+    public static async Task<RecoverySight> AskAsync(IPeerNetwork network, string address, CancellationToken cancel) =>
+        Decode((await network.CallAsync(address, Procedure, WithoutNewestCommit, cancel).ConfigureAwait(false)).Span);
+
     public static RecoverySight Decode(ReadOnlySpan<byte> bytes)
     {
         var reader = new MsgPackReader(bytes);

@@ -36,7 +36,7 @@ public static class ClusterStatus
     }
 
     /// <summary>Both parts.</summary>
-    /// <param name="sights">What the leader sees; empty when the asked instance does not lead: then lags are not shown.</param>
+    /// <param name="sights">What the leader sees; empty until its first heartbeat: then lags and verdicts are not shown.</param>
     /// <param name="voters">iproto addresses of the Raft voters; empty for one whose vote is lost with its files.</param>
     public static string Full(ClusterModel model, IReadOnlyDictionary<string, InstanceSight> sights, ImmutableArray<string> voters)
     {
@@ -60,6 +60,7 @@ public static class ClusterStatus
 
         AppendBuckets(text, model);
         text.Append("\n SURVIVES THE LOSS OF\n\n");
+        text.Append(sights.Count == 0 ? " unknown: the new leader has had no heartbeat yet; run this command again\n" : "");
         foreach (LossVerdict verdict in Losses(model, sights, voters))
         {
             AppendVerdict(text, verdict);
@@ -100,10 +101,9 @@ public static class ClusterStatus
 
     private static string InstanceAt(ClusterModel model, string address) => model.Instances.Values.FirstOrDefault(row => model.AddressOf(row) == address)?.Name ?? address;
 
-    /// <summary>Without sights the catalog decides. A new leader has no sight of an instance that died before its election.</summary>
-    private static bool IsUp(InstanceRow row, IReadOnlyDictionary<string, InstanceSight> sights) => sights.Count == 0
-        ? row.IsOnline
-        : sights.GetValueOrDefault(row.Name) is { IsHeard: true } && row.TargetState.Variant == StateVariant.Online;
+    /// <summary>Only heartbeats count: the catalog still calls an instance Online that died before the leader's election.</summary>
+    private static bool IsUp(InstanceRow row, IReadOnlyDictionary<string, InstanceSight> sights) =>
+        sights.GetValueOrDefault(row.Name) is { IsHeard: true } && row.TargetState.Variant == StateVariant.Online;
 
     /// <summary>What the cluster would survive now, by what the leader sees.</summary>
     /// <param name="voters">As of <see cref="Full"/>.</param>

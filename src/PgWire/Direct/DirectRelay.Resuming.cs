@@ -19,7 +19,8 @@ internal sealed partial class DirectRelay
         await Upstream.DisposeAsync().ConfigureAwait(false);
         var resumed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         if (await LeaveSessionAsync(resumed.Task, cancel).ConfigureAwait(false) is not { } resumption
-            || await HomeLine.ResumeAsync(Reopen, Startup, resumption, toClient, cancel).ConfigureAwait(false) is not { } next)
+            || await HomeLine.ResumeAsync(Reopen, Startup, resumption, toClient, direct.Places.Time, cancel)
+                .ConfigureAwait(false) is not { } next)
         {
             return false;
         }

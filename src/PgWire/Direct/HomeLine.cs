@@ -8,8 +8,10 @@ namespace Picodata.PgWire;
 /// <summary>The stream to one session at the home, and what has come by it. A connection has one after the other.</summary>
 internal sealed class HomeLine(Stream stream, PipeWriter toClient)
 {
-    /// <summary>A primary that has taken the stream may be deposed the next moment.</summary>
-    private const int Tries = 3;
+    /// <summary>An instance whose role is changing may take the stream and then end it. The pauses double, and add up to 6 s.</summary>
+    private const int Tries = 8;
+
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
 
     public Stream Stream => stream;
 
@@ -24,10 +26,16 @@ internal sealed class HomeLine(Stream stream, PipeWriter toClient)
     /// <param name="open">Gives a stream for it; waits for a primary, and throws <see cref="DbException"/> when none comes.</param>
     /// <param name="startup">The client's start-up packet.</param>
     public static async Task<HomeLine?> ResumeAsync(
-        Func<CancellationToken, ValueTask<Stream?>> open, ReadOnlyMemory<byte> startup, byte[] resumption, PipeWriter toClient, CancellationToken cancel)
+        Func<CancellationToken, ValueTask<Stream?>> open,
+        ReadOnlyMemory<byte> startup,
+        byte[] resumption,
+        PipeWriter toClient,
+        TimeProvider time,
+        CancellationToken cancel)
     {
         for (int tries = 0; tries < Tries; tries++)
         {
+            await Task.Delay(tries == 0 ? TimeSpan.Zero : FirstPause * (1 << (tries - 1)), time, cancel).ConfigureAwait(false);
             Stream? stream = null;
             try
             {

@@ -14,10 +14,11 @@ namespace Picodata.Server;
 /// A1 Who tells an event waits for nothing: it is queued, and written by a task.
 /// A2 What cannot be written is tried again until it can; meanwhile up to <see cref="MostWaiting"/> events wait. Those beyond are lost, counted, and told in the diagnostic log and, when it can be written again, here.
 /// A3 Nothing is written before it is known which start of which instance it is: that is in every event's id.
+/// A4 Each line is chained to the one that was written before it (<see cref="AuditChain"/>).
 /// </summary>
 internal sealed class AuditLog : IAuditLog, IAsyncDisposable
 {
-    private const int MostWaiting = 16_384;
+    private const int MostWaiting = 16_384, LinesPerHead = 100;
 
     /// <summary>Between two attempts to write to a destination that refuses.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500), LastPatience = TimeSpan.FromSeconds(2);
@@ -25,6 +26,7 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
     private static readonly JsonWriterOptions JsonOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly LogDestination? destination;
+    private readonly AuditChain chain;
     private readonly ILogger log;
     private readonly TimeProvider time;
     private readonly Channel<(AuditEvent What, DateTimeOffset Time)> waiting;
@@ -34,14 +36,16 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
     private volatile string idPrefix = "0.0.";
     private long number, lost, toldLost;
 
-    private AuditLog(LogDestination? destination, ILogger log, TimeProvider time)
+    private AuditLog(LogDestination? destination, byte[]? key, ILogger log, TimeProvider time)
     {
+        chain = new AuditChain(key, log);
         this.destination = destination;
         this.log = log;
         this.time = time;
         waiting = Channel.CreateBounded<(AuditEvent, DateTimeOffset)>(new BoundedChannelOptions(MostWaiting) { SingleReader = true });
         if (destination is not null)
         {
+            destination.ReopenFailed = message => Tell(new AuditEvent("audit_reopen_failed", AuditSeverity.High, "admin", message));
             writing = Task.Run(WriteAsync);
         }
     }
@@ -53,8 +57,18 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
     public long Lost => Volatile.Read(ref lost);
 
     /// <param name="text">What <c>--audit</c> says; null or empty: there is no audit log.</param>
-    public static AuditLog Open(string? text, ILogger log, TimeProvider time) =>
-        new(string.IsNullOrEmpty(text) ? null : LogDestination.Open("instance.audit", text), log, time);
+    /// <param name="key">The key of the lines' hashes, or null.</param>
+    public static AuditLog Open(string? text, ILogger log, TimeProvider time, byte[]? key = null) =>
+        new(string.IsNullOrEmpty(text) ? null : LogDestination.Open("instance.audit", text), key, log, time);
+
+    /// <inheritdoc cref="AuditChain.KeepIn"/>
+    public void KeepChainIn(string directory)
+    {
+        if (IsOn)
+        {
+            chain.KeepIn(directory);
+        }
+    }
 
     /// <summary>Events are written from now on. Their ids count anew.</summary>
     /// <param name="instance">The instance's Raft id; 0 for a command that runs without a server.</param>
@@ -127,7 +141,7 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
     /// <summary>False when it could not be written until the end.</summary>
     private async Task<bool> WriteAsync(AuditEvent what, DateTimeOffset moment)
     {
-        string line = Line(what, moment, idPrefix + (++number).ToString(CultureInfo.InvariantCulture));
+        (string line, UInt128 hash) = chain.Seal(Line(what, moment, idPrefix + (++number).ToString(CultureInfo.InvariantCulture)));
         bool isTold = false;
         while (destination!.TryWriteLine(line, what.Severity switch { AuditSeverity.High => 4, AuditSeverity.Medium => 5, _ => LogDestination.Informational }) is { } problem)
         {
@@ -145,6 +159,7 @@ internal sealed class AuditLog : IAuditLog, IAsyncDisposable
             await Task.WhenAny(Task.Delay(Pause, time, ending.Token));
         }
 
+        chain.Advance(hash, savesHead: waiting.Reader.Count == 0 || number % LinesPerHead == 0);
         if (isTold)
         {
             log.LogInformation("the audit log can be written again");

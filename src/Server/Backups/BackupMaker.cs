@@ -4,6 +4,7 @@ using Picodata.Backup;
 using Picodata.Core;
 using Picodata.Sharding;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Picodata.Sql.SystemViews;
 using Picodata.Storage;
 

@@ -1,6 +1,5 @@
 using Picodata.Backup;
 using Picodata.Cluster;
-using Picodata.Core;
 using Picodata.Sharding;
 using Picodata.Storage;
 
@@ -27,23 +26,6 @@ internal sealed class BackupParts(ClusterCut cut, ClusterMark positions)
     ];
 
     public static bool MayHoldRows(ClusterModel model, InstanceRow instance) => model.Tiers[instance.Tier].BucketCount > 0;
-
-    /// <summary>The other side: how the primary of another replicaset writes its part.</summary>
-    public static PartMaker Maker(InstanceContext here, Membership member, Database database) => (image, order, send, cancel) =>
-    {
-        try
-        {
-            new PartWriter(here.Config.Buckets.Files(cancel), database, image, order, send).Write(here.Chance.NextUuid, cancel);
-        }
-        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
-        {
-            throw new DbException(
-                failed is DiskFullException ? SqlStates.DiskFull : SqlStates.IoError,
-                $"instance {member.Self.Name} could not write the part of replicaset {member.Self.ReplicasetName}: {failed.Message}",
-                hint: "nothing is left of the backup, and the data are unchanged",
-                cause: failed);
-        }
-    };
 
     /// <param name="remark">Receives what the administrator should know.</param>
     public IReadOnlyList<PartSource> Sources(Action<string> remark) =>

@@ -81,13 +81,7 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
     /// <summary>Beside the backups; beside the data where those are in a bucket.</summary>
     private string PlaceOfTrials => BackupPath.IsInBucket(here.Config.BackupDir) ? here.Config.InstanceDir : here.Config.BackupDir;
 
-    private static void RemoveTrial(string directory)
-    {
-        if (Directory.Exists(directory))
-        {
-            Directory.Delete(directory, recursive: true);
-        }
-    }
+    private void RemoveTrial(string directory) => FileTree.Remove(here.Files.Disk, directory);
 
     /// <summary>Null when a trial can be made.</summary>
     public string? WhyNot()

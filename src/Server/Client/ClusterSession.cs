@@ -39,7 +39,6 @@ internal static class ClusterSession
     /// <summary>UUID of the cluster that is reached.</summary>
     public static async Task<Guid> FindUuidAsync(PeerReach reach, CancellationToken cancel) => (await SeeAsync(reach, cancel)).Model.ClusterUuid;
 
-    /// <summary>The catalog as the instance that is reached knows it.</summary>
     /// <summary>The catalog and the voters, from the first instance that answers.</summary>
     public static async Task<RecoverySight> SeeAsync(PeerReach reach, CancellationToken cancel) => (await LookAsync(reach, cancel)).Sight;
 
@@ -48,7 +47,7 @@ internal static class ClusterSession
         PeerLine line = await PeerLine.ConnectAsync(address, reach.Proof, PeerIdentity.Tool, reach.Limit, cancel);
         try
         {
-            return await PgClient.BeginAsync(await line.OpenAsync(SessionRouter.Service, SessionRouter.Opening("admin", null), cancel), cancel, database);
+            return await PgClient.BeginAsync(await line.OpenAsync(StreamServices.Session, SessionOpening.Encode("admin", null), cancel), cancel, database);
         }
         catch
         {

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Net;
 using System.Net.Sockets;
 using System.Text;
 
@@ -31,9 +30,6 @@ internal sealed class PgClient : IDisposable
     private int start, end;
     private bool isCopying;
 
-    /// <summary>The text as an SQL string constant.</summary>
-    public static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
-
     /// <summary>The error of the present exchange: a FATAL one is followed by the end of the connection.</summary>
     private PgServerException? error;
 
@@ -44,6 +40,9 @@ internal sealed class PgClient : IDisposable
 
     /// <summary>Notices that came with the last query.</summary>
     public List<string> Notices { get; } = [];
+
+    /// <summary>The text as an SQL string constant.</summary>
+    public static string Literal(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
 
     /// <summary>Begins a session. Throws <see cref="SocketException"/> when nobody answers, with what to do.</summary>
     /// <param name="socketPath">An instance's admin socket.</param>

@@ -3,6 +3,7 @@ using System.Globalization;
 using Picodata.Backup;
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Picodata.Storage;
 
 namespace Picodata.Server;

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging;
-using Picodata.Core;
 
 namespace Picodata.Server;
 
@@ -23,33 +22,58 @@ internal static class AuditOption
         ParseResult parsed, string name, (string Name, string Value)[] about, Func<Task<int>> work, string? configFile = null, IEnumerable<(string Name, string Value)>? outcome = null)
     {
         ILogger log = new ErrorLines();
-        await using AuditLog audit = AuditLog.Open(parsed.GetValue(Destination) ?? Configured(configFile), log, TimeProvider.System);
+        InstanceConfig? config = Configured(configFile);
+        string? destination = parsed.GetValue(Destination) ?? config?.Audit;
+        await using AuditLog audit = AuditLog.Open(destination, log, TimeProvider.System, destination is null ? null : KeyOf(config, log));
         audit.Identify(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
         int exitCode = 0;
+        Shredder.Listener = what =>
+        {
+            audit.Tell(what);
+            ShredQueue.WarnOfFailure(what, log);
+        };
         try
         {
             return await AuditedWork.RunAsync(audit, name, Environment.UserName, about, async () =>
             {
                 exitCode = await work();
-                return exitCode is 0 or RestoreCommand.Incomplete ? exitCode : throw new FailedException($"exit code {exitCode}");
+                return exitCode is 0 or RestoreReport.Incomplete ? exitCode : throw new FailedException($"exit code {exitCode}");
             }, _ => [.. outcome ?? []]);
         }
         catch (FailedException)
         {
             return exitCode;
         }
+        finally
+        {
+            Shredder.Finish();
+        }
     }
 
     /// <summary>A configuration that cannot be read is no reason not to verify or restore a backup.</summary>
-    private static string? Configured(string? configFile)
+    private static InstanceConfig? Configured(string? configFile)
     {
         try
         {
-            return new ConfigLoader().Load(new Dictionary<string, string>(), configFile, [], Environment.GetEnvironmentVariable, Directory.GetCurrentDirectory()).Audit;
+            return new ConfigLoader().Load(new Dictionary<string, string>(), configFile, [], Environment.GetEnvironmentVariable, Directory.GetCurrentDirectory());
         }
         catch (ConfigException unreadable)
         {
             Console.Error.WriteLine($"picodata: cannot read the audit log setting from the configuration: {unreadable.Message}");
+            return null;
+        }
+    }
+
+    /// <summary>Nor is a key that cannot be read.</summary>
+    private static byte[]? KeyOf(InstanceConfig? config, ILogger log)
+    {
+        try
+        {
+            return config?.AuditKeyFile is { } path ? AuditSeal.ReadKey(path) : null;
+        }
+        catch (ConfigException unreadable)
+        {
+            log.LogWarning("this command's audit events are written without the key: {Reason}", unreadable.Message);
             return null;
         }
     }

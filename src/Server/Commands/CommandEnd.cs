@@ -27,6 +27,13 @@ internal static class CommandEnd
         {
             return Tell(problem);
         }
+        finally
+        {
+            foreach (string waiting in Shredder.Finish())
+            {
+                Console.Error.WriteLine($"picodata: not shredded yet: {waiting}; an instance or a later command continues");
+            }
+        }
     }
 
     /// <summary>

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Picodata.Backup;
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Picodata.Storage;
 using static Picodata.Server.RestoreOptions;
 
@@ -111,7 +112,7 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
             Whose = whose,
         }.Find(target);
         point = point with { Remarks = [.. point.Remarks.Union(drops.Damage)] };
-        return parsed.GetValue(Plan) || parsed.GetValue(Less) ? point : point.RequireAll(RestoreCommand.AskForLess);
+        return parsed.GetValue(Plan) || parsed.GetValue(Less) ? point : point.RequireAll(RestoreReport.AskForLess);
     }
 
     private int TellPlan(PointInTime point, RestoreLine[] lines)
@@ -126,13 +127,13 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
             .. Texts(lines, RestoreLine.LeftOut).Select(finding => $" will be LEFT OUT: {finding}"),
         ];
         Console.Out.WriteLine(string.Join('\n', findings.Prepend(text)));
-        return point.LeftOut.Count > 0 || Texts(lines, RestoreLine.LeftOut).Any() ? RestoreCommand.Incomplete : 0;
+        return point.LeftOut.Count > 0 || Texts(lines, RestoreLine.LeftOut).Any() ? RestoreReport.Incomplete : 0;
     }
 
     private int Tell(PointInTime point, LoadedObjects loaded)
     {
         progress.Dispose();
-        RestoreCommand.TellRemarks(point.Remarks.Except(point.LeftOut));
+        RestoreReport.TellRemarks(point.Remarks.Except(point.LeftOut));
         string moment = $"as it was at {RecoveryTarget.Format(point.Time)}, LSN {point.Place.Lsn}";
         foreach (RestoreLine line in loaded.Lines.Where(line => line.What == RestoreLine.Object))
         {
@@ -150,6 +151,6 @@ internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach,
             Console.Error.WriteLine($"picodata: note: {note}");
         }
 
-        return RestoreCommand.TellLeftOut([.. point.LeftOut, .. loaded.LeftOut]);
+        return RestoreReport.TellLeftOut([.. point.LeftOut, .. loaded.LeftOut]);
     }
 }

@@ -6,19 +6,13 @@ namespace Picodata.Server;
 /// <summary><c>picodata status</c>: instances by tier and failure domain, then replication and what the cluster would survive.</summary>
 internal static class StatusCommand
 {
-    /// <summary>Answers the text; no arguments: as the leader sees it; <see cref="OfThisInstance"/>: only if the asked instance leads.</summary>
-    public const string Procedure = ".proc_cluster_status";
-
-    /// <summary>Arguments [true].</summary>
-    public static ReadOnlySpan<byte> OfThisInstance => [0x91, 0xc3];
-
     public static Command Create()
     {
         var command = new Command("status", "Show the instances of the cluster, their replication, and which failures the cluster would survive");
         var peer = new PeerOptions(command, "--service-password-file", "PICODATA_SERVICE_PASSWORD_FILE", 20);
         command.SetAction(async (parsed, cancel) =>
         {
-            ReadOnlyMemory<byte> answer = await peer.CallAsync(parsed, Procedure, static _ => [0x90], cancel);
+            ReadOnlyMemory<byte> answer = await peer.CallAsync(parsed, StatusDesk.Procedure, static _ => [0x90], cancel);
             var reader = new MsgPackReader(answer.Span);
             Console.Out.Write(reader.ReadString());
             return 0;

@@ -51,7 +51,8 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         },
         new("cluster.shredding", ConfigKind.Bool, "false")
         {
-            Flags = ["--shredding"], Environment = ["PICODATA_SHREDDING"], Help = "Accepted with a warning: removed files are not overwritten",
+            Flags = ["--shredding"], Environment = ["PICODATA_SHREDDING"],
+            Help = "Overwrite files that held rows before removing them; fixed when the cluster is created",
         },
         new("instance.instance_dir", ConfigKind.Path, ".")
         {
@@ -135,6 +136,21 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         {
             Flags = ["--audit"], Environment = ["PICODATA_AUDIT_LOG"], Help = "Destination of the audit log: file:PATH, pipe:COMMAND, or syslog: (default: none)",
         },
+        new("instance.audit_key_file", ConfigKind.Path, null)
+        {
+            Flags = ["--audit-key-file"], Environment = ["PICODATA_AUDIT_KEY_FILE"],
+            Help = "Secret key for the hashes that chain the lines of the audit log (default: none, and anybody can compute them)",
+        },
+        new("instance.integrity.dir", ConfigKind.Path, null)
+        {
+            Flags = ["--integrity-dir"], Environment = ["PICODATA_INTEGRITY_DIR"],
+            Help = "Directory with the signed list of `picodata integrity`; turns integrity control on (default: none)",
+        },
+        new("instance.integrity.interval", ConfigKind.Unsigned, "43200")
+        {
+            Flags = ["--integrity-interval"], Environment = ["PICODATA_INTEGRITY_INTERVAL"],
+            Help = "Seconds between two integrity checks, at most 86400",
+        },
         new("instance.deprecated_script", ConfigKind.Path, null)
         {
             Flags = ["--script"], Environment = ["PICODATA_SCRIPT"], LeftOutOfDefault = true, Help = "Accepted with a warning and not run: there is no Lua here",
@@ -214,6 +230,16 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("instance.http.tls.key_file", ConfigKind.Path, null) { Help = "Private key (PEM) of that certificate" },
         new("instance.http.tls.ca_file", ConfigKind.Path, null) { Help = "CA certificates (PEM) that verify client certificates (default: clients need no certificate)" },
         new("instance.http.tls.password_file", ConfigKind.Path, null) { Help = "File with the password of an encrypted key" },
+        new("instance.ldap.enabled", ConfigKind.Bool, "false") { Help = "An LDAP server checks the passwords of users created USING ldap" },
+        new("instance.ldap.connect", ConfigKind.Address, null) { Help = "The LDAP server, HOST:PORT" },
+        new("instance.ldap.dn_format", ConfigKind.Text, null) { Help = "The name to bind as, with $USER in place of the user's name" },
+        new("instance.ldap.timeout", ConfigKind.Number, "10") { Help = "Seconds that a log-in waits for the LDAP server" },
+        new("instance.ldap.tls.enabled", ConfigKind.Bool, "false") { Help = "Use TLS to the LDAP server, and verify its certificate" },
+        new("instance.ldap.tls.method", ConfigKind.Text, "implicit") { Help = "implicit (LDAPS) or start_tls" },
+        new("instance.ldap.tls.ca_file", ConfigKind.Path, null)
+        {
+            Help = "CA certificates (PEM) that verify the LDAP server (default: those that the system's ldap.conf names)",
+        },
         new("instance.pgproto.enabled", ConfigKind.Bool, "true") { Help = "Open the port for PostgreSQL clients" },
         new("instance.pgproto.listen", ConfigKind.Address, "127.0.0.1:4327")
         {

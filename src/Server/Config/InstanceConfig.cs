@@ -35,6 +35,9 @@ internal sealed class InstanceConfig
     /// <summary>Of a cluster that this instance founds.</summary>
     public TimeSpan RoundTrip => TimeSpan.FromMilliseconds(long.Parse(values["cluster.round_trip"].Text, CultureInfo.InvariantCulture));
 
+    /// <summary>Of a cluster that this instance founds.</summary>
+    public bool Shredding => values["cluster.shredding"].Text == "true";
+
     public int ReplicationFactor => int.Parse(TierSetting("replication_factor") ?? values["cluster.default_replication_factor"].Text, CultureInfo.InvariantCulture);
 
     public long BucketCount => long.Parse(TierSetting("bucket_count") ?? values["cluster.default_bucket_count"].Text, CultureInfo.InvariantCulture);
@@ -110,6 +113,16 @@ internal sealed class InstanceConfig
     /// <summary>Where the audit log goes; null: nobody audits.</summary>
     public string? Audit => Text("instance.audit");
 
+    public string? AuditKeyFile => Text("instance.audit_key_file") is { Length: > 0 } path ? path : null;
+
+    /// <summary>Null: integrity is not controlled.</summary>
+    public string? IntegrityDir => Text("instance.integrity.dir") is { Length: > 0 } directory ? Path.GetFullPath(directory) : null;
+
+    public TimeSpan IntegrityInterval =>
+        ulong.Parse(values["instance.integrity.interval"].Text, CultureInfo.InvariantCulture) is >= 1 and <= 86_400 and var seconds
+            ? TimeSpan.FromSeconds(seconds)
+            : throw new ConfigException("invalid value for `instance.integrity.interval`: expected 1 to 86400 seconds");
+
     public bool LogsJson => values["instance.log.format"].Text == "json";
 
     /// <summary>Where spans are posted; null: there are none. An address without a path gets OTLP's.</summary>
@@ -160,6 +173,12 @@ internal sealed class InstanceConfig
         _ => null,
     };
 
+    /// <summary>The port has HTTPS, or the operator has turned the web UI on explicitly, as for a proxy that terminates TLS.</summary>
+    public bool IsPageEncrypted => HttpTls is not null || Text("instance.http.page") == "true";
+
+    /// <summary>Null unless LDAP is enabled.</summary>
+    public LdapSettings? Ldap => LdapSettings.From(Text);
+
     public string IprotoAdvertise => Text("instance.iproto.advertise") ?? values["instance.iproto.listen"].Text;
 
     public string HttpAdvertise => Text("instance.http.advertise") ?? values["instance.http.listen"].Text;
@@ -181,7 +200,7 @@ internal sealed class InstanceConfig
 
     /// <summary>Parameters that were given but govern what this release does not do yet; the operator is told at the start.</summary>
     public IEnumerable<string> WithoutEffect =>
-        new[] { "instance.deprecated_script", "cluster.shredding", "instance.share_dir" }
+        new[] { "instance.deprecated_script", "instance.share_dir" }
             .Where(path => values.TryGetValue(path, out ConfigValue? value) && value.Source != ConfigSource.Default && value.Text != "false");
 
     /// <summary>All values with their sources, for the log at start.</summary>
@@ -277,7 +296,7 @@ internal sealed class InstanceConfig
             }
         }
 
-        _ = (IprotoTls, HttpTls, BackupDir, ArchiveDir, Buckets, TracesEndpoint, TraceRatio);
+        _ = (IprotoTls, HttpTls, BackupDir, ArchiveDir, Buckets, TracesEndpoint, TraceRatio, IntegrityInterval, Ldap);
         CheckListeners();
     }
 

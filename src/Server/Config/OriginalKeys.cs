@@ -9,10 +9,8 @@ internal static class OriginalKeys
     private static readonly (string Section, ConfigKind Kind, string Names)[] Table =
     [
         ("instance", ConfigKind.Path, "wal_dir memtx.dir vinyl.dir"),
-        ("instance", ConfigKind.Bool, "ldap.enabled ldap.tls.enabled"),
         ("instance.vinyl", ConfigKind.Size, "memory cache max_tuple_size page_size range_size"),
         ("instance.vinyl", ConfigKind.Number, "bloom_fpr run_count_per_level run_size_ratio read_threads write_threads timeout"),
-        ("instance.ldap", ConfigKind.Text, "connect dn_format tls.method tls.ca_file"),
     ];
 
     public static IReadOnlyList<ConfigParameter> All { get; } =
@@ -31,7 +29,6 @@ internal static class OriginalKeys
 
             string? refusal = (parameter.Path, value.Text) switch
             {
-                ("instance.ldap.enabled", "true") => "LDAP is not supported; give the users passwords",
                 ("instance.wal_dir" or "instance.memtx.dir", not ".") when Full(value.Text) != Full(values["instance.instance_dir"].Text) =>
                     "logs and snapshots are kept in `instance.instance_dir`, so that a copy of that directory is complete; move the files there and remove this key",
                 _ => null,

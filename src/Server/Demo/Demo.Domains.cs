@@ -87,7 +87,7 @@ internal sealed partial class Demo
             string status;
             try
             {
-                status = new MsgPackReader((await reach.CallAsync(instance.IprotoAddress, StatusCommand.Procedure, [0x90], cancel)).Span).ReadString();
+                status = new MsgPackReader((await reach.CallAsync(instance.IprotoAddress, StatusDesk.Procedure, [0x90], cancel)).Span).ReadString();
             }
             catch (PeerException early)
             {

@@ -13,10 +13,19 @@ internal static partial class Posix
     public const int AtCurrentDirectory = -100, FollowLink = 0x400;
     public const uint StatxInode = 0x100, StatxBirth = 0x800;
     public const int NotPermitted = 1, NoEntry = 2, Interrupted = 4, BadDescriptor = 9, WouldBlock = 11, NoAccess = 13, Exists = 17, NotDirectory = 20, Invalid = 22, NoSpace = 28, ReadOnlyDisk = 30, NoLocks = 37, NotImplemented = 38,
-        NotSupported = 95, QuotaExceeded = 122;
+        OtherDevice = 18, NotSupported = 95, QuotaExceeded = 122;
 
     /// <summary>O_TMPFILE. It contains O_DIRECTORY, which is the one number here that differs between x64 and arm64.</summary>
     public static readonly int Unnamed = 0x400000 | (RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x4000 : 0x10000);
+
+    /// <summary>O_NOFOLLOW, which also differs.</summary>
+    public static readonly int NoFollow = RuntimeInformation.ProcessArchitecture == Architecture.Arm64 ? 0x8000 : 0x20000;
+
+    [LibraryImport("libc")]
+    public static partial uint geteuid();
+
+    [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int access(string path, int rights);
 
     [LibraryImport("libc", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int linkat(int fromDirectory, string from, int toDirectory, string to, int flags);
@@ -59,14 +68,15 @@ internal static partial class Posix
     }
 
     /// <summary>True when the file has another open description: the kernel then refuses a write lease. A granted lease is released at once.</summary>
-    public static unsafe bool HasOtherOpeners(int descriptor)
+    /// <returns>Null where the file system or the rights allow no lease.</returns>
+    public static unsafe bool? HasOtherOpeners(int descriptor)
     {
         // A process that opens the file meanwhile breaks the lease with a signal. SIGIO, the default, would end this process; SIGURG is ignored.
         const int setSignal = 10, urgent = 23, setLease = 1024, write = 1, release = 2;
         if (fcntl(descriptor, setSignal, (long*)urgent) != 0)
-            return false;
+            return null;
         if (fcntl(descriptor, setLease, (long*)write) != 0)
-            return Marshal.GetLastPInvokeError() == WouldBlock;
+            return Marshal.GetLastPInvokeError() == WouldBlock ? true : null;
         _ = fcntl(descriptor, setLease, (long*)release);
         return false;
     }

@@ -6,11 +6,11 @@ namespace Picodata.Server;
 /// <summary>
 /// The machine's disk. Everything that durability rests on is called by name (fdatasync, fsync of directories, flock,
 /// fallocate), so that each errno is seen as it is. Linux only: other systems give these calls other meanings.
-/// Thread-safe.
+/// Files that it removes or replaces go to the <see cref="Shredder"/>. Thread-safe.
 /// </summary>
 public sealed class RealFileSystem : IFileSystem
 {
-    private const int CreationMode = 0x1A0; // 0640; the umask may take the group away (FileRights)
+    internal const int CreationMode = 0x1A0; // 0640; the umask may take the group away (FileRights)
 
     /// <summary>A regular file that is locked beside the directory: on NFS a lock of a directory is known to one machine only.</summary>
     private const string LockName = ".lock";
@@ -37,7 +37,10 @@ public sealed class RealFileSystem : IFileSystem
         workingPath ??= path + RenamedFile.Ending;
         if (FileExists(workingPath))
             Delete(workingPath);
-        return UnnamedFile.TryCreate(this, path, workingPath, CreationMode) ?? (PendingFile)new RenamedFile(this, path, workingPath);
+
+        // After a crash the kernel frees an unnamed file without overwriting it.
+        PendingFile? unnamed = Shredder.AppliesTo(path) ? null : UnnamedFile.TryCreate(this, path, workingPath, CreationMode);
+        return unnamed ?? new RenamedFile(this, path, workingPath);
     }
 
     public bool IsOpen(string path)
@@ -45,7 +48,7 @@ public sealed class RealFileSystem : IFileSystem
         int descriptor = Posix.open(path, Posix.ReadOnly | Posix.CloseOnExec, 0);
         if (descriptor < 0)
             return false;
-        bool isOpen = Posix.HasOtherOpeners(descriptor);
+        bool isOpen = Posix.HasOtherOpeners(descriptor) == true;
         _ = Posix.close(descriptor);
         return isOpen;
     }
@@ -56,15 +59,11 @@ public sealed class RealFileSystem : IFileSystem
 
     public void CreateDirectory(string path) => Translate(path, () => Directory.CreateDirectory(path));
 
-    public void Rename(string from, string to)
-    {
-        if (Posix.rename(from, to) != 0)
-            throw Posix.Error("rename", from);
-    }
+    public void Rename(string from, string to) => Shredder.Replace(to, () => Posix.Retry(() => Posix.rename(from, to), "rename", from));
 
     public void Delete(string path)
     {
-        if (Posix.unlink(path) != 0)
+        if (!Shredder.TryTake(path) && Posix.unlink(path) != 0)
             throw Posix.Error("unlink", path);
     }
 

@@ -230,7 +230,9 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         string replicasetName = here.Config.ReplicasetName ?? $"{here.Config.Tier}_1", name = first.InstanceName ?? $"{replicasetName}_1";
         InstanceRows.WriteAs(tier.Options, database);
         // the system tables, and the users with the first password, before anything is replicated
-        await (await here.Files.OpenEngineAsync(database, cluster, name, replicasetName, stop)).DisposeAsync();
+        await (await here.Files.OpenEngineAsync(
+            database, cluster, name, replicasetName, stop, options => options with { EnablesShredding = here.Config.Shredding }))
+            .DisposeAsync();
         directory.Boot(cluster, database.InstanceUuid);
         member.Introduce(member.Identity with { ClusterUuid = cluster, InstanceUuid = database.InstanceUuid, InstanceName = name });
         await rows.Images.AttachAsync(rows.AppliedIn(database), CatalogImage.Empty, stop);

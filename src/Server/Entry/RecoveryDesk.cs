@@ -135,7 +135,7 @@ internal sealed class RecoveryDesk(InstanceContext here, Membership member, Inst
             throw new PeerException(PeerFailure.Refused, "the cluster has no leader right now: run `picodata recover --plan` again");
         }
 
-        RecoverySight known = RecoverySight.Decode((await here.Network.CallAsync(leader, RecoverySight.Procedure, RecoverySight.WithoutNewestCommit, cancel)).Span);
+        RecoverySight known = await RecoverySight.AskAsync(here.Network, leader, cancel);
         ClusterModel model = known.Model;
         ReignRow reign = model.Reigns[member.Self.ReplicasetName];
         if (reign.InSync.FirstOrDefault(known.Heard.Contains) is { } whole)

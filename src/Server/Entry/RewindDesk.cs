@@ -82,7 +82,3 @@ internal sealed class RewindDesk(InstanceContext here, Membership member, Instan
         }
     }
 }
-
-/// <summary>The position that the next start takes the rows back to.</summary>
-/// <param name="Mark">Given at the home.</param>
-internal sealed record RewindChoice(long Lsn, ClusterMark? Mark);

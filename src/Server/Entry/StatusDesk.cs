@@ -9,6 +9,14 @@ namespace Picodata.Server;
 /// <summary>What <c>picodata status</c> is told.</summary>
 internal sealed class StatusDesk(InstanceContext here, Membership member, PeerLooks peers)
 {
+    /// <summary>
+    /// Answers the text; no arguments: as the leader sees it; <see cref="OfThisInstance"/>: only if the asked instance leads.
+    /// </summary>
+    public const string Procedure = ".proc_cluster_status";
+
+    /// <summary>Arguments [true].</summary>
+    private static ReadOnlySpan<byte> OfThisInstance => [0x91, 0xc3];
+
     /// <summary>Asked for what else people should know of the cluster; may give an empty text.</summary>
     public required Func<CancellationToken, Task<string>> Note { get; init; }
 
@@ -22,7 +30,7 @@ internal sealed class StatusDesk(InstanceContext here, Membership member, PeerLo
             return Encode(ClusterStatus.Full(model, sights, VotersInForce(model, sights)) + await Note(cancel));
         }
 
-        if (arguments.Span.SequenceEqual(StatusCommand.OfThisInstance))
+        if (arguments.Span.SequenceEqual(OfThisInstance))
         {
             throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} is not the cluster's leader");
         }
@@ -33,7 +41,7 @@ internal sealed class StatusDesk(InstanceContext here, Membership member, PeerLo
             limit.CancelAfter(PeerLooks.Limit);
             try
             {
-                return await here.Network.CallAsync(leader, StatusCommand.Procedure, StatusCommand.OfThisInstance.ToArray(), limit.Token);
+                return await here.Network.CallAsync(leader, StatusDesk.Procedure, OfThisInstance.ToArray(), limit.Token);
             }
             catch (Exception silent) when (silent is PeerException or OperationCanceledException && !cancel.IsCancellationRequested)
             {

@@ -81,6 +81,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
             Files = files,
             Network = new PeerNetwork(new PeerProof(cookie, tls), () => member!.Identity) { Counters = metrics.Peers },
             Audit = audit,
+            Gate = new LoginGate(InstanceAudit.Admin, (user, address) => audit.Tell(IntegrityVerdict.Refusal(user, address))),
             Time = TimeProvider.System,
             Chance = new Chance(new Random()),
             Reloading = new Reloading(log),
@@ -109,11 +110,13 @@ internal sealed class ClusterInstance : IAsyncDisposable
         engine = new RoleEngine(here, member, rows, global, spread, (options, path, coordinator) => backups.Offer(options with
         {
             Audit = news.Of(path.Database),
+            CheckDefinitions = next => SealRules.RequireKept(next, here.Time.GetUtcNow()),
             Reload = here.Reloading.Run,
             ClientMemory = here.ClientMemory,
             LoginSecret = SHA256.HashData([.. options.ClusterUuid.ToByteArray(), .. Encoding.UTF8.GetBytes(cookie)]),
             ClusterFacts = facts,
             JudgeAtHome = logins.JudgeAsync,
+            Ldap = logins.Ldap,
         }, coordinator));
         var peers = new PeerLooks(here);
         var obstacles = new HomeNote(here, member, MoveObstacles.Procedure, _ => Task.FromResult(MoveObstacles.Describe(sql)));
@@ -131,6 +134,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         {
             WhyNobody = sessions.WhyNobody,
             ResumeHere = sessions.Resume,
+            IsEncrypted = tls is not null,
         };
     }
 
@@ -139,6 +143,9 @@ internal sealed class ClusterInstance : IAsyncDisposable
 
     /// <inheritdoc cref="InstanceContext.Reloading"/>
     public Reloading Reloading => here.Reloading;
+
+    /// <inheritdoc cref="InstanceContext.Gate"/>
+    public LoginGate Gate => here.Gate;
 
     /// <summary>Where sessions run.</summary>
     public ISessionRouter Router { get; }
@@ -169,10 +176,13 @@ internal sealed class ClusterInstance : IAsyncDisposable
     {
         using var either = CancellationTokenSource.CreateLinkedTokenSource(outer, recovery.WhenOrdered);
         CancellationToken stop = either.Token;
+        var shredding = new InstanceShredding(here);
+        shredding.Begin();
         Database? existing = await entry.OpenExistingAsync(stop);
         await OpenPortAsync(stop);
         string reason = await entry.EnterAsync(existing, stop);
         news.TellEntry(reason);
+        BeginIntegrityControl();
         Serve();
         Begin("client memory", cancel => new MemoryReturn(here.ClientMemory).RunAsync(here.Time, cancel));
         Begin("heartbeats", member.Heartbeats.RunAsync);
@@ -191,6 +201,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         Begin("scheduled backups", backups.Schedule.FollowAsync);
         var program = new DirectoryProgram(here.Files.Environment.Files, here.Files.Directory, here.Log);
         Begin("program", cancel => program.FollowAsync(() => sql.Parameter("backup_include_program")?.AsBool, here.Time, cancel));
+        Begin("shredding", cancel => shredding.FollowAsync(() => sessions.HasRows ? sql.Parameter("shredding")?.AsBool : null, cancel));
         Begin("points in time", backups.Marks.WatchAsync);
         backups.Archive.Begin();
     }
@@ -332,6 +343,20 @@ internal sealed class ClusterInstance : IAsyncDisposable
         }
     }
 
+    private void BeginIntegrityControl()
+    {
+        IntegrityControl? control = here.Config.IntegrityDir is { } directory
+            ? new(here, directory, sql, () => member.IsHome || rows.Data?.Database.GlobalPosition() is not null)
+            : null;
+        if (control is not null)
+        {
+            control.Begin();
+            Begin("integrity", control.RunAsync);
+        }
+
+        new SealService(here, member, sql, () => news.Of(rows.Data!.Database), () => control?.SealedBy).Serve();
+    }
+
     /// <summary>What others may ask of this instance.</summary>
     private void Serve()
     {
@@ -347,7 +372,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.Add(ExpelDesk.Procedure, expels.AnswerAsync);
         services.Add(MemberDesk.FenceProcedure, (arguments, cancel) => AndLook(members.FenceAsync(arguments, cancel)));
         services.Add(MemberDesk.DemoteProcedure, (arguments, cancel) => AndLook(members.DemoteAsync(arguments, cancel)));
-        services.Add(StatusCommand.Procedure, status.StatusAsync);
+        services.Add(StatusDesk.Procedure, status.StatusAsync);
         services.Add(ClusterFacts.Procedure, (_, _) => ValueTask.FromResult(facts.Answer()));
         services.Add(RecoverySight.Procedure, recovery.TellSightAsync);
         services.Add(RecoveryOrder.Procedure, recovery.TakeOrderAsync);
@@ -356,19 +381,19 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.Add(RewindOrder.CostProcedure, rewinds.TellCostAsync);
         services.Add(RewindOrder.Procedure, rewinds.TakeOrderAsync);
         services.AddService(HeartbeatDesk.Service, member.Desk.ServeAsync);
-        services.AddService(DataPath.Service, rows.ServeAsync);
+        services.AddService(StreamServices.Replication, rows.ServeAsync);
         services.AddService(GlobalFollower.Service, global.ServeAsync);
         services.AddService(BranchService.Service, spread.ServeAsync);
         services.Add(BranchService.PartProcedure, spread.AnswerPartAsync);
         services.AddService(Coordinator.PermitService, spread.ServePermitsAsync);
         services.AddService(ExchangeService.Service, spread.ExchangeService().ServeAsync);
-        services.AddService(DirectFrames.Service, new DirectService(Direct).ServeAsync);
+        services.AddService(StreamServices.Direct, new DirectService(Direct).ServeAsync);
         services.Add(GlobalRows.CurrentProcedure, global.AnswerCurrentAsync);
         new SettleDesk(here, member, sql, new LostMembers(here, member, new PeerLooks(here)), news).Serve();
         backups.Serve();
         Page.Serve();
         sessions.OpenDoors();
-        services.AddService(SessionRouter.Service, sessions.ServeAsync);
+        services.AddService(StreamServices.Session, sessions.ServeAsync);
     }
 
     private async ValueTask<ReadOnlyMemory<byte>> AndLook(ValueTask<ReadOnlyMemory<byte>> call)

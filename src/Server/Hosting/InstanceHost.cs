@@ -46,7 +46,8 @@ internal sealed class InstanceHost
         using LogDestination destination = LogDestination.Open("instance.log.destination", config.LogDestination);
         using var logging = new LineLogging(destination, LineLogging.LevelOf(config.LogLevel), config.LogsJson, TimeProvider.System);
         using ILoggerFactory loggers = logging.CreateFactory();
-        await using AuditLog audit = AuditLog.Open(config.Audit, loggers.CreateLogger("Audit"), TimeProvider.System);
+        byte[]? auditKey = config.AuditKeyFile is { } keyFile ? AuditSeal.ReadKey(keyFile) : null;
+        await using AuditLog audit = AuditLog.Open(config.Audit, loggers.CreateLogger("Audit"), TimeProvider.System, auditKey);
         var host = new InstanceHost(config, loggers, audit);
         host.Announce(warnings);
         PrepareThreads();
@@ -61,6 +62,7 @@ internal sealed class InstanceHost
         catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
         {
             host.log.LogInformation("stopped before the instance was ready");
+            host.RecordStop(StopSignal.Reason);
             return 0;
         }
         catch (Exception problem)
@@ -72,6 +74,7 @@ internal sealed class InstanceHost
                 audit.Tell(new AuditEvent("integrity_violation", AuditSeverity.High, "admin", "data of the instance are damaged") { Fields = [("error", problem.Message)] });
             }
 
+            host.RecordStop(Failure.Describe(problem));
             throw;
         }
     }
@@ -140,6 +143,7 @@ internal sealed class InstanceHost
         using (new RealFileSystem().LockDirectory(config.InstanceDir))
         {
             // a second process in the directory is told of the first, not of a port that is taken
+            audit.KeepChainIn(config.InstanceDir);
             RestorePlace.FinishInterrupted(new RealFileSystem(), config.InstanceDir, InstanceFiles.Identity);
             isNew = !InstanceData.IsIn(new RealFileSystem(), config.InstanceDir);
             if (isNew)
@@ -166,7 +170,7 @@ internal sealed class InstanceHost
         RecordConfiguration();
         using IDisposable? traces = instance.BeginTraces();
         var pg = new PgConnectionService(
-            instance.Sessions, TlsFiles.Options(config) with { Router = instance.Router, Direct = instance.Direct, TraceRatio = config.TraceRatio }, TimeProvider.System, loggers.CreateLogger("PgProto"));
+            instance.Sessions, TlsFiles.Options(config) with { Gate = instance.Gate, Router = instance.Router, Direct = instance.Direct, TraceRatio = config.TraceRatio }, TimeProvider.System, loggers.CreateLogger("PgProto"));
         var admin = new PgConnectionService(
             instance.Sessions, new PgWireOptions { TrustedUser = "admin", Router = instance.Router }, TimeProvider.System, loggers.CreateLogger("Admin"));
         if (config.TlsEnabled)
@@ -191,6 +195,7 @@ internal sealed class InstanceHost
         Task<string> end = instance.MustEnd;
         await UntilStopped(end, stop);
         http.IsServing = false;
+        RecordStop(!end.IsCompleted ? StopSignal.Reason : instance.Ordered is null ? await end : "ordered to start again in this process");
         await StopAsync(instance, doors, pg, admin);
         if (!end.IsCompleted || instance.Ordered is not null)
         {
@@ -218,8 +223,13 @@ internal sealed class InstanceHost
     private void Die(string reason)
     {
         log.LogCritical("the instance is stopping: {Reason}; fix the disk and start it again; recovery will determine which writes were saved", reason);
+        RecordStop(reason);
+        audit.DisposeAsync().AsTask().Wait(TimeSpan.FromMilliseconds(500));
         Environment.Exit(1);
     }
+
+    private void RecordStop(string reason) => audit.Tell(
+        new AuditEvent("local_shutdown", AuditSeverity.High, "admin", "instance is shutting down") { Fields = [("reason", reason)] });
 
     private WebApplication BuildDoors(PgConnectionService pg, PgConnectionService admin, string socket)
     {
@@ -290,7 +300,6 @@ internal sealed class InstanceHost
     private async Task StopAsync(ClusterInstance instance, WebApplication doors, PgConnectionService pg, PgConnectionService admin)
     {
         log.LogInformation("stopping");
-        audit.Tell(new AuditEvent("local_shutdown", AuditSeverity.High, "admin", "instance is shutting down"));
         using var deadline = new CancellationTokenSource(StopTimeLimit);
         await instance.HandOverAsync(deadline.Token);
         Task sessionsEnd = Task.WhenAll(pg.ShutdownAsync(deadline.Token), admin.ShutdownAsync(deadline.Token));

@@ -34,6 +34,9 @@ internal sealed class LogDestination : IDisposable
         }
     }
 
+    /// <summary>Gets the message when a file cannot be reopened. Null: the message is written as a line.</summary>
+    public Action<string>? ReopenFailed { get; set; }
+
     /// <param name="parameter">Whose value it is, for errors.</param>
     /// <param name="text">Null or empty: standard error.</param>
     public static LogDestination Open(string parameter, string? text)
@@ -136,7 +139,8 @@ internal sealed class LogDestination : IDisposable
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            TryWriteLine($"logging continues in this file, because the log could not be reopened: {refused.Message}");
+            Action<string> report = ReopenFailed ?? (message => TryWriteLine(message));
+            report($"logging continues in this file, because the log could not be reopened: {refused.Message}");
             return;
         }
 

@@ -154,8 +154,15 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
                 throw new PeerException(PeerFailure.Refused, reason, 47);
             }
 
+            if (request.User != Iproto.ServiceUser)
+            {
+                isProved = false;
+                throw new PeerException(
+                    PeerFailure.Refused, $"only {Iproto.ServiceUser} logs in on this port; other users connect to the PostgreSQL port", 47);
+            }
+
             byte[] expected = Iproto.Scramble(door.Password, salt);
-            isProved = request.User == Iproto.ServiceUser && CryptographicOperations.FixedTimeEquals(expected, ScrambleOf(request.Arguments.Span));
+            isProved = CryptographicOperations.FixedTimeEquals(expected, ScrambleOf(request.Arguments.Span));
             if (!isProved)
             {
                 door.Log.LogWarning("peer {Address} does not know the service password of this cluster", address);
@@ -212,7 +219,7 @@ internal sealed class PeerDoor(IPeerService service, string password, Func<PeerI
             (string service, ReadOnlyMemory<byte> opening) = OpeningOf(request.Arguments);
 
             // acknowledgements; statements that leave the thread unless they are brief
-            socket.Bytes.ReadsBriefly = service is DataPath.Service or DirectFrames.Service || (staysPolled && socket.IsPolled);
+            socket.Bytes.ReadsBriefly = service is StreamServices.Replication or StreamServices.Direct || (staysPolled && socket.IsPolled);
             var guarded = new OpenedStream(stream, Iproto.Frame(Iproto.Ok, request.Sync, body => WriteData(body, null)));
             try
             {

@@ -16,11 +16,14 @@ internal sealed record PeerProof(string? Password, PeerTls? Tls = null);
 /// Mutual TLS on the iproto port, around everything that instances say to each other (TLS 1.2 and 1.3).
 ///
 /// L1 Both sides show a certificate that chains to <c>ca_file</c>, and to nothing else; host names do not count, because all instances may share one certificate.
-/// L2 The certificate comes besides the cookie, not in its place. Only one whose subject's common name is <c>pico_service</c> does without the cookie.
+/// L2 The certificate comes besides the cookie, not in its place. Only one whose subject's common name is <c>pico_service</c>
+///    or <c>pico_service@HOST</c> does without the cookie.
 /// L3 Who comes without a certificate that counts, or without TLS, is answered to the point where it can be told why, and served nothing.
 /// </summary>
 internal sealed class PeerTls
 {
+    private const string CommonNameOid = "2.5.4.3";
+
     private static readonly TimeSpan HandshakeLimit = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a peer may take for its first word: after that it is greeted in clear, and no TLS can follow. Loaded machines take seconds.</summary>
@@ -154,7 +157,13 @@ internal sealed class PeerTls
         }
 
         using var certificate = new X509Certificate2(shown);
-        return new PeerPass(certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false) == Iproto.ServiceUser, null);
+
+        // GetNameInfo would fall back to an e-mail address, and one of pico_service@HOST must not count.
+        bool isService = certificate.SubjectName.EnumerateRelativeDistinguishedNames().Any(part =>
+            !part.HasMultipleElements && part.GetSingleElementType().Value == CommonNameOid
+            && part.GetSingleElementValue()?.Split('@') is [Iproto.ServiceUser, { Length: > 0 }]);
+        isService |= certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false) == Iproto.ServiceUser;
+        return new PeerPass(isService, null);
     }
 }
 

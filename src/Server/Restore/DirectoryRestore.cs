@@ -4,7 +4,6 @@ using Picodata.Backup;
 using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Storage;
-using Picodata.Storage.Files;
 
 namespace Picodata.Server;
 
@@ -135,7 +134,7 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
 
         if (!wish.AcceptsLess)
         {
-            point.RequireAll(RestoreCommand.AskForLess);
+            point.RequireAll(RestoreReport.AskForLess);
         }
 
         var order = new RestoreOrder(point.Backup, place.Path) { IsVerified = true };

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Picodata.Backup;
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Picodata.Storage;
 
 namespace Picodata.Server;

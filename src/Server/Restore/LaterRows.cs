@@ -1,6 +1,7 @@
 using Picodata.Backup;
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Picodata.Storage;
 
 namespace Picodata.Server;

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 
 namespace Picodata.Server;
 

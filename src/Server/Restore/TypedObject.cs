@@ -1,4 +1,5 @@
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 
 namespace Picodata.Server;
 

@@ -6,11 +6,7 @@ using Picodata.Storage;
 namespace Picodata.Server;
 
 /// <summary>An open database and the data path over it; replaced together when the rows are copied anew.</summary>
-internal sealed record DataPath(Database Database, ReplicationNode Node)
-{
-    /// <summary>Service of the peers' streams that <see cref="IReplicationNode.ServeAsync"/> serves.</summary>
-    public const string Service = "replication";
-}
+internal sealed record DataPath(Database Database, ReplicationNode Node);
 
 /// <summary>
 /// The primary's lease as the gate of all answers (invariant C4): closed, nothing is shown and nothing acknowledged. Sessions that only read on a replica need none: they show what

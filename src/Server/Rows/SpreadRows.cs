@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Picodata.Backup;
 using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Sharding;
@@ -60,7 +61,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
             Random = Random.Shared,
             Log = words,
             OwnerPatience = FailoverPatience + (member.Timings.RoundTrip * 20),
-            AreMembersCurrent = () => MemberVersions.AreCurrent(member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion)),
+            AreMembersCurrent = () => MemberVersions.Know(member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion), ClusterFeature.WorkAtOwners),
             KnowsParts = member.AllKnowClusterRestores,
             AbsentAfter = FailoverPatience + (member.Timings.RoundTrip * 20),
             ArchivedLsn = ArchivedLsn,
@@ -81,7 +82,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
         Counters = here.Files.Metrics.Branches,
         Parts = new PartOptions
         {
-            Maker = BackupParts.Maker(here, member, path.Database),
+            Maker = PartMakerOf(path.Database),
             ArchivedLsn = ArchivedLsn,
             Confirmed = activity => Volatile.Write(ref cutActivity, activity),
         },
@@ -147,4 +148,21 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
             await global.Follower().WaitCurrentAsync(cancel);
         }
     }
+
+    /// <summary>How the primary of a replicaset other than the home writes its part of a backup.</summary>
+    private PartMaker PartMakerOf(Database database) => (image, order, send, cancel) =>
+    {
+        try
+        {
+            new PartWriter(here.Config.Buckets.Files(cancel), database, image, order, send).Write(here.Chance.NextUuid, cancel);
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            throw new DbException(
+                failed is DiskFullException ? SqlStates.DiskFull : SqlStates.IoError,
+                $"instance {member.Self.Name} could not write the part of replicaset {member.Self.ReplicasetName}: {failed.Message}",
+                hint: "nothing is left of the backup, and the data are unchanged",
+                cause: failed);
+        }
+    };
 }

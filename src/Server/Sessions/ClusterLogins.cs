@@ -16,6 +16,9 @@ internal sealed class ClusterLogins(InstanceContext here, Membership member, Sql
     /// <summary>Who logs in waits no longer for it.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
+    /// <summary>Null unless <c>instance.ldap.enabled</c> is true.</summary>
+    public ILdapServer? Ldap { get; } = here.Config.Ldap is { } settings ? LdapServer.Open(settings, here.Log) : null;
+
     /// <summary>What the home's primary answers to others.</summary>
     public ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> arguments)
     {

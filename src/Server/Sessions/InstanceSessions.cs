@@ -11,7 +11,7 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
     /// <summary>An instance that has just started or joined needs a moment to get its role and its rows.</summary>
     private static readonly TimeSpan RowsPatience = TimeSpan.FromSeconds(3);
 
-    private readonly PgConnectionService passedOn = new(engine, new PgWireOptions { TraceRatio = here.Config.TraceRatio }, here.Time, here.Loggers.CreateLogger("PgProto"));
+    private readonly PgConnectionService passedOn = new(engine, new PgWireOptions { Gate = here.Gate, TraceRatio = here.Config.TraceRatio }, here.Time, here.Loggers.CreateLogger("PgProto"));
     private bool hasRehearsed;
     private long foreignChanges;
 
@@ -65,6 +65,9 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
     /// <summary>The rows, when sessions can run on them here; else null.</summary>
     private DataPath? OwnRows => rows.Data is { } path && (sql.IsOpen || sql.IsStandby) && (member.IsHome || path.Database.GlobalPosition() is not null) ? path : null;
 
+    /// <summary>True when an engine runs here and has the cluster's definitions and parameters.</summary>
+    public bool HasRows => OwnRows is not null;
+
     /// <summary>Why nobody that can be reached from here runs sessions, and none will soon; null when that is not known.</summary>
     public string? WhyNobody() => IsCutOff ? $"{member.Self.Name} has lost contact with its cluster, and another instance may be primary by now: connect to a different one" : null;
 
@@ -102,10 +105,10 @@ internal sealed class InstanceSessions(InstanceContext here, Membership member, 
             await here.UntilAsync(next, InstanceRows.RoleInterval, cancel);
         }
 
-        (string? trusted, string? address, RelayKind kind) = SessionRouter.Read(opening);
+        (string? trusted, string? address, RelayKind kind, bool isPrivate) = SessionOpening.Decode(opening);
         await (trusted switch
         {
-            null => passedOn.RunAsync(stream, address, cancel, kind),
+            null => passedOn.RunAsync(stream, address, cancel, kind, isPrivate),
             "admin" => Trusted.RunAsync(stream, address, cancel),
             _ => throw new PeerException(PeerFailure.Refused, $"user \"{trusted}\" cannot be forwarded as already authenticated"),
         });

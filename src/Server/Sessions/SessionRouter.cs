@@ -1,14 +1,13 @@
 using Picodata.Core;
 using Picodata.PgWire;
-using Picodata.Storage.Files;
+using Picodata.Sql;
 
 namespace Picodata.Server;
 
 /// <summary>
 /// Sends sessions to the primary of the replicaset that holds the rows. Thread-safe.
 ///
-/// The opening of a <c>session</c> stream is a MessagePack array [trusted user or nil, client's address or nil, the <see cref="RelayKind"/> (may be missing)]; behind it PostgreSQL's protocol begins with a
-/// start-up packet. A stream is served only by an instance that runs sessions itself: it is never passed on twice.
+/// A stream is served only by an instance that runs sessions itself: it is never passed on twice.
 /// </summary>
 /// <param name="primary">The place where sessions run now, by the newest catalog: null when none is known.</param>
 /// <param name="runsHere">True while this instance runs them.</param>
@@ -17,8 +16,6 @@ namespace Picodata.Server;
 internal sealed class SessionRouter(
     IPeerNetwork network, Func<string?> primary, Func<bool> runsHere, Func<SessionPlace, CancellationToken, ValueTask> stay, Func<Task> changed, TimeProvider time) : ISessionRouter
 {
-    public const string Service = "session";
-
     /// <summary>How long a new connection waits for somebody who runs sessions: a failover takes less.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
@@ -38,7 +35,11 @@ internal sealed class SessionRouter(
     /// <summary>Gives a stream to this instance's own door for sessions that are passed on; it takes the client's address.</summary>
     public required Func<string?, Stream> ResumeHere { get; init; }
 
-    public async ValueTask<Stream?> OpenAsync(SessionPlace place, string? trustedUser, string? remoteAddress, CancellationToken cancel, RelayKind kind = RelayKind.Plain)
+    /// <summary>Connections between instances use TLS.</summary>
+    public bool IsEncrypted { get; init; }
+
+    public async ValueTask<Stream?> OpenAsync(
+        SessionPlace place, string? trustedUser, LoginOrigin client, CancellationToken cancel, RelayKind kind = RelayKind.Plain)
     {
         if (place != SessionPlace.Anywhere && !runsHere())
         {
@@ -54,7 +55,7 @@ internal sealed class SessionRouter(
             Task next = changed(), other = Volatile.Read(ref opened).Task;
             if (runsHere())
             {
-                return kind == RelayKind.Resumed ? ResumeHere(remoteAddress) : null;
+                return kind == RelayKind.Resumed ? ResumeHere(client.Address) : null;
             }
 
             if (WhyNobody() is { } certain)
@@ -66,7 +67,9 @@ internal sealed class SessionRouter(
             {
                 try
                 {
-                    Stream stream = await network.OpenAsync(address, Service, Opening(trustedUser, remoteAddress, kind), either.Token).ConfigureAwait(false);
+                    bool isPrivate = client.IsPrivate && (IsEncrypted || Loopback.Is(address));
+                    byte[] opening = SessionOpening.Encode(trustedUser, client.Address, kind, isPrivate);
+                    Stream stream = await network.OpenAsync(address, StreamServices.Session, opening, either.Token).ConfigureAwait(false);
                     Interlocked.Exchange(ref opened, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
                     return new RoutedStream(stream, () => runsHere() || (primary() is { } now && now != address), time);
                 }
@@ -82,16 +85,6 @@ internal sealed class SessionRouter(
 
             await PauseAsync(Task.WhenAny(next, other), reason, cancel, either.Token).ConfigureAwait(false);
         }
-    }
-
-    /// <summary>Reads the opening of a stream that another instance passed on.</summary>
-    public static (string? TrustedUser, string? RemoteAddress, RelayKind Kind) Read(ReadOnlyMemory<byte> opening)
-    {
-        var reader = new MsgPackReader(opening.Span);
-        int fields = reader.ReadArrayHead();
-        string? user = reader.TryReadNil() ? null : reader.ReadString();
-        string? address = reader.TryReadNil() ? null : reader.ReadString();
-        return (user, address, fields > 2 ? (RelayKind)reader.ReadInt64() : RelayKind.Plain);
     }
 
     /// <summary>Until something changed, or it is this connection's turn to try: the address may be right and only its instance not ready yet.</summary>
@@ -172,27 +165,4 @@ internal sealed class SessionRouter(
 
     private static DbException Nobody(string reason) =>
         new(SqlStates.CannotConnectNow, $"no instance can run SQL sessions right now: {reason}", hint: "`picodata status` shows which replicasets have no primary and why");
-
-    /// <summary>What a <c>session</c> stream begins with.</summary>
-    public static byte[] Opening(string? trustedUser, string? remoteAddress, RelayKind kind = RelayKind.Plain)
-    {
-        var writer = new MsgPackWriter();
-        writer.WriteArrayHead(3);
-        Write(writer, trustedUser);
-        Write(writer, remoteAddress);
-        writer.WriteInt64((long)kind);
-        return writer.ToArray();
-    }
-
-    private static void Write(MsgPackWriter writer, string? text)
-    {
-        if (text is null)
-        {
-            writer.WriteNil();
-        }
-        else
-        {
-            writer.WriteString(text);
-        }
-    }
 }

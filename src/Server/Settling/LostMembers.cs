@@ -19,7 +19,7 @@ internal sealed class LostMembers(InstanceContext here, Membership member, PeerL
         {
             throw new PeerException(
                 PeerFailure.Refused,
-                $"settling needs version {MemberVersions.WithClusterRestores} on all other instances: {old.Name} runs "
+                $"settling needs version {ClusterFeature.ClusterRestores.Since} on all other instances: {old.Name} runs "
                     + $"{old.PicodataVersion}");
         }
 
@@ -41,7 +41,7 @@ internal sealed class LostMembers(InstanceContext here, Membership member, PeerL
         model => Task.FromResult(LostReplicaset.IsLost(model, name) ? LostReplicaset.Finish(model, name) : new ProposalBuilder(model)),
         cancel);
 
-    private static bool IsOld(InstanceRow row) => !MemberVersions.AreAtLeast(MemberVersions.WithClusterRestores, [row.PicodataVersion]);
+    private static bool IsOld(InstanceRow row) => !MemberVersions.Know([row.PicodataVersion], ClusterFeature.ClusterRestores);
 
     private static string Describe(InstanceRow row, RecoveryVoice voice) =>
         voice.Sight is not { } sight || sight.Uuid != row.Uuid ? $"{row.Name} does not answer, and will be expelled"

@@ -34,7 +34,7 @@ internal sealed class SettleRun(
         if (!wish.Executes)
         {
             output.WriteLine($"\n Nothing was changed. {WhatIsMissing(state, isDamaged) ?? "To do this, add --execute"}.");
-            return isDamaged || !shares.TrueForAll(IsOpened) ? RestoreCommand.Incomplete : 0;
+            return isDamaged || !shares.TrueForAll(IsOpened) ? RestoreReport.Incomplete : 0;
         }
 
         if (WhatIsMissing(state, isDamaged) is { } missing)
@@ -47,7 +47,7 @@ internal sealed class SettleRun(
         Section("ENDED TRANSACTIONS", state.Transactions);
         part?.Commit(state.Committed.ToHashSet().Contains);
         bool isSettled = await FillAsync(plan, Divide(plan, state), order);
-        return isSettled && !isDamaged ? 0 : RestoreCommand.Incomplete;
+        return isSettled && !isDamaged ? 0 : RestoreReport.Incomplete;
     }
 
     private static List<FillShare> Divide(FillPlan? plan, SettleState state) =>

@@ -11,7 +11,7 @@ namespace Picodata.Sharding;
 /// </summary>
 internal static class SettlementRecord
 {
-    private const string Prefix = "pico:settled:";
+    private static readonly string Prefix = KeyFamily.Settled.Text;
 
     /// <summary>The outcomes of all replicasets that were ever lost: one may have had parts of another's transactions.</summary>
     public static Dictionary<Guid, bool> ReadAll(Database home)

@@ -13,7 +13,7 @@ namespace Picodata.Sharding;
 /// </summary>
 internal sealed class AppliedParts
 {
-    private const string Prefix = "pico:applied:";
+    private static readonly string Prefix = KeyFamily.Applied.Text;
 
     /// <summary>A sweep waits for so many of <see cref="PartWire.Pause"/>, so that one question covers many blocks.</summary>
     private const int SweepPauses = 10;

@@ -6,190 +6,138 @@ using Picodata.Sql.Types;
 namespace Picodata.Sql;
 
 /// <summary>
-/// Gives a syntax tree its meaning: resolves names in scopes, types, operators, casts and parameters, expands <c>*</c>, views and
-/// defaults, and checks PostgreSQL's rules of grouping. One object binds one statement; use it once, by one thread.
-///
-/// Parameters: declared types win; the others take the type of the first place that says one; text when nothing does; 42P18 for
-/// a number that is never used.
+/// The entry point of binding, which turns a syntax tree into a bound tree. Binding resolves names, types, operators, casts and
+/// parameters, and expands <c>*</c>, views and defaults. One object binds one statement or expression, on one thread.
+/// The work is done by one static class for each clause; they receive a <see cref="Scope"/> or a <see cref="BindingContext"/>.
 /// </summary>
-public sealed partial class Binder
+public sealed class Binder
 {
-    /// <summary>Deepest nesting of expressions and queries; deeper ones get 54001 instead of overflowing the stack.</summary>
-    private const int MaxDepth = SqlParser.MaxDepth + 700;
+    private readonly CatalogSnapshot catalog;
+    private readonly StatementBinding shared;
 
-    private readonly FunctionTable functions;
-    private readonly EvaluationContext context;
-    private readonly List<RelationAccess> accesses = [];
-    private readonly List<ViewDef> openViews = [];
-    private CatalogSnapshot catalog;
-    private SqlType?[] parameters;
-    private int depth;
-    private int entered;
-
-    /// <param name="catalog">What names stand for.</param>
-    /// <param name="functions">Functions, aggregates and window functions.</param>
-    /// <param name="context">For reading literals (time zone, names of relations).</param>
-    /// <param name="parameterTypes">Declared types of $1..$n; null or <c>unknown</c> where the client left them open.</param>
-    public Binder(CatalogSnapshot catalog, FunctionTable functions, EvaluationContext context, IReadOnlyList<SqlType?>? parameterTypes = null)
+    /// <param name="catalog">The catalog, with the search path along which names are resolved.</param>
+    /// <param name="functions">The built-in functions, aggregates and window functions.</param>
+    /// <param name="evaluation">The settings for parsing literals and folding constants.</param>
+    /// <param name="parameterTypes">The declared types of $1..$n; null or <c>unknown</c> where the client left them open.</param>
+    public Binder(
+        CatalogSnapshot catalog, FunctionTable functions, EvaluationContext evaluation, IReadOnlyList<SqlType?>? parameterTypes = null)
+        : this(catalog, functions, evaluation, parameterTypes, null)
     {
-        this.catalog = catalog;
-        this.functions = functions;
-        this.context = context;
-        parameters = parameterTypes is null or { Count: 0 } ? [] : ValueTypesOf(parameterTypes);
     }
 
-    /// <summary>Gets, when it is there, where the statement's own text names a relation to read from: not what is within views.</summary>
-    internal List<(NamedSource Source, Relation Relation)>? Sources { get; set; }
+    internal Binder(
+        CatalogSnapshot catalog, FunctionTable functions, EvaluationContext evaluation, IReadOnlyList<SqlType?>? parameterTypes,
+        BindOptions? options)
+    {
+        this.catalog = catalog;
+        shared = new StatementBinding(functions, evaluation, new StatementParameters(parameterTypes, catalog), options ?? BindOptions.None);
+    }
 
-    /// <summary>Gets, when it is there, what the stars of the statement's own text stand for now.</summary>
-    internal List<(StarExpr Star, string Columns)>? Stars { get; set; }
+    /// <summary>What the bound text uses. After an error, what was found before the error.</summary>
+    internal StatementUses Uses => shared.Uses;
 
-    /// <summary>The one column that an UPDATE of ALTER TABLE computes; null for other statements.</summary>
-    internal ColumnDef? FilledColumn { get; set; }
+    /// <summary>Returns a table as a FROM item, with all its columns at their ordinals, including hidden ones.</summary>
+    public static BoundTableSource TableSource(TableDef table, string? alias = null, TableIndex? indexedBy = null)
+    {
+        var range = new BoundRange(alias ?? table.Name, Ranges.ColumnsOfRelation(table)) { Table = table.Partition is null ? null : table };
+        return new BoundTableSource(range, table) { IndexedBy = indexedBy };
+    }
 
-    /// <summary>Relations of a fragment that are in no catalog (<see cref="BroughtRows"/>).</summary>
-    internal IReadOnlyList<VirtualTableDef> Brought { get; init; } = [];
-
-    /// <summary>Relations that were named so far, those inside of views and policies included.</summary>
-    internal IReadOnlyList<RelationAccess> Accesses => accesses;
-
-    /// <summary>Binds SELECT, INSERT, UPDATE or DELETE; 0A000 for anything else.</summary>
+    /// <summary>Binds SELECT, INSERT, UPDATE, DELETE, MERGE or DECLARE CURSOR; 0A000 for any other statement.</summary>
     public BoundStatement Bind(Statement statement)
     {
-        if (parameters.Length < statement.ParameterCount)
+        var context = new BindingContext(shared, catalog) { NewTable = statement.NewTable };
+        shared.Parameters.Reserve(statement.ParameterCount);
+        BoundStatement bound = StatementBinder.Bind(context, statement, null);
+        shared.Parameters.InferFromOptions(statement);
+        if (shared.SharedViews is { } views)
         {
-            Array.Resize(ref parameters, statement.ParameterCount);
+            bound.Ctes = [.. views, .. bound.Ctes];
         }
 
-        newTable = statement.NewTable;
-        BoundStatement bound = BindStatement(statement, null);
-        StatementOptions.InferParameters(statement, parameters);
-        bound.Ctes = sharedViews.Count == 0 ? bound.Ctes : [.. sharedViews, .. bound.Ctes];
-        CheckWritingCtes(bound);
-        bound.Accesses = accesses;
-        bound.ParameterTypes = FinishParameters(statement.ParameterCount);
-        bound.WideParameterTypes = WideParameterTypes(bound.ParameterTypes);
+        if (shared.WritingCtes is { } writes)
+        {
+            WithBinder.CheckWritingCtes(context, bound, writes);
+        }
+
+        bound.Accesses = Uses.Accesses;
+        bound.ParameterTypes = shared.Parameters.Finish();
+        bound.WideParameterTypes = shared.Parameters.Widened(bound.ParameterTypes);
         return bound;
     }
 
-    /// <summary>
-    /// Binds an expression over the columns of one table (CHECK, a predicate of COPY ... WHERE); of type bool when
-    /// <paramref name="type"/> says so.
-    /// </summary>
-    public BoundExpression BindTableExpression(Expr expression, BoundRange range, SqlType? type = null)
+    /// <inheritdoc cref="StoredExpressionBinder.BindTableExpression"/>
+    public BoundExpression BindTableExpression(Expr expression, BoundRange range, SqlType? type = null) =>
+        StoredExpressionBinder.BindTableExpression(Start(), expression, range, type);
+
+    /// <inheritdoc cref="StoredExpressionBinder.BindConstantExpression"/>
+    public BoundExpression BindConstantExpression(Expr expression, SqlType? type, int modifier = -1, string? column = null) =>
+        StoredExpressionBinder.BindConstantExpression(Start(), expression, type, modifier, column);
+
+    /// <summary>Returns for each column whether it can be written, or null if rows cannot even be deleted.</summary>
+    /// <param name="instead">The events whose INSTEAD OF triggers count.</param>
+    internal static bool[]? WritableColumns(CatalogSnapshot catalog, Relation? relation, TriggerKind instead = TriggerKind.None)
     {
-        var scope = new Scope(null);
-        scope.Add(range, 0);
-        var frame = new ExpressionFrame(scope, "check constraints");
-        BoundExpression bound = BindExpression(expression, frame);
-        return type is null ? ResolveUnknown(bound) : CoerceTo(bound, type, -1, CastContext.Implicit, expression.Position);
-    }
-
-    /// <summary>Binds an expression without any columns to a type by assignment (DEFAULT, arguments of EXECUTE and CALL).</summary>
-    public BoundExpression BindConstantExpression(Expr expression, SqlType? type, int modifier = -1, string? column = null)
-    {
-        var frame = new ExpressionFrame(new Scope(null), "DEFAULT expressions");
-
-        // a statement that changes the catalog may have found the type before it loaded the catalog again
-        type = type is { IsUserDefined: true } ? catalog.FindType(type.Oid) ?? type : type;
-        BoundExpression bound = BindExpression(expression, frame);
-        return type is null ? ResolveUnknown(bound)
-            : column is null ? CoerceTo(bound, type, modifier, CastContext.Assignment, expression.Position)
-            : CoerceStored(bound, type, modifier, expression.Position, $"column \"{column}\" is of type {TypeNames.Display(type)} but default expression is of type {TypeNames.Display(bound.Type)}");
-    }
-
-    /// <summary>A table as a FROM item: its columns at their ordinals, hidden ones included.</summary>
-    public static BoundTableSource TableSource(TableDef table, string? alias = null, TableIndex? indexedBy = null) =>
-        new(new BoundRange(alias ?? table.Name, RangeColumns(table)) { Table = table.Partition is null ? null : table }, table) { IndexedBy = indexedBy };
-
-    private static RangeColumn[] RangeColumns(Relation relation)
-    {
-        var columns = new RangeColumn[relation.Columns.Count];
-        for (int i = 0; i < columns.Length; i++)
+        if (relation is not ViewDef)
         {
-            ColumnDef column = relation.Columns[i];
-            int ordinal = relation is TableDef { Partition: { Parent: not null } partition } ? partition.OwnOrdinal(i) : i;
-            columns[i] = new RangeColumn(column.Name, column.Type, column.TypeModifier, column.IsHidden, relation.Oid, (short)(ordinal + 1));
+            return relation is TableDef ? [.. relation.Columns.Select(_ => true)] : null;
         }
 
-        return columns;
-    }
-
-    private BoundStatement BindStatement(Statement statement, Scope? parent)
-    {
-        StackGuard.Check();
-        return statement switch
+        try
         {
-            QueryStatement query => BindQuery(query.Query, parent, true),
-            InsertStatement insert => BindInsert(insert, parent),
-            UpdateStatement update => BindUpdate(update, parent),
-            DeleteStatement delete => BindDelete(delete, parent),
-            MergeStatement merge => BindMerge(merge, parent),
-            DeclareCursorStatement declare => BindCursor(declare),
-            _ => throw new DbException(SqlStates.FeatureNotSupported, "this statement cannot be prepared as a query", position: statement.Position),
-        };
-    }
-
-    private SqlType[] FinishParameters(int count)
-    {
-        var types = new SqlType[Math.Max(count, parameters.Length)];
-        for (int i = 0; i < types.Length; i++)
-        {
-            types[i] = (i < parameters.Length ? parameters[i] : null)
-                ?? throw new DbException(SqlStates.IndeterminateDatatype, $"could not determine data type of parameter ${i + 1}");
+            var binder = new Binder(catalog.OfTexts, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default));
+            var named = new NamedSource(new ObjectName([relation.Schema, relation.Name]));
+            WrittenRelation written = WriteTargetBinder.Bind(binder.Start(), named, new WriteIntent("update", Reads: false, instead));
+            return [.. relation.Columns.Select((_, i) => written.OrdinalOf(i) >= 0)];
         }
-
-        return types;
-    }
-
-    /// <summary>Guards against stack overflow; every recursive entry pairs it with <see cref="Leave"/>.</summary>
-    private void Enter(int position)
-    {
-        RunningStatement.ThrowIfCancelled(++entered);
-        if (++depth > MaxDepth || !System.Runtime.CompilerServices.RuntimeHelpers.TryEnsureSufficientExecutionStack())
+        catch (DbException error) when (error.SqlState != SqlStates.QueryCanceled)
         {
-            throw new DbException(SqlStates.StatementTooComplex, "stack depth limit exceeded", position: position);
+            return null;
         }
     }
 
-    private void Leave() => depth--;
-
-    private RelationAccess Touch(Relation relation, bool reads, bool writes)
+    /// <summary>Binds a statement of a DO block, whose other statements may still give types to parameters.</summary>
+    /// <param name="types">The types of the block's values. The types that this statement infers are filled in.</param>
+    /// <returns>The statement's columns, or null if it has none.</returns>
+    internal IReadOnlyList<ResultColumn>? BindInBlock(Statement statement, SqlType?[] types)
     {
-        accesses.Add(new RelationAccess(relation, reads, writes) { ViewOwner = ViewOwner });
-        return accesses[^1];
+        shared.Parameters.UseTypesOfBlock(types);
+        return StatementBinder.Bind(Start(), statement, null).ResultColumns;
     }
 
-    /// <summary>With whose rights the query at hand reads; null for those of who runs the statement.</summary>
-    private uint? ViewOwner => openViews is [.., { Options.IsInvoker: false } view] ? view.Owner : null;
+    /// <inheritdoc cref="StoredExpressionBinder.BindGenerated"/>
+    internal BoundCheck[] BindGenerated(TableDef table, BoundRange range) => StoredExpressionBinder.BindGenerated(Start(), table, range);
 
-    private static DbException Error(string state, string message, int position, string? hint = null) => new(state, message, hint: hint, position: position);
-}
+    /// <summary>Binds one generated column.</summary>
+    internal BoundExpression BindGenerated(TableDef table, BoundRange range, ColumnDef column) =>
+        StoredExpressionBinder.BindGeneratedColumn(Start(), table, range, column);
 
-/// <summary>What expressions at one place of a statement may hold.</summary>
-/// <param name="scope">Names that are visible.</param>
-/// <param name="place">The place's name in messages: <c>WHERE</c>, <c>JOIN conditions</c>.</param>
-internal sealed class ExpressionFrame(Scope scope, string place)
-{
-    public Scope Scope { get; } = scope;
+    /// <inheritdoc cref="StoredExpressionBinder.BindIndexExpression"/>
+    internal BoundExpression BindIndexExpression(Expr expression, BoundRange range, bool isPredicate) =>
+        StoredExpressionBinder.BindIndexExpression(Start(), expression, range, isPredicate);
 
-    public string Place { get; } = place;
+    /// <inheritdoc cref="StoredExpressionBinder.BindDomainCheck"/>
+    internal BoundExpression BindDomainCheck(Expr condition, BoundExpression value) =>
+        StoredExpressionBinder.BindDomainCheck(Start(), condition, value);
 
-    /// <summary>Aggregates may stand here; found ones set <see cref="HasAggregates"/>.</summary>
-    public bool AllowAggregates { get; init; }
+    /// <inheritdoc cref="StoredExpressionBinder.BindBoundValue"/>
+    internal BoundExpression BindBoundValue(Expr value, SqlType type, int modifier, string key) =>
+        StoredExpressionBinder.BindBoundValue(Start(), value, type, modifier, key);
 
-    /// <summary>Window calls may stand here.</summary>
-    public bool AllowWindows { get; init; }
+    /// <inheritdoc cref="StoredExpressionBinder.BindTriggerCondition"/>
+    internal BoundExpression BindTriggerCondition(string when, TableDef table) =>
+        StoredExpressionBinder.BindTriggerCondition(Start(), when, table);
 
-    /// <summary>Set-returning calls may stand here.</summary>
-    public bool AllowSets { get; init; }
+    /// <inheritdoc cref="StoredExpressionBinder.BindCopyCondition"/>
+    internal BoundExpression BindCopyCondition(Expr condition, BoundRange table) =>
+        StoredExpressionBinder.BindCopyCondition(Start(), condition, table);
 
-    /// <summary>Named windows of the SELECT.</summary>
-    public IReadOnlyDictionary<string, WindowSpec>? Windows { get; init; }
+    /// <inheritdoc cref="StoredExpressionBinder.BindPart"/>
+    internal BoundExpression BindPart(Expr expression, BoundRange? range) => StoredExpressionBinder.BindPart(Start(), expression, range);
 
-    public bool HasAggregates { get; set; }
+    /// <inheritdoc cref="PolicyBinder.BindPolicy"/>
+    internal BoundExpression BindPolicy(string text, string tableName, BoundRange range) =>
+        PolicyBinder.BindPolicy(Start(), text, tableName, range);
 
-    public bool HasWindows { get; set; }
-
-    public bool HasSets { get; set; }
+    private BindingContext Start() => new(shared, catalog);
 }

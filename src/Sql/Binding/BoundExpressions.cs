@@ -29,7 +29,7 @@ public sealed record BoundConstant(Datum Value, SqlType Type) : BoundExpression(
 
     public bool Equals(BoundConstant? other) => other is not null && Type == other.Type && IsSame(Value, other.Value);
 
-    public override int GetHashCode() => HashCode.Combine(Type, Value.Kind == DatumKind.Array ? Value.AsArray.Elements.Length : Execution.RowEquality.Instance.GetHashCode([Value]));
+    public override int GetHashCode() => HashCode.Combine(Type, Value.Kind == DatumKind.Array ? Value.AsArray.Elements.Length : RowEquality.Instance.GetHashCode([Value]));
 
     /// <summary>Arrays are the same when their elements are: two literals with one text make one grouping key.</summary>
     private static bool IsSame(Datum left, Datum right)
@@ -38,7 +38,7 @@ public sealed record BoundConstant(Datum Value, SqlType Type) : BoundExpression(
         return left.Kind == DatumKind.Array && right.Kind == DatumKind.Array
             ? left.AsArray.Lengths.SequenceEqual(right.AsArray.Lengths) && left.AsArray.LowerBounds.SequenceEqual(right.AsArray.LowerBounds)
                 && left.AsArray.Elements.Zip(right.AsArray.Elements).All(pair => IsSame(pair.First, pair.Second))
-            : Execution.RowIdentity.Same(left, right);
+            : RowIdentity.Same(left, right);
     }
 }
 

@@ -1,4 +1,5 @@
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 

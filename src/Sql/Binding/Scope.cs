@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 
@@ -13,8 +14,17 @@ internal readonly record struct ScopeColumn(string Name, BoundExpression Value, 
 /// The names that expressions of one query level see: ranges for qualified names, columns for bare names and <c>*</c>. Not all
 /// ranges' columns are bare: USING merges two into one.
 /// </summary>
-internal sealed class Scope(Scope? parent)
+internal sealed class Scope(BindingContext context, Scope? parent = null)
 {
+    /// <summary>Creates a scope that is nested in another scope of the same text.</summary>
+    public Scope(Scope parent)
+        : this(parent.Context, parent)
+    {
+    }
+
+    /// <summary>The context of the text. A view or a stored expression starts a new chain of scopes with its own context.</summary>
+    public BindingContext Context { get; } = context;
+
     /// <summary>The enclosing query's scope; null at the top.</summary>
     public Scope? Parent { get; } = parent;
 

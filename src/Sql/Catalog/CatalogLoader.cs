@@ -1,7 +1,5 @@
 using System.Runtime.CompilerServices;
 using Picodata.Core;
-using Picodata.Sql.Routines;
-using Picodata.Sql.SystemViews;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -19,21 +17,14 @@ internal sealed class CatalogLoader
     private readonly IReadOnlyList<TableTier> tiers;
     private readonly TableTier defaultTier;
     private readonly DatabaseSchema schema;
-    private readonly Dictionary<uint, TableExtras> extras = [];
-    private readonly Dictionary<uint, (uint Space, int Ordinal)> sequenceOwners = [];
-    private readonly Dictionary<uint, uint> sequenceCreators = [];
-    private readonly Dictionary<uint, SequenceNotes> sequenceNotes = [];
     private readonly Dictionary<(uint Database, string Schema, string Name), SequenceDef> sequencesByName = [];
-    private readonly Namespaces namespaces = new();
     private readonly Dictionary<uint, SequenceDef> generated = [];
     private readonly List<Relation> relations = [];
     private readonly Dictionary<uint, uint> owners = [];
     private readonly Dictionary<uint, Distribution> distributions = [];
     private readonly HashSet<(uint Schema, string Name)> indexNames = [];
-    private readonly Dictionary<uint, byte[]> extraRows = [];
-    private readonly List<string> widenedKeys = [];
-    private readonly HashSet<(uint Space, int Ordinal)> widened = [];
-    private UserTypes? types;
+    private readonly HashSet<(uint Space, int Ordinal)> widened;
+    private readonly LoadedRows rows;
     private bool hasSameTypes;
 
     /// <summary>What is being loaded, once it is complete.</summary>
@@ -50,26 +41,23 @@ internal sealed class CatalogLoader
         defaultTier = tiers.FirstOrDefault(one => one.IsDefault) ?? tiers[0];
         this.transaction = transaction;
         schema = transaction.Schema;
+        rows = LoadedRows.Read(transaction, former);
+        widened = [.. rows.WidenedKeys.Select(WidenedColumns.ColumnOf)];
     }
 
     /// <param name="tier">The instance's tier.</param>
     /// <param name="tiers">All of the cluster.</param>
     /// <param name="former">Any earlier one; null when there is none.</param>
-    public static CatalogState Load(Transaction transaction, string tier, IReadOnlyList<TableTier> tiers, long version, CatalogState? former) =>
-        new CatalogLoader(transaction, tier, tiers, former).Load(version);
+    public static CatalogState Load(Transaction transaction, string tier, IReadOnlyList<TableTier> tiers, long version, CatalogState? former, CatalogAdditions additions) =>
+        new CatalogLoader(transaction, tier, tiers, former).Load(version, additions);
 
-    /// <summary>First asked for behind the rows of schemas, whose keys come before those of views.</summary>
-    private UserTypes Types => types ??= UserTypes.Load(transaction, namespaces, former?.Catalog.Types ?? UserTypes.None);
+    private IReadOnlyDictionary<string, SqlType> TypesByName => rows.Types.ByStoredName;
 
-    private StoredRoutines Stored => field ??= StoredRoutines.Load(transaction, former?.Catalog.StoredRoutines ?? StoredRoutines.None);
-
-    private IReadOnlyDictionary<string, SqlType> TypesByName => Types.ByStoredName;
-
-    private CatalogState Load(long version)
+    private CatalogState Load(long version, CatalogAdditions additions)
     {
-        relations.AddRange(SystemCatalog.Relations);
-        ReadSchemaRows();
-        hasSameTypes = widenedKeys.SequenceEqual(former?.WidenedKeys ?? []) && Types == former?.Catalog.Types;
+        relations.AddRange(additions.SystemViews);
+        relations.AddRange(rows.Views);
+        hasSameTypes = rows.WidenedKeys.SequenceEqual(former?.WidenedKeys ?? []) && rows.Types == former?.Catalog.Types;
         ReadPicoTables();
         ReadSequences();
         foreach (SpaceDef space in schema.Spaces.OrderBy(space => space.Id))
@@ -80,15 +68,15 @@ internal sealed class CatalogLoader
             }
         }
 
-        var catalog = new CatalogSnapshot(version, relations, ReadRoutines(), namespaces) { Types = Types, StoredRoutines = Stored };
+        var catalog = new CatalogSnapshot(version, relations, ReadRoutines(), rows.Namespaces) { Types = rows.Types, StoredRoutines = rows.Routines };
         if (widened.Count > 0)
         {
-            catalog = new CatalogSnapshot(version, relations.ConvertAll(relation => relation is ViewDef view ? WidenedColumns.Follow(view, catalog) : relation), catalog.AllRoutines, namespaces) { Types = Types, StoredRoutines = Stored };
+            catalog = new CatalogSnapshot(version, relations.ConvertAll(relation => relation is ViewDef view ? additions.RetypeView(view, catalog) : relation), catalog.AllRoutines, rows.Namespaces) { Types = rows.Types, StoredRoutines = rows.Routines };
         }
 
         loaded.Value = catalog;
         catalog.ShareRowIds();
-        return new CatalogState(catalog, UserCatalog.Load(transaction), SystemConfiguration.Load(transaction, tier), extras, schema.Version) { ExtraRows = extraRows, WidenedKeys = widenedKeys };
+        return new CatalogState(catalog, UserCatalog.Load(transaction), SystemConfiguration.Load(transaction, tier), rows.Extras, schema.Version) { ExtraRows = rows.ExtraRows, WidenedKeys = rows.WidenedKeys };
     }
 
     // ---- tables
@@ -96,14 +84,14 @@ internal sealed class CatalogLoader
     /// <summary>Tarantool drops a space without a look at our rows.</summary>
     private IEnumerable<ForeignKey> LiveKeys(TableExtras extra) => extra.ForeignKeys.Where(key => schema.Space(key.Space) is not null && schema.Space(key.ParentSpace) is not null);
 
-    private ILookup<uint, ForeignKey> KeysByParent => field ??= extras.Values.SelectMany(LiveKeys).OrderBy(key => key.Oid).ToLookup(key => key.ParentSpace);
+    private ILookup<uint, ForeignKey> KeysByParent => field ??= rows.Extras.Values.SelectMany(LiveKeys).OrderBy(key => key.Oid).ToLookup(key => key.ParentSpace);
 
     private TableDef Table(SpaceDef space)
     {
-        TableExtras extra = extras.GetValueOrDefault(space.Id) ?? TableExtras.None;
+        TableExtras extra = rows.Extras.GetValueOrDefault(space.Id) ?? TableExtras.None;
         bool isSystem = space.IsSystem;
-        (SchemaDef place, string name) = namespaces.Locate(CatalogOids.Table(space.Id), space.Name);
-        bool hasSameTriggers = former?.Catalog.FindTableBySpace(space.Id)?.Triggers.SequenceEqual(Stored.TriggersOf(CatalogOids.Table(space.Id))) == true;
+        (SchemaDef place, string name) = rows.Namespaces.Locate(CatalogOids.Table(space.Id), space.Name);
+        bool hasSameTriggers = former?.Catalog.FindTableBySpace(space.Id)?.Triggers.SequenceEqual(rows.Routines.TriggersOf(CatalogOids.Table(space.Id))) == true;
         if (hasSameTypes && hasSameTriggers && FormerTable(space, extra, place) is { } same)
         {
             return same;
@@ -113,13 +101,13 @@ internal sealed class CatalogLoader
         if (generated.TryGetValue(space.Id, out SequenceDef? sequence) && space.Primary is { } primary && primary.Parts[0].Field < columns.Count)
         {
             int key = primary.Parts[0].Field;
-            columns[key] = columns[key] with { DefaultText = columns[key].DefaultText ?? SequenceDdl.NextValueText(sequence.Name, sequence.Schema) };
+            columns[key] = columns[key] with { DefaultText = columns[key].DefaultText ?? SequenceDefaults.NextValueText(sequence.Name, sequence.Schema) };
         }
 
         uint owner = owners.GetValueOrDefault(space.Id, UserCatalog.Admin);
         foreach (ColumnDef column in columns)
         {
-            if (SequenceDdl.SourceOf(column) is { } named && sequencesByName.TryGetValue((place.Database, named.Schema, named.Name), out SequenceDef? source)
+            if (SequenceDefaults.SourceOf(column) is { } named && sequencesByName.TryGetValue((place.Database, named.Schema, named.Name), out SequenceDef? source)
                 && (source.Owner == owner || source.IsOwnerUnknown))
             {
                 source.FilledSpaces.Add(space.Id);
@@ -148,7 +136,7 @@ internal sealed class CatalogLoader
             PartitionKey = extra.PartitionKey,
             PartitionLink = extra.PartitionLink,
             ReplicaIdentity = extra.ReplicaIdentity,
-            Triggers = Stored.TriggersOf(CatalogOids.Table(space.Id)),
+            Triggers = rows.Routines.TriggersOf(CatalogOids.Table(space.Id)),
             IsSystem = isSystem,
             Owner = owner,
             Distribution = distribution,
@@ -175,7 +163,7 @@ internal sealed class CatalogLoader
         TableTier own = tiers.FirstOrDefault(one => one.Name == distribution.Tier) ?? defaultTier;
         bool isSame = distribution.Kind == known.Distribution.Kind && distribution.Tier == known.Distribution.Tier && distribution.Columns.SequenceEqual(known.Distribution.Columns)
             && own.Name == known.Tier && (own.BucketCount > 0 ? own.BucketCount : 3000) == known.BucketCount && (distribution.Tier is null || distribution.Tier == defaultTier.Name) == known.IsInDefaultTier
-            && known.AllIndexes.All(index => index.IsBuilt && index.Expressions is null)
+            && known.AllIndexes.All(index => index.IsBuilt && index.Computed is null)
             && known.Columns.All(column => column.DefaultText is null && !DomainType.IsIn(column.DeclaredType)) && known.Indexes.All(index => index.Name == index.Storage.Name && !indexNames.Contains((place.Oid, index.Name)));
         if (!isSame)
         {
@@ -223,15 +211,11 @@ internal sealed class CatalogLoader
             IsUnique = index.IsUnique,
             IsPrimary = index.Id == 0,
             Options = extra.Indexes.GetValueOrDefault(index.Id, IndexOptions.None),
-            Expressions = extra.Indexes.GetValueOrDefault(index.Id)?.Definition is { IsComputed: true } definition ? ExpressionsOf(loaded, space.Id, definition) : null,
+            Computed = extra.Indexes.GetValueOrDefault(index.Id)?.Definition is { IsComputed: true } definition ? new ComputedIndex(loaded, space.Id, definition) : null,
             IsConstraint = extra.UniqueConstraints.Contains(index.Id),
             IsUsable = index.Kind is IndexKind.Tree or IndexKind.Hash && index.Parts.All(part => part.Path is null && part.Collation is 0 or 3 && part.Field < columns),
         };
     }
-
-    /// <summary>Static, so that the index keeps neither the loader nor the former catalog alive.</summary>
-    private static Lazy<IndexExpressions> ExpressionsOf(StrongBox<CatalogSnapshot> catalog, uint space, IndexDefinition definition) =>
-        new(() => IndexExpressions.Bind(catalog.Value!, catalog.Value!.FindTableBySpace(space)!, definition), LazyThreadSafetyMode.PublicationOnly);
 
     private static IEnumerable<IndexDef> Unbuilt(SpaceDef space, TableExtras extra) =>
         from index in extra.Indexes
@@ -241,58 +225,16 @@ internal sealed class CatalogLoader
     internal static string Quote(string name) =>
         name.Length > 0 && name.All(c => c is (>= 'a' and <= 'z') or '_' or (>= '0' and <= '9')) && !char.IsAsciiDigit(name[0]) ? name : $"\"{name.Replace("\"", "\"\"")}\"";
 
-    // ---- rows of _schema: views, owners of sequences, extras of tables
-
-    private void ReadSchemaRows()
-    {
-        Scan(SystemSpaces.Schema, (ref MsgPackReader row, ReadOnlySpan<byte> tuple) =>
-        {
-            string key = row.ReadString();
-            if (namespaces.TryRead(key, ref row))
-            {
-                return; // these keys sort before those of views, which need them
-            }
-
-            if (key.StartsWith("sql:table:", StringComparison.Ordinal))
-            {
-                uint id = uint.Parse(key.AsSpan(10), System.Globalization.CultureInfo.InvariantCulture);
-                bool isSame = former?.ExtraRows.GetValueOrDefault(id) is { } known && tuple.SequenceEqual(known);
-                extraRows[id] = isSame ? former!.ExtraRows[id] : tuple.ToArray();
-                extras[id] = isSame ? former!.Extras[id] : TableExtras.Read(ref row);
-            }
-            else if (key.StartsWith(WidenedColumns.Prefix, StringComparison.Ordinal))
-            {
-                widenedKeys.Add(key);
-                widened.Add(WidenedColumns.ColumnOf(key));
-            }
-            else if (key.StartsWith("sql:view:", StringComparison.Ordinal))
-            {
-                relations.Add(ViewRow.Read(key[9..], namespaces, ref row, TypesByName));
-            }
-            else if (key.StartsWith(SequenceRow.CreatorPrefix, StringComparison.Ordinal))
-            {
-                sequenceCreators[uint.Parse(key.AsSpan(SequenceRow.CreatorPrefix.Length), System.Globalization.CultureInfo.InvariantCulture)] = row.ReadUInt32();
-            }
-            else if (key.StartsWith(SequenceNotes.Prefix, StringComparison.Ordinal))
-            {
-                sequenceNotes[uint.Parse(key.AsSpan(SequenceNotes.Prefix.Length), System.Globalization.CultureInfo.InvariantCulture)] = SequenceNotes.Read(ref row);
-            }
-            else if (key.StartsWith("sql:sequence:", StringComparison.Ordinal))
-            {
-                row.ReadArrayHead();
-                sequenceOwners[uint.Parse(key.AsSpan(13), System.Globalization.CultureInfo.InvariantCulture)] = (row.ReadUInt32(), (int)row.ReadUInt32());
-            }
-        });
-    }
+    // ---- sequences
 
     private void ReadSequences()
     {
         var byId = new Dictionary<uint, SequenceDef>();
         Scan(SystemSpaces.Sequence, (ref MsgPackReader row) =>
         {
-            SequenceDef sequence = SequenceRow.Read(ref row, namespaces, sequenceOwners, OwnerOf, sequenceNotes);
+            SequenceDef sequence = SequenceRow.Read(ref row, rows.Namespaces, rows.SequenceColumns, OwnerOf, rows.SequenceNotes);
             byId[sequence.SequenceId] = sequence;
-            sequencesByName[(namespaces.Locate(sequence.Oid, sequence.StoredName).Schema.Database, sequence.Schema, sequence.Name)] = sequence;
+            sequencesByName[(rows.Namespaces.Locate(sequence.Oid, sequence.StoredName).Schema.Database, sequence.Schema, sequence.Name)] = sequence;
             relations.Add(sequence);
         });
         Scan(SystemSpaces.SpaceSequence, (ref MsgPackReader row) =>
@@ -307,7 +249,7 @@ internal sealed class CatalogLoader
 
     /// <summary>That of its table; else who has made it. Earlier releases did not keep that.</summary>
     private uint? OwnerOf(uint sequence, uint space) =>
-        space != 0 ? owners.GetValueOrDefault(space, UserCatalog.Admin) : sequenceCreators.TryGetValue(sequence, out uint creator) ? creator : null;
+        space != 0 ? owners.GetValueOrDefault(space, UserCatalog.Admin) : rows.SequenceOwners.TryGetValue(sequence, out uint creator) ? creator : null;
 
     // ---- Picodata's tables
 
@@ -330,15 +272,12 @@ internal sealed class CatalogLoader
     {
         var routines = new List<RoutineDef>();
         ScanTable(PicoSystemTables.Routine, (ref MsgPackReader row) => routines.Add(RoutineRow.Read(ref row, TypesByName)));
-        return routines.ConvertAll(routine => namespaces.Locate(routine.Oid, routine.Name) is var (place, name) ? routine with { Schema = place, Name = name } : routine);
+        return routines.ConvertAll(routine => rows.Namespaces.Locate(routine.Oid, routine.Name) is var (place, name) ? routine with { Schema = place, Name = name } : routine);
     }
 
     // ---- scanning
 
     private delegate void RowReader(ref MsgPackReader row);
-
-    /// <param name="row">Stands behind the head of the tuple.</param>
-    private delegate void TupleReader(ref MsgPackReader row, ReadOnlySpan<byte> tuple);
 
     private void ScanTable(SystemTable table, RowReader read)
     {
@@ -348,9 +287,7 @@ internal sealed class CatalogLoader
         }
     }
 
-    private void Scan(uint spaceId, RowReader read) => Scan(spaceId, (ref MsgPackReader row, ReadOnlySpan<byte> _) => read(ref row));
-
-    private void Scan(uint spaceId, TupleReader read)
+    private void Scan(uint spaceId, RowReader read)
     {
         if (schema.Space(spaceId)?.Primary is null)
         {
@@ -362,7 +299,7 @@ internal sealed class CatalogLoader
         {
             var row = new MsgPackReader(cursor.Current);
             row.ReadArrayHead();
-            read(ref row, cursor.Current);
+            read(ref row);
         }
     }
 }

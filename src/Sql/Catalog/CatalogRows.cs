@@ -7,7 +7,7 @@ namespace Picodata.Sql;
 /// <summary>A view: <c>["sql:view:&lt;name&gt;", {id, owner, text, options, columns: [[name, type, typmod]]}]</c> in <c>_schema</c>.</summary>
 internal static class ViewRow
 {
-    public static string Key(string name) => "sql:view:" + name;
+    public static string Key(string name) => CatalogKey.View.Prefix + name;
 
     public static ReadOnlyMemory<byte> Write(uint id, string name, uint owner, string text, IReadOnlyList<ColumnDef> columns, ViewOptions options)
     {
@@ -91,11 +91,9 @@ internal static class SequenceRow
     ];
 
     /// <summary>Key of the row of <c>_schema</c> that tells who has made it: <c>_sequence</c> has a place for users that Tarantool knows only.</summary>
-    public static string CreatorKey(uint sequenceId) => CreatorPrefix + sequenceId.ToString(System.Globalization.CultureInfo.InvariantCulture);
+    public static string CreatorKey(uint sequenceId) => CatalogKey.SequenceOwner.With(sequenceId);
 
-    public const string CreatorPrefix = "sql:sequence-owner:";
-
-    public static string OwnerKey(uint sequenceId) => $"sql:sequence:{sequenceId}";
+    public static string OwnerKey(uint sequenceId) => CatalogKey.SequenceColumn.With(sequenceId);
 
     public static ReadOnlyMemory<byte> Write(SequenceDef sequence, string storedName)
     {

@@ -1,6 +1,5 @@
 using Picodata.Core;
 using Picodata.Sql.Parsing;
-using Picodata.Sql.SystemViews;
 
 namespace Picodata.Sql;
 
@@ -30,10 +29,6 @@ public sealed partial class CatalogSnapshot
 
     /// <summary>The same for the texts of any database.</summary>
     public CatalogSnapshot OfTextsIn(uint database) => database == Path.Database ? OfTexts : Along(SearchPath.Plain(Namespaces, database, isOfTexts: true));
-
-    /// <summary>A kept text as it has to be written along this path.</summary>
-    [return: System.Diagnostics.CodeAnalysis.NotNullIfNotNull(nameof(text))]
-    public string? Shown(string? text) => text is null ? null : TextNames.Translate(text, OfTexts, this);
 
     /// <summary>The same objects along another path. Nothing is copied.</summary>
     public CatalogSnapshot Along(SearchPath path)
@@ -97,7 +92,7 @@ public sealed partial class CatalogSnapshot
 
     /// <summary>An object's name as SQL text: quoted as needed, with its schema unless it <see cref="IsVisible"/>.</summary>
     public string Written(uint schemaOid, string name, Func<uint, bool> hasName) =>
-        IsVisible(schemaOid, hasName) ? Deparser.Identifier(name) : Deparser.Qualified(SchemaName(schemaOid), name);
+        IsVisible(schemaOid, hasName) ? Identifiers.Quote(name) : Identifiers.Qualify(SchemaName(schemaOid), name);
 
     /// <summary>The same for a relation or an index.</summary>
     public string Written(uint schemaOid, string name) => Written(schemaOid, name, schema => HasRelation(schema, name));

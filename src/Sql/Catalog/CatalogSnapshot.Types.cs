@@ -1,7 +1,6 @@
 using System.Globalization;
 using Picodata.Core;
-using Picodata.Sql.SystemViews;
-using Picodata.Sql.Types;
+using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql;
 
@@ -32,7 +31,7 @@ public sealed partial class CatalogSnapshot
 
     /// <summary>A type's name as SQL text, without a modifier: with its schema unless it is visible.</summary>
     internal string Written(SqlType type) =>
-        UserType.Of(type) is { } defined ? (IsVisible(defined) ? Deparser.Identifier(defined.Name) : defined.QualifiedName) + (type.IsArray ? "[]" : "") : type.DisplayName;
+        UserType.Of(type) is { } defined ? (IsVisible(defined) ? Identifiers.Quote(defined.Name) : defined.QualifiedName) + (type.IsArray ? "[]" : "") : type.DisplayName;
 
     private SqlType? FindRowType(uint oid)
     {

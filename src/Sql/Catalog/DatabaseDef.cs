@@ -13,8 +13,6 @@ public sealed record DatabaseDef(uint Oid, string Name, uint Owner)
 {
     public const uint FirstOid = 16000;
 
-    internal const string Prefix = "sql:database:";
-
     public static readonly DatabaseDef First = new(FirstOid, "picodata", UserCatalog.Admin);
 
     public string? Comment { get; init; }
@@ -33,7 +31,7 @@ public sealed record DatabaseDef(uint Oid, string Name, uint Owner)
     /// <summary>What its sessions begin with (ALTER DATABASE ... SET).</summary>
     public ImmutableSortedDictionary<string, string> Settings { get; init; } = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
 
-    internal static string Key(uint oid) => $"{Prefix}{oid}";
+    internal static string Key(uint oid) => CatalogKey.Database.With(oid);
 
     internal ReadOnlyMemory<byte> ToRow()
     {

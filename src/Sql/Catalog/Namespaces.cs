@@ -1,4 +1,3 @@
-using System.Globalization;
 using Picodata.Core;
 using Picodata.Storage.Files;
 
@@ -12,11 +11,6 @@ namespace Picodata.Sql;
 /// </summary>
 public sealed class Namespaces
 {
-    /// <summary>Key of the row that counts changes of databases and of schemas that are no session's own.</summary>
-    internal const string VersionKey = "sql:namespaces";
-
-    private const string NamePrefix = "sql:name:";
-
     private readonly Dictionary<uint, DatabaseDef> databases = new() { [DatabaseDef.FirstOid] = DatabaseDef.First };
     private readonly Dictionary<uint, SchemaDef> schemas = [];
     private readonly Dictionary<(uint Database, string Name), SchemaDef> schemasByName = [];
@@ -29,7 +23,7 @@ public sealed class Namespaces
         Add(SchemaDef.Public);
     }
 
-    internal long Version { get; private set; }
+    internal long Version { get; set; }
 
     public IReadOnlyCollection<DatabaseDef> Databases => databases.Values;
 
@@ -60,7 +54,7 @@ public sealed class Namespaces
         _ => $"{CatalogLoader.Quote(databases[schema.Database].Name)}.{CatalogLoader.Quote(schema.Name)}.{CatalogLoader.Quote(name)}",
     };
 
-    internal static string NameKey(uint relation) => $"{NamePrefix}{relation}";
+    internal static string NameKey(uint relation) => CatalogKey.Name.With(relation);
 
     /// <summary>The schema of a relation, and its name there.</summary>
     internal (SchemaDef Schema, string Name) Locate(uint relation, string storedName)
@@ -69,39 +63,16 @@ public sealed class Namespaces
         return (schemas.GetValueOrDefault(schema, SchemaDef.Public), name);
     }
 
-    /// <summary>Takes a row of <c>_schema</c> when it is of one of these kinds.</summary>
-    /// <param name="row">Stands behind the key.</param>
-    internal bool TryRead(string key, ref MsgPackReader row)
+    /// <param name="row">Stands after the key.</param>
+    internal void AddName(uint relation, ref MsgPackReader row)
     {
-        if (OidBehind(key, NamePrefix) is { } relation)
-        {
-            row.ReadArrayHead();
-            relations[relation] = (row.ReadUInt32(), row.ReadString());
-        }
-        else if (key == VersionKey)
-        {
-            Version = row.ReadInt64();
-        }
-        else if (OidBehind(key, SchemaDef.Prefix) is { } schema)
-        {
-            Add(SchemaDef.Read(schema, ref row));
-        }
-        else if (OidBehind(key, DatabaseDef.Prefix) is { } database)
-        {
-            databases[database] = DatabaseDef.Read(database, ref row);
-        }
-        else
-        {
-            return false;
-        }
-
-        return true;
+        row.ReadArrayHead();
+        relations[relation] = (row.ReadUInt32(), row.ReadString());
     }
 
-    private static uint? OidBehind(string key, string prefix) =>
-        key.StartsWith(prefix, StringComparison.Ordinal) ? uint.Parse(key.AsSpan(prefix.Length), CultureInfo.InvariantCulture) : null;
+    internal void Add(DatabaseDef database) => databases[database.Oid] = database;
 
-    private void Add(SchemaDef schema)
+    internal void Add(SchemaDef schema)
     {
         // the row of the first public may come behind that of another schema which has taken its name
         if (schemas.Remove(schema.Oid, out SchemaDef? builtIn) && ReferenceEquals(schemasByName[(builtIn.Database, builtIn.Name)], builtIn))

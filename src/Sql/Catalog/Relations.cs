@@ -34,7 +34,7 @@ public sealed record ColumnDef(string Name, SqlType Type)
 
     /// <summary>The column with another type, which may be a domain.</summary>
     public ColumnDef WithDeclaredType(SqlType declared) =>
-        this with { Type = Types.DomainType.BaseOf(declared), Domain = Types.UserType.Of(declared) is Types.DomainType ? declared : null };
+        this with { Type = DomainType.BaseOf(declared), Domain = UserType.Of(declared) is DomainType ? declared : null };
 
     /// <summary>True for columns that <c>*</c> leaves out (<c>_rowid</c>, <c>bucket_id</c>).</summary>
     public bool IsHidden { get; init; }
@@ -156,8 +156,8 @@ public sealed class TableIndex
     /// <summary>False for one of <see cref="TableDef.UnbuiltIndexes"/>.</summary>
     public bool IsBuilt => Options.Definition?.UnbuiltName is null;
 
-    /// <summary>Null unless it has an expression or a predicate. Bound when first needed, by the snapshot that the table belongs to.</summary>
-    internal Lazy<IndexExpressions>? Expressions { get; init; }
+    /// <summary>Null unless it has an expression or a predicate.</summary>
+    internal ComputedIndex? Computed { get; init; }
 
     /// <summary>The part that holds one of <see cref="Keys"/>.</summary>
     public IndexPart PartOf(int key) => Parts[IsPartial ? key + 1 : key];
@@ -220,7 +220,7 @@ public sealed class TableDef : Relation
     public IEnumerable<TableIndex> AllIndexes => UnbuiltIndexes.Count == 0 ? Indexes : Indexes.Concat(UnbuiltIndexes).OrderBy(index => index.Storage.Id);
 
     /// <summary>The partial and expression indexes that are built.</summary>
-    internal TableIndex[] ComputedIndexes => computedIndexes ??= [.. Indexes.Where(index => index.Expressions is not null)];
+    internal TableIndex[] ComputedIndexes => computedIndexes ??= [.. Indexes.Where(index => index.Computed is not null)];
 
     private TableIndex[]? computedIndexes;
 
@@ -245,9 +245,9 @@ public sealed class TableDef : Relation
     public string ReplicaIdentity { get; init; } = TableMarks.Default;
 
     /// <summary>In the order of their names, in which they fire.</summary>
-    internal IReadOnlyList<Routines.StoredTrigger> Triggers { get; init; } = [];
+    internal IReadOnlyList<StoredTrigger> Triggers { get; init; } = [];
 
-    /// <summary>The view that it stands for (<see cref="Routines.ViewTriggers"/>); null for a table.</summary>
+    /// <summary>The view that it stands for (<see cref="ViewTriggers"/>); null for a table.</summary>
     internal ViewDef? View { get; init; }
 
     /// <summary>PARTITION BY, with <c>range</c>, <c>list</c> or <c>hash</c> as its method; null for a table that is not partitioned.</summary>
@@ -292,8 +292,8 @@ public sealed class TableDef : Relation
     /// <summary>Name of the PRIMARY KEY constraint when the user declared one, else null (hidden row id).</summary>
     public string? PrimaryKeyName { get; init; }
 
-    /// <summary>The columns' default expressions, bound when first needed; part of the snapshot that the table belongs to.</summary>
-    internal BoundExpression[]? DefaultCache { get; set; }
+    /// <summary>Belongs to <c>BoundForms</c>.</summary>
+    internal object? BoundForm { get; set; }
 
     public TableIndex? PrimaryIndex => Indexes.Count > 0 && Indexes[0].IsPrimary ? Indexes[0] : null;
 
@@ -376,7 +376,7 @@ public sealed class VirtualScanContext
     internal IReadOnlyList<BroughtRows> Brought { get; init; } = [];
 
     /// <summary>Rows that places have sent for the fragment that runs; null when there are none.</summary>
-    internal ReceivedRows? Exchanged { get; init; }
+    internal IReceivedRows? Exchanged { get; init; }
 }
 
 /// <summary>A relation that is computed: pg_catalog and information_schema.</summary>

@@ -1,9 +1,7 @@
+using Picodata.Sql.Parsing;
 using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
-
-/// <summary>Which statements a policy is about.</summary>
-public enum PolicyCommand : byte { All, Select, Insert, Update, Delete }
 
 /// <summary>A policy of a table, as CREATE POLICY has made it.</summary>
 /// <param name="IsPermissive">One permissive policy has to let a row pass, and all restrictive ones.</param>

@@ -11,7 +11,7 @@ namespace Picodata.Sql;
 /// <param name="Database">Oid of its database; 0 for pg_catalog and information_schema, which are in all.</param>
 public sealed record SchemaDef(uint Oid, string Name, uint Owner, uint Database)
 {
-    internal const string Prefix = "sql:schema:", TemporaryPrefix = "pg_temp_";
+    internal const string TemporaryPrefix = "pg_temp_";
 
     public static readonly SchemaDef PgCatalog = new(CatalogOids.PgCatalog, "pg_catalog", UserCatalog.Admin, 0) { IsOpen = true };
     public static readonly SchemaDef InformationSchema = new(CatalogOids.InformationSchema, "information_schema", UserCatalog.Admin, 0) { IsOpen = true };
@@ -27,7 +27,7 @@ public sealed record SchemaDef(uint Oid, string Name, uint Owner, uint Database)
     /// <summary>It is one session's, and ends with it.</summary>
     public bool IsTemporary => Name.StartsWith(TemporaryPrefix, StringComparison.Ordinal);
 
-    internal static string Key(uint oid) => $"{Prefix}{oid}";
+    internal static string Key(uint oid) => CatalogKey.Schema.With(oid);
 
     internal ReadOnlyMemory<byte> ToRow() => new RowBuilder(2).Text(Key(Oid)).Map(5)
         .Text("name").Text(Name).Text("owner").Number(Owner).Text("database").Number(Database).Text("comment").TextOrNil(Comment).Text("open").Bool(IsOpen).Row();

@@ -1,5 +1,4 @@
 using Picodata.Core;
-using Picodata.Storage;
 using Picodata.Storage.Files;
 
 namespace Picodata.Sql;
@@ -8,8 +7,6 @@ namespace Picodata.Sql;
 /// <param name="Type">Null when the bounds tell it.</param>
 internal sealed record SequenceNotes(SqlType? Type, string? Comment)
 {
-    public const string Prefix = "sql:sequence-notes:";
-
     public static readonly SequenceNotes None = new(null, null);
 
     /// <summary>The type whose limit a sequence has, else bigint.</summary>
@@ -29,19 +26,5 @@ internal sealed record SequenceNotes(SqlType? Type, string? Comment)
     {
         row.ReadArrayHead();
         return new SequenceNotes(SqlType.ByOid(row.ReadUInt32()), TableExtras.ReadNullable(ref row));
-    }
-
-    /// <summary>While a member runs an older version nothing is kept.</summary>
-    public void Put(DdlContext context, uint sequenceId)
-    {
-        string key = $"{Prefix}{sequenceId}";
-        if (this == None || !context.AllMembersAreCurrent)
-        {
-            context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(key));
-        }
-        else
-        {
-            context.Writer.Put(SystemSpaces.Schema, RowBuilder.Key(key), new RowBuilder(2).Text(key).Array(2).Number(Type?.Oid ?? 0).TextOrNil(Comment).Row());
-        }
     }
 }

@@ -43,7 +43,7 @@ internal sealed record TableExtras
     /// <summary>Kept as <c>awaits</c>, only while the table waits for its rows (<see cref="WaitingTables"/>).</summary>
     public string? AwaitedBackup { get; init; }
 
-    public static string Key(uint spaceId) => $"sql:table:{spaceId}";
+    public static string Key(uint spaceId) => CatalogKey.Table.With(spaceId);
 
     /// <summary>The row of <c>_schema</c>.</summary>
     public ReadOnlyMemory<byte> ToRow(uint spaceId)

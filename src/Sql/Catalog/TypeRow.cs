@@ -8,7 +8,7 @@ internal enum TypeKind { Enum = 'e', Domain = 'd', Composite = 'c' }
 
 /// <summary>A value of an enum.</summary>
 /// <param name="Id">Gives its oid.</param>
-/// <param name="Key">What rows hold in its place (<see cref="Types.EnumKeys"/>). It never changes.</param>
+/// <param name="Key">What rows hold in its place (<see cref="EnumKeys"/>). It never changes.</param>
 /// <param name="SortOrder">pg_enum.enumsortorder; nothing is sorted by it.</param>
 internal sealed record EnumLabel(uint Id, string Text, byte[] Key, float SortOrder);
 
@@ -31,9 +31,6 @@ internal sealed record TypeAttribute(string? Name, string Type, int Modifier, st
 /// </summary>
 internal sealed record TypeRow(uint Id, TypeKind Kind, uint SchemaOid, string Name, uint Owner)
 {
-    public const string Prefix = "sql:type:";
-    public const string LastIdKey = "sql:type-id";
-
     /// <summary>Ids end here, and so do their oids before those of other things begin.</summary>
     public const uint MostIds = 1 << 25;
 
@@ -54,7 +51,14 @@ internal sealed record TypeRow(uint Id, TypeKind Kind, uint SchemaOid, string Na
 
     public IReadOnlyList<TypeAttribute> Attributes { get; init; } = [];
 
-    public string Key => Prefix + Id.ToString(CultureInfo.InvariantCulture);
+    public CatalogKind CatalogKind => Kind switch
+    {
+        TypeKind.Enum => CatalogKind.Enum,
+        TypeKind.Domain => CatalogKind.Domain,
+        _ => CatalogKind.CompositeType,
+    };
+
+    public string Key => CatalogKey.Type.With(Id);
 
     /// <summary>The oid of a type, a label or a check. That of a type is followed by its array's, then by its row's in pg_class.</summary>
     public static uint OidOf(uint id) => CatalogOids.FirstUser + (1u << 30) + (1u << 28) + (id * 4);
@@ -98,7 +102,7 @@ internal sealed record TypeRow(uint Id, TypeKind Kind, uint SchemaOid, string Na
     {
         var reader = new MsgPackReader(tuple);
         reader.ReadArrayHead();
-        var type = new TypeRow(uint.Parse(reader.ReadString().AsSpan(Prefix.Length), CultureInfo.InvariantCulture), TypeKind.Enum, CatalogOids.Public, "", 0);
+        var type = new TypeRow(uint.Parse(reader.ReadString().AsSpan(CatalogKey.Type.Prefix.Length), CultureInfo.InvariantCulture), TypeKind.Enum, CatalogOids.Public, "", 0);
         for (int left = reader.ReadMapHead(); left > 0; left--)
         {
             type = reader.ReadString() switch

@@ -1,7 +1,5 @@
 using System.Globalization;
 using Picodata.Core;
-using Picodata.Sql.Types;
-using Picodata.Storage;
 
 namespace Picodata.Sql;
 
@@ -9,8 +7,6 @@ namespace Picodata.Sql;
 internal sealed class UserTypes
 {
     public static readonly UserTypes None = new([], new Namespaces());
-
-    private static readonly KeyRange Rows = new(RowBuilder.Key(TypeRow.Prefix), true, RowBuilder.Key(TypeRow.Prefix + "~"), false);
 
     private readonly List<byte[]> tuples;
     private readonly Namespaces namespaces;
@@ -33,21 +29,9 @@ internal sealed class UserTypes
     /// <summary>These and the built-in types, arrays included, by <see cref="SqlType.StoredName"/>.</summary>
     public IReadOnlyDictionary<string, SqlType> ByStoredName => byStoredName;
 
-    /// <summary>Reads the types that a transaction sees; gives <paramref name="former"/> when they are those.</summary>
-    public static UserTypes Load(Transaction transaction, Namespaces namespaces, UserTypes former)
-    {
-        var tuples = new List<byte[]>();
-        if (transaction.Schema.Space(SystemSpaces.Schema)?.Primary is not null)
-        {
-            using IndexCursor cursor = transaction.OpenCursor(SystemSpaces.Schema, 0, Rows, false);
-            while (cursor.MoveNext())
-            {
-                tuples.Add(cursor.Current.ToArray());
-            }
-        }
-
-        return former.Has(tuples) && former.All.All(type => type.Schema == SchemaOf(type.Row, namespaces)) ? former : new UserTypes(tuples, namespaces);
-    }
+    /// <summary>The types of these rows; <paramref name="former"/> when they are those.</summary>
+    public static UserTypes Of(List<byte[]> tuples, Namespaces namespaces, UserTypes former) =>
+        former.Has(tuples) && former.All.All(type => type.Schema == SchemaOf(type.Row, namespaces)) ? former : new UserTypes(tuples, namespaces);
 
     /// <summary>True when both have the same definitions.</summary>
     public bool IsSameAs(UserTypes other) => ReferenceEquals(this, other) || Has(other.tuples);

@@ -1,6 +1,4 @@
 using System.Globalization;
-using Picodata.Core;
-using Picodata.Sql.Functions;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 
@@ -15,7 +13,7 @@ namespace Picodata.Sql;
 /// </summary>
 internal static class WidenedColumns
 {
-    public const string Prefix = "sql:wide:";
+    public static string Prefix => CatalogKey.WidenedColumn.Prefix;
 
     /// <summary>The column that a key stands for.</summary>
     public static (uint Space, int Ordinal) ColumnOf(string key)
@@ -37,28 +35,5 @@ internal static class WidenedColumns
 
             transaction.StopWaiting();
         }
-    }
-
-    /// <summary>Removes the rows of a column, or of all columns when <paramref name="ordinal"/> is null.</summary>
-    public static void Delete(DdlContext context, TableDef table, int? ordinal = null)
-    {
-        string prefix = ordinal is null ? $"{Prefix}{table.SpaceId}:" : $"{Prefix}{table.SpaceId}:{ordinal}:";
-        foreach (string key in context.State.WidenedKeys.Where(key => key.StartsWith(prefix, StringComparison.Ordinal)))
-        {
-            context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(key));
-        }
-    }
-
-    /// <summary>A view with the types that its query has now.</summary>
-    public static ViewDef Follow(ViewDef view, CatalogSnapshot catalog)
-    {
-        var binder = new Binder(catalog.OfTextsIn(catalog.SchemaOf(view).Database), FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default));
-        if (ViewDdl.TryBind(binder, view)?.ResultColumns is not { } results || results.Count != view.Columns.Count)
-        {
-            return view;
-        }
-
-        ColumnDef[] columns = [.. view.Columns.Select((column, i) => column with { Type = Binder.ViewColumnType(column.Type, results[i].Type) })];
-        return new ViewDef { Oid = view.Oid, Schema = view.Schema, SchemaOid = view.SchemaOid, Name = view.Name, StoredName = view.StoredName, Owner = view.Owner, Text = view.Text, Options = view.Options, Columns = columns };
     }
 }

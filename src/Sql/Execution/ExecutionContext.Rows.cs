@@ -37,7 +37,7 @@ public sealed partial class ExecutionContext
     internal MotionLimit Motion { get; set; }
 
     /// <summary>Runs this instance's own part of fragments; null where plans have none.</summary>
-    internal SqlEngine? Fragments { get; set; }
+    internal ILocalFragments? Fragments { get; set; }
 
     internal bool TryGet(uint spaceId, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple) => Spread?.Find(spaceId) is { } table
         ? Spread.Transaction.TryGet(table, indexId, key, out tuple)

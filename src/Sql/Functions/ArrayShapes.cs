@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Execution;
 
 namespace Picodata.Sql.Functions;
 
@@ -31,7 +32,7 @@ internal static class ArrayShapes
     internal static Datum Stack(Datum[] arrays) =>
         Array.Exists(arrays, array => array.IsNull) ? throw new DbException(SqlStates.NullValueNotAllowed, "cannot accumulate null arrays")
         : arrays[0].AsArray.Elements.Length == 0 ? throw Misfit("cannot accumulate empty arrays")
-        : Datum.Array(Execution.ArrayEvaluator.Nest(arrays, arrays[0].AsArray.ElementType));
+        : Datum.Array(Nest(arrays, arrays[0].AsArray.ElementType));
 
     /// <summary>
     /// A copy with <paramref name="values"/> in the places that the subscripts name; a missing end is that of the array.
@@ -136,4 +137,27 @@ internal static class ArrayShapes
     internal static DbException WrongCount() => Misfit("wrong number of array subscripts");
 
     private static DbException Misfit(string message) => new(SqlStates.ArraySubscriptError, message);
+
+    /// <summary>Puts arrays of equal shape side by side as one with a dimension more.</summary>
+    public static DatumArray Nest(Datum[] arrays, SqlType elementType)
+    {
+        int[]? shape = null;
+        var all = new List<Datum>();
+        foreach (Datum array in arrays)
+        {
+            int[] lengths = array.IsNull ? [] : array.AsArray.Lengths;
+            if (shape is not null && (!lengths.AsSpan().SequenceEqual(shape) || (shape.Length > 0 && !array.AsArray.LowerBounds.SequenceEqual(arrays[0].AsArray.LowerBounds))))
+            {
+                throw new DbException(SqlStates.ArraySubscriptError, "multidimensional arrays must have array expressions with matching dimensions");
+            }
+
+            shape = lengths;
+            CheckDimensions(shape.Length + 1);
+            all.AddRange(array.IsNull ? [] : array.AsArray.Elements);
+        }
+
+        return shape is null || shape.Length == 0
+            ? DatumArray.Of(elementType)
+            : new DatumArray(elementType, [.. all], [arrays.Length, .. shape], [1, .. arrays[0].AsArray.LowerBounds]);
+    }
 }

@@ -19,6 +19,7 @@ internal static class BuiltInFunctions
         TimeTzFunctions.Add(builder);
         ComparisonFunctions.Add(builder);
         MathFunctions.Add(builder);
+        OperatorFunctions.Add(builder);
         DateTimeFunctions.Add(builder);
         DateTimeParts.Add(builder);
         FormattingFunctions.Add(builder);
@@ -30,10 +31,10 @@ internal static class BuiltInFunctions
         RangeFunctions.Add(builder);
         EnumFunctions.Add(builder);
         SessionFunctions.Add(builder);
-        TextSearch.VectorFunctions.Add(builder);
-        TextSearch.QueryFunctions.Add(builder);
-        TextSearch.DocumentFunctions.Add(builder);
-        TextSearch.TokenFunctions.Add(builder);
+        VectorFunctions.Add(builder);
+        QueryFunctions.Add(builder);
+        DocumentFunctions.Add(builder);
+        TokenFunctions.Add(builder);
         SetFunctions.Add(builder);
         Aggregates.Add(builder);
         StatisticAggregates.Add(builder);

@@ -44,7 +44,7 @@ public static class CastTable
 
         if (!Casts.TryGetValue((source.Oid, target.Oid), out Cast? cast))
         {
-            cast = (UserType.Of(source) ?? UserType.Of(target)) is { } defined
+            cast = (IDefinedCasts.Of(source) ?? IDefinedCasts.Of(target)) is { } defined
                 ? defined.Casts.GetOrAdd((source, target), static pair => DeriveComposite(pair.Source, pair.Target) ?? Derive(pair.Source, pair.Target))
                 : Derived.GetOrAdd((source.Oid, target.Oid), static (_, pair) => Derive(pair.source, pair.target), (source, target));
         }
@@ -98,8 +98,8 @@ public static class CastTable
 
     /// <summary>A composite value is a record as it is; a record becomes one when its fields fit.</summary>
     private static Cast? DeriveComposite(SqlType source, SqlType target) =>
-        source.Definition is CompositeType && target == SqlType.Record ? new Cast(source, target, CastContext.Implicit, null)
-        : source == SqlType.Record && target.Definition is CompositeType composite
+        source.Definition is ICompositeType && target == SqlType.Record ? new Cast(source, target, CastContext.Implicit, null)
+        : source == SqlType.Record && target.Definition is ICompositeType composite
             ? new Cast(source, target, CastContext.Implicit, (value, evaluation) => composite.Convert(value, evaluation)) { Volatility = Volatility.Stable }
             : null;
 
@@ -218,9 +218,9 @@ public static class CastTable
         return type.Kind switch
         {
             DatumKind.Numeric => Datum.Numeric(FitNumeric(value.AsNumeric, modifier)),
-            DatumKind.Timestamp => Datum.Timestamp(Calendar.IsFinite(value.AsMicroseconds) ? RoundMicros(value.AsMicroseconds, modifier) : value.AsMicroseconds),
+            DatumKind.Timestamp => Datum.Timestamp(Calendar.IsFinite(value.AsMicroseconds) ? Calendar.RoundMicros(value.AsMicroseconds, modifier) : value.AsMicroseconds),
             DatumKind.Custom => ((CustomCodec)TypeCodec.For(type)).Fit(value, modifier, isExplicit),
-            DatumKind.Time => Datum.Time(RoundMicros(value.AsMicroseconds, modifier)),
+            DatumKind.Time => Datum.Time(Calendar.RoundMicros(value.AsMicroseconds, modifier)),
             DatumKind.Interval => Datum.Interval(IntervalFields.Fit(value.AsInterval, modifier)),
             DatumKind.Array => Datum.Array(FitElements(type.Element!, value.AsArray, modifier, isExplicit)),
             DatumKind.Text when type == SqlType.Varchar || type == SqlType.Bpchar => Datum.Text(FitText(type, value.AsText, modifier - 4, isExplicit)),
@@ -254,17 +254,6 @@ public static class CastTable
         }
 
         return rounded;
-    }
-
-    private static long RoundMicros(long micros, int digits)
-    {
-        if (digits >= 6)
-        {
-            return micros;
-        }
-
-        long unit = (long)Math.Pow(10, 6 - digits);
-        return Math.Sign(micros) * ((Math.Abs(micros) + unit / 2) / unit * unit);
     }
 
     private static string FitText(SqlType type, string text, int length, bool isExplicit)

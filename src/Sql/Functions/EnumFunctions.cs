@@ -1,5 +1,4 @@
 using Picodata.Core;
-using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Functions;
 
@@ -15,18 +14,18 @@ internal static class EnumFunctions
         Add(builder, "enum_range", [element, element], SqlType.AnyArray, (type, ends) => Range(type, ends[0], ends[1]));
     }
 
-    private static void Add(FunctionBuilder builder, string name, SqlType[] parameters, SqlType result, Func<EnumType, ReadOnlySpan<Datum>, Datum> body) => builder.Generic(
+    private static void Add(FunctionBuilder builder, string name, SqlType[] parameters, SqlType result, Func<IEnumType, ReadOnlySpan<Datum>, Datum> body) => builder.Generic(
         name, parameters, result,
-        (types, _) => types[0].Definition is EnumType type
+        (types, _) => types[0].Definition is IEnumType type
             ? (arguments, _) => body(type, arguments)
             : throw new DbException(SqlStates.UndefinedFunction, $"function {FunctionTable.Signature(name, types)} does not exist", hint: "Cast the argument to an enum."),
         isStrict: false, volatility: Volatility.Stable);
 
-    private static Datum End(EnumType type, Index end) => type.Values.Count > 0
+    private static Datum End(IEnumType type, Index end) => type.Values.Count > 0
         ? Datum.Custom(type.Values[end])
         : throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"enum {type.DisplayName} contains no values");
 
-    private static Datum Range(EnumType type, Datum first, Datum last) => Datum.Array(DatumArray.Of(
+    private static Datum Range(IEnumType type, Datum first, Datum last) => Datum.Array(DatumArray.Of(
         type.Type,
-        [.. type.Values.Where(value => (first.IsNull || value.CompareTo(first.As<EnumValue>()) >= 0) && (last.IsNull || value.CompareTo(last.As<EnumValue>()) <= 0)).Select(Datum.Custom)]));
+        [.. type.Values.Where(value => (first.IsNull || value.CompareTo(first.As<CustomValue>()) >= 0) && (last.IsNull || value.CompareTo(last.As<CustomValue>()) <= 0)).Select(Datum.Custom)]));
 }

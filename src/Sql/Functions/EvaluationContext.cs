@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Execution;
 using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Functions;
@@ -16,16 +17,6 @@ public interface ISequenceAccess
     long LastValue();
 
     void SetValue(uint sequenceOid, long value, bool isCalled);
-}
-
-/// <summary>Session settings as SQL functions reach them; implemented by the session.</summary>
-public interface ISettingsAccess
-{
-    /// <summary>Value of a setting as SHOW prints it, or null when there is no such setting.</summary>
-    string? Get(string name);
-
-    /// <summary>SET or SET LOCAL, of null to the default; 42704 for unknown names, 22023 for bad values.</summary>
-    void Set(string name, string? value, bool isLocal);
 }
 
 /// <summary>Who runs a statement and where.</summary>
@@ -57,11 +48,6 @@ public sealed class EvaluationContext
     private Dictionary<Type, object>? features;
 
     public EvaluationContext(TypeContext types) => Types = types;
-
-    /// <summary>Told the table and the ordinal when the statement has changed the catalog by <see cref="WidenedColumns"/>.</summary>
-    internal Action<TableDef, int>? ColumnWidened { get; init; }
-
-    internal PendingChecks? PendingChecks { get; init; }
 
     /// <summary>Settings for text forms of values; time zone.</summary>
     public TypeContext Types { get; }
@@ -102,11 +88,24 @@ public sealed class EvaluationContext
     /// <summary>Gives functions registered by other rooms (pg_catalog's) the object that they work on.</summary>
     public void SetFeature<T>(T feature) where T : class => (features ??= [])[typeof(T)] = feature;
 
-    /// <summary>The object put in by <see cref="SetFeature{T}"/>; 0A000 when the session has none.</summary>
+    /// <summary>The object put in by <see cref="SetFeature{T}"/>, by its type or by an interface of a lower layer; 0A000 when the session has none.</summary>
     public T Feature<T>() where T : class =>
         features is not null && features.TryGetValue(typeof(T), out object? feature)
             ? (T)feature
-            : throw new DbException(SqlStates.FeatureNotSupported, $"{typeof(T).Name} is not available here");
+            : FindImplementation<T>() ?? throw new DbException(SqlStates.FeatureNotSupported, $"{typeof(T).Name} is not available here");
+
+    private T? FindImplementation<T>() where T : class
+    {
+        foreach ((_, object feature) in features ?? [])
+        {
+            if (feature is T found)
+            {
+                return found;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>The object put in by <see cref="SetFeature{T}"/>, or null.</summary>
     internal T? FindFeature<T>() where T : class => (T?)features?.GetValueOrDefault(typeof(T));

@@ -1,3 +1,5 @@
+using Picodata.Sql.Types;
+
 namespace Picodata.Sql.Functions;
 
 /// <summary>What functions keep between statements for all sessions of the process.</summary>

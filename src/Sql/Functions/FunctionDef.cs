@@ -90,7 +90,7 @@ public sealed class FunctionDef
     public bool IsOperator { get; init; }
 
     /// <summary>The stored function that it calls; null for a built-in one.</summary>
-    internal Routines.CalledFunction? Stored { get; init; }
+    internal IStoredCall? StoredCall { get; init; }
 }
 
 /// <summary>
@@ -118,7 +118,7 @@ public sealed class ResolvedFunction
     public Volatility Volatility => Definition.Volatility;
 
     /// <summary>As it was declared: a stored function is at most stable for the planner.</summary>
-    public bool IsImmutable => (Definition.Stored?.Function.Volatility ?? Volatility) == Volatility.Immutable;
+    public bool IsImmutable => (Definition.StoredCall?.Volatility ?? Volatility) == Volatility.Immutable;
 
     public Intrinsic Intrinsic => Definition.Intrinsic;
 

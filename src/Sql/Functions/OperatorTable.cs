@@ -46,7 +46,7 @@ public static class OperatorTable
     private static Overloads.Verdict Choose(string name, SqlType left, SqlType right, out ResolvedFunction? chosen)
     {
         FunctionDef[] candidates = BinaryOperators.GetValueOrDefault(name == "!=" ? "<>" : name, []);
-        if ((left.Definition ?? right.Definition) is Types.EnumType labels && labels.Comparisons.TryGetValue(name == "!=" ? "<>" : name, out FunctionDef? comparison))
+        if ((left.Definition ?? right.Definition) is IEnumType labels && labels.Comparisons.TryGetValue(name == "!=" ? "<>" : name, out FunctionDef? comparison))
         {
             candidates = [comparison];
         }
@@ -80,7 +80,7 @@ public static class OperatorTable
         StackGuard.Check();
         return type.IsArray
             ? IsOrdered(type.Element!)
-            : type.Definition is Types.CompositeType composite ? composite.Fields.All(field => IsOrdered(field.Type))
+            : type.Definition is ICompositeType composite ? composite.Columns.All(field => IsOrdered(field.Type))
             : Types.TypeCodec.For(type) is Types.CustomCodec custom ? custom.IsOrdered
             : type.Kind != DatumKind.Null && type != SqlType.Json && type != SqlType.PgNodeTree && type != SqlType.AclItem;
     }

@@ -1,5 +1,4 @@
 using Picodata.Core;
-using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Functions;
 
@@ -118,43 +117,6 @@ internal static class SetFunctions
             Columns = [("x", SqlType.AnyElement), ("n", SqlType.Int4)],
             Set = (a, _) => a[0].AsArray.Elements.Select((element, i) => new[] { element, Datum.Int(i + 1) }),
         });
-    }
-
-    /// <summary><c>unnest(a, b, ..)</c> in FROM: the arrays side by side, a column each; the shorter ones end in NULLs. A function for these types alone.</summary>
-    internal static BoundSetReturning UnnestTogether(BoundExpression[] arrays)
-    {
-        SqlType[] types = Array.ConvertAll(arrays, array => array.Type);
-        if (!Array.TrueForAll(types, type => type.IsArray))
-        {
-            throw new DbException(SqlStates.UndefinedFunction, $"function unnest({string.Join(", ", types.Select(type => type.DisplayName))}) does not exist");
-        }
-
-        var definition = new FunctionDef
-        {
-            Name = "unnest", Kind = FunctionKind.Set, Parameters = types, Result = SqlType.Record, IsStrict = false,
-            Columns = [.. types.Select(type => ("unnest", type.Element!))],
-            Set = (a, context) => UnnestTogether(Array.ConvertAll(a, array => array.IsNull ? [] : array.AsArray.Elements), context),
-        };
-        return new BoundSetReturning(new ResolvedFunction { Definition = definition, ArgumentTypes = types, ResultType = SqlType.Record }, arrays, SqlType.Record);
-    }
-
-    private static IEnumerable<Datum[]> UnnestTogether(Datum[][] arrays, EvaluationContext context)
-    {
-        var row = new Datum[arrays.Length];
-        for (int i = 0; i < arrays.Max(array => array.Length); i++)
-        {
-            if ((i & 1023) == 0)
-            {
-                context.ThrowIfCancelled();
-            }
-
-            for (int column = 0; column < row.Length; column++)
-            {
-                row[column] = i < arrays[column].Length ? arrays[column][i] : Datum.Null;
-            }
-
-            yield return row;
-        }
     }
 
     private static IEnumerable<Datum[]> Unnest(DatumArray array, EvaluationContext context)

@@ -1,5 +1,6 @@
 using System.Text;
 using Picodata.Core;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Parsing;
 
@@ -10,7 +11,7 @@ namespace Picodata.Sql.Parsing;
 internal static class BackslashStrings
 {
     /// <summary>Whether a text has to be rewritten.</summary>
-    public static bool AreIn(string sql, Functions.ISettingsAccess? settings) => sql.Contains('\\') && settings?.Get("standard_conforming_strings") == "off";
+    public static bool AreIn(string sql, ISettingsAccess? settings) => sql.Contains('\\') && settings?.Get("standard_conforming_strings") == "off";
 
     /// <summary>The text with the same values in standard strings, also in the bodies of functions and of DO. 42601 as from the lexer.</summary>
     /// <param name="depth">Of bodies in bodies.</param>

@@ -32,7 +32,9 @@ public sealed record FunctionOptions
     public IReadOnlyList<(string Name, IReadOnlyList<string>? Values)> Settings { get; init; } = [];
 }
 
-/// <summary>CREATE FUNCTION, and CREATE PROCEDURE other than Picodata's (<see cref="CreateProcedureStatement"/>).</summary>
+/// <summary>
+/// CREATE FUNCTION, CREATE AGGREGATE, and CREATE PROCEDURE other than Picodata's (<see cref="CreateProcedureStatement"/>).
+/// </summary>
 public sealed record CreateFunctionStatement(ObjectName Name, bool IsProcedure, bool OrReplace, IReadOnlyList<FunctionParameter> Parameters) : Statement
 {
     public bool IfNotExists { get; init; }
@@ -50,6 +52,9 @@ public sealed record CreateFunctionStatement(ObjectName Name, bool IsProcedure, 
     public bool HasStandardBody { get; init; }
 
     public FunctionOptions Options { get; init; } = new();
+
+    /// <summary>Null unless it is CREATE AGGREGATE.</summary>
+    public AggregateOptions? Aggregate { get; init; }
 }
 
 /// <summary>ALTER FUNCTION, PROCEDURE or ROUTINE: options, or one of RENAME TO, OWNER TO and SET SCHEMA.</summary>

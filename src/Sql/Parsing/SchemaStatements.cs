@@ -110,8 +110,6 @@ public sealed record CreateIndexStatement(string? Name, bool IsUnique, bool IfNo
     public bool IsConcurrent { get; init; }
 }
 
-public enum ObjectKind { Table, Index, View, MaterializedView, Sequence, Schema, Procedure, Function, User, Role, Database, Type, Domain, Extension, Trigger, Constraint, Column, Tablespace, Plugin, Routine }
-
 /// <summary>DROP of one or more objects of one kind.</summary>
 public sealed record DropStatement(ObjectKind Kind, IReadOnlyList<ObjectName> Names, bool IfExists, bool IsCascade) : Statement
 {

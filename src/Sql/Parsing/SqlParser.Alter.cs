@@ -1,5 +1,3 @@
-using Picodata.Core;
-
 namespace Picodata.Sql.Parsing;
 
 /// <summary>ALTER and DROP.</summary>
@@ -54,7 +52,7 @@ public sealed partial class SqlParser
             return ParseAlterPolicy(position);
         }
 
-        if (IsWord("function") || IsWord("procedure") || IsWord("routine") || IsWord("trigger"))
+        if (ObjectKinds.Routines.Any(routine => IsWord(routine.Word)) || IsWord("trigger"))
         {
             return AcceptWord("trigger") ? ParseAlterTrigger(position) : ParseAlterFunction(position);
         }
@@ -64,7 +62,7 @@ public sealed partial class SqlParser
             return TakeWord() == "schema" ? ParseAlterSchema(position) : ParseAlterDatabase(position);
         }
 
-        foreach (string kind in (ReadOnlySpan<string>)["extension", "plugin", "publication", "subscription", "materialized", "collation", "tablespace", "language", "aggregate", "operator", "foreign", "server", "statistics", "event", "large"])
+        foreach (string kind in ObjectKinds.NotAltered)
         {
             if (IsWord(kind))
             {
@@ -394,7 +392,7 @@ public sealed partial class SqlParser
         ObjectKind? kind = ParseDropKind();
         if (kind is null)
         {
-            foreach (string word in (ReadOnlySpan<string>)["rule", "cast", "operator", "aggregate", "collation", "server", "publication", "subscription", "language", "statistics", "event", "foreign", "text", "access", "owned", "conversion", "transform"])
+            foreach (string word in ObjectKinds.NotDropped)
             {
                 if (IsWord(word))
                 {
@@ -421,9 +419,9 @@ public sealed partial class SqlParser
         do
         {
             names.Add(ParseObjectName());
-            if (kind is ObjectKind.Procedure or ObjectKind.Function or ObjectKind.Routine && Kind == TokenKind.LeftParen)
+            if (ParseSignature(kind.Value) is { } inputs)
             {
-                types[names[^1]] = ParseInputTypes();
+                types[names[^1]] = inputs;
             }
         }
         while (Accept(TokenKind.Comma));
@@ -456,7 +454,7 @@ public sealed partial class SqlParser
             return ObjectKind.MaterializedView;
         }
 
-        foreach ((string word, ObjectKind other) in DropKinds)
+        foreach ((string word, ObjectKind other) in ObjectKinds.Words)
         {
             if (AcceptWord(word))
             {
@@ -466,13 +464,4 @@ public sealed partial class SqlParser
 
         return null;
     }
-
-    private static readonly (string Word, ObjectKind Kind)[] DropKinds =
-    [
-        ("index", ObjectKind.Index), ("view", ObjectKind.View), ("sequence", ObjectKind.Sequence), ("schema", ObjectKind.Schema),
-        ("procedure", ObjectKind.Procedure), ("function", ObjectKind.Function), ("role", ObjectKind.Role), ("database", ObjectKind.Database),
-        ("type", ObjectKind.Type), ("domain", ObjectKind.Domain), ("extension", ObjectKind.Extension), ("tablespace", ObjectKind.Tablespace),
-        ("plugin", ObjectKind.Plugin),
-        ("routine", ObjectKind.Routine),
-    ];
 }

@@ -237,7 +237,7 @@ public sealed partial class SqlParser
     // ---- types
 
     /// <summary><c>char</c> alone is <c>char(1)</c>, but not in front of a literal.</summary>
-    private TypeName ParseTypeName()
+    internal TypeName ParseTypeName()
     {
         bool isKeyword = Word is Keyword.Character or Keyword.Char or Keyword.NChar or Keyword.National;
         TypeName type = ParseWrittenType();

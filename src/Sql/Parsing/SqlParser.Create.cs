@@ -16,14 +16,14 @@ public sealed partial class SqlParser
             ExpectWord("replace");
         }
 
-        if (IsWord("procedure"))
+        if (ParseCreateRoutine(orReplace, position) is { } routine)
         {
-            return ParseAnyProcedure(orReplace, position);
+            return routine;
         }
 
-        if (IsWord("function") || IsWord("trigger") || Word == Keyword.Constraint)
+        if (IsWord("trigger") || Word == Keyword.Constraint)
         {
-            return IsWord("function") ? ParseCreateFunction(orReplace, position) : ParseCreateTrigger(orReplace, position);
+            return ParseCreateTrigger(orReplace, position);
         }
 
         bool isTemporary = AcceptTemporary();
@@ -93,7 +93,7 @@ public sealed partial class SqlParser
             return ParseCreateExtension();
         }
 
-        foreach (string kind in (ReadOnlySpan<string>)["rule", "cast", "operator", "aggregate", "collation", "tablespace", "server", "publication", "subscription", "plugin", "language", "statistics", "event", "foreign", "text", "access", "conversion"])
+        foreach (string kind in ObjectKinds.NotCreated)
         {
             if (IsWord(kind))
             {
@@ -363,7 +363,7 @@ public sealed partial class SqlParser
 
         if (isRecursive && columns.Count > 0)
         {
-            string self = SystemViews.Deparser.Identifier(name.Name), list = string.Join(", ", columns.Select(column => SystemViews.Deparser.Identifier(column.Name)));
+            string self = Identifiers.Quote(name.Name), list = string.Join(", ", columns.Select(column => Identifiers.Quote(column.Name)));
             text = $"WITH RECURSIVE {self} ({list}) AS ({text}) SELECT {list} FROM {self}";
             query = ParseQuery(text);
         }

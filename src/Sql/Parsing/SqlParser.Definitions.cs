@@ -7,13 +7,6 @@ public sealed partial class SqlParser
 {
     private static readonly string[] LikeOptions = ["comments", "compression", "constraints", "defaults", "generated", "identity", "indexes", "statistics", "storage"];
 
-    private static readonly string[] AbsentKinds =
-    [
-        "access method", "aggregate", "cast", "collation", "conversion", "event trigger", "extension", "foreign data wrapper", "foreign table",
-        "language", "materialized view", "operator", "operator class", "operator family", "publication", "rule", "server", "statistics",
-        "subscription", "tablespace", "text search configuration", "text search dictionary", "text search parser", "text search template",
-    ];
-
     private LikeClause ParseLikeClause(int at)
     {
         int position = Position;
@@ -168,7 +161,7 @@ public sealed partial class SqlParser
     private DropAbsentStatement? ParseDropAbsent(int position)
     {
         int start = _at;
-        foreach (string kind in AbsentKinds)
+        foreach (string kind in ObjectKinds.Absent)
         {
             if (kind.Split(' ').All(AcceptWord) && AcceptIfExists() && Kind is not (TokenKind.End or TokenKind.Semicolon))
             {

@@ -65,6 +65,13 @@ public sealed partial class SqlParser
 
     private bool BeginsStatement(int at) => at > 0 && (_tokens[at - 1].Kind == TokenKind.Semicolon || _tokens[at - 1].Keyword is Keyword.Begin or Keyword.Then or Keyword.Else);
 
+    /// <summary>Null when no kind of routine follows.</summary>
+    private Statement? ParseCreateRoutine(bool orReplace, int position) =>
+        IsWord("procedure") ? ParseAnyProcedure(orReplace, position)
+        : IsWord("function") ? ParseCreateFunction(orReplace, position)
+        : IsWord("aggregate") ? new AggregateParser(this).ParseCreate(orReplace, position)
+        : null;
+
     /// <summary>Picodata's procedure is one write that takes its parameters by number.</summary>
     private Statement ParseAnyProcedure(bool orReplace, int position) =>
         TryDialect(() => ParseCreateProcedure(orReplace, position), parsed =>
@@ -94,7 +101,7 @@ public sealed partial class SqlParser
         return function;
     }
 
-    private ObjectName ParseFunctionName()
+    internal ObjectName ParseFunctionName()
     {
         int position = Position;
         return Keywords.IsTypeFunction(Word) ? new ObjectName([TakeWord()]) { Position = position } : ParseObjectName();
@@ -211,7 +218,7 @@ public sealed partial class SqlParser
         return ParseSet() is SetStatement { Scope: SetScope.Session } set ? (set.Name, set.Values) : throw SyntaxError(in _tokens[start + 1]);
     }
 
-    private List<FunctionParameter> ParseFunctionParameters()
+    internal List<FunctionParameter> ParseFunctionParameters()
     {
         var parameters = new List<FunctionParameter>();
         Expect(TokenKind.LeftParen);
@@ -259,17 +266,21 @@ public sealed partial class SqlParser
     }
 
     /// <summary>The types that tell a function from others of its name: those of its inputs.</summary>
-    private List<TypeName> ParseInputTypes() =>
+    private List<TypeName> ParseInputTypes(bool isAggregate = false) =>
     [
-        .. ParseFunctionParameters().Where(parameter => parameter.Mode != 'o')
+        .. (isAggregate ? new AggregateParser(this).ParseParameters() : ParseFunctionParameters()).Where(one => one.Mode != 'o')
             .Select(parameter => parameter.Type.IsOfColumn ? throw Unsupported(parameter.Position, "%TYPE in the name of a function") : parameter.Type.Name),
     ];
 
+    /// <summary>The input types after the name of a routine; null when there is no list.</summary>
+    private List<TypeName>? ParseSignature(ObjectKind kind) => kind == ObjectKind.Aggregate ? ParseInputTypes(isAggregate: true)
+        : kind.IsRoutine() && Kind == TokenKind.LeftParen ? ParseInputTypes() : null;
+
     private Statement ParseAlterFunction(int position)
     {
-        ObjectKind kind = TakeWord() switch { "function" => ObjectKind.Function, "procedure" => ObjectKind.Procedure, _ => ObjectKind.Routine };
+        ObjectKind kind = ObjectKinds.Routine(TakeWord())!.Value;
         ObjectName name = ParseFunctionName();
-        var alter = new AlterFunctionStatement(kind, name, Kind == TokenKind.LeftParen ? ParseInputTypes() : null, new FunctionOptions(), null) { Position = position };
+        var alter = new AlterFunctionStatement(kind, name, ParseSignature(kind), new FunctionOptions(), null) { Position = position };
         if (AcceptWords("rename", "to"))
         {
             return alter with { Action = new RenameAction(ParseFunctionName() is { Schema: null } bare ? bare.Name : throw SyntaxError(in _tokens[_at - 2])) };
@@ -280,7 +291,7 @@ public sealed partial class SqlParser
             return alter with { Action = ParseAlterAction() };
         }
 
-        alter = alter with { Options = ParseFunctionOption(alter.Options) ?? throw SyntaxError() };
+        alter = alter with { Options = (kind == ObjectKind.Aggregate ? null : ParseFunctionOption(alter.Options)) ?? throw SyntaxError() };
         while (ParseFunctionOption(alter.Options) is { } more)
         {
             alter = alter with { Options = more };

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Parsing;
 

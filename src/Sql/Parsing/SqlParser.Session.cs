@@ -240,12 +240,13 @@ public sealed partial class SqlParser
 
         if (Word == Keyword.Interval)
         {
-            if (TryTypedLiteral() is not { Operand: LiteralExpr text } literal)
+            if (TryTypedLiteral() is not { Operand: LiteralExpr text } literal || literal.Type.Modifiers is [< 0, ..])
             {
                 throw SyntaxError();
             }
 
-            Interval offset = IntervalText.Parse(text.Value.AsText, Sql.TypeNames.Resolve(literal.Type).Modifier);
+            int? digits = literal.Type.Modifiers is [var given, ..] ? Math.Min(given, 6) : null;
+            Interval offset = IntervalText.Parse(text.Value.AsText, IntervalFields.Modifier(literal.Type.IntervalFields, digits));
             return offset is { Months: 0, Days: 0 }
                 ? [SessionTimeZone.Fixed((int)(offset.Microseconds / Calendar.MicrosPerSecond)).Name]
                 : throw ErrorAt(text.Position, "a time zone's interval must not have months or days", SqlStates.InvalidParameterValue);

@@ -52,7 +52,7 @@ public sealed partial class SqlParser
         }
     }
 
-    private DbException Unsupported(int position, string what) => ErrorAt(position, $"{what} is not supported", SqlStates.FeatureNotSupported);
+    internal DbException Unsupported(int position, string what) => ErrorAt(position, $"{what} is not supported", SqlStates.FeatureNotSupported);
 
     /// <summary>BACKUP reads its options itself.</summary>
     private void CheckOptions(Statement statement)
@@ -305,7 +305,7 @@ public sealed partial class SqlParser
     }
 
     /// <summary>A word, string or number as text, folded when it is a word.</summary>
-    private string OptionValue()
+    internal string OptionValue()
     {
         StackGuard.Check();
         switch (Kind)
@@ -467,7 +467,8 @@ public sealed partial class SqlParser
         }
 
         ObjectName name = ParseAnyName();
-        List<TypeName>? types = Kind == TokenKind.LeftParen ? ParseInputTypes() : null;
+        List<TypeName>? types = ObjectKinds.Routine(kind) is { } routine ? ParseSignature(routine)
+            : Kind == TokenKind.LeftParen ? ParseInputTypes() : null;
         if (Accept(Keyword.On))
         {
             if (IsWord("domain") && Peek(1).Keyword != Keyword.Is && Peek(1).Kind != TokenKind.Dot)

@@ -41,7 +41,7 @@ public sealed partial class SqlParser
         {
             if (AcceptWords("using", "ldap"))
             {
-                throw Unsupported(_tokens[_at - 1].Start + 1, "LDAP authentication");
+                return options with { Method = PasswordMethod.Ldap };
             }
 
             return Accept(Keyword.Null)
@@ -183,7 +183,7 @@ public sealed partial class SqlParser
                 values = ParseSettingValues();
             }
 
-            return new AlterUserStatement(name, isRole, UserOptions.None) { Position = position, SetParameter = parameter, ParameterValue = values.Count == 0 ? null : SessionPath.Join(parameter, values) };
+            return new AlterUserStatement(name, isRole, UserOptions.None) { Position = position, SetParameter = parameter, ParameterValue = values.Count == 0 ? null : SettingLists.Join(parameter, values) };
         }
 
         int start = _at;

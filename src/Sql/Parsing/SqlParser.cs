@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Picodata.Core;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Parsing;
 
@@ -65,7 +66,7 @@ public sealed partial class SqlParser
             throw new DbException(SqlStates.ProgramLimitExceeded, $"statement text is longer than {MaxLength} characters");
         }
 
-        Token[] tokens = Tokenize(sql);
+        Token[] tokens = TokenArrays.Tokenize(sql);
         try
         {
             return parse(new SqlParser(sql, tokens));
@@ -73,40 +74,6 @@ public sealed partial class SqlParser
         finally
         {
             TokenArrays.Return(tokens);
-        }
-    }
-
-    private static Token[] Tokenize(string sql)
-    {
-        Token[] tokens = TokenArrays.Rent(Math.Clamp(sql.Length / 4, 32, TokenArrays.MostPooled));
-        int count = 0;
-        var lexer = new Lexer(sql);
-        try
-        {
-            while (true)
-            {
-                if (count == tokens.Length)
-                {
-                    Token[] larger = TokenArrays.Rent(count * 2);
-                    tokens.AsSpan(0, count).CopyTo(larger);
-                    TokenArrays.Return(tokens);
-                    tokens = larger;
-                }
-
-                RunningStatement.ThrowIfCancelled(count);
-                tokens[count] = lexer.Next();
-                if (tokens[count].Kind == TokenKind.End)
-                {
-                    return tokens;
-                }
-
-                count++;
-            }
-        }
-        catch (DbException)
-        {
-            TokenArrays.Return(tokens);
-            throw;
         }
     }
 
@@ -156,13 +123,16 @@ public sealed partial class SqlParser
     }
 
     /// <summary>1-based position of the present token.</summary>
-    private int Position => _tokens[_at].Start + 1;
+    internal int Position => _tokens[_at].Start + 1;
 
     /// <summary>End of the token before the present one.</summary>
     private int PreviousEnd => _at == 0 ? 0 : _tokens[_at - 1].End;
 
+    /// <summary>The tokens from the present one on. Those after <see cref="TokenKind.End"/> have no meaning.</summary>
+    internal ReadOnlySpan<Token> Rest => _tokens.AsSpan(_at);
+
     /// <summary>The token some places ahead; never beyond the end.</summary>
-    private ref readonly Token Peek(int ahead)
+    internal ref readonly Token Peek(int ahead)
     {
         int at = _at;
         while (ahead-- > 0 && _tokens[at].Kind != TokenKind.End)
@@ -181,7 +151,7 @@ public sealed partial class SqlParser
         }
     }
 
-    private bool Accept(TokenKind kind)
+    internal bool Accept(TokenKind kind)
     {
         if (Kind != kind)
         {
@@ -203,7 +173,7 @@ public sealed partial class SqlParser
         return true;
     }
 
-    private void Expect(TokenKind kind)
+    internal void Expect(TokenKind kind)
     {
         if (!Accept(kind))
         {
@@ -250,7 +220,7 @@ public sealed partial class SqlParser
         return true;
     }
 
-    private void ExpectWord(string lower)
+    internal void ExpectWord(string lower)
     {
         if (!AcceptWord(lower))
         {
@@ -308,7 +278,7 @@ public sealed partial class SqlParser
     }
 
     /// <summary>Any word at all, reserved or not.</summary>
-    private string Label()
+    internal string Label()
     {
         if (Kind is not (TokenKind.Word or TokenKind.QuotedWord))
         {
@@ -461,6 +431,6 @@ public sealed partial class SqlParser
         token.Kind == TokenKind.End ? "syntax error at end of input" : $"syntax error at or near \"{TextPosition.Excerpt(_sql, token.Start, token.End)}\"",
         position: TextPosition.InCharacters(_sql, token.Start + 1));
 
-    private DbException ErrorAt(int position, string message, string sqlState = SqlStates.SyntaxError) =>
+    internal DbException ErrorAt(int position, string message, string sqlState = SqlStates.SyntaxError) =>
         new(sqlState, message, position: TextPosition.InCharacters(_sql, position));
 }

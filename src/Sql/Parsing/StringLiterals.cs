@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Picodata.Core;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Parsing;
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using Picodata.Core;
 
 namespace Picodata.Sql.Parsing;
 
@@ -15,6 +16,41 @@ internal static class TokenArrays
         if (tokens.Length <= MostPooled)
         {
             ArrayPool<Token>.Shared.Return(tokens);
+        }
+    }
+
+    /// <summary>The tokens of a text, in an array that the caller returns.</summary>
+    public static Token[] Tokenize(string sql)
+    {
+        Token[] tokens = Rent(Math.Clamp(sql.Length / 4, 32, MostPooled));
+        int count = 0;
+        var lexer = new Lexer(sql);
+        try
+        {
+            while (true)
+            {
+                if (count == tokens.Length)
+                {
+                    Token[] larger = Rent(count * 2);
+                    tokens.AsSpan(0, count).CopyTo(larger);
+                    Return(tokens);
+                    tokens = larger;
+                }
+
+                RunningStatement.ThrowIfCancelled(count);
+                tokens[count] = lexer.Next();
+                if (tokens[count].Kind == TokenKind.End)
+                {
+                    return tokens;
+                }
+
+                count++;
+            }
+        }
+        catch (DbException)
+        {
+            Return(tokens);
+            throw;
         }
     }
 }

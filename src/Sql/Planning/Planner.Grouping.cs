@@ -1,6 +1,7 @@
 using Picodata.Core;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Plans;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 
@@ -90,11 +91,11 @@ public sealed partial class Planner
         return [.. found];
     }
 
-    /// <summary>Lists of DISTINCT values are sorted, as PostgreSQL's are.</summary>
-    private static IEnumerable<BoundSortKey> OrderOf(BoundAggregate call) =>
-        call is { IsDistinct: true, OrderBy.Count: 0 } && call.Function.Name.EndsWith("_agg", StringComparison.Ordinal)
-            ? [new BoundSortKey(call.Arguments[0], false, false)]
-            : call.OrderBy;
+    /// <summary>DISTINCT values are sorted, as in PostgreSQL, where the order can show: in lists and in user-defined aggregates.</summary>
+    private static IEnumerable<BoundSortKey> OrderOf(BoundAggregate call) => !call.IsDistinct || call.OrderBy.Count > 0 ? call.OrderBy
+        : call.Function.Definition.Stored is not null
+            ? call.Arguments.TakeWhile(one => OperatorTable.IsOrdered(one.Type)).Select(one => new BoundSortKey(one, false, false))
+        : call.Function.Name.EndsWith("_agg", StringComparison.Ordinal) ? [new BoundSortKey(call.Arguments[0], false, false)] : [];
 
     private void CollectAggregates(BoundExpression e, Layout input, Layout output, List<AggregateCall> calls) =>
         ExpressionRewriter.Visit(e, node =>

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Plans;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 
@@ -117,7 +118,7 @@ public sealed partial class Planner
     /// <summary>False where a semi-join does better: it need not read all of a single table.</summary>
     private bool IsShortList(BoundQuery query, BoundExpression column, Block block)
     {
-        if (query.Body is not BoundSelect { From: BoundTableSource inner } select || !CanMerge(query, select))
+        if (query.Body is not BoundSelect { From: BoundTableSource inner } select || !Conditions.CanMerge(query, select))
         {
             return true;
         }

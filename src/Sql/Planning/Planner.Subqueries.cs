@@ -24,15 +24,9 @@ public sealed partial class Planner
     /// <summary>Conditions on the rows of a query, whose outputs they name as columns of <paramref name="Range"/>.</summary>
     private sealed record Restriction(BoundRange Range, List<BoundExpression> Terms);
 
-    /// <summary>True for a query that only joins, filters and computes.</summary>
-    internal static bool CanMerge(BoundQuery query, BoundSelect select) =>
-        query is { Limit: null, Offset: null, Ctes.Count: 0, LockedTables.Count: 0 }
-        && select is { IsGrouped: false, IsDistinct: false, DistinctOn.Count: 0, HasWindows: false, HasSetReturning: false }
-        && select.Targets.All(target => !Conditions.IsVolatile(target.Expression));
-
     private bool ShouldMerge(BoundRange range, BoundQuery query, BoundSelect select, Block block)
     {
-        if (range.Presence is not null || !CanMerge(query, select))
+        if (range.Presence is not null || !Conditions.CanMerge(query, select))
         {
             return false;
         }

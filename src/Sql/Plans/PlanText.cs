@@ -21,7 +21,7 @@ internal static class PlanText
         BoundLocal => "value",
         BoundColumn column => column.Range.Alias + "." + column.Name,
         BoundCall call => Call(call),
-        BoundComparison comparison => $"({Of(comparison.Left)} {Operator(comparison.Operator)} {Of(comparison.Right)})",
+        BoundComparison comparison => $"({Of(comparison.Left)} {Conditions.Sign(comparison.Operator)} {Of(comparison.Right)})",
         BoundDistinctFrom distinct => $"({Of(distinct.Left)} IS {(distinct.Negated ? "NOT " : "")}DISTINCT FROM {Of(distinct.Right)})",
         BoundCast cast => $"({Of(cast.Operand)})::{cast.Type.Name}",
         BoundRelabel relabel => Of(relabel.Operand),
@@ -42,7 +42,7 @@ internal static class PlanText
         BoundGreatest greatest => $"{(greatest.IsLeast ? "LEAST" : "GREATEST")}({List(greatest.Operands)})",
         BoundNullIf nullIf => $"NULLIF({Of(nullIf.Value)}, {Of(nullIf.Condition)})",
         BoundQuantified quantified =>
-            $"({Of(quantified.Left)} {(quantified.Comparison is { } comparison ? Operator(comparison) : "op")} {(quantified.IsAll ? "ALL" : "ANY")} ({Of(quantified.Array)}))",
+            $"({Of(quantified.Left)} {(quantified.Comparison is { } comparison ? Conditions.Sign(comparison) : "op")} {(quantified.IsAll ? "ALL" : "ANY")} ({Of(quantified.Array)}))",
         BoundArray array => $"ARRAY[{List(array.Elements)}]",
         BoundSubscript subscript => Of(subscript.Array) + string.Concat(subscript.Indexes.Select(Subscript)),
         BoundRow row => $"ROW({List(row.Fields)})",
@@ -78,15 +78,5 @@ internal static class PlanText
         (not null, 1) => $"({call.Operator} {Of(call.Arguments[0])})",
         (not null, 2) => $"({Of(call.Arguments[0])} {call.Operator} {Of(call.Arguments[1])})",
         _ => $"{call.Function.Name}({List(call.Arguments)})",
-    };
-
-    public static string Operator(ComparisonOperator comparison) => comparison switch
-    {
-        ComparisonOperator.Equal => "=",
-        ComparisonOperator.NotEqual => "<>",
-        ComparisonOperator.Less => "<",
-        ComparisonOperator.LessOrEqual => "<=",
-        ComparisonOperator.Greater => ">",
-        _ => ">=",
     };
 }

@@ -1,6 +1,8 @@
 using Picodata.Core;
+using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Routines;
 

@@ -1,12 +1,13 @@
 using System.Runtime.CompilerServices;
 using Picodata.Core;
 using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql.Routines;
 
 /// <summary>Runs the functions, procedures and DO blocks of one session, and keeps their plans. Used by one thread at a time.</summary>
-internal sealed partial class RoutineCalls(IRoutineSession session, StatementMemory memory)
+internal sealed partial class RoutineCalls(IRoutineSession session, StatementMemory memory) : IRoutineCalls, ITriggerCalls
 {
     /// <summary>Calls inside of each other. The stack that is left may end them sooner.</summary>
     private const int MostDepth = 1000;
@@ -41,6 +42,8 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
         int width = called.Result.Type == SqlType.Record ? called.Result.Shape?.Types.Count ?? 0 : 0;
         return frame.Returned.Select(row => width == 0 ? [row] : row.IsNull ? new Datum[width] : row.AsRecord);
     }
+
+    public IDisposable Enter(StoredFunction function) => session.Enter(function, asksRight: true);
 
     /// <summary>Runs the body of DO.</summary>
     public void RunBlock(string body)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Picodata.Core;
 using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Plans;
 
@@ -169,7 +170,7 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
             return;
         }
 
-        CachedPlan? plan = SqlSession.IsData(planned.Statement) ? Session.PlanOf(planned) : null;
+        CachedPlan? plan = StatementKinds.IsData(planned.Statement) ? Session.PlanOf(planned) : null;
         if (plan is null || plan.Bound.Accesses.Any(access => access.Writes || access.Locks))
         {
             string what = plan is null ? "a utility statement" : plan.Plan.IsWrite ? plan.Tag.Split(' ')[0] : plan.Bound.HasWritingCtes ? "SELECT" : "SELECT FOR UPDATE";

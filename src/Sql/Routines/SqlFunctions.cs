@@ -1,6 +1,7 @@
 using Picodata.Core;
+using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
-using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Routines;
 
@@ -57,13 +58,6 @@ internal static class SqlFunctions
             }
         }
     }
-
-    /// <summary>The expression of a function that is nothing else; null for other bodies.</summary>
-    public static Expr? OnlyExpression(RoutineBody body) =>
-        body is { Block: null, Statements: [{ Statement: QueryStatement { Query: { With: null, OrderBy.Count: 0, Limit: null, Offset: null, Locking.Count: 0 } query } }] }
-        && query.Body is SelectBody { Items: [var item], From.Count: 0, Where: null, Having: null, GroupBy.Count: 0, Into: null }
-            ? item.Expr
-            : null;
 
     private const string NoQuery = "Function's final statement must be SELECT or INSERT/UPDATE/DELETE RETURNING.";
 

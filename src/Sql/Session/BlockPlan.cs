@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;

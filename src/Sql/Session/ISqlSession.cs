@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Commands;
 using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
@@ -11,40 +12,14 @@ public enum TransactionStatus : byte
     Failed = (byte)'E',
 }
 
-/// <summary>One column of a result, as RowDescription needs it.</summary>
-/// <param name="Name">Output name; duplicates are allowed.</param>
-/// <param name="Type">SQL type.</param>
-/// <param name="TypeModifier">pg_attribute.atttypmod, -1 when none.</param>
-/// <param name="TableOid">Oid of the table it comes from, 0 for expressions.</param>
-/// <param name="ColumnNumber">Attribute number in that table, 0 for expressions.</param>
-public sealed record ResultColumn(string Name, SqlType Type, int TypeModifier = -1, uint TableOid = 0, short ColumnNumber = 0)
-{
-    /// <summary>The column is an integer of another width now than the client was told when it prepared the statement.</summary>
-    public bool IsOutdated { get; init; }
-
-    /// <summary>0A000, at which drivers prepare the statement again.</summary>
-    public static DbException TypeChanged() => new(SqlStates.FeatureNotSupported, "cached plan must not change result type") { Routine = "RevalidateCachedQuery" };
-
-    /// <summary>An expression without an alias, which Picodata calls <c>col_N</c>.</summary>
-    internal bool IsUnnamed { get; init; }
-}
-
-/// <summary>Severity of a notice.</summary>
-public enum NoticeSeverity { Debug, Log, Info, Notice, Warning }
-
-/// <summary>A message that the client did not ask for.</summary>
-public sealed record Notice(NoticeSeverity Severity, string SqlState, string Message, string? Detail = null, string? Hint = null);
-
 /// <summary>
 /// Where a session puts what the client must see. Implemented by PgWire (frames) and by the admin console (tables).
 /// Calls are made by one thread at a time, in the order in which the client must see them. Nothing that is written
 /// may reach the client before the session calls <see cref="FlushAsync"/> or the call into the session returns: the
 /// session waits for durability first.
 /// </summary>
-public interface ISessionOutput
+public interface ISessionOutput : ICommandOutput
 {
-    void Notice(Notice notice);
-
     /// <summary>A setting that clients are told about has a new value.</summary>
     void ParameterStatus(string name, string value);
 
@@ -59,27 +34,6 @@ public interface ISessionOutput
     void EmptyQuery();
 
     void PortalSuspended();
-
-    /// <summary>COPY ... TO STDOUT begins; then <see cref="CopyData"/> per row, <see cref="CopyDone"/>, CommandComplete.</summary>
-    void CopyOut(bool binary, int columnCount);
-
-    void CopyData(ReadOnlySpan<byte> bytes);
-
-    void CopyDone();
-
-    /// <summary>COPY ... FROM STDIN begins. The session then reads with <see cref="ReadCopyDataAsync"/>.</summary>
-    void CopyIn(bool binary, int columnCount);
-
-    /// <summary>
-    /// The next piece of COPY data, cut anywhere; empty at CopyDone. Throws DbException 57014 on CopyFail. Flushes before it
-    /// blocks. The memory is valid until the next call.
-    /// </summary>
-    ValueTask<ReadOnlyMemory<byte>> ReadCopyDataAsync(CancellationToken cancel);
-
-    /// <summary>Bytes that wait to be sent; the session flushes between rows when there are many.</summary>
-    int PendingBytes { get; }
-
-    ValueTask FlushAsync(CancellationToken cancel);
 }
 
 /// <summary>A parsed and bound statement, named or not.</summary>
@@ -241,23 +195,31 @@ public interface ISqlSession : IAsyncDisposable
 public sealed record SessionOptions(string User, string Database, bool IsAdminSocket = false, string? RemoteAddress = null);
 
 /// <summary>What a client must prove, and what to check it against.</summary>
-public enum AuthenticationMethod { Md5, ScramSha256 }
+public enum AuthenticationMethod { Md5, ScramSha256, ClearText }
 
 /// <summary>How a user proves who he is. Who is unknown or cannot log in gets a method and a verifier that no password fits.</summary>
-/// <param name="Method">md5 or scram-sha256.</param>
+/// <param name="Method">Clear text is for LDAP, and has no secret.</param>
 /// <param name="Secret">
 /// md5: <c>md5</c> + 32 hex digits of md5(password + user). scram: <c>SCRAM-SHA-256$iterations:salt$StoredKey:ServerKey</c>.
 /// </param>
-public sealed record AuthenticationRequirement(AuthenticationMethod Method, string Secret);
+public sealed record AuthenticationRequirement(AuthenticationMethod Method, string Secret)
+{
+    /// <summary>The hint for a client that fails. It is the same for all names.</summary>
+    public string? Hint { get; init; }
+}
 
 /// <summary>Where a log-in comes from.</summary>
 /// <param name="Address">The client's address; null for a local socket.</param>
-public readonly record struct LoginOrigin(string? Address, bool IsHttp = false);
+/// <param name="IsPrivate">Every connection between the client and this instance uses TLS or loopback.</param>
+public readonly record struct LoginOrigin(string? Address, bool IsHttp = false, bool IsPrivate = false);
 
 /// <summary>The SQL engine over one database: makes sessions, knows the users.</summary>
 public interface ISqlEngine : IAsyncDisposable
 {
-    AuthenticationRequirement GetAuthentication(string user);
+    AuthenticationRequirement GetAuthentication(string user, LoginOrigin origin = default);
+
+    /// <summary>Judges the password itself, as <see cref="JudgeAsync"/> does; 57P03 if the LDAP server gives no verdict.</summary>
+    ValueTask<bool> ProveAsync(string user, string password, LoginOrigin origin);
 
     /// <summary>Judges the answer to <see cref="GetAuthentication"/>: counts failures and locks users out (auth_login_attempt_max). False: refused, and the client is not told why.</summary>
     /// <param name="fits">Whether the answer fits the requirement; called once.</param>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Picodata.Core;
 
 namespace Picodata.Sql;
@@ -21,8 +20,6 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
     public bool Contains(string name) => byName.ContainsKey(name);
 
     public PreparedStatement? Find(string name) => byName.GetValueOrDefault(name);
-
-    public bool TryGet(string name, [NotNullWhen(true)] out PreparedStatement? statement) => byName.TryGetValue(name, out statement);
 
     /// <summary>Takes the place of one with the same name. 53200 when there is no memory left for it.</summary>
     public void Put(PreparedStatement statement)

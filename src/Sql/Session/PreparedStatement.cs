@@ -1,32 +1,8 @@
 using Picodata.Core;
-using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
 using Picodata.Sql.Execution;
-using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
-
-/// <summary>A parsed statement that is planned when it is first needed and again when the catalog changes.</summary>
-internal sealed class PlannedStatement(Statement statement, SqlType?[] declared, string? cacheKey)
-{
-    public Statement Statement { get; } = statement;
-
-    /// <summary>Types of parameters that are fixed; null where they are to be inferred.</summary>
-    public SqlType?[] Declared { get; set; } = declared;
-
-    /// <summary>Key in the shared plan cache; null when the plan is not to be shared.</summary>
-    public string? CacheKey { get; } = cacheKey;
-
-    public CachedPlan? Plan { get; set; }
-
-    /// <summary>A foreign key runs it (<see cref="KeyStatements"/>): no rights are asked for, and no policy hides a row.</summary>
-    public bool IsOfKey { get; init; }
-
-    /// <summary>Null unless it stands in the body of a function.</summary>
-    public Routines.VariableBindings? Variables { get; init; }
-
-    /// <summary>Of CALL: the query for its arguments, when it has been needed.</summary>
-    public PlannedStatement? Arguments { get; set; }
-}
 
 /// <summary>A prepared statement, by Parse or by PREPARE.</summary>
 internal sealed class PreparedStatement(string name, string text, PlannedStatement planned) : IPreparedStatement
@@ -79,10 +55,8 @@ internal sealed class Portal(string name, PreparedStatement statement, Datum[] p
 
     public PortalState State { get; set; }
 
-    /// <summary>Rows still to come from the running statement; null when there are none.</summary>
-    public RowSource? Source { get; set; }
-
-    public ExecutionContext? Context { get; set; }
+    /// <summary>Its statement while that is open and may return more rows; else null.</summary>
+    public OpenStatement? Open { get; set; }
 
     /// <summary>Rows that were taken into memory.</summary>
     public List<Datum[]>? Kept { get; set; }

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Commands;
 using Picodata.Sql.Functions;
 using Picodata.Storage;
 
@@ -14,7 +15,8 @@ namespace Picodata.Sql;
 /// 3. An error in a block leaves it failed, with what its savepoints hold; an error outside of one leaves nothing.
 /// Used by one thread at a time.
 /// </summary>
-internal sealed class SessionTransaction(SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, SessionPath path)
+internal sealed class SessionTransaction(
+    SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, SessionPath path, DirectAdmission? direct) : ICommandTransaction
 {
     private sealed record SavepointEntry(string Name, long Stamp, TransactionMark Storage, int Elsewhere, int Settings, int AuditedChanges)
     {
@@ -25,30 +27,16 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         public int Channels { get; init; }
     }
 
+    private readonly TransactionBlock block = new(settings, onlyReads: engine.IsStandby && direct is null);
+    private readonly CatalogChanges changes = new();
+    private readonly DurableAnswers answers = new(engine.Database);
     private readonly List<SavepointEntry> savepoints = [];
-    private readonly List<AuditEvent> auditedChanges = [];
 
     /// <summary><see cref="WaitsForOwners"/> of each suspended statement, and the mark of <see cref="Channels"/> at its beginning.</summary>
     private readonly Stack<(bool WaitsForOwners, int Channels)> suspended = [];
-    private CatalogState? own;
-    private DbException? loss;
     private bool isStatementOpen;
     private bool hasCheckedMembers;
     private int channelsAtStatement;
-    private TransactionCharacteristics? modes;
-    private (int OfSettings, TransactionCharacteristics Modes) defaults = (-1, default);
-
-    /// <summary>Everything shown to the client so far rests on commits up to here.</summary>
-    private long shownLsn;
-
-    /// <summary>LSN that a commit of ours has to become durable at.</summary>
-    private long committedLsn;
-
-    /// <summary>The newest transaction has committed something, or may have. Otherwise a failed wait can be answered with 40001.</summary>
-    private bool mayHaveCommitted;
-
-    /// <summary>What the client is told next is what the cluster has decided, and nothing of this database's rows: true whatever becomes of this instance.</summary>
-    private bool restsOnClusterOnly;
 
     /// <summary>Storage's transaction; null while nothing has been read or written.</summary>
     public Transaction? Storage { get; private set; }
@@ -60,25 +48,34 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     public required SessionChannels Channels { get; init; }
 
     /// <summary>Its session runs direct statements: it may write where other sessions only read.</summary>
-    public bool IsDirect { get; init; }
+    public bool IsDirect { get; } = direct is not null;
+
+    public bool InBlock => block.IsOpen;
+
+    public bool IsFailed => block.IsFailed;
+
+    /// <inheritdoc cref="TransactionBlock.Modes"/>
+    public TransactionCharacteristics Modes { get => block.Modes; set => block.Modes = value; }
+
+    /// <inheritdoc cref="TransactionBlock.HasBegun"/>
+    public bool HasBegun => block.HasBegun;
+
+    public bool HasDdl => changes.HasDdl;
+
+    public bool HasUserChanges { get => changes.HasUserChanges; set => changes.HasUserChanges = value; }
+
+    public bool HasChangedParameters { get => changes.HasChangedParameters; set => changes.HasChangedParameters = value; }
+
+    public bool HasRestorePoint { get => changes.HasRestorePoint; set => changes.HasRestorePoint = value; }
+
+    public List<uint> DropAtCommit => changes.DropAtCommit;
 
     public bool IsStatementOpen => isStatementOpen;
 
-    /// <summary>BEGIN was said.</summary>
-    public bool InBlock { get; private set; }
+    /// <inheritdoc cref="TransactionBlock.IsAlone"/>
+    public bool IsAlone { get => block.IsAlone; set => block.IsAlone = value; }
 
-    /// <summary>Only the end of the block is accepted.</summary>
-    public bool IsFailed { get; private set; }
-
-    /// <summary>The session's defaults until the transaction begins, or is given others.</summary>
-    public TransactionCharacteristics Modes
-    {
-        get => modes ?? DefaultModes();
-        set => modes = value;
-    }
-
-    /// <summary>It has begun, or was given modes: it has to be ended.</summary>
-    public bool HasBegun => modes is not null;
+    public bool IsInAnyBlock => InBlock || !IsAlone;
 
     public bool IsReadOnly => Modes.IsReadOnly;
 
@@ -96,20 +93,8 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     /// <summary>Name of the newest savepoint; null when there is none.</summary>
     public string? LastSavepoint => savepoints.Count > 0 ? savepoints[^1].Name : null;
 
-    /// <summary>It has changed the catalog.</summary>
-    public bool HasDdl { get; private set; }
-
-    /// <summary>It has named a restore point, which needs a mark on a sharded cluster.</summary>
-    public bool HasRestorePoint { get; set; }
-
-    /// <summary>It has changed users or rights: nobody else can, until it ends.</summary>
-    public bool HasUserChanges { get; set; }
-
     /// <summary>Users and rights as they are now, whatever moment the transaction reads, with what it has changed itself.</summary>
     public UserCatalog Users => HasUserChanges ? Catalog.Users : engine.State.Users;
-
-    /// <summary>It has changed parameters of ALTER SYSTEM.</summary>
-    public bool HasChangedParameters { get; set; }
 
     /// <summary>The open statement may wait for other instances.</summary>
     public bool WaitsForOwners { get; set; }
@@ -128,21 +113,21 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     /// <summary>What is done from here on ends together, in the modes that are set.</summary>
     public void OpenBlock()
     {
-        InBlock = true;
-        modes = Modes;
+        block.IsOpen = true;
+        block.Modes = Modes;
         evaluation.TransactionTimestamp = evaluation.StatementTimestamp;
     }
 
     /// <summary>Opens a block that was begun at another instance.</summary>
     /// <param name="storage">Where its statements have run, to be given back by <see cref="HandOver"/>; null at the home.</param>
-    public void OpenBlock(BlockState block, Transaction? storage = null)
+    public void OpenBlock(BlockState begun, Transaction? storage = null)
     {
-        modes = Modes with { IsReadOnly = block.IsReadOnly ?? IsReadOnly };
+        block.Modes = Modes with { IsReadOnly = begun.IsReadOnly ?? IsReadOnly };
         OpenBlock();
         Storage = storage;
-        if (storage is not null || block.Parts.Count > 0)
+        if (storage is not null || begun.Parts.Count > 0)
         {
-            evaluation.TransactionTimestamp = (block.StartedAt.UtcTicks - EvaluationContext.Epoch.Ticks) / TimeSpan.TicksPerMicrosecond;
+            evaluation.TransactionTimestamp = (begun.StartedAt.UtcTicks - EvaluationContext.Epoch.Ticks) / TimeSpan.TicksPerMicrosecond;
         }
     }
 
@@ -156,28 +141,15 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
 
         if (!InBlock)
         {
-            modes = Modes;
+            block.Modes = Modes;
             evaluation.TransactionTimestamp = evaluation.StatementTimestamp;
         }
 
-        mayHaveCommitted = committedLsn != 0 || restsOnClusterOnly;
-        restsOnClusterOnly = false;
+        answers.Begin();
         Number++;
         Storage = engine.Database.BeginTransaction(Isolation, IsReadOnly);
         Storage.IsDeferrable = Modes.IsDeferrable;
         return Storage;
-    }
-
-    /// <summary>The modes of a transaction that says nothing about them.</summary>
-    private TransactionCharacteristics DefaultModes()
-    {
-        if (defaults.OfSettings != settings.Version)
-        {
-            bool isReadOnly = (engine.IsStandby && !IsDirect) || settings.GetBool("default_transaction_read_only");
-            defaults = (settings.Version, new(settings.Get("default_transaction_isolation"), isReadOnly, settings.GetBool("default_transaction_deferrable")));
-        }
-
-        return defaults.Modes;
     }
 
     // ---- statement by statement
@@ -206,7 +178,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
             Storage!.EndStatement();
             Elsewhere?.EndStatement();
             WaitsForOwners = false;
-            shownLsn = Math.Max(shownLsn, Storage.ReadLsn);
+            answers.NoteShown(Storage.ReadLsn);
         }
     }
 
@@ -268,7 +240,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     {
         if (Isolation == IsolationLevel.Serializable && !hasCheckedMembers)
         {
-            MemberVersions.Require(Storage!, "SERIALIZABLE on tables that are sharded over several replicasets");
+            MemberVersions.Require(Storage!, ClusterFeature.SerializableShards);
             hasCheckedMembers = true;
         }
     }
@@ -294,7 +266,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
                 return shared;
             }
 
-            return own is { } loaded && loaded.SchemaVersion == version ? loaded : LoadOwn();
+            return changes.Own is { } loaded && loaded.SchemaVersion == version ? loaded : LoadOwn();
         }
     }
 
@@ -306,37 +278,37 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
             BeginStatement();
         }
 
-        own = engine.Load(Storage!);
+        changes.Own = engine.Load(Storage!);
         if (begins)
         {
             EndStatement();
         }
 
-        return own;
+        return changes.Own;
     }
 
     /// <summary>It has changed the catalog: the next statement loads its own.</summary>
-    public void MarkDdl(IEnumerable<AuditEvent>? changes = null)
+    public void MarkDdl(IEnumerable<AuditEvent>? audited = null)
     {
-        HasDdl = true;
-        own = null;
-        auditedChanges.AddRange(changes ?? []);
+        changes.HasDdl = true;
+        changes.Own = null;
+        changes.Audited.AddRange(audited ?? []);
     }
 
     /// <summary>Loads the catalog in the middle of a statement that changes it.</summary>
     public CatalogState Reload()
     {
-        HasDdl = true;
-        return path.See(own = engine.Load(Storage!));
+        changes.HasDdl = true;
+        return path.See(changes.Own = engine.Load(Storage!));
     }
 
     /// <summary>What the open statement has done to the catalog is taken back.</summary>
-    public void ForgetCatalog() => own = null;
+    public void ForgetCatalog() => changes.Own = null;
 
     // ---- savepoints
 
     public void SetSavepoint(string name) =>
-        savepoints.Add(new SavepointEntry(name, ++Stamp, Ensure().Mark(), Elsewhere?.Savepoint() ?? 0, settings.Mark, auditedChanges.Count)
+        savepoints.Add(new SavepointEntry(name, ++Stamp, Ensure().Mark(), Elsewhere?.Savepoint() ?? 0, settings.Mark, changes.Audited.Count)
         {
             HasUserChanges = HasUserChanges,
             Modes = Modes,
@@ -346,7 +318,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     public void Release(string name)
     {
         int at = Find(name);
-        modes = savepoints[at].Modes;
+        block.Modes = savepoints[at].Modes;
         savepoints.RemoveRange(at, savepoints.Count - at);
     }
 
@@ -359,7 +331,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         int at = Find(name);
         SavepointEntry entry = savepoints[at];
         RollbackStatement();
-        modes = entry.Modes;
+        block.Modes = entry.Modes;
 
         // an older owner keeps its locks, and only here are circles of waiters found
         Storage!.RollbackTo(entry.Storage, keepsLocks: Elsewhere is not null && HasOlderMembers());
@@ -367,18 +339,18 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         Elsewhere?.RollbackTo(entry.Elsewhere);
         settings.RollbackTo(entry.Settings);
         Channels.RollbackTo(entry.Channels);
-        auditedChanges.RemoveRange(entry.AuditedChanges, auditedChanges.Count - entry.AuditedChanges);
+        changes.Audited.RemoveRange(entry.AuditedChanges, changes.Audited.Count - entry.AuditedChanges);
         savepoints.RemoveRange(at + 1, savepoints.Count - at - 1);
-        IsFailed = false;
+        block.IsFailed = false;
         HasUserChanges = entry.HasUserChanges;
-        own = null;
+        changes.Own = null;
     }
 
     /// <summary>True while a member of the cluster runs an earlier version.</summary>
     public bool HasOlderMembers()
     {
         using Transaction look = engine.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
-        return !MemberVersions.AreCurrent(look);
+        return !MemberVersions.Know(look, ClusterFeature.WorkAtOwners);
     }
 
     private int Find(string name)
@@ -393,10 +365,10 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     public async ValueTask CommitAsync()
     {
         // no owner goes by the old definitions, rights or parameters once anybody can see the new ones
-        using IDisposable? recalled = (HasDdl || HasUserChanges || HasChangedParameters) && engine.Options.Shards is { } shards
+        using IDisposable? recalled = changes.RecallsPermits && engine.Options.Shards is { } shards
             ? await shards.RecallPermitsAsync().ConfigureAwait(false)
             : null;
-        if ((HasDdl || HasUserChanges || HasRestorePoint) && engine.Options.Shards is { HasSpread: true } sharded)
+        if (changes.NeedsMark && engine.Options.Shards is { HasSpread: true } sharded)
         {
             // a restore can then reach the state just before this commit
             await sharded.MarkAsync().ConfigureAwait(false);
@@ -405,14 +377,14 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         (Transaction? here, IShardedTransaction? elsewhere) = (Storage, Elsewhere);
         (Storage, Elsewhere) = (null, null);
         (bool hasDdl, bool hasChangedParameters) = (HasDdl, HasChangedParameters);
-        AuditEvent[] changes = [.. auditedChanges];
-        mayHaveCommitted |= here?.HasWrites == true || elsewhere?.HasWrites == true || Channels.Mark != 0;
+        AuditEvent[] audited = [.. changes.Audited];
+        answers.NoteCommitting(here?.HasWrites == true || elsewhere?.HasWrites == true || Channels.Mark != 0);
         try
         {
             if (here is not null)
             {
-                shownLsn = Math.Max(shownLsn, here.ReadLsn);
-                committedLsn = Math.Max(committedLsn, elsewhere is not null ? await elsewhere.CommitAsync().ConfigureAwait(false)
+                answers.NoteShown(here.ReadLsn);
+                answers.NoteCommitted(elsewhere is not null ? await elsewhere.CommitAsync().ConfigureAwait(false)
                     : PollingThread.IsCurrent && !hasDdl && Channels.Mark == 0 ? here.CommitOnOwnThread() : here.Commit());
             }
 
@@ -430,9 +402,9 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
             Leave();
         }
 
-        if (changes.Length > 0)
+        if (audited.Length > 0)
         {
-            engine.Options.Audit?.TellEverywhere(changes);
+            engine.Options.Audit?.TellEverywhere(audited);
         }
 
         if (hasDdl)
@@ -442,20 +414,20 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
 
         if (hasChangedParameters)
         {
-            engine.ApplyParameters();
+            engine.Parameters.Apply();
         }
     }
 
     /// <summary>Commits a direct statement. False when its permit has not held: it is still to be rolled back.</summary>
     public async ValueTask<bool> TryCommitAsync(IDirectTicket ticket)
     {
-        mayHaveCommitted |= Storage!.HasWrites;
+        answers.NoteCommitting(Storage!.HasWrites);
         if (await ticket.CommitAsync(Storage!).ConfigureAwait(false) is not { } lsn)
         {
             return false;
         }
 
-        committedLsn = lsn;
+        answers.NoteCommitted(lsn);
         Storage!.Dispose();
         HandOver();
         return true;
@@ -468,9 +440,6 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
         settings.Commit();
         Leave();
     }
-
-    /// <summary>The error that follows ends the transaction, instead of leaving a failed block.</summary>
-    public void CloseBlock() => InBlock = false;
 
     /// <summary>Gives it up, with the settings that it has changed.</summary>
     public void Rollback()
@@ -502,7 +471,7 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     /// <summary>An error in a block, whose work was rolled back to its newest savepoint, or given up.</summary>
     public void Fail()
     {
-        IsFailed = true;
+        block.IsFailed = true;
         if (savepoints.Count == 0)
         {
             settings.Rollback();
@@ -513,66 +482,46 @@ internal sealed class SessionTransaction(SqlEngine engine, SessionSettings setti
     public void Lose(DbException reason)
     {
         Fail();
-        loss = reason;
+        block.KeepLoss(reason);
     }
 
     /// <summary>What <see cref="Lose"/> was given, once; else null.</summary>
-    public DbException? TakeLoss() => Interlocked.Exchange(ref loss, null);
+    public DbException? TakeLoss() => block.TakeLoss();
+
+    /// <inheritdoc/>
+    public void CloseBlock() => block.IsOpen = false;
 
     private void Leave()
     {
-        (modes, loss, hasCheckedMembers, FirstStamp) = (null, null, false, ++Stamp);
+        (hasCheckedMembers, FirstStamp) = (false, ++Stamp);
         savepoints.Clear();
-        auditedChanges.Clear();
+        changes.Clear();
+        block.Clear();
         Channels.RollbackTo(0);
-        (InBlock, IsFailed, isStatementOpen, HasDdl, HasUserChanges, HasChangedParameters, WaitsForOwners) = (false, false, false, false, false, false, false);
-        HasRestorePoint = false;
-        own = null;
+        (isStatementOpen, WaitsForOwners) = (false, false);
     }
 
     // ---- what the client may be told
 
-    /// <summary>Something was committed beside the transaction that the answer has to wait for.</summary>
-    /// <param name="lsn">0 when the caller waits for it itself.</param>
-    public void AwaitToo(long lsn) => (committedLsn, mayHaveCommitted) = (Math.Max(committedLsn, lsn), true);
-
-    /// <summary>The answer is the cluster's, and rests on no rows of this database.</summary>
-    public void RestOnClusterOnly() => (restsOnClusterOnly, mayHaveCommitted) = (true, true);
-
-    /// <summary>Waits until all that was shown and committed is durable. Nothing ends this wait early: a commit must not be doubted.</summary>
-    public ValueTask WaitDurableAsync()
+    /// <inheritdoc/>
+    public void AwaitToo(long lsn)
     {
-        long lsn = TakeUnsaid();
-        return MayAnswer(lsn) ? ValueTask.CompletedTask : Explained(engine.Database.WaitDurableAsync(lsn, CancellationToken.None));
+        answers.NoteCommitting(hasWrites: true);
+        answers.NoteCommitted(lsn);
     }
 
-    /// <summary>
-    /// As <see cref="WaitDurableAsync"/>, where nothing but the answer is left to do: the call may end on the thread that completes many sessions' waits, one after the other.
-    /// </summary>
-    public ValueTask WaitDurableLastAsync()
-    {
-        long lsn = TakeUnsaid();
-        return MayAnswer(lsn) ? ValueTask.CompletedTask : Explained(engine.Database.WaitDurableBrieflyAsync(lsn));
-    }
+    /// <inheritdoc cref="DurableAnswers.RestOnClusterOnly"/>
+    public void RestOnClusterOnly() => answers.RestOnClusterOnly();
 
-    /// <summary>Waits until what was shown is durable; commits are waited for by <see cref="WaitDurableAsync"/>.</summary>
-    public ValueTask WaitShownAsync(CancellationToken cancel)
-    {
-        long lsn = Math.Max(shownLsn, Storage?.ReadLsn ?? 0);
-        return MayAnswer(lsn) ? ValueTask.CompletedTask : Explained(engine.Database.WaitDurableAsync(lsn, cancel));
-    }
+    /// <inheritdoc cref="DurableAnswers.WaitAsync"/>
+    public ValueTask WaitDurableAsync() => answers.WaitAsync(Storage?.ReadLsn ?? 0);
 
-    /// <summary>Waits for all that an error may have shown or read.</summary>
-    public ValueTask WaitReadAsync() => Explained(engine.Database.WaitDurableAsync(Math.Max(shownLsn, Storage?.RestsOnLsn ?? 0), CancellationToken.None));
+    /// <summary>As <see cref="WaitDurableAsync"/>, where nothing but the answer is left to do.</summary>
+    public ValueTask WaitDurableLastAsync() => answers.WaitLastAsync(Storage?.ReadLsn ?? 0);
 
-    private ValueTask Explained(ValueTask wait) => mayHaveCommitted ? wait : ReadWait.Retriable(wait);
+    /// <inheritdoc/>
+    public ValueTask WaitShownAsync(CancellationToken cancel) => answers.WaitShownAsync(Storage?.ReadLsn ?? 0, cancel);
 
-    private long TakeUnsaid()
-    {
-        long lsn = Math.Max(Math.Max(shownLsn, committedLsn), Storage?.ReadLsn ?? 0);
-        (shownLsn, committedLsn) = (0, 0);
-        return lsn;
-    }
-
-    private bool MayAnswer(long lsn) => (restsOnClusterOnly && lsn == 0) || engine.Database.MayAnswer(lsn);
+    /// <inheritdoc cref="DurableAnswers.WaitReadAsync"/>
+    public ValueTask WaitReadAsync() => answers.WaitReadAsync(Storage?.RestsOnLsn ?? 0);
 }

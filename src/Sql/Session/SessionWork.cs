@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
+using Picodata.Sql.Types;
 
 namespace Picodata.Sql;
 
@@ -26,15 +27,17 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
     private CancellationTokenSource source = new();
     private CancelReason reason;
     private ITimer? limit;
-    private int settingsOfLimit = -1;
-    private TimeSpan statementLimit;
-    private bool hasSeat, isLong, isAbandoned;
-
-    /// <summary>The thread that the call has moved to; 0: none yet.</summary>
-    private int ownThread;
+    private (int OfSettings, TimeSpan Limit) statement = (-1, default);
+    private (int OfSettings, TimeSpan Outside, TimeSpan InBlock) idle = (-1, default, default);
+    private bool isAbandoned;
 
     /// <summary>Of the running call.</summary>
     public CancellationToken Token => source.Token;
+
+    public CallThread Thread { get; } = new(engine.Seats);
+
+    /// <summary>True while a text is being parsed. An error then comes from the parser.</summary>
+    public bool IsParsing { get; set; }
 
     public bool IsRunning { get; private set; }
 
@@ -48,6 +51,17 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
 
     /// <summary>Microseconds since 2000.</summary>
     public long StateChange { get; private set; } = evaluation.ClockTimestamp();
+
+    /// <summary>How long the session may stay idle between calls; zero for no limit.</summary>
+    public TimeSpan IdleLimit(bool inBlock)
+    {
+        if (idle.OfSettings != settings.Version)
+        {
+            idle = (settings.Version, settings.GetTime("idle_session_timeout"), settings.GetTime("idle_in_transaction_session_timeout"));
+        }
+
+        return inBlock ? idle.InBlock : idle.Outside;
+    }
 
     public void Cancel(CancelReason why)
     {
@@ -68,43 +82,6 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
         Volatile.Write(ref isAbandoned, true);
         Cancel(CancelReason.User);
     }
-
-    /// <summary>True when the call may go on on a thread of the pool; else it needs one of its own. Asked again it says the same until the call ends.</summary>
-    public bool HasSeat
-    {
-        get
-        {
-            if (!hasSeat && !LacksSeat)
-            {
-                hasSeat = engine.Seats.TryTake();
-                LacksSeat = !hasSeat;
-            }
-
-            return hasSeat;
-        }
-    }
-
-    /// <summary>
-    /// True when the call may take long and this thread may belong to the client's socket. That the call has moved before proves nothing:
-    /// when the part that moved ends quickly, its caller goes on on the thread where it began.
-    /// </summary>
-    public bool MustLeave => isLong && ownThread != Environment.CurrentManagedThreadId;
-
-    /// <summary>From here on the call may take long.</summary>
-    public SessionWork Long()
-    {
-        isLong = true;
-        return this;
-    }
-
-    /// <summary>The call has moved to this thread, which serves nobody else now.</summary>
-    public void Arrived() => ownThread = Environment.CurrentManagedThreadId;
-
-    /// <summary>What follows may run on a thread of the client's socket.</summary>
-    public void Flushed() => ownThread = 0;
-
-    /// <summary>The call has asked for a seat and got none.</summary>
-    public bool LacksSeat { get; private set; }
 
     /// <summary>The caller's flow of work is the session's. Each call says so; who has said it before the first one spares them the cost.</summary>
     public void Enter() => RunningStatement.Serve(ending);
@@ -140,31 +117,35 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
             LastQuery = text;
         }
 
-        memory.Limit = ending.Room = engine.StatementMemoryLimit;
-        if (settingsOfLimit != settings.Version)
+        memory.Limit = ending.Room = engine.Parameters.StatementMemoryLimit;
+        if (statement.OfSettings != settings.Version)
         {
-            settingsOfLimit = settings.Version;
-            statementLimit = settings.GetTime("statement_timeout");
+            statement = (settings.Version, settings.GetTime("statement_timeout"));
         }
 
-        TimeSpan most = statementLimit > TimeSpan.Zero ? statementLimit : engine.StatementTimeout;
+        TimeSpan most = statement.Limit > TimeSpan.Zero ? statement.Limit : engine.Parameters.StatementTimeout;
         if (most > TimeSpan.Zero)
         {
             limit = engine.Time.CreateTimer(_ => Cancel(CancelReason.StatementTimeout), null, most, Timeout.InfiniteTimeSpan);
         }
     }
 
+    /// <summary>
+    /// Ends a Parse or Bind that was cancelled after its last check. The next call would forget the cancel, and most drivers send only one.
+    /// The messages that a client has sent before it went away still run.
+    /// </summary>
+    public void ThrowIfCancelWasMissed()
+    {
+        if (!isAbandoned)
+        {
+            evaluation.ThrowIfCancelled();
+        }
+    }
+
     public void End()
     {
         memory.Settle();
-        LacksSeat = isLong = false;
-        ownThread = 0;
-        if (hasSeat)
-        {
-            hasSeat = false;
-            engine.Seats.Leave();
-        }
-
+        Thread.End();
         limit?.Dispose();
         limit = null;
         lock (gate)
@@ -221,13 +202,19 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
             case OutOfMemoryException:
                 return new DbException(SqlStates.OutOfMemory, "out of memory: the process has reached its limit", hint: "commit in smaller transactions, read less at once, or give the instance more memory", cause: error);
             default:
-                return error is DbException { Position: > 0 } located && sql is not null && Parsing.TextPosition.InCharacters(sql, located.Position) is int position && position != located.Position
+                return error is DbException { Position: > 0 } located && sql is not null && TextPosition.InCharacters(sql, located.Position) is int position && position != located.Position
                     ? Moved(located, position)
                     : error;
         }
     }
 
-    public void Dispose() => source.Dispose();
+    /// <summary>Releases the memory of the session's statements and settings.</summary>
+    public void Dispose()
+    {
+        memory.End();
+        settings.End();
+        source.Dispose();
+    }
 
     private static DbException Moved(DbException error, int position) =>
         new(error.SqlState, error.Message, error.Detail, error.Hint, position, error)

@@ -1,25 +1,20 @@
-using System.Collections.Concurrent;
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Execution;
 using Picodata.Sql.SystemViews;
 using Picodata.Storage;
 
 namespace Picodata.Sql;
 
 /// <summary>The SQL engine over one database. Thread-safe.</summary>
-public sealed partial class SqlEngine : ISqlEngine
+public sealed partial class SqlEngine : ISqlEngine, IFragments
 {
     /// <summary>Admin gets in when other users have taken all of <c>max_connections</c>. The admin socket has no limit.</summary>
     private const int SessionsOfAdmin = 16;
 
-    private readonly ConcurrentDictionary<int, SqlSession> sessions = new();
-    private readonly Lock loading = new();
-    private readonly byte[] secret = new byte[32];
-    private long changes = 1;
-    private long versions;
-    private CatalogState state = null!;
-    private long stateChanges;
-    private int lastProcessId;
+    private readonly Authenticator authenticator;
+    private readonly CommittedCatalog committed;
 
     private SqlEngine(Database database, SqlEngineOptions options, TimeProvider time, Random random, ILogger log)
     {
@@ -28,17 +23,24 @@ public sealed partial class SqlEngine : ISqlEngine
         Time = time;
         Random = random;
         Log = log;
+        byte[] secret = new byte[32];
         random.NextBytes(secret);
-        initial = database.Options;
+        authenticator = new Authenticator(this, options.LoginSecret ?? secret);
         Plans = new PlanCaches(options.Counters.For(0));
         Direct = new DirectSessions(this);
-        Outboxes = new Outboxes(options.ClientMemory);
         Named = new NamedTransactions(database, AdvisoryLocks);
+        committed = new CommittedCatalog(database, options, Named);
+        Parameters = new EngineParameters(database, options, committed);
+        Sessions = new SessionRegistry(committed, options.ClientMemory, time, log);
+        TemporarySchemas = new TemporarySchemas(database, options, committed, time, log);
+        Fragments = new FragmentRunner(database, options, committed, Parameters, time, StatisticsOf);
         WaitingThreads = new WaitingThreads("statement", SystemParameter.MostConnections + SessionsOfAdmin);
     }
 
     /// <summary>Sessions that act for those of other instances.</summary>
     public DirectSessions Direct { get; }
+
+    internal NamedTransactions Named { get; }
 
     internal Database Database { get; }
 
@@ -74,7 +76,16 @@ public sealed partial class SqlEngine : ISqlEngine
     /// <summary>True where somebody else writes: sessions only read.</summary>
     internal bool IsStandby => Options.WaitCurrent is not null;
 
-    internal IReadOnlyCollection<SqlSession> Sessions => (IReadOnlyCollection<SqlSession>)sessions.Values;
+    /// <summary>Rows that wait here for other replicasets.</summary>
+    public Outboxes Outboxes => Fragments.Outboxes;
+
+    internal SessionRegistry Sessions { get; }
+
+    internal EngineParameters Parameters { get; }
+
+    internal TemporarySchemas TemporarySchemas { get; }
+
+    internal FragmentRunner Fragments { get; }
 
     /// <summary>
     /// Opens the engine: makes Picodata's system tables and built-in users when the directory has none (one transaction), reads the
@@ -96,7 +107,7 @@ public sealed partial class SqlEngine : ISqlEngine
             IndexRowUpgrade.Run(database, log);
         }
 
-        engine.DropLeftSchemas();
+        engine.Sessions.SkipProcessIds(engine.TemporarySchemas.DropLeftSchemas());
         return engine;
     }
 
@@ -117,8 +128,8 @@ public sealed partial class SqlEngine : ISqlEngine
     public void Refresh()
     {
         CatalogChanged();
-        ApplyParameters();
-        DismissSessions();
+        Parameters.Apply();
+        Sessions.DismissSessions();
     }
 
     private static SqlEngineOptions Settle(Database database, SqlEngineOptions options)
@@ -128,50 +139,22 @@ public sealed partial class SqlEngine : ISqlEngine
         return StoredIdentity.Settle(transaction, options);
     }
 
+    /// <inheritdoc/>
+    public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel) =>
+        Fragments.Open(transaction, fragment, cancel);
+
     // ---- catalog
 
-    /// <summary>The newest committed catalog.</summary>
-    internal CatalogState State
-    {
-        get
-        {
-            CatalogState current = Volatile.Read(ref state);
-            return current is not null && current.SchemaVersion == Database.Schema.Version && Volatile.Read(ref stateChanges) == Changes
-                ? current
-                : Reload();
-        }
-    }
+    /// <inheritdoc cref="CommittedCatalog.State"/>
+    internal CatalogState State => committed.State;
 
-    /// <summary>Changes of the catalog, by sessions and by others.</summary>
-    private long Changes => Volatile.Read(ref changes) + Database.ForeignCatalogChanges;
+    internal IReadOnlyList<TableTier> Tiers => committed.Tiers;
 
-    /// <summary>A committed transaction changed the catalog: sessions must see it from now on.</summary>
-    internal void CatalogChanged() => Interlocked.Increment(ref changes);
+    /// <inheritdoc cref="CommittedCatalog.MarkChanged"/>
+    internal void CatalogChanged() => committed.MarkChanged();
 
-    /// <summary>The catalog as a transaction sees it, with its own changes.</summary>
-    internal CatalogState Load(Transaction transaction) => CatalogLoader.Load(transaction, Options.Tier, Tiers, Interlocked.Increment(ref versions), Volatile.Read(ref state));
-
-    internal IReadOnlyList<TableTier> Tiers => Options.Tiers?.Invoke() ?? [new TableTier(Options.Tier, Options.BucketCount, IsDefault: true, HasInstances: true)];
-
-    private CatalogState Reload()
-    {
-        lock (loading)
-        {
-            long seen = Changes;
-            using Transaction transaction = Database.BeginTransaction(IsolationLevel.ReadCommitted, true);
-            transaction.BeginStatement();
-            CatalogState loaded = Load(transaction);
-            transaction.EndStatement();
-            transaction.Rollback();
-
-            // before anybody plans with it: owners have to have the same types
-            Database.NoteDefinitions();
-            Named.Follow(loaded);
-            Volatile.Write(ref state, loaded);
-            Volatile.Write(ref stateChanges, seen);
-            return loaded;
-        }
-    }
+    /// <inheritdoc cref="CommittedCatalog.Load"/>
+    internal CatalogState Load(Transaction transaction) => committed.Load(transaction);
 
     // ---- sessions
 
@@ -182,59 +165,67 @@ public sealed partial class SqlEngine : ISqlEngine
     {
         UserCatalog users = State.Users;
         UserEntry? user = users.Find(options.User);
-        if (user is null || user.IsRole || (!options.IsAdminSocket && !MayLogin(users, user)))
+        if (user is null || user.IsRole || (!options.IsAdminSocket && !Sessions.MayLogin(users, user)))
         {
             throw new DbException(SqlStates.InvalidAuthorizationSpecification, $"user \"{options.User}\" does not have login privilege");
         }
 
-        if (!options.IsAdminSocket && sessions.Count >= MaxConnections + (user.Id == UserCatalog.Admin ? SessionsOfAdmin : 0))
+        if (!options.IsAdminSocket && Sessions.Count >= Parameters.MaxConnections + (user.Id == UserCatalog.Admin ? SessionsOfAdmin : 0))
         {
             throw new DbException(
                 SqlStates.TooManyConnections, "sorry, too many clients already",
-                hint: $"max_connections is {MaxConnections}: close sessions, or raise it with ALTER SYSTEM SET max_connections");
+                hint: $"max_connections is {Parameters.MaxConnections}: close sessions, or raise it with ALTER SYSTEM SET max_connections");
         }
 
         DatabaseDef database = DatabaseFor(options, user);
-        var session = new SqlSession(this, options, user, NextProcessId(), database.Oid);
-        sessions[session.ProcessId] = session;
+        var session = new SqlSession(new SessionCore(this, options, user, database.Oid));
+        Sessions.Add(session);
         try
         {
-            CheckCount(user);
-            CheckCount(database, user);
+            Sessions.CheckCount(user);
+            Sessions.CheckCount(database, user);
             session.Begin(database.Settings);
             session.Begin(user.Attributes.Settings);
         }
         catch (DbException)
         {
-            Forget(session);
+            Sessions.Forget(session.ProcessId);
             throw;
         }
 
         return Options.WaitCurrent is { } waitCurrent ? new StandbySession(session, waitCurrent) : session;
     }
 
-    internal int NextProcessId() => Interlocked.Increment(ref lastProcessId);
+    /// <summary>The database that a name leads to, when the user may connect to it; 3D000, 55000, 42501.</summary>
+    private DatabaseDef DatabaseFor(SessionOptions options, UserEntry user)
+    {
+        CatalogState now = State;
+        DatabaseDef database = now.Catalog.Namespaces.Reached(options.Database, now.Users) ?? throw Namespaces.NoDatabase(options.Database);
+        if (!database.AllowsConnections)
+        {
+            throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"database \"{options.Database}\" is not currently accepting connections");
+        }
 
-    internal void Forget(SqlSession session) => sessions.TryRemove(session.ProcessId, out _);
-
-    internal SqlSession? FindSession(int processId) => sessions.GetValueOrDefault(processId);
+        return AccessGate.MayConnect(now.Users, user.Id, database) ? database
+            : throw new DbException(SqlStates.InsufficientPrivilege, $"permission denied for database \"{options.Database}\"", "User does not have CONNECT privilege.");
+    }
 
     /// <inheritdoc/>
-    public void CancelSession(int processId) => FindSession(processId)?.Cancel();
+    public void CancelSession(int processId) => Sessions.Find(processId)?.Cancel();
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        ForgetExpiry();
+        Sessions.ForgetExpiry();
         await Direct.CloseAsync().ConfigureAwait(false);
-        await StopDroppingAsync().ConfigureAwait(false);
-        foreach (SqlSession session in sessions.Values)
+        await TemporarySchemas.StopDroppingAsync().ConfigureAwait(false);
+        foreach (SqlSession session in Sessions.All)
         {
             await session.DisposeAsync().ConfigureAwait(false);
         }
 
         Named.Close();
         Plans.Clear();
-        ForgetFragments();
+        Fragments.ForgetFragments();
     }
 }

@@ -1,4 +1,4 @@
-using System.Net;
+using Picodata.Sql.Commands;
 
 namespace Picodata.Sql;
 
@@ -41,6 +41,9 @@ public sealed record SqlEngineOptions
 
     /// <summary>Judges an answer to a log-in's question, given who answers, whether rightly and whether over HTTP, where guesses of the whole cluster are counted; null when nobody answers there. Null at that very place.</summary>
     public Func<string, bool, bool, ValueTask<LoginVerdict?>>? JudgeAtHome { get; init; }
+
+    /// <summary>Checks the passwords of users who are USING ldap; null where none is configured.</summary>
+    public ILdapServer? Ldap { get; init; }
 
     /// <summary>Bytes that only this cluster knows, the same on all instances: what names of nobody are asked for is made of them. Null: others at each start.</summary>
     public byte[]? LoginSecret { get; init; }
@@ -111,6 +114,14 @@ public sealed record SqlEngineOptions
     /// <summary>Refuses values of ALTER SYSTEM that mean nothing to the server, by a <see cref="Core.DbException"/>. Gets the parameter's name in lower case.</summary>
     public Action<string, Core.Datum>? CheckParameter { get; init; }
 
+    /// <summary>
+    /// Refuses a commit by a <see cref="Core.DbException"/>. It gets the definitions as the commit would leave them, if they have a seal.
+    /// </summary>
+    public Action<DefinitionState>? CheckDefinitions { get; init; }
+
+    /// <summary>Sets the parameter <c>shredding</c>. Only for the engine that creates a cluster.</summary>
+    public bool EnablesShredding { get; init; }
+
     /// <summary>pg_reload_conf: reads certificates anew; false when some could not be used. Null where there are none.</summary>
     public Func<bool>? Reload { get; init; }
 
@@ -122,20 +133,4 @@ public sealed record SqlEngineOptions
 
     /// <summary>Where changes of the tables go that belong to the cluster; null for an engine on its own.</summary>
     public IClusterRows? ClusterRows { get; init; }
-}
-
-/// <summary>Parts of an instance's identity that were given at this start; null where nothing was said.</summary>
-public sealed record StatedIdentity
-{
-    public string? ClusterName { get; init; }
-
-    public string? InstanceName { get; init; }
-
-    public string? ReplicasetName { get; init; }
-
-    public string? Tier { get; init; }
-
-    public long? ReplicationFactor { get; init; }
-
-    public long? BucketCount { get; init; }
 }

@@ -1,6 +1,4 @@
-using System.Globalization;
 using Picodata.Core;
-using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Parsing;
 
@@ -10,10 +8,22 @@ namespace Picodata.Sql;
 public sealed partial class SqlSession
 {
     /// <inheritdoc/>
+    public IPreparedStatement GetStatement(string name) => prepared.WithCurrentTypes(prepared.Find(name));
+
+    /// <inheritdoc/>
+    public IPortal GetPortal(string name) => portals.Find(name);
+
+    /// <inheritdoc/>
+    public void CloseStatement(string name) => prepared.Remove(name);
+
+    /// <inheritdoc/>
+    public void ClosePortal(string name) => portals.Close(name);
+
+    /// <inheritdoc/>
     public ValueTask<IPreparedStatement> ParseAsync(string name, string sql, IReadOnlyList<uint> parameterOids, CancellationToken cancel)
     {
-        string key = PlanKeyOf(sql, parameterOids);
-        bool isKept = !transaction.HasDdl && Plans.Find(key, Catalog, Reader) is not null;
+        string key = SessionPlans.PlanKeyOf(sql, parameterOids);
+        bool isKept = !transaction.HasDdl && plans.Find(key) is not null;
         return isKept || BriefPlans.IsTransactionControl(sql) || Thread.CurrentThread.IsThreadPoolThread
             ? ValueTask.FromResult<IPreparedStatement>(Parse(name, sql, parameterOids, key))
             : ParseLaterAsync(name, sql, parameterOids, key);
@@ -31,9 +41,9 @@ public sealed partial class SqlSession
         work.Begin(null);
         try
         {
-            Recognize();
-            string standard = InStandardForm(sql);
-            return Prepare(name, standard, parameterOids, ReferenceEquals(standard, sql) ? key : "\u0005" + key);
+            login.Recognize();
+            string standard = plans.InStandardForm(sql);
+            return prepared.Prepare(name, standard, parameterOids, ReferenceEquals(standard, sql) ? key : "\u0005" + key);
         }
         catch (Exception error)
         {
@@ -45,106 +55,34 @@ public sealed partial class SqlSession
         }
     }
 
-    private PreparedStatement Prepare(string name, string sql, IReadOnlyList<uint> oids, string key)
-    {
-        if (name.Length > 0 && statements.Contains(name))
-        {
-            throw new DbException(SqlStates.DuplicatePreparedStatement, $"prepared statement \"{name}\" already exists");
-        }
-
-        CachedPlan? cached = transaction.HasDdl ? null : Plans.Find(key, Catalog, Reader);
-        counts.Count(SqlEvent.PlanFound, cached is null ? 0 : 1);
-        isParsing = true;
-        Statement statement = cached?.Statement ?? SqlParser.ParseStatement(sql);
-        isParsing = false;
-        CheckNotFailed(statement);
-        var planned = new PlannedStatement(statement, Declared(oids, statement), IsData(statement) ? key : null) { Plan = cached };
-        var prepared = new PreparedStatement(name, sql, planned) { PreparedAt = evaluation.StatementTimestamp, ReadUnder = transaction.HasDdl ? null : Plans };
-        Analyze(prepared);
-        CheckStatementCount();
-        statements.Put(prepared);
-        return prepared;
-    }
-
-    private void CheckStatementCount()
-    {
-        const int mostStatements = 100_000;
-        if (statements.Count >= mostStatements)
-        {
-            throw new DbException(SqlStates.ConfigurationLimitExceeded, $"a session may have at most {mostStatements} prepared statements");
-        }
-    }
-
-    private SqlType?[] Declared(IReadOnlyList<uint> oids, Statement statement)
-    {
-        var types = new SqlType?[Math.Max(oids.Count, 0)];
-        for (int i = 0; i < types.Length; i++)
-        {
-            types[i] = oids[i] is 0 or 705 ? null : SqlType.ByOid(oids[i]) ?? Catalog.Catalog.FindType(oids[i])
-                ?? throw new DbException(SqlStates.UndefinedObject, $"type with OID {oids[i].ToString(CultureInfo.InvariantCulture)} does not exist", position: statement.Position);
-        }
-
-        return types;
-    }
-
-    /// <summary>Finds out the statement's parameters and columns.</summary>
-    private void Analyze(PreparedStatement prepared)
-    {
-        PlannedStatement planned = prepared.Planned;
-        if (planned.Statement is DeclareCursorStatement { ParameterCount: > 0 } declare)
-        {
-            prepared.ParameterTypes = PlanOf(new PlannedStatement(declare.Query, planned.Declared, null)).ParameterTypes;
-            return;
-        }
-
-        if (IsData(planned.Statement))
-        {
-            CachedPlan plan = PlanOf(planned);
-            prepared.ParameterTypes = plan.ParameterTypes;
-            prepared.Columns = plan.Columns;
-            planned.Declared = [.. plan.ParameterTypes.Select((type, i) => planned.Declared.ElementAtOrDefault(i) is { IsUserDefined: true } declared ? declared : type)];
-            return;
-        }
-
-        if (planned.Statement is CallStatement procedure && !IsOfPicodata(procedure))
-        {
-            AnalyzeCall(prepared);
-            return;
-        }
-
-        if (BlockPlan.BlockOf(planned.Statement) is not null)
-        {
-            AnalyzeBlock(prepared);
-            return;
-        }
-
-        prepared.ParameterTypes = [.. Enumerable.Range(0, planned.Statement.ParameterCount).Select(i => (i < planned.Declared.Length ? planned.Declared[i] : null) ?? SqlType.Text)];
-        prepared.Columns = UtilityColumns(planned.Statement);
-    }
-
     /// <inheritdoc/>
-    public ValueTask<IPortal> BindAsync(string portalName, string statementName, IReadOnlyList<Datum> parameters, IReadOnlyList<short> resultFormats, CancellationToken cancel) =>
+    public ValueTask<IPortal> BindAsync(
+        string portalName, string statementName, IReadOnlyList<Datum> parameters, IReadOnlyList<short> resultFormats,
+        CancellationToken cancel) =>
         Thread.CurrentThread.IsThreadPoolThread || IsBriefToBind(statementName)
             ? ValueTask.FromResult<IPortal>(BindNow(portalName, statementName, parameters, resultFormats))
             : BindLaterAsync(portalName, statementName, parameters, resultFormats);
 
-    private async ValueTask<IPortal> BindLaterAsync(string portalName, string statementName, IReadOnlyList<Datum> parameters, IReadOnlyList<short> resultFormats)
+    private async ValueTask<IPortal> BindLaterAsync(
+        string portalName, string statementName, IReadOnlyList<Datum> parameters, IReadOnlyList<short> resultFormats)
     {
         await PoolThread.Reach;
         return BindNow(portalName, statementName, parameters, resultFormats);
     }
 
-    /// <summary>The statement will hardly have to be planned anew, and would be planned quickly.</summary>
-    private bool IsBriefToBind(string statementName) => running is null
-        && statements.TryGet(statementName, out PreparedStatement? prepared)
-        && (prepared.Planned.Plan is { } plan ? plan.IsBrief && ReferenceEquals(plan.Catalog, Catalog) : !IsData(prepared.Planned.Statement));
+    /// <summary>True when the statement is unlikely to need a new plan, and a new plan would be quick to make.</summary>
+    private bool IsBriefToBind(string statementName) => !portals.HasRunning
+        && prepared.TryFind(statementName) is { Planned: var planned }
+        && (planned.Plan is { } plan
+            ? plan.IsBrief && ReferenceEquals(plan.Catalog, transaction.Catalog)
+            : !StatementKinds.IsData(planned.Statement));
 
     private Portal BindNow(string portalName, string statementName, IReadOnlyList<Datum> parameters, IReadOnlyList<short> resultFormats)
     {
         work.Begin(null);
         try
         {
-            Recognize();
+            login.Recognize();
             return Bind(portalName, statementName, parameters, resultFormats);
         }
         catch (Exception error)
@@ -159,56 +97,31 @@ public sealed partial class SqlSession
 
     private Portal Bind(string portalName, string statementName, IReadOnlyList<Datum> parameters, IReadOnlyList<short> formats)
     {
-        PreparedStatement prepared = FindStatement(statementName);
-        CheckNotFailed(prepared.Planned.Statement);
-        if (parameters.Count != prepared.ParameterTypes.Count)
+        PreparedStatement statement = prepared.Find(statementName);
+        control.CheckNotFailed(statement.Planned.Statement);
+        if (parameters.Count != statement.ParameterTypes.Count)
         {
-            throw new DbException(SqlStates.ProtocolViolation, $"bind message supplies {parameters.Count} parameters, but prepared statement \"{statementName}\" requires {prepared.ParameterTypes.Count}");
+            throw new DbException(
+                SqlStates.ProtocolViolation,
+                $"bind message supplies {parameters.Count} parameters, but prepared statement \"{statementName}\" requires "
+                    + $"{statement.ParameterTypes.Count}");
         }
 
-        if (portalName.Length > 0 && portals.ContainsKey(portalName))
+        if (portalName.Length > 0 && portals.Contains(portalName))
         {
             throw new DbException(SqlStates.DuplicateCursor, $"portal \"{portalName}\" already exists");
         }
 
-        ClosePortal(portalName);
-        var portal = new Portal(portalName, prepared, parameters as Datum[] ?? [.. parameters], formats) { Columns = Revalidate(prepared, formats), Stamp = transaction.Stamp };
-        prepared.Runs++;
-        portals[portalName] = portal;
-        counts.Count(SqlEvent.PortalOpened);
+        portals.Close(portalName);
+        var portal = new Portal(portalName, statement, parameters as Datum[] ?? [.. parameters], formats)
+        {
+            Columns = prepared.Revalidate(statement, formats),
+            Stamp = transaction.Stamp,
+        };
+        work.ThrowIfCancelWasMissed();
+        statement.Runs++;
+        portals.Add(portal);
         return portal;
-    }
-
-    /// <summary>N4: plans again after DDL; 0A000 when the columns are others now. Gives the columns of a result in these formats.</summary>
-    private IReadOnlyList<ResultColumn>? Revalidate(PreparedStatement prepared, IReadOnlyList<short> formats)
-    {
-        if (!IsData(prepared.Planned.Statement))
-        {
-            return prepared.Columns;
-        }
-
-        CachedPlan plan = PlanOf(prepared.Planned);
-        return ReferenceEquals(plan.Columns, prepared.Columns) || SameColumns(plan.Columns, prepared.Columns)
-            ? prepared.Columns = plan.Columns
-            : WidenedResult(prepared.Columns, plan.Columns, formats);
-    }
-
-    private static bool SameColumns(IReadOnlyList<ResultColumn>? left, IReadOnlyList<ResultColumn>? right)
-    {
-        if (left is null || right is null || left.Count != right.Count)
-        {
-            return left is null && right is null;
-        }
-
-        for (int i = 0; i < left.Count; i++)
-        {
-            if (left[i].Name != right[i].Name || left[i].Type.Oid != right[i].Type.Oid)
-            {
-                return false;
-            }
-        }
-
-        return true;
     }
 
     /// <inheritdoc/>
@@ -227,14 +140,14 @@ public sealed partial class SqlSession
         work.Begin(own.Statement.Text);
         try
         {
-            Recognize();
-            if (own.State != PortalState.New || running is not null)
+            login.Recognize();
+            if (own.State != PortalState.New || portals.HasRunning)
             {
-                await Reach;
+                await runner.Reach;
             }
 
             await ExecuteAsync(own, maxRows <= 0 ? int.MaxValue : maxRows, output).ConfigureAwait(false);
-            TellClientNotices(output);
+            notices.SendTo(output);
             await transaction.WaitShownAsync(CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception error)
@@ -257,202 +170,63 @@ public sealed partial class SqlSession
             return;
         }
 
-        CheckNotFailed(statement);
+        control.CheckNotFailed(statement);
         if (portal.State == PortalState.New)
         {
             if (statement is CopyStatement copy)
             {
-                await Reach;
+                await runner.Reach;
                 portal.State = PortalState.Done;
-                isAlone = false;
-                string tag = await RunCopyAsync(copy, output).ConfigureAwait(false);
-                TellClientNotices(output);
+                transaction.IsAlone = false;
+                string tag = await Commands.Copy.RunAsync(copy, output).ConfigureAwait(false);
+                notices.SendTo(output);
                 output.CommandComplete(tag);
                 return;
             }
 
-            await StartPortalAsync(portal, output).ConfigureAwait(false);
+            await StartPortalAsync(portal).ConfigureAwait(false);
         }
         else if (portal.State == PortalState.Done && portal.Columns is null)
         {
             throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"portal \"{portal.Name}\" cannot be run");
         }
 
-        await GiveRowsAsync(portal, maxRows, output).ConfigureAwait(false);
+        await runner.SendRowsAsync(portal, maxRows, output).ConfigureAwait(false);
     }
 
-    private async ValueTask StartPortalAsync(Portal portal, ISessionOutput output)
+    private async ValueTask StartPortalAsync(Portal portal)
     {
         PlannedStatement planned = portal.Statement.Planned;
         portal.State = PortalState.Running;
         if (planned.Statement is DeclareCursorStatement declare)
         {
-            await Reach;
-            isAlone = true;
-            portal.Tag = await DeclareAsync(declare, portal.Statement.Text, [.. portal.Statement.ParameterTypes], portal.Parameters).ConfigureAwait(false);
+            await runner.Reach;
+            transaction.IsAlone = true;
+            portal.Tag = await Commands.Cursors.DeclareAsync(
+                declare, portal.Statement.Text, [.. portal.Statement.ParameterTypes], portal.Parameters).ConfigureAwait(false);
             return;
         }
 
-        if (!IsData(planned.Statement))
+        if (!StatementKinds.IsData(planned.Statement))
         {
             if (planned.Statement is not TransactionStatement)
             {
-                await Reach;
+                await runner.Reach;
             }
 
-            isAlone = transaction.Storage is null && !transaction.InBlock;
-            isLast = true;
+            transaction.IsAlone = transaction.Storage is null && !transaction.InBlock;
+            control.IsLast = true;
             UtilityResult result = portal.Statement.Block is not null
-                ? await RunBlockAsync(portal.Statement, portal.Parameters).ConfigureAwait(false)
-                : planned.Arguments is not null ? await CallStoredAsync(planned, portal.Parameters, portal.Statement).ConfigureAwait(false)
-                : await RunUtilityAsync(planned.Statement, portal.Statement.Text, portal.Parameters).ConfigureAwait(false);
+                ? await Commands.Blocks.RunAsync(portal.Statement, portal.Parameters).ConfigureAwait(false)
+                : planned.Arguments is not null
+                    ? await Commands.Calls.CallStoredAsync(planned, portal.Parameters, portal.Statement).ConfigureAwait(false)
+                    : await RunUtilityAsync(planned.Statement, portal.Statement.Text, portal.Parameters).ConfigureAwait(false);
             portal.Tag = result.Tag;
             portal.Kept = result.Columns is null ? null : result.Rows;
             return;
         }
 
-        transaction.Ensure();
-        ExecutionContext context = TakeContext();
-        (CachedPlan plan, StatementOutcome outcome) = await StartAsync(planned, portal.Parameters, context).ConfigureAwait(false);
-        CheckKinds(portal.Columns, plan.Columns, outcome);
-        portal.Tag = plan.Tag;
-        portal.Affected = outcome.AffectedRows;
-        portal.Source = outcome.Rows;
-        portal.Context = context;
-        if (outcome.Rows is null)
-        {
-            transaction.EndStatement();
-            Release(context);
-            portal.Context = null;
-        }
-        else
-        {
-            running = portal;
-        }
-    }
-
-    private async ValueTask GiveRowsAsync(Portal portal, int maxRows, ISessionOutput output)
-    {
-        await ReachRows;
-        int sent = 0;
-        if (portal.Kept is { } kept)
-        {
-            while (sent < maxRows && portal.At < kept.Count)
-            {
-                output.Row(kept[portal.At++]);
-                sent++;
-            }
-        }
-        else if (portal.Source is { } source)
-        {
-            while (sent < maxRows && source.MoveNext())
-            {
-                output.Row(source.Current);
-                sent++;
-                if (output.PendingBytes > FlushAt)
-                {
-                    await FlushAsync(output).ConfigureAwait(false);
-                    await ReachRows;
-                }
-            }
-        }
-
-        // PostgreSQL suspends also when the limit is the exact number of rows that were left
-        if (sent == maxRows && portal.State == PortalState.Running && portal.Columns is not null)
-        {
-            output.PortalSuspended();
-            return;
-        }
-
-        bool isWrite = portal.Tag is "INSERT 0 " or "UPDATE " or "DELETE " or "MERGE ";
-        string tag = portal.Tag.EndsWith(' ') ? Tag(portal.Tag, isWrite ? portal.Affected : sent) : portal.Tag;
-        Finish(portal);
-        TellClientNotices(output);
-        output.CommandComplete(tag);
-    }
-
-    /// <summary>The portal has given its last row.</summary>
-    private void Finish(Portal portal)
-    {
-        portal.State = PortalState.Done;
-        if (ReferenceEquals(running, portal))
-        {
-            running = null;
-            portal.Source?.Dispose();
-            transaction.EndStatement();
-            if (portal.Context is { } context)
-            {
-                Release(context);
-            }
-        }
-
-        portal.Source = null;
-        portal.Context = null;
-    }
-
-    /// <summary>N2: takes the rest of the running portal's rows into memory, so that another statement can begin.</summary>
-    private void SettleRunning()
-    {
-        if (running is not { } portal)
-        {
-            return;
-        }
-
-        var rest = new List<Datum[]>();
-        while (portal.Source!.MoveNext())
-        {
-            Datum[] row = portal.Source.Current.ToArray();
-            memory.Charge(StatementMemory.SizeOf(row));
-            rest.Add(row);
-        }
-
-        portal.Source.Dispose();
-        portal.Source = null;
-        portal.Kept = rest;
-        portal.At = 0;
-        running = null;
-        transaction.EndStatement();
-        portal.Context?.End();
-        portal.Context = null;
-    }
-
-    private void Close(Portal portal)
-    {
-        if (ReferenceEquals(running, portal))
-        {
-            running = null;
-            portal.Source?.Dispose();
-            portal.Context?.End();
-            transaction.EndStatement();
-        }
-    }
-
-    private void CloseAllPortals(bool holdToo)
-    {
-        if (portals.Count == 0)
-        {
-            return;
-        }
-
-        foreach (Portal portal in portals.Values)
-        {
-            if (holdToo || !portal.IsHold || portal.Kept is null)
-            {
-                ClosePortal(portal.Name);
-            }
-        }
-    }
-
-    /// <summary>Cursors WITH HOLD outlive the transaction; their rows are in memory already.</summary>
-    private void KeepHoldCursors()
-    {
-        foreach (Portal portal in portals.Values)
-        {
-            if (!portal.IsHold)
-            {
-                portal.State = PortalState.Done;
-            }
-        }
+        portals.Attach(portal, await runner.StartAsync(planned, portal.Parameters));
     }
 
     /// <inheritdoc/>
@@ -465,8 +239,8 @@ public sealed partial class SqlSession
                 clock.Resume();
                 if (transaction.HasBegun || settings.Mark > 0 || portals.Count > 0)
                 {
-                    await BeforeCommitAsync().ConfigureAwait(false);
-                    await CommitAsync().ConfigureAwait(false);
+                    await control.BeforeCommitAsync().ConfigureAwait(false);
+                    await control.CommitAsync().ConfigureAwait(false);
                 }
             }
 

@@ -1,111 +1,49 @@
 using Picodata.Core;
-using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
+using Picodata.Sql.Commands;
 using Picodata.Sql.Execution;
-using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
-using Picodata.Sql.Routines;
 using Picodata.Sql.Types;
-using Picodata.Storage;
 
 namespace Picodata.Sql;
 
 /// <summary>
-/// One client's session.
+/// One client's session. It speaks the simple and the extended protocol, and leaves the work to its parts (<see cref="SessionParts"/>).
 ///
-/// State: <c>Idle</c> (no transaction), <c>Implicit</c> (a transaction that ends with the Query message or Sync), <c>Block</c>
-/// (BEGIN was said), <c>Failed</c> (an error inside of a block; only its end is accepted).
+/// States: <c>Idle</c> (no transaction), <c>Implicit</c> (a transaction that ends with the Query message or with Sync),
+/// <c>Block</c> (after BEGIN), <c>Failed</c> (after an error in a block; only the end of the block is accepted).
 ///
 /// Invariants:
-/// N1. Whatever was written to the output when a call returns (or flushes) rests on durable commits only.
-/// N2. At most one statement of the storage's transaction is open: that of <see cref="running"/>, whose rows are still being pulled. Before
-///     another one begins, the rest of its rows is taken into memory.
-/// N3. An error leaves an implicit transaction rolled back and a block failed.
-/// N4. A plan is used only with the catalog that it was made with.
+/// N1. When a call returns or flushes, everything that it wrote to the output rests on durable commits.
+/// N2. At most one statement of storage's transaction is open (<see cref="StatementFrame"/>).
+/// N3. An error rolls an implicit transaction back, and makes a block fail.
+/// N4. A plan is used only with the catalog that it was made with (<see cref="SessionPlans"/>).
 /// </summary>
 public sealed partial class SqlSession : ISqlSession
 {
-    private readonly SqlEngine engine;
-    private readonly SessionOptions options;
-    private readonly SessionSettings settings = new();
-    private readonly EvaluationContext evaluation;
-    private StatementMemory memory;
-    private readonly StatementNormalizer normalizer = new();
-    private readonly KeptStatements statements;
-    private readonly Dictionary<string, Portal> portals = new(StringComparer.Ordinal);
-    private readonly List<Notice> notices = [];
+    private readonly SessionParts parts;
+    private readonly SessionSettings settings;
     private readonly SessionTransaction transaction;
-    private readonly SessionSequences sequences;
     private readonly SessionWork work;
-    private readonly SqlStripe counts;
     private readonly StatementClock clock;
-    private ExecutionContext? reusedContext;
-    private PlanCache plans = null!;
+    private readonly PendingNotices notices;
+    private readonly SessionLogin login;
+    private readonly SessionPlans plans;
+    private readonly StatementRunner runner;
+    private readonly Portals portals;
+    private readonly PreparedStatements prepared;
+    private readonly TransactionControl control;
 
-    /// <summary>Has given rows, and may give more: its statement is open.</summary>
-    private Portal? running;
-
-    private int plansOfSettings = -1;
-    private SearchPath? plansOfPath;
-    private bool hasChangedCatalog;
-    private int settingsOfIdleLimits = -1;
-    private TimeSpan idleLimit, idleInBlockLimit;
-    private readonly SessionIdentity identity;
-    private readonly OwnerRights ownerRights;
-    private Action<DbException>? terminate;
-    private bool isDisposed;
-
-    internal SqlSession(SqlEngine engine, SessionOptions options, UserEntry user, int processId, uint database, bool isDirect = false)
+    internal SqlSession(SessionCore core)
     {
-        this.engine = engine;
-        this.options = options;
-        Memory = engine.MemoryFor(user, options);
-        memory = new StatementMemory(0, Memory);
-        counts = engine.Options.Counters.For(processId);
-        clock = new StatementClock(counts, engine.Time);
-        statements = new KeptStatements(Memory, counts);
-        ProcessId = processId;
-        DatabaseOid = database;
-        settings.SetFixed("read_preference", engine.Parameter("read_preference").AsText);
-        settings.SetFixed("max_connections", engine.MaxConnections.ToString(System.Globalization.CultureInfo.InvariantCulture));
-        settings.CountIn(Memory);
-        if (engine.IsStandby && !isDirect)
-        {
-            settings.SetFixed("in_hot_standby", "on");
-            settings.SetFixed("default_transaction_read_only", "on");
-        }
-
-        evaluation = new EvaluationContext(settings.Types)
-        {
-            Time = engine.Time,
-            Random = new Xoroshiro(engine.Random),
-            Chance = engine.Options.Unguessable ?? new Xoroshiro(engine.Random),
-            Settings = this,
-            ColumnWidened = TellWidened,
-            PendingChecks = pendingChecks,
-            Session = this,
-        };
-        transaction = new SessionTransaction(engine, settings, evaluation, new SessionPath(settings, database, engine.IsStandby ? 0 : OwnSchema.Oid))
-        {
-            IsDirect = isDirect,
-            Channels = new SessionChannels(engine.Notifications, Memory, reason => terminate?.Invoke(reason)),
-        };
-        settings.Identity = identity = new SessionIdentity(user.Id, settings, () => transaction.Users);
-        evaluation.SetFeature(ownerRights = new OwnerRights(identity, settings));
-        evaluation.Sequences = sequences = new SessionSequences(transaction, identity);
-        work = new SessionWork(engine, settings, evaluation, memory);
-        if (engine.Options.ClusterFacts is { } cluster)
-        {
-            evaluation.SetFeature(cluster);
-        }
-
-        evaluation.SetFeature(new RoutineCalls(this, new StatementMemory(0, Memory)));
-        evaluation.SetFeature<SystemViews.ISystemAccess>(this);
-        settings.Types.Names = this;
-        StartedAt = evaluation.ClockTimestamp();
+        parts = new SessionParts(core);
+        Memory = core.Share;
+        (settings, transaction, work) = (core.Settings, core.Transaction, core.Work);
+        (clock, notices, login) = (core.Clock, core.Notices, core.Login);
+        (plans, runner, portals, prepared, control) = (parts.Plans, parts.Runner, parts.Portals, parts.Prepared, parts.Control);
     }
 
     /// <inheritdoc/>
-    public int ProcessId { get; }
+    public int ProcessId => login.ProcessId;
 
     /// <inheritdoc/>
     public MemoryShare Memory { get; }
@@ -114,7 +52,8 @@ public sealed partial class SqlSession : ISqlSession
     public TypeContext Types => settings.Types;
 
     /// <inheritdoc/>
-    public TransactionStatus Status => !transaction.InBlock ? TransactionStatus.Idle : transaction.IsFailed ? TransactionStatus.Failed : TransactionStatus.InTransaction;
+    public TransactionStatus Status =>
+        !transaction.InBlock ? TransactionStatus.Idle : transaction.IsFailed ? TransactionStatus.Failed : TransactionStatus.InTransaction;
 
     /// <inheritdoc/>
     public IReadOnlyDictionary<string, string> ReportedParameters
@@ -123,7 +62,7 @@ public sealed partial class SqlSession : ISqlSession
         {
             foreach ((string Name, string Value) _ in settings.TakeReports())
             {
-                // told with the start of the session
+                // The start of the session reports these.
             }
 
             return settings.Reported();
@@ -131,20 +70,16 @@ public sealed partial class SqlSession : ISqlSession
     }
 
     /// <inheritdoc/>
-    public TimeSpan IdleTimeLimit
-    {
-        get
-        {
-            if (settingsOfIdleLimits != settings.Version)
-            {
-                settingsOfIdleLimits = settings.Version;
-                idleLimit = settings.GetTime("idle_session_timeout");
-                idleInBlockLimit = settings.GetTime("idle_in_transaction_session_timeout");
-            }
+    public TimeSpan IdleTimeLimit => work.IdleLimit(transaction.InBlock);
 
-            return transaction.InBlock ? idleInBlockLimit : idleLimit;
-        }
-    }
+    /// <inheritdoc/>
+    public Task? NotificationsArrive => transaction.HasBegun ? null : transaction.Channels.Arrival;
+
+    internal SessionLogin Login => login;
+
+    internal SessionActivity Activity => parts.Activity;
+
+    private SessionCommands Commands => parts.Commands.Value;
 
     /// <inheritdoc/>
     public void Enter() => work.Enter();
@@ -156,116 +91,84 @@ public sealed partial class SqlSession : ISqlSession
     public void Abandon() => work.Abandon();
 
     /// <inheritdoc/>
-    public void SetTerminator(Action<DbException> terminate) => this.terminate = terminate;
+    public void SetTerminator(Action<DbException> terminate) => login.Terminate = terminate;
 
     /// <inheritdoc/>
     public void SetStartupParameter(string name, string value) => settings.SetStartup(name, value);
 
-    internal SessionOptions Options => options;
+    /// <inheritdoc/>
+    public IReadOnlyList<Notification> TakeNotifications() => transaction.HasBegun ? [] : transaction.Channels.Take();
 
-    /// <summary>Microseconds since 2000.</summary>
-    internal long StartedAt { get; }
+    /// <inheritdoc/>
+    public void Fail() => parts.Undo.Abort();
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync()
+    {
+        parts.Close();
+        return ValueTask.CompletedTask;
+    }
+
+    /// <summary>Applies the settings that ALTER USER or ALTER DATABASE ... SET has stored.</summary>
+    internal void Begin(IReadOnlyDictionary<string, string> settingsOfUser)
+    {
+        foreach ((string name, string value) in settingsOfUser)
+        {
+            settings.SetStartup(name, value);
+        }
+    }
 
     /// <summary>False when the client has allowed reads that are a little old (<c>read_preference</c>).</summary>
     internal bool WantsCurrentRows(string sql) => ReadPreference.WantsCurrent(sql, settings.Get("read_preference"));
 
     /// <inheritdoc cref="WantsCurrentRows(string)"/>
-    internal bool WantsCurrentRows(IPortal portal) => (ReadPreference.Of(((Portal)portal).Statement.Planned.Statement, ((Portal)portal).Parameters) ?? settings.Get("read_preference")) == "leader";
+    internal bool WantsCurrentRows(IPortal portal) =>
+        (ReadPreference.Of(((Portal)portal).Statement.Planned.Statement, ((Portal)portal).Parameters)
+            ?? settings.Get("read_preference")) == "leader";
 
-    /// <summary>Whose rights count, by the names of this moment.</summary>
-    private UserEntry Actor => identity.Actor;
+    /// <summary>Runs a statement that has no plan.</summary>
+    private async ValueTask<UtilityResult> RunUtilityAsync(Statement statement, string sql, Datum[] parameters) =>
+        statement is TransactionStatement command && !TwoPhaseCommands.Runs(command)
+            ? UtilityResult.Of(await control.RunAsync(command).ConfigureAwait(false))
+            : await CommandTable.RunAsync(Commands, statement, sql, parameters).ConfigureAwait(false);
 
-    /// <summary>The catalog that the next statement sees.</summary>
-    private CatalogState Catalog => transaction.Catalog;
-
-    /// <inheritdoc/>
-    public IPreparedStatement GetStatement(string name) => WithCurrentTypes(FindStatement(name));
-
-    /// <inheritdoc/>
-    public IPortal GetPortal(string name) => FindPortal(name);
-
-    /// <inheritdoc/>
-    public void CloseStatement(string name) => statements.Remove(name);
-
-    /// <inheritdoc/>
-    public void ClosePortal(string name)
+    /// <summary>
+    /// As <see cref="AfterError"/>, for calls that may have shown rows or read some for a message: N1 holds for errors too. When that wait
+    /// fails, its error is the one to be told.
+    /// </summary>
+    private async ValueTask<Exception> AfterErrorAsync(Exception error, string? sql)
     {
-        if (portals.Remove(name, out Portal? portal))
+        try
         {
-            counts.Count(SqlEvent.PortalClosed);
-            Close(portal);
+            await transaction.WaitReadAsync().ConfigureAwait(false);
         }
+        catch (DbException lost)
+        {
+            return AfterError(lost, null);
+        }
+
+        return AfterError(error, sql);
     }
 
-    /// <inheritdoc/>
-    public void Fail() => AbortTransaction();
-
-    /// <inheritdoc/>
-    public async ValueTask DisposeAsync()
+    /// <summary>Puts the transaction into the state that follows an error. Returns the exception to throw.</summary>
+    private Exception AfterError(Exception error, string? sql)
     {
-        if (isDisposed)
-        {
-            return;
-        }
-
-        isDisposed = true;
-        clock.End();
-        engine.Forget(this);
-        CloseAllPortals(true);
-        GiveUpTransaction();
-        statements.Clear();
-        Channels.Close();
-        memory.End();
-        settings.End();
-        engine.AdvisoryLocks.ReleaseSession(ProcessId);
-        work.Dispose();
-        if (hasChangedCatalog)
-        {
-            engine.DropTemporary(OwnSchema.Oid);
-        }
-
-        ended.SetResult();
-        await Task.CompletedTask.ConfigureAwait(false);
+        // An error of the parser already has its position in characters.
+        Exception told = work.Told(error, work.IsParsing ? null : sql);
+        clock.Fail();
+        login.AuditDenial(told);
+        work.IsParsing = false;
+        parts.Undo.Abort();
+        return told;
     }
-
-    private PreparedStatement FindStatement(string name) => statements.Find(name)
-        ?? throw new DbException(SqlStates.InvalidSqlStatementName, name.Length == 0 ? "unnamed prepared statement does not exist" : $"prepared statement \"{name}\" does not exist");
-
-    private Portal FindPortal(string name) => portals.GetValueOrDefault(name)
-        ?? throw new DbException(SqlStates.InvalidCursorName, $"portal \"{name}\" does not exist");
 
     /// <summary>Tells the client what it must know besides results: notices and changed settings.</summary>
     private void TellClient(ISessionOutput output)
     {
-        if (notices.Count > 0)
-        {
-            foreach (Notice notice in notices)
-            {
-                output.Notice(notice);
-            }
-
-            notices.Clear();
-        }
-
+        notices.SendTo(output);
         foreach ((string name, string value) in settings.TakeReports())
         {
             output.ParameterStatus(name, value);
-        }
-    }
-
-    internal void AddNotice(NoticeSeverity severity, string sqlState, string message, string? hint = null)
-    {
-        NoticeSeverity least = settings.Get("client_min_messages") switch
-        {
-            "error" => (NoticeSeverity)99,
-            "warning" => NoticeSeverity.Warning,
-            "notice" => NoticeSeverity.Info,
-            "log" => NoticeSeverity.Log,
-            _ => NoticeSeverity.Debug,
-        };
-        if (severity >= least || severity == NoticeSeverity.Info)
-        {
-            notices.Add(new Notice(severity, sqlState, message, null, hint));
         }
     }
 }

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Commands;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 
@@ -10,8 +11,6 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class StandbySession(SqlSession session, Func<CancellationToken, ValueTask> waitCurrent) : ISqlSession
 {
-    public const string Hint = "connect without forward = off: the session then runs where the rows are";
-
     public TransactionStatus Status => session.Status;
 
     public IReadOnlyDictionary<string, string> ReportedParameters => session.ReportedParameters;
@@ -35,7 +34,7 @@ internal sealed class StandbySession(SqlSession session, Func<CancellationToken,
     {
         if (relation is TableDef { IsUnlogged: true })
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"rows of UNLOGGED table \"{relation.Name}\" exist only on the primary", hint: Hint);
+            throw new DbException(SqlStates.FeatureNotSupported, $"rows of UNLOGGED table \"{relation.Name}\" exist only on the primary", hint: Refusals.StandbyHint);
         }
 
         bool isHere = relation switch
@@ -50,7 +49,7 @@ internal sealed class StandbySession(SqlSession session, Func<CancellationToken,
         {
             throw new DbException(
                 SqlStates.FeatureNotSupported, "cannot satisfy \"forward = off\": buckets span multiple nodes and are not present on the current node",
-                detail: $"rows of \"{relation.Name}\" are on another replicaset", hint: Hint);
+                detail: $"rows of \"{relation.Name}\" are on another replicaset", hint: Refusals.StandbyHint);
         }
     }
 

@@ -102,7 +102,7 @@ internal static class AccessLists
     ]);
 
     /// <summary>pg_proc.proacl: NULL while it is as the function was made, for everybody to execute.</summary>
-    public static Datum Of(SystemScan scan, Routines.StoredFunction function)
+    public static Datum Of(SystemScan scan, StoredFunction function)
     {
         string[] items = Of(scan, function.AsObject, "X");
         return items is [_, var only] && only == Item("", "X", scan.RoleName(function.Owner)) ? Datum.Null : AsArray(items);

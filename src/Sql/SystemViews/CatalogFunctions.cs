@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 using static Picodata.Sql.SystemViews.FunctionRegistration;
 
@@ -107,7 +108,7 @@ internal static class CatalogFunctions
         }
 
         SequenceDef? sequence = catalog.Relations.OfType<SequenceDef>().FirstOrDefault(candidate => candidate.OwnerTableOid == oid && candidate.OwnerColumnNumber == number);
-        return TextOrNull(sequence is null ? null : Deparser.Qualified(sequence.Schema, sequence.Name));
+        return TextOrNull(sequence is null ? null : Identifiers.Qualify(sequence.Schema, sequence.Name));
     }
 
     private static void Encodings()

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
 
 namespace Picodata.Sql.SystemViews;
 
@@ -24,10 +25,10 @@ internal static class ConvenienceRows
         foreach (TableDef table in scan.Tables())
         {
             yield return scan.Row()
-                .Set("schemaname", SystemScan.SchemaOf(table))
+                .Set("schemaname", ClientView.SchemaOf(table))
                 .Set("tablename", table.Name)
                 .Set("tableowner", scan.RoleName(table.Owner))
-                .Set("hasindexes", SystemScan.IndexesOf(table).Any())
+                .Set("hasindexes", ClientView.IndexesOf(table).Any())
                 .Set("hasrules", false)
                 .Set("hastriggers", table.HasKeys || table.Triggers.Count > 0)
                 .Set("rowsecurity", table.RowSecurity.IsEnabled)
@@ -65,10 +66,10 @@ internal static class ConvenienceRows
     {
         foreach (TableDef table in scan.Tables())
         {
-            foreach (TableIndex index in SystemScan.IndexesOf(table))
+            foreach (TableIndex index in ClientView.IndexesOf(table))
             {
                 yield return scan.Row()
-                    .Set("schemaname", SystemScan.SchemaOf(table))
+                    .Set("schemaname", ClientView.SchemaOf(table))
                     .Set("tablename", table.Name)
                     .Set("indexname", index.Name)
                     .Set("indexdef", Deparser.Index(table, index, scan.Session.Evaluation))
@@ -103,7 +104,7 @@ internal static class ConvenienceRows
         {
             yield return scan.Row()
                 .Set("relid", table.Oid)
-                .Set("schemaname", SystemScan.SchemaOf(table))
+                .Set("schemaname", ClientView.SchemaOf(table))
                 .Set("relname", table.Name)
                 .Set("n_live_tup", Math.Max(scan.RowsOf(table), 0))
                 .Set("n_dead_tup", 0)
@@ -115,7 +116,7 @@ internal static class ConvenienceRows
     {
         foreach (TableDef table in tables)
         {
-            yield return scan.Row().Set("relid", table.Oid).Set("schemaname", SystemScan.SchemaOf(table)).Set("relname", table.Name).Done();
+            yield return scan.Row().Set("relid", table.Oid).Set("schemaname", ClientView.SchemaOf(table)).Set("relname", table.Name).Done();
         }
     }
 
@@ -123,12 +124,12 @@ internal static class ConvenienceRows
     {
         foreach (TableDef table in tables)
         {
-            foreach (TableIndex index in SystemScan.IndexesOf(table))
+            foreach (TableIndex index in ClientView.IndexesOf(table))
             {
                 yield return scan.Row()
                     .Set("relid", table.Oid)
                     .Set("indexrelid", index.Oid)
-                    .Set("schemaname", SystemScan.SchemaOf(table))
+                    .Set("schemaname", ClientView.SchemaOf(table))
                     .Set("relname", table.Name)
                     .Set("indexrelname", index.Name)
                     .Done();

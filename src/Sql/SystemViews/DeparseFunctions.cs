@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
 using Picodata.Sql.Functions;
 using static Picodata.Sql.SystemViews.FunctionRegistration;
 
@@ -28,44 +29,11 @@ internal static class DeparseFunctions
             CatalogSnapshot catalog = context.System().Catalog;
             return TextOrNull(new CatalogNames(catalog).FindRelation(arguments[0].AsText) is uint oid ? View(context, oid, arguments[1..]) : null);
         });
-        Routines();
+        RoutineRows.RegisterTexts();
         AddOverloads("pg_get_ruledef", T, [[O], [O, B]], (_, _) => Datum.Null);
         Add("pg_get_statisticsobjdef", T, [O], (_, _) => Datum.Null);
         Add("pg_get_statisticsobjdef_columns", T, [O], (_, _) => Datum.Null);
     }
-
-    private static void Routines()
-    {
-        Add("pg_get_functiondef", T, [O], RoutineRows.OrStored(RoutineTexts.Definition, (arguments, context) =>
-            TextOrNull(FindRoutine(context, arguments.Oid(0)) is RoutineDef routine ? Deparser.Routine(routine) : null)));
-        foreach (string name in (string[])["pg_get_function_arguments", "pg_get_function_identity_arguments"])
-        {
-            Add(name, T, [O], RoutineRows.OrStored((reader, stored) => RoutineTexts.Arguments(reader, stored, name == "pg_get_function_arguments"), (arguments, context) =>
-            {
-                uint oid = arguments.Oid(0);
-                if (FindRoutine(context, oid) is RoutineDef routine)
-                {
-                    return Datum.Text(Deparser.Arguments(routine));
-                }
-
-                return TextOrNull(FindFunction(oid) is FunctionDef function ? Arguments(function) : null);
-            }));
-        }
-
-        Add("pg_get_function_result", T, [O], RoutineRows.OrStored((reader, stored) => RoutineTexts.Result(reader.System().Catalog, stored), (arguments, _) => TextOrNull(FindFunction(arguments.Oid(0)) is FunctionDef function
-            ? (function.Kind == FunctionKind.Set ? "SETOF " : "") + function.Result.DisplayName
-            : null)));
-    }
-
-    private static string Arguments(FunctionDef function)
-    {
-        IEnumerable<string> fixedOnes = function.Parameters.Select(type => type.DisplayName);
-        return string.Join(", ", function.Variadic is null ? fixedOnes : fixedOnes.Append($"VARIADIC {function.Variadic.DisplayName}[]"));
-    }
-
-    private static RoutineDef? FindRoutine(EvaluationContext context, uint oid) => context.System().Catalog.Routines.FirstOrDefault(routine => routine.Oid == oid);
-
-    private static FunctionDef? FindFunction(uint oid) => FunctionTable.BuiltIn.All.FirstOrDefault(function => function.Oid == oid && !function.IsOperator);
 
     /// <param name="style">Nothing, whether it is pretty, or the width of the lines of a pretty text.</param>
     private static string? View(EvaluationContext context, uint oid, ReadOnlySpan<Datum> style)
@@ -84,7 +52,7 @@ internal static class DeparseFunctions
             return null;
         }
 
-        return part == 0 ? Deparser.Index(table, index, context, isPretty) : part > 0 && part <= index.Ordinals.Count ? new IndexText(table, index, context, isPretty).Column(part - 1) : "";
+        return part == 0 ? Deparser.Index(table, index, context, isPretty) : part > 0 && part <= index.Ordinals.Count ? PrintedIndexText.For(table, index, context, isPretty).Column(part - 1) : "";
     }
 
     private static string? Constraint(EvaluationContext context, uint oid, bool isPretty)

@@ -64,15 +64,15 @@ internal static class ForeignKeyRows
             TableDef parent = ParentOf(scan.Catalog, key);
             RowBuilder row = scan.Row()
                 .Set("constraint_catalog", scan.Database)
-                .Set("constraint_schema", SystemScan.SchemaOf(table))
+                .Set("constraint_schema", ClientView.SchemaOf(table))
                 .Set("constraint_name", key.Name)
                 .Set("match_option", key.IsMatchFull ? "FULL" : "NONE")
                 .Set("update_rule", Words(key.OnUpdate))
                 .Set("delete_rule", Words(key.OnDelete));
-            if (key.IndexIn(parent) is { } index && IndexRows.IsConstraint(parent, index))
+            if (key.IndexIn(parent) is { } index && ClientView.IsConstraint(parent, index))
             {
                 row = row.Set("unique_constraint_catalog", scan.Database)
-                    .Set("unique_constraint_schema", SystemScan.SchemaOf(parent))
+                    .Set("unique_constraint_schema", ClientView.SchemaOf(parent))
                     .Set("unique_constraint_name", IndexRows.ConstraintName(parent, index));
             }
 
@@ -102,7 +102,7 @@ internal static class ForeignKeyRows
 
     private static IEnumerable<long> Numbers(IReadOnlyList<int> ordinals) => ordinals.Select(ordinal => ordinal + 1L);
 
-    private static string Names(TableDef table, IReadOnlyList<int> ordinals) => string.Join(", ", ordinals.Select(ordinal => Deparser.Identifier(table.Columns[ordinal].Name)));
+    private static string Names(TableDef table, IReadOnlyList<int> ordinals) => string.Join(", ", ordinals.Select(ordinal => Identifiers.Quote(table.Columns[ordinal].Name)));
 
     private static string Words(KeyAction action) => action switch
     {

@@ -120,14 +120,8 @@ public sealed record LockEntry(uint TableOid, int ProcessId, string Mode, bool I
 /// <c>EvaluationContext.SetFeature&lt;ISystemAccess&gt;</c>, and to virtual relations as <see cref="VirtualScanContext.Session"/>.
 /// Valid within one statement of one session.
 /// </summary>
-public interface ISystemAccess
+public interface ISystemAccess : ISessionCatalog
 {
-    /// <summary>The statement's catalog.</summary>
-    CatalogSnapshot Catalog { get; }
-
-    /// <summary>What the session computes expressions with; null where there is no session.</summary>
-    Functions.EvaluationContext? Evaluation => null;
-
     /// <summary>The statement's transaction, for row counts and values of sequences; null outside of one.</summary>
     Transaction? Transaction { get; }
 
@@ -164,9 +158,6 @@ public interface ISystemAccess
     /// <summary>Tells behind which savepoint a lock is taken.</summary>
     long TransactionStamp => 0;
 
-    /// <summary>One value of the primary key of the row on which a cursor stands. 34000 without the cursor, 24000 without such a row.</summary>
-    Datum CursorKey(string cursor, TableDef table, int part) => throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{cursor}\" does not exist");
-
     /// <summary>Of the instance.</summary>
     AdvisoryLocks AdvisoryLocks { get; }
 
@@ -182,9 +173,6 @@ public interface ISystemAccess
     /// <summary>True when the role may do this to the relation: SELECT, INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER.</summary>
     /// <param name="columns">Attribute numbers; empty for any one column; null for the whole relation.</param>
     bool HasPrivilege(string role, uint relationOid, string privilege, int[]? columns = null) => true;
-
-    /// <summary>Users and rights as they are now; null without a session.</summary>
-    internal UserCatalog? Users => null;
 
     /// <summary>True when policies of the table count for the user.</summary>
     bool HasPolicies(TableDef table) => false;
@@ -207,9 +195,21 @@ public interface ISystemAccess
     /// <summary>pg_reload_conf.</summary>
     bool Reload() => throw new NotSupportedException();
 
+    /// <summary>pg_listening_channels.</summary>
+    IEnumerable<string> ListeningChannels => throw NoNotifications();
+
+    /// <summary>pg_notification_queue_usage.</summary>
+    double NotificationQueueUsage => throw NoNotifications();
+
+    /// <summary>pg_notify.</summary>
+    void Notify(string channel, string payload) => throw NoNotifications();
+
     /// <summary>pg_cancel_backend: false when there is no such session.</summary>
     bool CancelSession(int processId);
 
     /// <summary>pg_terminate_backend: false when there is no such session.</summary>
     bool TerminateSession(int processId);
+
+    private static DbException NoNotifications() =>
+        new(SqlStates.FeatureNotSupported, "notifications are not available outside of a session");
 }

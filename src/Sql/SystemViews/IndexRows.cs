@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
 
 namespace Picodata.Sql.SystemViews;
 
@@ -10,9 +11,6 @@ internal static class IndexRows
         rows["pg_index"] = Indexes;
         rows["pg_constraint"] = Constraints;
     }
-
-    /// <summary>True when the index stands for a PRIMARY KEY or UNIQUE constraint.</summary>
-    public static bool IsConstraint(TableDef table, TableIndex index) => index.IsPrimary || index.IsConstraint;
 
     /// <summary>Name of the constraint that an index stands for.</summary>
     public static string ConstraintName(TableDef table, TableIndex index) => index.IsPrimary ? table.PrimaryKeyName ?? index.Name : index.Name;
@@ -50,7 +48,7 @@ internal static class IndexRows
     {
         foreach (TableDef table in scan.Tables())
         {
-            foreach (TableIndex index in SystemScan.IndexesOf(table))
+            foreach (TableIndex index in ClientView.IndexesOf(table))
             {
                 yield return Index(scan, table, index);
             }
@@ -82,7 +80,7 @@ internal static class IndexRows
     /// <summary>The index's own columns: its keys, then those of INCLUDE.</summary>
     public static IEnumerable<ColumnDef> ColumnsOf(TableDef table, TableIndex index)
     {
-        List<string> names = IndexDefinitions.ColumnNamesOf(table, index.Keys, index.Options.Include.Select(ordinal => table.Columns[ordinal].Name));
+        List<string> names = IndexColumnNames.Of(table, index.Keys, index.Options.Include.Select(ordinal => table.Columns[ordinal].Name));
         return index.Ordinals.Select((ordinal, i) => ordinal < 0
             ? new ColumnDef(names[i], index.Expressions!.Value.Keys[i].Type)
             : table.Columns[ordinal] with { Name = names[i], IsNullable = true, DefaultText = null, Identity = IdentityKind.None });
@@ -92,7 +90,7 @@ internal static class IndexRows
     {
         foreach (TableDef table in scan.Tables())
         {
-            foreach (TableIndex index in SystemScan.IndexesOf(table).Where(index => IsConstraint(table, index)))
+            foreach (TableIndex index in ClientView.IndexesOf(table).Where(index => ClientView.IsConstraint(table, index)))
             {
                 yield return Constraint(scan, table, CatalogOids.IndexConstraint(index.Oid), ConstraintName(table, index), index.IsPrimary ? "p" : "u")
                     .Set("conindid", index.Oid)
@@ -113,7 +111,7 @@ internal static class IndexRows
                     .Done();
             }
 
-            foreach (Routines.StoredTrigger trigger in table.Triggers.Where(trigger => trigger.Deferral is not null))
+            foreach (StoredTrigger trigger in table.Triggers.Where(trigger => trigger.Deferral is not null))
             {
                 yield return Constraint(scan, table, trigger.Oid, trigger.Name, "t")
                     .Set("condeferrable", trigger.Deferral != Parsing.Deferral.None)

@@ -27,7 +27,7 @@ internal static class InformationSchemaConstraints
     {
         foreach (TableDef table in scan.Tables().Where(each => scan.Visible.Shows(each)))
         {
-            foreach (TableIndex index in SystemScan.IndexesOf(table).Where(index => IndexRows.IsConstraint(table, index)))
+            foreach (TableIndex index in ClientView.IndexesOf(table).Where(index => ClientView.IsConstraint(table, index)))
             {
                 yield return new Entry(table, IndexRows.ConstraintName(table, index), index.IsPrimary ? "PRIMARY KEY" : "UNIQUE",
                     [.. index.Parts.Select(part => part.Ordinal)], null, index);
@@ -53,7 +53,7 @@ internal static class InformationSchemaConstraints
 
     private static RowBuilder Named(SystemScan scan, Entry entry) => scan.Row()
         .Set("constraint_catalog", scan.Database)
-        .Set("constraint_schema", SystemScan.SchemaOf(entry.Table))
+        .Set("constraint_schema", ClientView.SchemaOf(entry.Table))
         .Set("constraint_name", entry.Name);
 
     /// <summary>The table whose columns a constraint uses: the parent of a foreign key.</summary>
@@ -61,7 +61,7 @@ internal static class InformationSchemaConstraints
 
     private static RowBuilder OfTable(SystemScan scan, Entry entry, TableDef? table = null) => Named(scan, entry)
         .Set("table_catalog", scan.Database)
-        .Set("table_schema", SystemScan.SchemaOf(table ?? entry.Table))
+        .Set("table_schema", ClientView.SchemaOf(table ?? entry.Table))
         .Set("table_name", (table ?? entry.Table).Name);
 
     private static IEnumerable<Datum[]> Constraints(SystemScan scan)

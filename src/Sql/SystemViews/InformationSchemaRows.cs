@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
 
 namespace Picodata.Sql.SystemViews;
 
@@ -36,7 +37,7 @@ internal static class InformationSchemaRows
         {
             yield return scan.Row()
                 .Set("table_catalog", scan.Database)
-                .Set("table_schema", SystemScan.SchemaOf(relation))
+                .Set("table_schema", ClientView.SchemaOf(relation))
                 .Set("table_name", relation.Name)
                 .Set("table_type", scan.Catalog.SchemaOf(relation).IsTemporary ? "LOCAL TEMPORARY" : IsView(relation) ? "VIEW" : "BASE TABLE")
                 .Yes("is_insertable_into", IsWritable(scan, relation))
@@ -62,7 +63,7 @@ internal static class InformationSchemaRows
         int number = SystemScan.NumberOf(relation, column);
         RowBuilder row = scan.Row()
             .Set("table_catalog", scan.Database)
-            .Set("table_schema", SystemScan.SchemaOf(relation))
+            .Set("table_schema", ClientView.SchemaOf(relation))
             .Set("table_name", relation.Name)
             .Set("column_name", column.Name)
             .Set("ordinal_position", number)
@@ -153,9 +154,9 @@ internal static class InformationSchemaRows
                 .Set("check_option", (relation as ViewDef)?.Options.CheckOption?.ToUpperInvariant() ?? "NONE")
                 .Yes("is_updatable", IsWritable(scan, relation))
                 .Yes("is_insertable_into", IsWritable(scan, relation))
-                .Yes("is_trigger_updatable", Sql.Routines.ViewTriggers.HasInstead(scan.Catalog, relation, Parsing.TriggerKind.Update))
-                .Yes("is_trigger_deletable", Sql.Routines.ViewTriggers.HasInstead(scan.Catalog, relation, Parsing.TriggerKind.Delete))
-                .Yes("is_trigger_insertable_into", Sql.Routines.ViewTriggers.HasInstead(scan.Catalog, relation, Parsing.TriggerKind.Insert))
+                .Yes("is_trigger_updatable", ViewTriggers.HasInstead(scan.Catalog, relation, Parsing.TriggerKind.Update))
+                .Yes("is_trigger_deletable", ViewTriggers.HasInstead(scan.Catalog, relation, Parsing.TriggerKind.Delete))
+                .Yes("is_trigger_insertable_into", ViewTriggers.HasInstead(scan.Catalog, relation, Parsing.TriggerKind.Insert))
                 .Done();
         }
     }
@@ -259,7 +260,7 @@ internal static class InformationSchemaRows
         .Set("grantor", scan.RoleName(grant.Grantor))
         .Set("grantee", grant.Role == UserCatalog.Public ? "PUBLIC" : scan.RoleName(grant.Role))
         .Set("table_catalog", scan.Database)
-        .Set("table_schema", SystemScan.SchemaOf(relation))
+        .Set("table_schema", ClientView.SchemaOf(relation))
         .Set("table_name", relation.Name)
         .Set("privilege_type", grant.Privilege)
         .Yes("is_grantable", grant.IsGrantable);

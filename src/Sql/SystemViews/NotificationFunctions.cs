@@ -11,14 +11,11 @@ internal static class NotificationFunctions
     {
         Add("pg_notify", SqlType.Void, [SqlType.Text, SqlType.Text], (arguments, context) =>
         {
-            SessionOf(context).Notify(arguments[0].IsNull ? "" : arguments[0].AsText, arguments[1].IsNull ? "" : arguments[1].AsText);
+            context.System().Notify(arguments[0].IsNull ? "" : arguments[0].AsText, arguments[1].IsNull ? "" : arguments[1].AsText);
             return Datum.Text("");
         }, Volatility.Volatile, strict: false);
         AddSet("pg_listening_channels", [], [("pg_listening_channels", SqlType.Text)], (_, context) =>
-            [.. SessionOf(context).ListeningChannels.Select(channel => new[] { Datum.Text(channel) })]);
-        Add("pg_notification_queue_usage", SqlType.Float8, [], (_, context) => Datum.Double(SessionOf(context).NotificationQueueUsage), Volatility.Volatile);
+            [.. context.System().ListeningChannels.Select(channel => new[] { Datum.Text(channel) })]);
+        Add("pg_notification_queue_usage", SqlType.Float8, [], (_, context) => Datum.Double(context.System().NotificationQueueUsage), Volatility.Volatile);
     }
-
-    private static SqlSession SessionOf(EvaluationContext context) =>
-        context.System() as SqlSession ?? throw new DbException(SqlStates.FeatureNotSupported, "notifications are not available outside of a session");
 }

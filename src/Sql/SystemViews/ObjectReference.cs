@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using Picodata.Core;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
-using Picodata.Sql.TextSearch;
 using Picodata.Sql.Types;
 
 namespace Picodata.Sql.SystemViews;
@@ -28,10 +27,10 @@ internal static partial class ObjectReference
     {
         "regclass" => names?.FindRelation(text),
         "regtype" => FindType(text, names),
-        "regnamespace" => names?.FindNamespace(Deparser.Identifier(Unqualified(text))),
+        "regnamespace" => names?.FindNamespace(Identifiers.Quote(Unqualified(text))),
         "regconfig" => SearchConfiguration.Find(text)?.Oid,
         "regrole" => FindListed(type, Unqualified(text), names),
-        "regcollation" or "regdictionary" => FindListed(type, BuiltInName(text), names),
+        "regcollation" or "regdictionary" => FindListed(type, Identifiers.BuiltInName(text), names),
         _ => Candidates(type, text.Trim(), names) is [var only] ? only.Oid : null,
     };
 
@@ -42,7 +41,7 @@ internal static partial class ObjectReference
         "regtype" => TypeName(oid, names),
         "regnamespace" => names?.NamespaceName(oid),
         "regconfig" or "regrole" or "regcollation" or "regdictionary" =>
-            Listed(type, names).Where(entry => entry.Oid == oid).Select(entry => Deparser.Identifier(entry.Name)).FirstOrDefault(),
+            Listed(type, names).Where(entry => entry.Oid == oid).Select(entry => Identifiers.Quote(entry.Name)).FirstOrDefault(),
         _ => SignatureName(type, oid, names),
     };
 
@@ -52,7 +51,7 @@ internal static partial class ObjectReference
         StackGuard.Check();
         if (type.Name is "regproc" or "regoper" && Candidates(type, text, names).Length > 1)
         {
-            return new DbException(SqlStates.AmbiguousFunction, $"more than one {(IsOperator(type) ? "operator" : "function")} named \"{text}\"");
+            return new DbException(SqlStates.AmbiguousFunction, $"more than one {(RegCodec.IsOperator(type) ? "operator" : "function")} named \"{text}\"");
         }
 
         if (Qualifier().Match(text) is { Success: true, Value: var schema } && (names?.FindNamespace(schema) ?? CatalogOids.Namespace(schema.ToLowerInvariant())) == 0)
@@ -73,17 +72,12 @@ internal static partial class ObjectReference
         return new DbException(state, $"{what} \"{text}\" does not exist");
     }
 
-    /// <summary>The bare name of an object of pg_catalog; null when another schema is named.</summary>
-    public static string? BuiltInName(string text) => CatalogNames.Split(text) is ([_] or ["pg_catalog", _]) and var parts ? parts[^1] : null;
-
-    public static bool IsOperator(SqlType type) => type == SqlType.RegOper || type == SqlType.RegOperator;
-
     private static CatalogSnapshot? CatalogOf(IObjectNames? names) => (names as CatalogNames)?.Catalog ?? (names as ISystemAccess)?.Catalog;
 
     private static bool HasArguments(SqlType type) => type == SqlType.RegProcedure || type == SqlType.RegOperator;
 
     private static string Unqualified(string text) =>
-        CatalogNames.Split(text) is [var name] ? name : throw new DbException(SqlStates.InvalidName, "invalid name syntax");
+        Identifiers.Split(text) is [var name] ? name : throw new DbException(SqlStates.InvalidName, "invalid name syntax");
 
     private static IEnumerable<(uint Oid, string Name)> Listed(SqlType type, IObjectNames? names) => type.Name switch
     {
@@ -118,11 +112,11 @@ internal static partial class ObjectReference
 
     private static string? TypeName(uint oid, IObjectNames? names) => SqlType.ByOid(oid)?.DisplayName
         ?? (names is ISystemAccess { Catalog: var catalog } && catalog.FindType(oid) is { } type ? catalog.Written(type) : null)
-        ?? Listed(SqlType.RegType, names).Where(entry => entry.Oid == oid).Select(entry => Deparser.Identifier(entry.Name)).FirstOrDefault();
+        ?? Listed(SqlType.RegType, names).Where(entry => entry.Oid == oid).Select(entry => Identifiers.Quote(entry.Name)).FirstOrDefault();
 
     private static IEnumerable<Signature> Signatures(SqlType type, Func<uint, string, bool> isMeant, IObjectNames? names)
     {
-        if (IsOperator(type))
+        if (RegCodec.IsOperator(type))
         {
             return Operators.Value.Where(sign => isMeant(sign.Oid, sign.Name));
         }
@@ -143,7 +137,7 @@ internal static partial class ObjectReference
     private static Signature[] Candidates(SqlType type, string text, IObjectNames? names)
     {
         (string name, uint[]? arguments) = HasArguments(type) ? SplitCall(type, text, names) : (text, null);
-        List<string> parts = CatalogNames.Split(name);
+        List<string> parts = Identifiers.Split(name);
         IEnumerable<Signature> named = Signatures(type, (_, other) => other == parts[^1], names).Where(found => parts.Count == 1 ? found.IsVisible : parts[^2] == found.Schema);
         return [.. named.Where(found => arguments?.SequenceEqual(found.Arguments) != false)];
     }
@@ -156,12 +150,12 @@ internal static partial class ObjectReference
         }
 
         uint[] arguments = [.. call.Groups["type"].Captures.Select(written => Argument(written.Value.Trim()))];
-        return !IsOperator(type) || arguments.Length == 2 ? (call.Groups["name"].Value, arguments) : throw new DbException(
+        return !RegCodec.IsOperator(type) || arguments.Length == 2 ? (call.Groups["name"].Value, arguments) : throw new DbException(
             arguments.Length == 1 ? SqlStates.UndefinedParameter : SqlStates.TooManyArguments,
             "an operator has two argument types",
             hint: "Write NONE for the left one of a prefix operator.");
 
-        uint Argument(string written) => IsOperator(type) && written.Equals("none", StringComparison.OrdinalIgnoreCase)
+        uint Argument(string written) => RegCodec.IsOperator(type) && written.Equals("none", StringComparison.OrdinalIgnoreCase)
             ? 0
             : FindType(written, names) ?? throw Missing(SqlType.RegType, written, names);
     }
@@ -173,7 +167,7 @@ internal static partial class ObjectReference
             return null;
         }
 
-        string name = IsOperator(type) ? found.Name : found.IsVisible ? Deparser.Identifier(found.Name) : Deparser.Qualified(found.Schema, found.Name);
+        string name = RegCodec.IsOperator(type) ? found.Name : found.IsVisible ? Identifiers.Quote(found.Name) : Identifiers.Qualify(found.Schema, found.Name);
         return HasArguments(type) ? $"{name}({string.Join(',', found.Arguments.Select(argument => TypeName(argument, names) ?? "NONE"))})"
             : found.IsVisible && Signatures(type, (_, other) => other == found.Name, names).Count(other => other.IsVisible) > 1 ? $"{found.Schema}.{name}"
             : name;

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Types;
 using static Picodata.Sql.SystemViews.FunctionRegistration;
@@ -60,7 +61,7 @@ internal static class PartitionRows
 
     /// <summary>Completes the row of pg_constraint for a key.</summary>
     public static RowBuilder OfKey(this RowBuilder row, SystemScan scan, TableDef table, TableIndex index) =>
-        scan.Catalog.PartitionOf(table) is { } partition && partition.ParentIndexes.GetValueOrDefault(index) is { } above && IndexRows.IsConstraint(partition.Parent!.Table, above)
+        scan.Catalog.PartitionOf(table) is { } partition && partition.ParentIndexes.GetValueOrDefault(index) is { } above && ClientView.IsConstraint(partition.Parent!.Table, above)
             ? Inherited(row).Set("conparentid", CatalogOids.IndexConstraint(above.Oid))
             : row;
 
@@ -96,7 +97,7 @@ internal static class PartitionRows
         {
             Member parent = member.Parent!;
             yield return Row(relations, member.Oid, parent.Oid, member.Index is null ? "a" : "P");
-            if (parent.Index is { } above && IndexRows.IsConstraint(parent.Partition.Table, above))
+            if (parent.Index is { } above && ClientView.IsConstraint(parent.Partition.Table, above))
             {
                 yield return Row(constraints, CatalogOids.IndexConstraint(member.Oid), CatalogOids.IndexConstraint(parent.Oid), "P");
             }

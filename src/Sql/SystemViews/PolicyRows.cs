@@ -1,4 +1,6 @@
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
+using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql.SystemViews;
 
@@ -46,7 +48,7 @@ internal static class PolicyRows
             foreach (PolicyDef policy in table.RowSecurity.Policies)
             {
                 yield return scan.Row()
-                    .Set("schemaname", SystemScan.SchemaOf(table))
+                    .Set("schemaname", ClientView.SchemaOf(table))
                     .Set("tablename", table.Name)
                     .Set("policyname", policy.Name)
                     .Set("permissive", policy.IsPermissive ? "PERMISSIVE" : "RESTRICTIVE")

@@ -26,7 +26,7 @@ internal static class PrivilegeFunctions
         public bool Owns(AccessObject target) => AccessGate.IsOwner(Users, User.Id, target);
 
         public bool MayGrant(AccessObject? target, string word, int column = 0) =>
-            target is not null && GrantOptions.Holder(Users, User.Id, target, word == "SELECT" ? "read" : word.ToLowerInvariant(), column) is not null;
+            target is not null && OptionHolders.Find(Users, User.Id, target, word == "SELECT" ? "read" : word.ToLowerInvariant(), column) is not null;
     }
 
     public static void Register()

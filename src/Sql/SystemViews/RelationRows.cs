@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
 
 namespace Picodata.Sql.SystemViews;
 
@@ -29,7 +30,7 @@ internal static class RelationRows
         foreach (TableDef table in scan.Tables())
         {
             yield return TableClass(scan, table);
-            foreach (TableIndex index in SystemScan.IndexesOf(table))
+            foreach (TableIndex index in ClientView.IndexesOf(table))
             {
                 yield return IndexClass(scan, table, index);
             }
@@ -70,7 +71,7 @@ internal static class RelationRows
             .Set("reltype", CatalogOids.RowType(table.Oid))
             .Set("relpages", count <= 0 ? 0 : (count / 80) + 1)
             .Set("reltuples", (double)count)
-            .Set("relhasindex", SystemScan.IndexesOf(table).Any())
+            .Set("relhasindex", ClientView.IndexesOf(table).Any())
             .Set("relchecks", table.Checks.Count)
             .Set("relhastriggers", table.HasKeys || table.Triggers.Count > 0)
             .Set("relrowsecurity", table.RowSecurity.IsEnabled)
@@ -117,7 +118,7 @@ internal static class RelationRows
 
     private static IEnumerable<Datum[]> IndexAttributes(SystemScan scan, TableDef table)
     {
-        foreach (TableIndex index in SystemScan.IndexesOf(table))
+        foreach (TableIndex index in ClientView.IndexesOf(table))
         {
             foreach ((int i, ColumnDef column) in IndexRows.ColumnsOf(table, index).Index())
             {

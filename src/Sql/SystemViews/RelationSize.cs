@@ -23,7 +23,7 @@ internal static class RelationSize
     }
 
     public static Datum OfIndexes(ISystemAccess session, uint oid) => session.Catalog.FindRelation(oid) is TableDef table
-        ? Datum.Int(SystemScan.IndexesOf(table).Sum(index => OfIndex(session, table, index)))
+        ? Datum.Int(ClientView.IndexesOf(table).Sum(index => OfIndex(session, table, index)))
         : Datum.Null;
 
     /// <summary>All tables together.</summary>

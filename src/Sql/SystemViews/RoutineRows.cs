@@ -1,5 +1,6 @@
 using System.Text;
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Routines;
@@ -15,10 +16,13 @@ internal static class RoutineRows
 
     private const uint OfTypes = 1247, OfFunctions = 1255, OfRelations = 1259, OfSchemas = 2615, OfTriggers = 2620, SqlLanguage = 14;
 
+    private const uint Internal = 12;
+
     /// <summary>Adds to the rows that others have given.</summary>
     public static void AddTo(Dictionary<string, RowSourceOfSystem> rows)
     {
         Add("pg_proc", scan => scan.Catalog.StoredFunctions.Select(function => Function(scan, function)));
+        Add("pg_aggregate", AggregateRows.Rows);
         Add("pg_trigger", scan => Triggers(scan).Select(one => Trigger(scan, one.Table, one.Trigger)));
         Add("pg_depend", Dependencies);
         Add("pg_extension", scan => [Extension(scan)]);
@@ -45,8 +49,51 @@ internal static class RoutineRows
         Add("pg_trigger_depth", SqlType.Int4, [], (_, context) => Datum.Int(context.Feature<RoutineCalls>().TriggerDepth));
     }
 
+    /// <summary>The pg_get_function family.</summary>
+    public static void RegisterTexts()
+    {
+        Add("pg_get_functiondef", SqlType.Text, [SqlType.Oid_], OrStored(Definition, (arguments, context) =>
+            TextOrNull(FindRoutine(context, arguments.Oid(0)) is RoutineDef routine ? Deparser.Routine(routine) : null)));
+        foreach (string name in (string[])["pg_get_function_arguments", "pg_get_function_identity_arguments"])
+        {
+            bool defaults = name == "pg_get_function_arguments";
+            Add(name, SqlType.Text, [SqlType.Oid_], OrStored((at, one) => RoutineTexts.Arguments(at, one, defaults), (arguments, context) =>
+            {
+                uint oid = arguments.Oid(0);
+                if (FindRoutine(context, oid) is RoutineDef routine)
+                {
+                    return Datum.Text(Deparser.Arguments(routine));
+                }
+
+                return TextOrNull(FindFunction(oid) is FunctionDef function ? Arguments(function) : null);
+            }));
+        }
+
+        Add("pg_get_function_result", SqlType.Text, [SqlType.Oid_], OrStored(
+            (reader, stored) => RoutineTexts.Result(reader.System().Catalog, stored),
+            (arguments, _) => TextOrNull(FindFunction(arguments.Oid(0)) is FunctionDef function
+                ? (function.Kind == FunctionKind.Set ? "SETOF " : "") + function.Result.DisplayName
+                : null)));
+    }
+
+    private static string Definition(EvaluationContext reader, StoredFunction function) => function is StoredAggregate
+        ? throw new DbException(SqlStates.WrongObjectType, $"\"{function.Name}\" is an aggregate function")
+        : RoutineTexts.Definition(reader, function);
+
+    private static string Arguments(FunctionDef function)
+    {
+        IEnumerable<string> fixedOnes = function.Parameters.Select(type => type.DisplayName);
+        return string.Join(", ", function.Variadic is null ? fixedOnes : fixedOnes.Append($"VARIADIC {function.Variadic.DisplayName}[]"));
+    }
+
+    private static RoutineDef? FindRoutine(EvaluationContext context, uint oid) =>
+        context.System().Catalog.Routines.FirstOrDefault(routine => routine.Oid == oid);
+
+    private static FunctionDef? FindFunction(uint oid) =>
+        FunctionTable.BuiltIn.All.FirstOrDefault(function => function.Oid == oid && !function.IsOperator);
+
     /// <summary>What a function of the pg_get_function family says when its first argument is a stored function; else what <paramref name="others"/> says.</summary>
-    public static ScalarBody OrStored(Func<EvaluationContext, StoredFunction, string?> text, ScalarBody others) => (arguments, context) =>
+    private static ScalarBody OrStored(Func<EvaluationContext, StoredFunction, string?> text, ScalarBody others) => (arguments, context) =>
         Find(arguments, context) is { } function ? TextOrNull(text(context, function)) : others(arguments, context);
 
     public static IEnumerable<(uint Class, uint Oid, string? Text)> Comments(CatalogSnapshot catalog) =>
@@ -70,11 +117,11 @@ internal static class RoutineRows
             .Set("proname", function.Name)
             .Set("pronamespace", function.SchemaOid)
             .Set("proowner", CatalogOids.Role(function.Owner))
-            .Set("prolang", function.Language == StoredFunction.Plpgsql ? Plpgsql : SqlLanguage)
+            .Set("prolang", function is StoredAggregate ? Internal : function.Language == StoredFunction.Plpgsql ? Plpgsql : SqlLanguage)
             .Set("procost", function.Cost)
             .Set("prorows", function.Rows)
             .Set("provariadic", variadic is null ? 0 : (variadic.Element ?? (variadic == SqlType.AnyArray ? SqlType.AnyElement : SqlType.AnyCompatible)).Oid)
-            .Set("prokind", function.Kind[..1])
+            .Set("prokind", function.Kind.Name[..1])
             .Set("prosecdef", function.IsSecurityDefiner)
             .Set("proleakproof", function.IsLeakproof)
             .Set("proisstrict", function.IsStrict)
@@ -109,7 +156,7 @@ internal static class RoutineRows
         .Done();
 
     private static StoredTrigger? OriginOf(SystemScan scan, TableDef table, StoredTrigger trigger) =>
-        trigger.IsInherited ? InheritedTriggers.Origins(scan.Catalog.PartitionOf(table)).FirstOrDefault(origin => origin.Name == trigger.Name) : null;
+        trigger.IsInherited ? PartitionTriggers.Origins(scan.Catalog.PartitionOf(table)).FirstOrDefault(origin => origin.Name == trigger.Name) : null;
 
     private static Datum[] Trigger(SystemScan scan, TableDef table, StoredTrigger trigger) => scan.Row()
         .Set("oid", trigger.Oid)
@@ -146,9 +193,9 @@ internal static class RoutineRows
         foreach (StoredFunction function in scan.Catalog.StoredFunctions)
         {
             yield return Row(OfFunctions, function.Oid, OfSchemas, function.SchemaOid, "n");
-            foreach (uint type in function.Parameters.Select(parameter => parameter.TypeOid).Append(function.ResultOid).Distinct().Where(oid => oid >= CatalogOids.FirstUser))
+            foreach (uint needed in function.References.Distinct().Where(oid => oid >= CatalogOids.FirstUser))
             {
-                yield return Row(OfFunctions, function.Oid, OfTypes, type, "n");
+                yield return Row(OfFunctions, function.Oid, scan.Catalog.FindType(needed) is null ? OfFunctions : OfTypes, needed, "n");
             }
 
             if (function.HasStandardBody && scan.Session.Evaluation is { } reader)
@@ -175,7 +222,7 @@ internal static class RoutineRows
         SqlType type = StoredFunction.TypeOf(scan.Catalog, oid);
         return row.Set("data_type", type.IsArray || !type.IsUserDefined ? InformationSchemaRows.DataType(type) : "USER-DEFINED")
             .Set(prefix + "udt_catalog", scan.Database)
-            .Set(prefix + "udt_schema", Types.UserType.Of(type)?.Schema ?? "pg_catalog")
+            .Set(prefix + "udt_schema", UserType.Of(type)?.Schema ?? "pg_catalog")
             .Set(prefix + "udt_name", type.Name);
     }
 
@@ -185,7 +232,7 @@ internal static class RoutineRows
             .Set("routine_catalog", scan.Database)
             .Set("routine_schema", scan.Catalog.SchemaName(function.SchemaOid))
             .Set("routine_name", function.Name)
-            .Set("routine_type", function.Kind.ToUpperInvariant())
+            .Set("routine_type", function is StoredAggregate ? null : function.Kind.Word)
             .Set("routine_body", function.Language == "sql" ? "SQL" : "EXTERNAL")
             .Set("routine_definition", !scan.Visible.Owns(function.AsObject) ? null : function.HasStandardBody ? "" : function.Body)
             .Set("external_language", function.Language.ToUpperInvariant())
@@ -218,7 +265,7 @@ internal static class RoutineRows
             .Set("trigger_catalog", scan.Database)
             .Set("trigger_schema", one.Table.Schema)
             .Set("trigger_name", one.Trigger.Name)
-            .Set("event_manipulation", RoutineCalls.EventName(kind))
+            .Set("event_manipulation", StoredTrigger.EventName(kind))
             .Set("event_object_catalog", scan.Database)
             .Set("event_object_schema", one.Table.Schema)
             .Set("event_object_table", one.Table.Name)

@@ -31,6 +31,9 @@ public static class SystemCatalog
     /// <summary>All virtual relations; the catalog loader puts them into every snapshot.</summary>
     public static IReadOnlyList<VirtualTableDef> Relations => Made.Value;
 
+    /// <summary>For <see cref="CatalogLoader"/>.</summary>
+    internal static CatalogAdditions Additions => new(Relations, ViewQueries.Retype);
+
     /// <summary>Registers pg_catalog's functions with the function table. May be called more than once; the engine does before its first session.</summary>
     public static void RegisterFunctions() => _ = Registered.Value;
 

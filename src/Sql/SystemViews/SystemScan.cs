@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
 using Picodata.Storage;
 
 namespace Picodata.Sql.SystemViews;
@@ -31,14 +32,8 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
 
     public IEnumerable<VirtualTableDef> VirtualTables() => Catalog.Relations.OfType<VirtualTableDef>().OrderBy(table => table.Oid);
 
-    /// <summary>Indexes that clients may see: not the one over a hidden row id, nor those that work for partitions.</summary>
-    public static IEnumerable<TableIndex> IndexesOf(TableDef table) => table.AllIndexes.Where(index => !IsHidden(table, index));
-
     /// <summary>True for the sequence of a hidden row id.</summary>
     public bool NumbersHidden(SequenceDef sequence) => sequence.OwnerColumnIn(Catalog) is { IsHidden: true };
-
-    public static bool IsHidden(TableDef table, TableIndex index) =>
-        IndexShapes.IsHidden(index) || index.Parts.Any(part => table.Columns[part.Ordinal] is { IsHidden: true, IsKeyField: false });
 
     /// <summary>Columns that clients may see.</summary>
     public static IEnumerable<ColumnDef> ColumnsOf(Relation relation) => relation.Columns.Where(column => !column.IsHidden);
@@ -59,8 +54,6 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
 
     /// <summary>Oid of the schema that clients see a relation in: system tables stand in pg_catalog, out of the users' lists.</summary>
     public static uint NamespaceOf(Relation relation) => relation.SchemaOid;
-
-    public static string SchemaOf(Relation relation) => relation is TableDef { IsSystem: true } ? "pg_catalog" : relation.Schema;
 
     /// <summary>pg_type.typcollation and attcollation: default for text, C for name.</summary>
     public static uint CollationOf(SqlType type)
@@ -83,7 +76,7 @@ internal sealed class SystemScan(VirtualScanContext context, RelationShape shape
 
         // pg_get_expr does not know the column, so a bare literal takes its type along
         { DefaultText: ['\'', .., '\''] text } when Parsing.SqlParser.ParseExpression(text) is Parsing.LiteralExpr =>
-            $"{text}::{(Types.UserType.Of(column.Type) is { } own ? own.QualifiedName + (column.Type.IsArray ? "[]" : "") : TypeModifier.Format(column.Type.Oid, -1))}",
+            $"{text}::{(UserType.Of(column.Type) is { } own ? own.QualifiedName + (column.Type.IsArray ? "[]" : "") : TypeModifier.Format(column.Type.Oid, -1))}",
         _ => column.DefaultText ?? column.GeneratedText,
     };
 

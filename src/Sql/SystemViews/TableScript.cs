@@ -1,6 +1,8 @@
 using System.Globalization;
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
 using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
 using static Picodata.Sql.SystemViews.FunctionRegistration;
 
 namespace Picodata.Sql.SystemViews;
@@ -54,7 +56,7 @@ internal sealed class TableScript
         }
     }
 
-    private string InSchema(string relation) => schema == "public" ? Deparser.Identifier(relation) : Deparser.Qualified(schema, relation);
+    private string InSchema(string relation) => schema == "public" ? Identifiers.Quote(relation) : Identifiers.Qualify(schema, relation);
 
     private IEnumerable<string> Statements()
     {
@@ -66,12 +68,12 @@ internal sealed class TableScript
         yield return Create();
         foreach ((ColumnDef column, _) in Serials())
         {
-            yield return $"ALTER SEQUENCE {InSchema(SequenceOf(column))} OWNED BY {InSchema(name)}.{Deparser.Identifier(column.Name)}";
+            yield return $"ALTER SEQUENCE {InSchema(SequenceOf(column))} OWNED BY {InSchema(name)}.{Identifiers.Quote(column.Name)}";
         }
 
-        foreach (TableIndex index in SystemScan.IndexesOf(table).Where(index => index is { IsPrimary: false, IsConstraint: false, IsUsable: true }))
+        foreach (TableIndex index in ClientView.IndexesOf(table).Where(index => index is { IsPrimary: false, IsConstraint: false, IsUsable: true }))
         {
-            yield return $"CREATE {(index.IsUnique ? "UNIQUE " : "")}INDEX {Deparser.Identifier(Renamed(index.Name))} ON {InSchema(name)} {Deparser.IndexTail(table, index)}";
+            yield return $"CREATE {(index.IsUnique ? "UNIQUE " : "")}INDEX {Identifiers.Quote(Renamed(index.Name))} ON {InSchema(name)} {new IndexText(table, index).Tail}";
         }
 
         foreach (string comment in Comments())
@@ -88,7 +90,7 @@ internal sealed class TableScript
 
     /// <summary>Columns that a sequence of their own fills by default; those of identity columns are made with them.</summary>
     private IEnumerable<KeyValuePair<ColumnDef, SequenceDef>> Serials() =>
-        sequences.Where(pair => pair.Key.Identity == IdentityKind.None && SequenceDdl.Fills(pair.Value, pair.Key));
+        sequences.Where(pair => pair.Key.Identity == IdentityKind.None && SequenceDefaults.Fills(pair.Value, pair.Key));
 
     private string SequenceOf(ColumnDef column) => $"{name}_{column.Name}_seq";
 
@@ -97,9 +99,9 @@ internal sealed class TableScript
         IEnumerable<string> parts =
         [
             .. SystemScan.ColumnsOf(table).Select(Column),
-            .. SystemScan.IndexesOf(table).Where(index => index.IsPrimary || index.IsConstraint).OrderByDescending(index => index.IsPrimary)
-                .Select(index => $"CONSTRAINT {Deparser.Identifier(Renamed(index.Name))} {Deparser.Constraint(table, index, Parts(index))}"),
-            .. table.Checks.Where(check => !check.IsNotValid).Select(check => $"CONSTRAINT {Deparser.Identifier(check.Name)} CHECK ({check.Text})"),
+            .. ClientView.IndexesOf(table).Where(index => index.IsPrimary || index.IsConstraint).OrderByDescending(index => index.IsPrimary)
+                .Select(index => $"CONSTRAINT {Identifiers.Quote(Renamed(index.Name))} {Deparser.Constraint(table, index, Parts(index))}"),
+            .. table.Checks.Where(check => !check.IsNotValid).Select(check => $"CONSTRAINT {Identifiers.Quote(check.Name)} CHECK ({check.Text})"),
         ];
         return $"CREATE {(table.IsUnlogged ? "UNLOGGED " : "")}TABLE {InSchema(name)} ({string.Join(", ", parts)}){Distribution()}";
     }
@@ -109,11 +111,11 @@ internal sealed class TableScript
         string type = column.FieldType == Storage.FieldType.Unsigned ? "unsigned" : TypeModifier.Format(session.Catalog.OfTexts, column.DeclaredType.Oid, column.TypeModifier);
         string value = column.Identity != IdentityKind.None
             ? $" GENERATED {(column.Identity == IdentityKind.Always ? "ALWAYS" : "BY DEFAULT")} AS IDENTITY{(sequences.TryGetValue(column, out SequenceDef? identity) ? $" ({Options(identity).TrimStart()})" : "")}"
-            : sequences.TryGetValue(column, out SequenceDef? serial) && SequenceDdl.Fills(serial, column) ? $" DEFAULT {SequenceDdl.NextValueText(SequenceOf(column), schema)}"
+            : sequences.TryGetValue(column, out SequenceDef? serial) && SequenceDefaults.Fills(serial, column) ? $" DEFAULT {SequenceDefaults.NextValueText(SequenceOf(column), schema)}"
             : column.GeneratedText is { } generated ? $" GENERATED ALWAYS AS ({generated}) STORED"
             : column.DefaultText is { } text ? $" DEFAULT {text}"
             : "";
-        return $"{Deparser.Identifier(column.Name)} {type}{(column.IsNullable ? "" : " NOT NULL")}{value}";
+        return $"{Identifiers.Quote(column.Name)} {type}{(column.IsNullable ? "" : " NOT NULL")}{value}";
     }
 
     private string Distribution()
@@ -124,12 +126,12 @@ internal sealed class TableScript
         }
 
         ColumnDef[] columns = [.. table.Distribution.Columns.Select(ordinal => table.Columns[ordinal])];
-        string tier = table.IsInDefaultTier ? "" : $" IN TIER {Deparser.Identifier(table.Distribution.Tier!)}";
-        return columns.Length == 0 || columns.Any(column => column.IsHidden) ? "" : $" DISTRIBUTED BY ({string.Join(", ", columns.Select(column => Deparser.Identifier(column.Name)))}){tier}";
+        string tier = table.IsInDefaultTier ? "" : $" IN TIER {Identifiers.Quote(table.Distribution.Tier!)}";
+        return columns.Length == 0 || columns.Any(column => column.IsHidden) ? "" : $" DISTRIBUTED BY ({string.Join(", ", columns.Select(column => Identifiers.Quote(column.Name)))}){tier}";
     }
 
     private string Parts(TableIndex index) =>
-        string.Join(", ", index.Parts.Select(part => Deparser.Identifier(table.Columns[part.Ordinal].Name) + (part.Descending ? " DESC" : "")));
+        string.Join(", ", index.Parts.Select(part => Identifiers.Quote(table.Columns[part.Ordinal].Name) + (part.Descending ? " DESC" : "")));
 
     private string Renamed(string old) => old.StartsWith(table.Name, StringComparison.Ordinal) ? name + old[table.Name.Length..] : $"{name}_{old}";
 
@@ -153,7 +155,7 @@ internal sealed class TableScript
         {
             if (session.Comment(1259, table.Oid, SystemScan.NumberOf(table, column)) is { } text)
             {
-                yield return $"COMMENT ON COLUMN {InSchema(name)}.{Deparser.Identifier(column.Name)} IS {QuotingFunctions.Literal(text)}";
+                yield return $"COMMENT ON COLUMN {InSchema(name)}.{Identifiers.Quote(column.Name)} IS {QuotingFunctions.Literal(text)}";
             }
         }
     }

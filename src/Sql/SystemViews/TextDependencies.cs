@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
 
 namespace Picodata.Sql.SystemViews;
 

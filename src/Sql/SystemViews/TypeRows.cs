@@ -62,7 +62,7 @@ internal static class TypeRows
         var arrayNames = new HashSet<(uint, string)>();
         foreach (Relation relation in scan.Tables().Concat<Relation>(scan.Views()))
         {
-            yield return RowType(scan, relation).Set("typrelid", relation.Oid).Set("typarray", Sql.Types.CompositeType.RowArrayOid(relation.Oid)).Done();
+            yield return RowType(scan, relation).Set("typrelid", relation.Oid).Set("typarray", CompositeType.RowArrayOid(relation.Oid)).Done();
 
             // an array's name takes as many underscores as make it free
             string name = "_" + relation.Name;
@@ -109,7 +109,7 @@ internal static class TypeRows
         .Done());
 
     private static Datum[] RowArrayType(SystemScan scan, Relation relation, string name) => RowType(scan, relation)
-        .Set("oid", Sql.Types.CompositeType.RowArrayOid(relation.Oid))
+        .Set("oid", CompositeType.RowArrayOid(relation.Oid))
         .Set("typname", name)
         .Set("typtype", "b")
         .Set("typcategory", "A")

@@ -1,6 +1,7 @@
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
 using Picodata.Sql.Functions;
-using Picodata.Sql.Types;
+using Picodata.Sql.Parsing;
 using static Picodata.Sql.SystemViews.FunctionRegistration;
 
 namespace Picodata.Sql.SystemViews;
@@ -37,10 +38,10 @@ internal static class TypeScript
     private static string Statement(CatalogSnapshot catalog, UserType type) => type switch
     {
         CompositeType composite =>
-            $"CREATE TYPE {type.QualifiedName} AS ({string.Join(", ", composite.Fields.Select(field => $"{Deparser.Identifier(field.Name)} {TypeModifier.Format(catalog, field.DeclaredType.Oid, field.TypeModifier)}"))})",
+            $"CREATE TYPE {type.QualifiedName} AS ({string.Join(", ", composite.Fields.Select(field => $"{Identifiers.Quote(field.Name)} {TypeModifier.Format(catalog, field.DeclaredType.Oid, field.TypeModifier)}"))})",
         DomainType { Row: var row } domain =>
             $"CREATE DOMAIN {type.QualifiedName} AS {TypeModifier.Format(catalog, domain.Over.Oid, row.Modifier)}{(row.DefaultText is null ? "" : $" DEFAULT ({row.DefaultText})")}{(row.IsNotNull ? " NOT NULL" : "")}"
-            + string.Concat(row.Checks.Where(one => !one.Check.IsNotValid).Select(one => $" CONSTRAINT {Deparser.Identifier(one.Check.Name)} CHECK ({one.Check.Text})")),
+            + string.Concat(row.Checks.Where(one => !one.Check.IsNotValid).Select(one => $" CONSTRAINT {Identifiers.Quote(one.Check.Name)} CHECK ({one.Check.Text})")),
         _ => $"CREATE TYPE {type.QualifiedName} AS ENUM ({string.Join(", ", type.Row.Labels.Select(label => QuotingFunctions.Literal(label.Text)))})",
     };
 }

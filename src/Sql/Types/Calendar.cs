@@ -126,4 +126,15 @@ public static class Calendar
         NegativeInfinity => DateNegativeInfinity,
         _ => Split(timestamp).Days,
     };
+
+    public static long RoundMicros(long micros, int digits)
+    {
+        if (digits >= 6)
+        {
+            return micros;
+        }
+
+        long unit = (long)Math.Pow(10, 6 - digits);
+        return Math.Sign(micros) * ((Math.Abs(micros) + unit / 2) / unit * unit);
+    }
 }

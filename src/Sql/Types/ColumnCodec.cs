@@ -40,7 +40,7 @@ public abstract class ColumnCodec
     /// <summary>The codec for a column of ours: <paramref name="type"/> stored as the table above says.</summary>
     public static ColumnCodec For(SqlType type) => Own.TryGetValue(type.Oid, out ColumnCodec? codec)
         ? codec
-        : UserType.Of(type)?.ColumnOf(type) ?? throw new DbException(SqlStates.FeatureNotSupported, $"a column cannot have type {type.DisplayName}");
+        : IDefinedCodecs.Of(type)?.ColumnOf(type) ?? throw new DbException(SqlStates.FeatureNotSupported, $"a column cannot have type {type.DisplayName}");
 
     /// <summary>The codec for a field without <c>pg_type</c>: see <see cref="ForeignType"/>.</summary>
     public static ColumnCodec ForForeign(FieldType field)

@@ -75,7 +75,7 @@ internal sealed class TimeTzCodec() : CustomCodec(SqlType.TimeTz)
     internal override Datum Fit(in Datum value, int modifier, bool isExplicit)
     {
         TimeTz time = value.As<TimeTz>();
-        return TimeTz.Of(Functions.CastTable.ApplyModifier(SqlType.Time, modifier, Datum.Time(time.Micros), isExplicit).AsMicroseconds, time.Offset);
+        return TimeTz.Of(modifier < 0 ? time.Micros : Calendar.RoundMicros(time.Micros, modifier), time.Offset);
     }
 
     private static void Write(long time, int zone, IBufferWriter<byte> output)

@@ -18,7 +18,7 @@ public abstract class TypeCodec
     public SqlType Type { get; }
 
     /// <summary>The codec of a type. Every type in <see cref="SqlType.All"/> has one.</summary>
-    public static TypeCodec For(SqlType type) => UserType.Of(type)?.CodecOf(type) ?? ByOid[type.Oid];
+    public static TypeCodec For(SqlType type) => IDefinedCodecs.Of(type)?.CodecOf(type) ?? ByOid[type.Oid];
 
     /// <summary>Reads the text form; 22P02, 22003, 22007, 22008 with PostgreSQL's texts.</summary>
     public abstract Datum ParseText(string text, TypeContext context);
@@ -120,8 +120,8 @@ public abstract class TypeCodec
         "int2" => new IntegerCodec(type, short.MinValue, short.MaxValue),
         "oid" or "xid" => new OidCodec(type),
         _ when type.IsObjectReference => new RegCodec(type),
-        "tsvector" => new TextSearch.TsVectorCodec(),
-        "tsquery" => new TextSearch.TsQueryCodec(),
+        "tsvector" => new TsVectorCodec(),
+        "tsquery" => new TsQueryCodec(),
         "float4" or "float8" => new FloatCodec(type),
         "numeric" => new NumericCodec(),
         "date" => new DateCodec(),

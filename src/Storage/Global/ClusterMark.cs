@@ -19,8 +19,6 @@ public sealed record MarkedPart(string Replicaset, Guid Uuid, LogPlace Place);
 /// <param name="Absent">Replicasets that hold rows and could not be reached. M1 and M2 do not cover them.</param>
 public sealed record ClusterMark(DateTimeOffset Time, LogPlace Home, IReadOnlyList<MarkedPart> Parts, IReadOnlyList<string> Absent)
 {
-    public const string Key = "pico:mark";
-
     /// <summary>True if other replicasets than the home hold rows.</summary>
     public bool IsSharded() => Parts.Count + Absent.Count > 0;
 
@@ -29,7 +27,7 @@ public sealed record ClusterMark(DateTimeOffset Time, LogPlace Home, IReadOnlyLi
     {
         var row = new MsgPackReader(tuple);
         if (spaceId != SystemSpaces.Schema || !row.TryReadArrayHead(out int fields) || fields < 5
-            || !row.TryReadString(out ReadOnlySpan<byte> key) || !key.SequenceEqual("pico:mark"u8))
+            || !row.TryReadString(out ReadOnlySpan<byte> key) || !KeyFamily.Mark.Matches(key))
         {
             return null;
         }
@@ -56,7 +54,7 @@ public sealed record ClusterMark(DateTimeOffset Time, LogPlace Home, IReadOnlyLi
     {
         var row = new MsgPackWriter(128);
         row.WriteArrayHead(5);
-        row.WriteString(Key);
+        row.WriteString(KeyFamily.Mark.Text);
         row.WriteInt64(Time.ToUnixTimeMilliseconds());
         Write(row, Home);
         row.WriteArrayHead(Parts.Count);

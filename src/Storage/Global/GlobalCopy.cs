@@ -20,7 +20,7 @@ public readonly record struct GlobalPosition(long Term, long Lsn)
 /// </summary>
 public sealed class GlobalCopy
 {
-    private static readonly byte[] PositionKey = [0x91, 0xa9, .. "pico:home"u8];
+    private static readonly byte[] PositionKey = SystemSpaces.SchemaKey(KeyFamily.HomePosition.Text);
 
     private readonly Engine engine;
     private readonly Action noted;

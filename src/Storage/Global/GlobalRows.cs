@@ -12,9 +12,6 @@ namespace Picodata.Storage;
 /// </summary>
 internal sealed class GlobalRows(ReadView view)
 {
-    /// <summary>Key of the row that <see cref="Database.Announce"/> writes.</summary>
-    public const string NewsKey = "pico:news";
-
     /// <summary>Ids below are spaces of the file format itself.</summary>
     private const uint FirstOwnDefinition = 512;
 
@@ -96,7 +93,7 @@ internal sealed class GlobalRows(ReadView view)
     {
         news = default;
         var reader = new MsgPackReader(tuple);
-        return reader.TryReadArrayHead(out int fields) && fields == 2 && reader.TryReadString(out ReadOnlySpan<byte> key) && key.SequenceEqual("pico:news"u8) && reader.TryReadBinary(out news);
+        return reader.TryReadArrayHead(out int fields) && fields == 2 && reader.TryReadString(out ReadOnlySpan<byte> key) && KeyFamily.News.Matches(key) && reader.TryReadBinary(out news);
     }
 
     /// <summary>Rows of <c>_schema</c> that say who a replicaset is, and with which format its files were made.</summary>
@@ -104,7 +101,6 @@ internal sealed class GlobalRows(ReadView view)
     {
         var reader = new MsgPackReader(tupleOrKey);
         reader.ReadArrayHead();
-        ReadOnlySpan<byte> key = reader.ReadStringBytes();
-        return (key.StartsWith("pico:"u8) && !key.SequenceEqual("pico:news"u8)) || key.SequenceEqual("cluster"u8) || key.SequenceEqual("replicaset_uuid"u8) || key.SequenceEqual("version"u8);
+        return !KeyFamily.Of(reader.ReadStringBytes()).IsGlobal;
     }
 }

@@ -17,7 +17,10 @@ namespace Picodata.Storage;
 /// </summary>
 public sealed class ReceivedSnapshot : IDisposable
 {
-    private const string Part = "copy.part", Received = ".received", Superseded = ".superseded";
+    /// <summary>The working name of a copy, where it needs one.</summary>
+    internal const string Part = "copy.part";
+
+    private const string Received = ".received", Superseded = ".superseded";
 
     private readonly StorageEnvironment environment;
     private readonly string directory;

@@ -127,6 +127,8 @@ internal sealed class InstanceDirectory
     private void Add(FileEntry entry, bool isJoining)
     {
         string path = System.IO.Path.Combine(Path, entry.Name);
+        if (entry.Name == ReceivedSnapshot.Part)
+            leftovers.Add(path);
         if (entry.Name.EndsWith(LogFileName.InProgress, StringComparison.Ordinal))
         {
             string finished = entry.Name[..^LogFileName.InProgress.Length];

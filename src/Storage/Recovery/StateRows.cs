@@ -52,7 +52,7 @@ internal static class StateRows
 
     /// <summary>UUID of the replicaset, under its old or its new key; empty when there is none.</summary>
     public static Guid ReplicasetUuid(ReadView view) =>
-        Guid.TryParse(SchemaText(view, "cluster", mustBeText: true) ?? SchemaText(view, "replicaset_uuid", mustBeText: true), out Guid uuid) ? uuid : Guid.Empty;
+        Guid.TryParse(SchemaText(view, KeyFamily.Cluster.Text, mustBeText: true) ?? SchemaText(view, KeyFamily.ReplicasetUuid.Text, mustBeText: true), out Guid uuid) ? uuid : Guid.Empty;
 
     private static string? SchemaText(ReadView view, string key, bool mustBeText)
     {

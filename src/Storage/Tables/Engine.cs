@@ -351,16 +351,17 @@ internal sealed partial class Engine : IDisposable
         while (budget > 0 && (draining is not null || released.TryDequeue(out draining)))
         {
             CommitUndo steps = draining;
+            ReadView? keeper = epochs.NewestBefore(steps.Epoch);
             while (drained < steps.Count && budget-- > 0)
             {
                 CommitUndo.Step step = steps[drained++];
                 if (step.Kind == CommitUndo.StepKind.Schema)
                 {
-                    RetireReplaced(step.Change!);
+                    RetireReplaced(step.Change!, steps.Epoch);
                 }
                 else if (step.Old != 0)
                 {
-                    epochs.RetireRow(step.Old);
+                    epochs.RetireRow(step.Old, keeper);
                 }
             }
 
@@ -393,7 +394,7 @@ internal sealed partial class Engine : IDisposable
     }
 
     /// <summary>The change of a space is durable: trees of the old version that the new one does not share go.</summary>
-    private void RetireReplaced(SchemaStep change)
+    private void RetireReplaced(SchemaStep change, long epoch)
     {
         if (change.Before is not { } before)
         {
@@ -404,7 +405,7 @@ internal sealed partial class Engine : IDisposable
         {
             if (index.Tree is { } tree && change.After?.Has(tree) != true)
             {
-                Retire(tree, withRows: change.DropsRows && ReferenceEquals(tree, before.Primary));
+                Retire(tree, withRows: change.DropsRows && ReferenceEquals(tree, before.Primary), epoch);
             }
         }
     }
@@ -456,13 +457,13 @@ internal sealed partial class Engine : IDisposable
     /// <summary>
     /// A tree leaves the newest version. Views that are open find their root by its slot, so that is used again only when there are none.
     /// </summary>
-    private void Retire(RowTree tree, bool withRows)
+    private void Retire(RowTree tree, bool withRows, long epoch)
     {
         if (tree.Slot >= 0)
         {
             retiredSlots.Add(tree.Slot);
         }
 
-        epochs.RetireTree(tree.TakeNodes(), withRows);
+        epochs.RetireTree(tree.TakeNodes(), withRows, epoch);
     }
 }

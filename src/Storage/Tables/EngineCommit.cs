@@ -72,7 +72,7 @@ internal sealed unsafe partial class Engine
     private long FinishCommit()
     {
         long lsn = appliedLsn;
-        CommitUndo undo = applying;
+        CommitUndo undo = applying.Finish(epochs.WriteEpoch);
         bool isLocal = undo is { SharedRows: 0, LocalRows: > 0 };
         if (touchesAll)
         {
@@ -365,7 +365,7 @@ internal sealed unsafe partial class Engine
         {
             if (index.Tree is { } tree && change.Before?.Has(tree) != true)
             {
-                Retire(tree, withRows: false);
+                Retire(tree, withRows: false, epochs.WriteEpoch);
             }
         }
 

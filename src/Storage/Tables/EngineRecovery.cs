@@ -308,7 +308,7 @@ internal sealed unsafe partial class Engine
         }
 
         Adopt(step.SpaceId, step.After);
-        RetireReplaced(step);
+        RetireReplaced(step, epochs.WriteEpoch);
     }
 
     /// <summary>

@@ -82,7 +82,7 @@ internal sealed unsafe partial class Engine
                 }
             }
 
-            long lsn = append(applying);
+            long lsn = append(applying.Finish(epochs.WriteEpoch));
             Note(applying, lsn);
             Volatile.Write(ref appliedLsn, lsn);
             TellNews(lsn);

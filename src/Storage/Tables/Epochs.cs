@@ -10,6 +10,7 @@ namespace Picodata.Storage;
 /// and replaced now is seen exactly by the open views with epoch >= b. E1 Garbage hangs on the newest of these; when that one
 /// closes it passes to the next older view if that has epoch >= b, else it is freed. So a long view keeps what it can see and nothing
 /// else, however many short views come and go beside it.
+/// E2 What a commit replaces is retired later, when the commit is durable. Views that opened after the commit never keep it.
 /// </summary>
 internal sealed class Epochs(RowArena arena) : NodeVersions
 {
@@ -85,17 +86,32 @@ internal sealed class Epochs(RowArena arena) : NodeVersions
         view.Older = view.Newer = null;
     }
 
-    public override void Retire(nint node) => Retire(node | KindNode, RowTree.Birth(node));
+    public override void Retire(nint node) => Retire(node | KindNode, RowTree.Birth(node), newest);
 
     /// <summary>A row that has left the newest version of its tables.</summary>
-    public void RetireRow(nint row) => Retire(row & ~KindMask, RowArena.Birth(row));
+    public void RetireRow(nint row) => RetireRow(row, newest);
+
+    /// <param name="keeper">The newest view that may see the row; null for none.</param>
+    public void RetireRow(nint row, ReadView? keeper) => Retire(row & ~KindMask, RowArena.Birth(row), keeper);
+
+    /// <summary>The newest open view that does not show what was written in an epoch.</summary>
+    public ReadView? NewestBefore(long written)
+    {
+        ReadView? view = newest;
+        while (view is not null && view.Epoch >= written)
+        {
+            view = view.Older;
+        }
+
+        return view;
+    }
 
     /// <summary>All nodes below a root, and the rows when told.</summary>
-    public void RetireTree(nint root, bool withRows)
+    public void RetireTree(nint root, bool withRows, long droppedIn)
     {
         if (root != 0)
         {
-            Retire(root | (withRows ? KindTreeWithRows : KindTree), 0);
+            Retire(root | (withRows ? KindTreeWithRows : KindTree), 0, NewestBefore(droppedIn));
         }
     }
 
@@ -122,15 +138,15 @@ internal sealed class Epochs(RowArena arena) : NodeVersions
         }
     }
 
-    private void Retire(nint item, long birth)
+    private void Retire(nint item, long birth, ReadView? keeper)
     {
-        if (newest is null || birth > newest.Epoch)
+        if (keeper is null || birth > keeper.Epoch)
         {
             Free(item);
         }
         else
         {
-            newest.Garbage.Add(item);
+            keeper.Garbage.Add(item);
         }
     }
 

@@ -27,6 +27,9 @@ internal sealed class CommitUndo
     /// <summary>Newest commit before this one.</summary>
     internal long PreviousLsn { get; set; }
 
+    /// <summary>Views of this epoch or a later one show the commit. Before <see cref="Finish"/>, every view counts as older.</summary>
+    internal long Epoch { get; private set; } = long.MaxValue;
+
     /// <summary>Logged rows that the replicaset shares.</summary>
     internal int SharedRows { get; private set; }
 
@@ -53,12 +56,19 @@ internal sealed class CommitUndo
     /// <inheritdoc cref="ChunkedList{T}.EnsureCapacity"/>
     internal void EnsureCapacity(int count) => steps.EnsureCapacity(count);
 
+    /// <summary>Notes the epoch in which the last step was applied.</summary>
+    internal CommitUndo Finish(long epoch)
+    {
+        Epoch = epoch;
+        return this;
+    }
+
     internal void Clear()
     {
         steps.Truncate(0);
         subjects.Clear();
         Touched.Clear();
-        (SharedRows, LocalRows, LoggedBytes) = (0, 0, 0);
+        (SharedRows, LocalRows, LoggedBytes, Epoch) = (0, 0, 0, long.MaxValue);
     }
 
     private int PositionOf(object subject)

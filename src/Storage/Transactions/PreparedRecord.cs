@@ -16,7 +16,9 @@ namespace Picodata.Storage;
 /// </summary>
 internal static class PreparedRecord
 {
-    private const string Prefix = "pico:prepared:", NotePart = "note";
+    private const string NotePart = "note";
+
+    private static readonly string Prefix = KeyFamily.Prepared.Text;
 
     /// <summary>A part is never longer, and never more than half of the largest tuple.</summary>
     private const int MostBytes = 256 << 10;

@@ -168,7 +168,8 @@ public sealed class BucketAssignmentTests
             new ProposalBuilder(builder.Model), builder.Model, "default",
             [new BucketRow("default", 1, 3000, "active", "default_2", null)]));
         Assert.Contains("default_1: 0 of 3000, weight 1; it is the home, and keeps", Status(), StringComparison.Ordinal);
-        string Status() => ClusterStatus.Full(builder.Model, ImmutableDictionary<string, InstanceSight>.Empty, ["host:3301"]);
+        string Status() => ClusterStatus.Full(
+            builder.Model, builder.See([.. builder.Model.Instances.Keys.Select(name => builder.Sight(name))]).Sights, ["host:3301"]);
     }
 
     private void Ready(int number)

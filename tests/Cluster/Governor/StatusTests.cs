@@ -36,6 +36,14 @@ public sealed class StatusTests
         Assert.DoesNotContain(": yes", text);
     }
 
+    [Fact]
+    public void A_leader_without_any_heartbeat_gives_no_verdict()
+    {
+        ClusterBuilder builder = Three();
+        string text = ClusterStatus.Full(builder.Model, builder.See().Sights, ["host:3301", "host:3302", "host:3303"]);
+        Assert.EndsWith(" SURVIVES THE LOSS OF\n\n unknown: the new leader has had no heartbeat yet; run this command again\n", text);
+    }
+
     /// <summary>It must not say that all is well, nor send anybody to give up rows first.</summary>
     [Fact]
     public void Who_is_cut_off_says_first_that_the_fault_may_be_its_own()

@@ -23,9 +23,13 @@ public sealed class JoinRulesTests
     {
         var builder = new ClusterBuilder();
         Assert.Equal("default_1_1", builder.Join(1, Domain("planet=Earth")));
-        Assert.StartsWith("missing failure domain names: PLANET; ", Refusal(builder, Request(9, Domain("os=Arch"))));
+        Assert.Equal(
+            "missing failure domain names: PLANET; specify this instance's location: --failure-domain os=arch,planet=... (default_1_1 has planet=earth)",
+            Refusal(builder, Request(9, Domain("os=Arch"))));
         Assert.Equal("default_1_2", builder.Join(2, Domain("planet=Mars", "os=Arch")));
-        Assert.StartsWith("missing failure domain names: OS; ", Refusal(builder, Request(9, Domain("planet=Venus"))));
+        Assert.Equal(
+            "missing failure domain names: OS; specify this instance's location: --failure-domain planet=venus,os=... (default_1_2 has os=arch,planet=mars)",
+            Refusal(builder, Request(9, Domain("planet=Venus"))));
         Assert.Equal("default_2_1", builder.Join(3, Domain("planet=Venus", "os=BSD")));
         Assert.Equal(3, builder.Model.Instances.Count);
     }
@@ -64,7 +68,9 @@ public sealed class JoinRulesTests
         var builder = new ClusterBuilder();
         builder.Join(1, Domain("dc=a"));
         string other = builder.Join(2, Domain("dc=b", "rack=1"));
-        Assert.StartsWith("missing failure domain names: RACK; ", Refusal(builder, Request(3, Domain("dc=c"))));
+        Assert.Equal(
+            "missing failure domain names: RACK; specify this instance's location: --failure-domain dc=c,rack=... (default_1_2 has dc=b,rack=1)",
+            Refusal(builder, Request(3, Domain("dc=c"))));
         builder.State(other, StateVariant.Expelled, StateVariant.Expelled);
         Assert.Equal(other, builder.Join(3, Domain("dc=c")));
         Assert.Equal(3, builder.Model.Instances[other].RaftId);
@@ -82,8 +88,12 @@ public sealed class JoinRulesTests
         Assert.Equal("tier mismatch: requested replicaset 'default_1' is from tier 'default', but specified tier is 'storage'", Refusal(builder, Request(2, FailureDomain.Empty, replicaset: "default_1", tier: "storage")));
         builder.Online("default_1_1");
         Assert.Equal("instance with UUID 00000001-0000-4000-8000-000000000000 is not in Offline state", Refusal(builder, Request(1, FailureDomain.Empty)));
-        Assert.StartsWith("instance of version 26.4.0 cannot join", Refusal(builder, Request(2, FailureDomain.Empty) with { Version = "26.4.0" }), StringComparison.Ordinal);
-        Assert.StartsWith("version 26.2.0 is older than that of all instances", Refusal(builder, Request(2, FailureDomain.Empty) with { Version = "26.2.0" }), StringComparison.Ordinal);
+        Assert.Equal(
+            "instance of version 26.4.0 cannot join a cluster of version 26.2.1: its minor version must be the same or the next one",
+            Refusal(builder, Request(2, FailureDomain.Empty) with { Version = "26.4.0" }));
+        Assert.Equal(
+            "version 26.2.0 is older than that of all instances of the cluster, and may be unable to read their data: run version 26.2.1 or later",
+            Refusal(builder, Request(2, FailureDomain.Empty) with { Version = "26.2.0" }));
     }
 
     [Fact]
@@ -92,7 +102,9 @@ public sealed class JoinRulesTests
         var builder = new ClusterBuilder();
         builder.Join(1);
         builder.Apply(new ProposalBuilder(builder.Model).Put(builder.Model.Instances["default_1_1"] with { PicodataVersion = "26.3.0" }));
-        Assert.StartsWith("instance of version 26.5.0 cannot join a cluster of version 26.3.0", Refusal(builder, Request(2, FailureDomain.Empty) with { Version = "26.5.0" }), StringComparison.Ordinal);
+        Assert.Equal(
+            "instance of version 26.5.0 cannot join a cluster of version 26.3.0: its minor version must be the same or the next one",
+            Refusal(builder, Request(2, FailureDomain.Empty) with { Version = "26.5.0" }));
     }
 
     [Fact]
@@ -172,7 +184,9 @@ public sealed class JoinRulesTests
         Assert.Throws<PeerException>(() => ActivationRules.Decide(builder.Model, Start(Domain("dc=b")) with { ClusterUuid = Uuid(5) }, DateTimeOffset.UnixEpoch));
         builder.State(name, StateVariant.Expelled, StateVariant.Expelled);
         refusal = Assert.Throws<PeerException>(() => ActivationRules.Decide(builder.Model, Start(Domain("dc=b")), DateTimeOffset.UnixEpoch));
-        Assert.StartsWith("cannot update expelled instance \"default_1_1\": it cannot return", refusal.Message);
+        Assert.Equal(
+            "cannot update expelled instance \"default_1_1\": it cannot return; start a new instance in an empty directory",
+            refusal.Message);
     }
 
     /// <summary>Else the next instance in the same zone would become its partner.</summary>

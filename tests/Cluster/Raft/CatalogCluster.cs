@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
+using Picodata.Peers;
 using Picodata.Server;
 
 namespace Picodata.ClusterUnit.Raft;
@@ -83,7 +84,7 @@ internal sealed class CatalogCluster : IAsyncDisposable
     public async Task<ReplicatedCatalog> LeaderAsync()
     {
         ReplicatedCatalog? leader = null;
-        await VoterGroup.Until(() => (leader = Running.Values.FirstOrDefault(catalog => catalog.IsLeader)) is not null, "no leader");
+        await Poll.UntilAsync(() => (leader = Running.Values.FirstOrDefault(catalog => catalog.IsLeader)) is not null, "no leader");
         return leader!;
     }
 
@@ -105,9 +106,10 @@ internal sealed class CatalogCluster : IAsyncDisposable
     }
 
     /// <summary>Until all that run have the same image.</summary>
-    public Task SettleAsync() => VoterGroup.Until(
+    public Task SettleAsync() => Poll.UntilAsync(
         () => Running.Values.Select(catalog => (catalog.Image.Index, catalog.Image.Hash)).Distinct().Count() == 1,
-        () => "instances differ: " + string.Join(" ", Running.Select(pair => $"{pair.Key}={pair.Value.Image.Index}/{pair.Value.Image.Hash:x}")));
+        "all instances have the same image",
+        detail: () => "instances differ: " + string.Join(" ", Running.Select(pair => $"{pair.Key}={pair.Value.Image.Index}/{pair.Value.Image.Hash:x}")));
 
     public async ValueTask DisposeAsync()
     {

@@ -1,5 +1,6 @@
 using Picodata.Cluster;
 using Picodata.Core;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.ClusterUnit.Raft;
@@ -96,8 +97,8 @@ public sealed class ElectionPaceTests
         await cluster.FoundAsync(voters: 3, instances: 3);
         // later than any answer may come
         cluster.Delay = VoterGroup.Timing.Request * 1.5;
-        await VoterGroup.Until(() => cluster.Running.Values.All(catalog => !catalog.IsLeader), "a leader whose voters answer too late");
-        await VoterGroup.Until(() => cluster.Running.Values.Any(catalog => catalog.ElectionLevel > 0 && catalog.IsLeader), "no leader, and no longer limits", seconds: 60);
+        await Poll.UntilAsync(() => cluster.Running.Values.All(catalog => !catalog.IsLeader), "a leader whose voters answer too late");
+        await Poll.UntilAsync(() => cluster.Running.Values.Any(catalog => catalog.ElectionLevel > 0 && catalog.IsLeader), "no leader, and no longer limits", seconds: 60);
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         while (true)
         {
@@ -112,7 +113,7 @@ public sealed class ElectionPaceTests
             }
         }
         cluster.Delay = TimeSpan.Zero;
-        await VoterGroup.Until(() => cluster.Running.Values.Count(catalog => catalog.ElectionLevel == 0) >= 2, "the limits stay long", seconds: 60);
+        await Poll.UntilAsync(() => cluster.Running.Values.Count(catalog => catalog.ElectionLevel == 0) >= 2, "the limits stay long", seconds: 60);
         await cluster.SettleAsync();
     }
 }

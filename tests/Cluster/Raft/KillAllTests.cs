@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Picodata.Cluster;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.ClusterUnit.Raft;
@@ -32,7 +33,7 @@ public sealed class KillAllTests
             int before = acknowledged.Count;
             string prefix = $"r{round}";
             Task[] writers = [.. Enumerable.Range(0, Writers).Select(writer => Task.Run(() => WriteAsync(group, $"{prefix}w{writer}", acknowledged, stop.Token)))];
-            await VoterGroup.Until(() => acknowledged.Count >= before + 60, "nothing is acknowledged", 60);
+            await Poll.UntilAsync(() => acknowledged.Count >= before + 60, "nothing is acknowledged", 60);
             string leader = (await group.LeaderAsync()).Voter.Self.Address;
             foreach (VoterNode node in group.Nodes.Values)
                 CheckHistory(node, histories);
@@ -45,14 +46,14 @@ public sealed class KillAllTests
                 acknowledged.TryRemove(key, out _);
             await group.ProposeAsync(RaftVoterTests.Put($"{prefix}after"));
             VoterNode now = await group.LeaderAsync();
-            await VoterGroup.Until(() => now.Image.Find("t", $"{prefix}after") is not null, "not applied");
+            await Poll.UntilAsync(() => now.Image.Find("t", $"{prefix}after") is not null, "not applied");
             Assert.DoesNotContain(promised, key => now.Image.Find("t", key) is null);
             if (leaderLater)
             {
                 VoterNode old = dead.Single(node => node.Voter.Self.Address == leader);
                 await group.StartAsync(old.Voter.Self, copies[leader], found: false);
             }
-            await VoterGroup.Until(() => group.Nodes.Values.Select(node => node.Image.Index).Distinct().Count() == 1, "voters stay behind");
+            await Poll.UntilAsync(() => group.Nodes.Values.Select(node => node.Image.Index).Distinct().Count() == 1, "voters stay behind");
             Assert.Single(group.Nodes.Values.Select(node => node.Image.Hash).Distinct());
         }
     }

@@ -1,5 +1,6 @@
 using Picodata.Cluster;
 using Picodata.Core;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.ClusterUnit.Raft;
@@ -20,7 +21,7 @@ public sealed class RaftVoterTests
         Assert.False((await group.ProposeAsync(Put("k3"))).IsApplied);
         await group.CrashAllAsync();
         VoterNode again = await group.LeaderAsync();
-        await VoterGroup.Until(() => again.Image.Index >= founder.Image.Index, "behind");
+        await Poll.UntilAsync(() => again.Image.Index >= founder.Image.Index, "behind");
         Assert.Equal(founder.Image.Hash, again.Image.Hash);
         Assert.Equal(20, again.Image.Table("t").Count());
     }
@@ -38,8 +39,8 @@ public sealed class RaftVoterTests
             await group.ProposeAsync(Put($"l{i}"));
         VoterNode back = await group.StartAsync(dead.Voter.Self, dead.Directory, found: false);
         VoterNode leader = await group.LeaderAsync();
-        await VoterGroup.Until(() => back.Image.Index == leader.Image.Index, "the dead one stays behind");
-        await VoterGroup.Until(() => group.Nodes.Values.Select(node => (node.Image.Index, node.Image.Hash)).Distinct().Count() == 1, "voters differ");
+        await Poll.UntilAsync(() => back.Image.Index == leader.Image.Index, "the dead one stays behind");
+        await Poll.UntilAsync(() => group.Nodes.Values.Select(node => (node.Image.Index, node.Image.Hash)).Distinct().Count() == 1, "voters differ");
         Assert.Equal(100, back.Image.Table("t").Count());
     }
 
@@ -54,11 +55,11 @@ public sealed class RaftVoterTests
         await group.StopAsync(leader);
         VoterNode next = await group.LeaderAsync();
         // a set of voters is shown when its entry is applied, a moment behind the commit
-        await VoterGroup.Until(() => next.Voter.Members.Length == 2, "the removal is lost");
+        await Poll.UntilAsync(() => next.Voter.Members.Length == 2, "the removal is lost");
         Assert.True((await group.ProposeAsync(Put("after"))).IsApplied);
         VoterNode fresh = await group.StartAsync(new RaftEndPoint(Guid.NewGuid(), leader.Voter.Self.Address), group.NewDirectory(), found: false);
         Assert.True(await VoterGroup.Within((await group.LeaderAsync()).Voter.AddAsync(fresh.Voter.Self, default)));
-        await VoterGroup.Until(() => fresh.Image.Table("t").Count() == 2, "the new voter stays behind");
+        await Poll.UntilAsync(() => fresh.Image.Table("t").Count() == 2, "the new voter stays behind");
     }
 
     [Fact]
@@ -76,8 +77,8 @@ public sealed class RaftVoterTests
         await group.ProposeAsync(Put("without"));
         VoterNode again = await group.StartAsync(failing.Voter.Self, failing.Directory, found: false);
         await group.ProposeAsync(Put("after"));
-        await VoterGroup.Until(() => again.Image.Table("t").Count() == 4, "it stays behind");
-        await VoterGroup.Until(() => group.Nodes.Values.Select(node => (node.Image.Index, node.Image.Hash)).Distinct().Count() == 1, "voters differ");
+        await Poll.UntilAsync(() => again.Image.Table("t").Count() == 4, "it stays behind");
+        await Poll.UntilAsync(() => group.Nodes.Values.Select(node => (node.Image.Index, node.Image.Hash)).Distinct().Count() == 1, "voters differ");
     }
 
     [Fact]
@@ -102,6 +103,6 @@ public sealed class RaftVoterTests
         group.Network.Cut("a:1", "b:1");
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(10));
         Assert.False(await leader.Voter.BarrierAsync(limit.Token));
-        await VoterGroup.Until(() => !leader.Voter.IsLeader, "still leading");
+        await Poll.UntilAsync(() => !leader.Voter.IsLeader, "still leading");
     }
 }

@@ -1,5 +1,6 @@
 using Picodata.Cluster;
 using Picodata.Core;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.ClusterUnit.Raft;
@@ -87,12 +88,12 @@ public sealed class ReplicatedCatalogTests
         string other = new[] { "a", "b", "c" }.First(name => name != leader);
         Guid? was = cluster.LoadIdentity(other).Raft?.Id;
         await cluster.SetVotersAsync([.. new[] { "a", "b", "c", "d" }.Where(name => name != other)]);
-        await VoterGroup.Until(() => !cluster[other].IsVoter && cluster["d"].IsVoter, "the voters were not exchanged");
+        await Poll.UntilAsync(() => !cluster[other].IsVoter && cluster["d"].IsVoter, "the voters were not exchanged");
         Assert.Null(cluster.LoadIdentity(other).Raft);
         await cluster["d"].ProposeAsync(Put("y"), default);
         await cluster.SettleAsync();
         await cluster.SetVotersAsync(["a", "b", "c"]);
-        await VoterGroup.Until(() => cluster[other].IsVoter, "not admitted again");
+        await Poll.UntilAsync(() => cluster[other].IsVoter, "not admitted again");
         Assert.NotEqual(was, cluster.LoadIdentity(other).Raft?.Id);
         await cluster.SettleAsync();
     }
@@ -104,7 +105,7 @@ public sealed class ReplicatedCatalogTests
         await cluster.FoundAsync(voters: 3, instances: 3);
         string leader = cluster.Running.Single(pair => pair.Value.IsLeader).Key;
         await cluster[leader].SetVotersAsync([.. cluster.Running.Keys.Where(name => name != leader)], default);
-        await VoterGroup.Until(() => !cluster[leader].IsVoter && cluster.LoadIdentity(leader).Raft is null, "still a voter");
+        await Poll.UntilAsync(() => !cluster[leader].IsVoter && cluster.LoadIdentity(leader).Raft is null, "still a voter");
         Assert.True((await cluster[leader].ProposeAsync(Put("after"), default)).IsApplied);
         await cluster.SettleAsync();
     }
@@ -117,7 +118,7 @@ public sealed class ReplicatedCatalogTests
         ReplicatedCatalog leader = await cluster.LeaderAsync();
         CancellationToken reign = await leader.WaitForLeadershipAsync(default);
         await leader.ResignAsync(default);
-        await VoterGroup.Until(() => reign.IsCancellationRequested, "its reign goes on");
+        await Poll.UntilAsync(() => reign.IsCancellationRequested, "its reign goes on");
         Assert.True((await cluster["b"].ProposeAsync(Put("x"), default)).IsApplied);
         await cluster.SettleAsync();
     }
@@ -131,7 +132,7 @@ public sealed class ReplicatedCatalogTests
         await cluster.StopAsync(away);
         await cluster.SetVotersAsync([.. cluster.Running.Keys]);
         await cluster.StartAsync(away, CatalogStart.Resume, "a", "b", "c");
-        await VoterGroup.Until(() => !cluster[away].IsVoter && cluster.LoadIdentity(away).Raft is null, "it still believes that it votes");
+        await Poll.UntilAsync(() => !cluster[away].IsVoter && cluster.LoadIdentity(away).Raft is null, "it still believes that it votes");
         await cluster["d"].ProposeAsync(Put("x"), default);
         await cluster.SettleAsync();
     }
@@ -160,10 +161,10 @@ public sealed class ReplicatedCatalogTests
         Assert.True(leader.IsVoteLost(copied, back.VoterId));
         Assert.False(leader.IsVoteLost(copied, was));
         leader.LookAtVoters();
-        await VoterGroup.Until(() => leader.Voters.Length == 2, "the old identity still counts");
+        await Poll.UntilAsync(() => leader.Voters.Length == 2, "the old identity still counts");
         Assert.False(leader.IsVoteLost(copied, back.VoterId));
         await cluster.SetVotersAsync(["a", "b", "c"]);
-        await VoterGroup.Until(() => back.IsVoter, "not admitted");
+        await Poll.UntilAsync(() => back.IsVoter, "not admitted");
         Assert.NotEqual(was, cluster.LoadIdentity(copied).Raft!.Id);
         await cluster.SettleAsync();
     }
@@ -283,7 +284,7 @@ public sealed class ReplicatedCatalogTests
         await cluster.StopAsync("a");
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(2));
         await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await cluster["b"].ProposeAsync(Put("x"), limit.Token));
-        await VoterGroup.Until(() => !cluster["b"].IsLeader, "leads alone");
+        await Poll.UntilAsync(() => !cluster["b"].IsLeader, "leads alone");
         await cluster.StartAsync("a");
         Assert.True((await cluster["b"].ProposeAsync(Put("y"), default)).IsApplied);
     }
@@ -296,12 +297,12 @@ public sealed class ReplicatedCatalogTests
         await cluster["a"].ProposeAsync(Put("x"), default);
         // the entry that admits b is committed by a; b is told with the next message, which never comes
         Task changing = cluster["a"].SetVotersAsync(["a", "b"], default).AsTask();
-        await VoterGroup.Until(() => cluster["a"].Voters.Contains("b"), "not admitted");
+        await Poll.UntilAsync(() => cluster["a"].Voters.Contains("b"), "not admitted");
         await cluster.StopAsync("a");
         await changing.ContinueWith(_ => { }, TaskScheduler.Default);
         await cluster.StartAsync("a");
         Assert.True((await cluster["b"].ProposeAsync(Put("y"), default)).IsApplied);
-        await VoterGroup.Until(() => cluster["b"].IsVoter, "b does not vote");
+        await Poll.UntilAsync(() => cluster["b"].IsVoter, "b does not vote");
         await cluster.SettleAsync();
     }
 
@@ -320,8 +321,8 @@ public sealed class ReplicatedCatalogTests
         await File.WriteAllTextAsync(snapshots, "not a directory");
         for (int i = 0; i < 20; i++)
             await leader.ProposeAsync(Put($"row {i}"), default);
-        await VoterGroup.Until(() => cluster.LoadIdentity(name).Raft?.Id != before, "it keeps the identity of files that it cannot open");
-        await VoterGroup.Until(() => !cluster.Running.Values.First(catalog => catalog.IsLeader).Voters.Contains(name), "the others count on it");
+        await Poll.UntilAsync(() => cluster.LoadIdentity(name).Raft?.Id != before, "it keeps the identity of files that it cannot open");
+        await Poll.UntilAsync(() => !cluster.Running.Values.First(catalog => catalog.IsLeader).Voters.Contains(name), "the others count on it");
         await cluster.SetVotersAsync([.. cluster.Running.Keys]);
         Assert.True(cluster[name].IsVoter);
         await cluster.SettleAsync();
@@ -338,7 +339,7 @@ public sealed class ReplicatedCatalogTests
         await cluster.StopAsync(odd);
         cluster.Applied[odd].Saved = cluster.Applied[odd].Saved with { Hash = 0xbad };
         await cluster.StartAsync(odd);
-        await VoterGroup.Until(() => !cluster[odd].IsVoter && cluster.LoadIdentity(odd).Raft is null, "it votes with another catalog");
+        await Poll.UntilAsync(() => !cluster[odd].IsVoter && cluster.LoadIdentity(odd).Raft is null, "it votes with another catalog");
         await cluster.SettleAsync();
         Assert.NotEqual(0xbadul, cluster[odd].Image.Hash);
     }

@@ -1,6 +1,7 @@
 using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
+using Picodata.Peers;
 using Picodata.Server;
 
 namespace Picodata.ClusterUnit.Raft;
@@ -96,7 +97,7 @@ internal sealed class VoterGroup : IAsyncDisposable
     public async Task<VoterNode> LeaderAsync()
     {
         VoterNode? found = null;
-        await Until(() => (found = Nodes.Values.FirstOrDefault(node => node.Voter.IsLeader)) is not null, "no leader");
+        await Poll.UntilAsync(() => (found = Nodes.Values.FirstOrDefault(node => node.Voter.IsLeader)) is not null, "no leader");
         return found!;
     }
 
@@ -115,19 +116,6 @@ internal sealed class VoterGroup : IAsyncDisposable
             catch (OperationCanceledException)
             {
             }
-            await Task.Delay(5);
-        }
-    }
-
-    public static Task Until(Func<bool> condition, string what, int seconds = 90) => Until(condition, () => what, seconds);
-
-    public static async Task Until(Func<bool> condition, Func<string> what, int seconds = 90)
-    {
-        long end = Environment.TickCount64 + (seconds * 1000L);
-        while (!condition())
-        {
-            if (Environment.TickCount64 > end)
-                throw new TimeoutException(what());
             await Task.Delay(5);
         }
     }

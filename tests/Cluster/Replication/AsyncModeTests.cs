@@ -1,3 +1,4 @@
+using Picodata.Peers;
 using Picodata.Replication;
 using Xunit;
 
@@ -15,7 +16,7 @@ public sealed class AsyncModeTests
     {
         TestMember a = set["a"], b = set["b"];
         await a.Database.WaitDurableAsync(a.CreateTable(), CancellationToken.None);
-        await TestReplicaset.Until(() => b.Database.SyncedLogLsn == a.Database.LogLsn, set.Describe());
+        await Poll.UntilAsync(() => b.Database.SyncedLogLsn == a.Database.LogLsn, set.Describe());
         b.Outgoing.IsStalled = true;
         for (int i = 0; i < 500; i++)
             await a.PutAcknowledgedAsync(i, i);

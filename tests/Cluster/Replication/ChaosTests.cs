@@ -41,11 +41,11 @@ public sealed class ChaosTests
         {
             await faults.StepAsync();
             int goal = writers.Acknowledged.Count + chance.Next(1, 60);
-            await PatientlyAsync(() => writers.Acknowledged.Count >= goal, TimeSpan.FromMilliseconds(chance.Next(50, 400)));
+            await Poll.TryUntilAsync(() => writers.Acknowledged.Count >= goal, seconds: chance.Next(50, 400) / 1000.0);
         }
         await faults.HealAsync();
         int before = writers.Acknowledged.Count;
-        await TestReplicaset.Until(() => writers.Acknowledged.Count > before + 10, $"seed {seed}: progress after healing; {set.Describe()}; {string.Join(" ", faults.Done)}");
+        await Poll.UntilAsync(() => writers.Acknowledged.Count > before + 10, $"seed {seed}: progress after healing; {set.Describe()}; {string.Join(" ", faults.Done)}");
         await stop.CancelAsync();
         await Task.WhenAll(writing);
         await faults.UntilEqualAsync();
@@ -55,7 +55,7 @@ public sealed class ChaosTests
     private static async Task VerifyAsync(TestReplicaset set, Writers writers, string what)
     {
         TestMember primary = set[set.Authority.Current.Primary];
-        await TestReplicaset.Until(() => set.All.All(member => member.Database.SyncedLogLsn == primary.Database.LogLsn), $"{what}: equal logs; {set.Describe()}");
+        await Poll.UntilAsync(() => set.All.All(member => member.Database.SyncedLogLsn == primary.Database.LogLsn), $"{what}: equal logs; {set.Describe()}");
         SortedDictionary<long, long> rows = primary.Rows();
         long[] lost = [.. writers.Acknowledged.Keys.Where(key => !rows.ContainsKey(key))];
         Assert.True(lost.Length == 0, $"{what}: {lost.Length} acknowledged rows are lost, the first {lost.FirstOrDefault()} acknowledged by {(lost.Length > 0 ? writers.Acknowledged[lost[0]] : "")}; {set.Describe()}");
@@ -66,13 +66,6 @@ public sealed class ChaosTests
             Assert.True(rows.SequenceEqual(member.Rows()), $"{what}: rows of {member.Name}");
             Assert.Equal(primary.Database.Reigns(), member.Database.Reigns());
         }
-    }
-
-    private static async Task PatientlyAsync(Func<bool> condition, TimeSpan atMost)
-    {
-        long limit = Environment.TickCount64 + (long)atMost.TotalMilliseconds;
-        while (!condition() && Environment.TickCount64 < limit)
-            await Task.Delay(2);
     }
 
     /// <summary>Each writes keys of its own and knows what it was told of each.</summary>
@@ -110,7 +103,7 @@ public sealed class ChaosTests
                 {
                     if (!committed || refused.SqlState is SqlStates.DiskFull)
                         Refused[key] = true;
-                    await PatientlyAsync(() => stop.IsCancellationRequested, TimeSpan.FromMilliseconds(2));
+                    await Poll.TryUntilAsync(() => stop.IsCancellationRequested, seconds: 0.002);
                 }
                 catch (OperationCanceledException)
                 {

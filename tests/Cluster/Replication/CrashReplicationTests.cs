@@ -1,4 +1,5 @@
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
@@ -51,7 +52,7 @@ public sealed class CrashReplicationTests
         int operations = victim.Disk.Operations - before;
         if (!victim.Disk.IsDark)
         {
-            await TestReplicaset.Until(() => b.Database.SyncedLogLsn == a.Database.LogLsn, what);
+            await Poll.UntilAsync(() => b.Database.SyncedLogLsn == a.Database.LogLsn, what);
             workload.Verify(b.Database, what);
             return operations;
         }
@@ -66,14 +67,14 @@ public sealed class CrashReplicationTests
         await set.PublishAsync();
         await ComeBackAsync(set, victim, what);
         await workload.RunAsync((ofPrimary ? b : a).Database, 10);
-        await TestReplicaset.Until(() => b.Database.SyncedLogLsn == a.Database.SyncedLogLsn, what + set.Describe());
+        await Poll.UntilAsync(() => b.Database.SyncedLogLsn == a.Database.SyncedLogLsn, what + set.Describe());
         workload.Verify(victim.Database, what);
         return operations;
     }
 
     private static async Task ComeBackAsync(TestReplicaset set, TestMember member, string what)
     {
-        await TestReplicaset.Until(() => set.Authority.Current.InSync.Count == 2 || member.Node!.CopyNeeded.IsCompleted, $"{what}: coming back; {set.Describe()}");
+        await Poll.UntilAsync(() => set.Authority.Current.InSync.Count == 2 || member.Node!.CopyNeeded.IsCompleted, $"{what}: coming back; {set.Describe()}");
         if (!member.Node!.CopyNeeded.IsCompleted)
             return;
         Assert.True((await member.Node.CopyNeeded).Reason == CopyReason.Diverged, what);

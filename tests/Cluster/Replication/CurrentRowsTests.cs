@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Core;
 using Picodata.Harness;
 using Picodata.Harness.Cluster;
+using Picodata.Peers;
 using Picodata.Replication;
 using Xunit;
 
@@ -16,7 +17,7 @@ public sealed class CurrentRowsTests
         var time = new ManualTime();
         var follower = new GlobalFollower(new MemoryNetwork().From("other"), "other", TestReplicaset.Cluster, static () => { }, time, NullLogger.Instance);
         Task waiting = follower.WaitCurrentAsync(CancellationToken.None).AsTask();
-        await time.UntilTimersAsync(1);
+        await Poll.UntilAsync(() => time.Timers >= 1);
         Assert.False(waiting.IsCompleted);
         time.Advance(TimeSpan.FromMinutes(1));
         DbException unknown = await Assert.ThrowsAsync<DbException>(() => waiting);

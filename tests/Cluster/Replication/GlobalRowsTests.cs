@@ -63,7 +63,7 @@ public sealed class GlobalRowsTests
         await following.WaitCurrentAsync();
         other["a"].Disk.Faults = operation => operation.Kind == DiskOperationKind.Write && operation.Path.EndsWith(".xlog", StringComparison.Ordinal) ? DiskFault.Full : DiskFault.None;
         await home["a"].PutAcknowledgedAsync(1, 1);
-        await TestReplicaset.Until(() => other["a"].Database.LogStatistics.TakenBack > 0 && TestTables.Read(other["a"].Database, Global).Count == 0, "the refusal");
+        await Poll.UntilAsync(() => other["a"].Database.LogStatistics.TakenBack > 0 && TestTables.Read(other["a"].Database, Global).Count == 0, "the refusal");
         other["a"].Disk.Faults = null;
         await following.WaitCurrentAsync();
         Assert.Equal([new(1, 1)], TestTables.Read(other["a"].Database, Global));
@@ -137,7 +137,7 @@ public sealed class GlobalRowsTests
             await set.FailOverAsync();
             await gone.OpenAsync();
             await set.PublishAsync();
-            await TestReplicaset.Until(() => set.Authority.Current.InSync.Count == 2 || gone.Node!.CopyNeeded.IsCompleted, set.Describe());
+            await Poll.UntilAsync(() => set.Authority.Current.InSync.Count == 2 || gone.Node!.CopyNeeded.IsCompleted, set.Describe());
             if (gone.Node!.CopyNeeded.IsCompleted)
                 await gone.ReplaceByCopyAsync();
             await set.WaitInSyncAsync(2);

@@ -1,6 +1,7 @@
 using Picodata.Core;
 using Picodata.Harness;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Storage;
 using Xunit;
@@ -29,7 +30,7 @@ public sealed class LostMachineTests
             PrimaryAddress = "a:3301",
         };
         Task copying = ReplicaCopy.ReceiveAsync(request, new DeadNetwork(), Never);
-        await time.UntilTimersAsync(1);
+        await Poll.UntilAsync(() => time.Timers >= 1);
         Assert.False(copying.IsCompleted);
         time.Advance(ReplicationWire.CopySilence);
         Assert.Contains("a:3301", (await Assert.ThrowsAsync<IOException>(() => copying)).Message, StringComparison.Ordinal);
@@ -46,7 +47,7 @@ public sealed class LostMachineTests
         var opening = new Opening(TestReplicaset.Replicaset, TestReplicaset.Cluster, "b", Guid.NewGuid(), 0, 0, default, WantsCopy: true, MayPack: false);
         using var reign = new PrimaryReign(set.Authority.Current, static _ => { }, TestReplicaset.Default("a"), time, a.Database.LogLsn, a.Database.LogLsn);
         Task sending = CopySender.RunAsync(a.Database, reign, opening, new DeadStream(), time, Never);
-        await time.UntilTimersAsync(1);
+        await Poll.UntilAsync(() => time.Timers >= 1);
         Assert.False(sending.IsCompleted);
         time.Advance(ReplicationWire.CopySilence);
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);

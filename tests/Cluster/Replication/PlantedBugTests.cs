@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Storage;
 using Xunit;
@@ -40,8 +41,8 @@ public sealed class PlantedBugTests : IDisposable
         using var held = new HeldSyncs(set["a"].Disk);
         long lsn = set["a"].Database.LogLsn;
         set["a"].Put(1, 1);
-        await TestReplicaset.Until(() => set["b"].Database.SyncedLogLsn > lsn, "the replica's sync");
-        Assert.Equal(planted, await Becomes(() => set["a"].Node!.CommitLsn > lsn));
+        await Poll.UntilAsync(() => set["b"].Database.SyncedLogLsn > lsn, "the replica's sync");
+        Assert.Equal(planted, await Poll.TryUntilAsync(() => set["a"].Node!.CommitLsn > lsn, seconds: 1));
     }
 
     [Theory]
@@ -117,7 +118,7 @@ public sealed class PlantedBugTests : IDisposable
         await b.OpenAsync();
         await set.PublishAsync();
         set["a"].Put(1, 1);
-        Assert.Equal(planted, await Becomes(() => b.Database.LogLsn > told.Lsn));
+        Assert.Equal(planted, await Poll.TryUntilAsync(() => b.Database.LogLsn > told.Lsn, seconds: 1));
     }
 
     [Theory]
@@ -155,7 +156,7 @@ public sealed class PlantedBugTests : IDisposable
         await b.PutAcknowledgedAsync(8, 8);
         set.Network.Listen(a.Address, a);
         if (planted)
-            Assert.False(await Becomes(() => a.Node!.CopyNeeded.IsCompletedSuccessfully && a.Node.CopyNeeded.Result.Text.Contains("was not kept", StringComparison.Ordinal)));
+            Assert.False(await Poll.TryUntilAsync(() => a.Node!.CopyNeeded.IsCompletedSuccessfully && a.Node.CopyNeeded.Result.Text.Contains("was not kept", StringComparison.Ordinal), seconds: 1));
         else
             Assert.Equal(CopyReason.Diverged, (await a.Node!.CopyNeeded.WaitAsync(TimeSpan.FromSeconds(10))).Reason);
     }
@@ -191,7 +192,7 @@ public sealed class PlantedBugTests : IDisposable
     {
         TestReplicaset set = await TestReplicaset.StartAsync(count);
         await set["a"].Database.WaitDurableAsync(set["a"].CreateTable(), CancellationToken.None);
-        await TestReplicaset.Until(() => set["a"].Node!.Progress.All(replica => replica.Acknowledged == set["a"].Database.LogLsn), "all equal");
+        await Poll.UntilAsync(() => set["a"].Node!.Progress.All(replica => replica.Acknowledged == set["a"].Database.LogLsn), "all equal");
         return set;
     }
 
@@ -217,19 +218,6 @@ public sealed class PlantedBugTests : IDisposable
         try
         {
             await member.Database.WaitDurableAsync(number, CancellationToken.None).AsTask().WaitAsync(TimeSpan.FromMilliseconds(900));
-            return true;
-        }
-        catch (TimeoutException)
-        {
-            return false;
-        }
-    }
-
-    private static async Task<bool> Becomes(Func<bool> condition)
-    {
-        try
-        {
-            await TestReplicaset.Until(condition, "", seconds: 1);
             return true;
         }
         catch (TimeoutException)

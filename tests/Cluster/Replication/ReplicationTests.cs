@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
@@ -20,17 +21,14 @@ public sealed class ReplicationTests
         a.CreateTable();
         await a.PutAcknowledgedAsync(1, 2);
         // the first look behind a new reign reads the log's term
-        while (a.Node!.LastPosition != a.Node.Position)
-        {
-            await Task.Delay(5);
-        }
+        await Poll.UntilAsync(() => a.Node!.LastPosition == a.Node.Position);
 
         using var told = new ManualResetEventSlim();
         lock (a.Database.Engine.Gate)
         {
             new Thread(() =>
             {
-                _ = (a.Node.LastPosition, a.Node.Reign, a.Node.Role, a.Node.CommitLsn, a.Node.PromisedTerm);
+                _ = (a.Node!.LastPosition, a.Node.Reign, a.Node.Role, a.Node.CommitLsn, a.Node.PromisedTerm);
                 told.Set();
             }) { IsBackground = true }.Start();
             Assert.True(told.Wait(TimeSpan.FromSeconds(20)), "a heartbeat waits for the engine");
@@ -53,7 +51,7 @@ public sealed class ReplicationTests
         };
         await set["b"].CloseAsync();
         a.Put(2, 3);
-        await TestReplicaset.Until(() => a.Node!.Reign!.Members.Length == 3, "the third member is known");
+        await Poll.UntilAsync(() => a.Node!.Reign!.Members.Length == 3, "the third member is known");
         await c.CopyAsync();
         await c.OpenAsync();
         await c.Node!.ApplyReignAsync(set.Authority.Current, CancellationToken.None);
@@ -186,7 +184,7 @@ public sealed class ReplicationTests
         await b.CloseAsync();
         long number = a.Put(2, 2);
         await set.WaitInSyncAsync(1);
-        await TestReplicaset.Until(() => a.Node!.Problem is not null, "the refusal");
+        await Poll.UntilAsync(() => a.Node!.Problem is not null, "the refusal");
         Assert.Equal(SqlStates.ReadOnlySqlTransaction, Assert.Throws<DbException>(() => a.Put(3, 3)).SqlState);
         Assert.Equal(2, a.Rows().Count);
         Assert.True(a.Database.DurableLsn < number, "a commit with too few copies was acknowledged");
@@ -200,7 +198,7 @@ public sealed class ReplicationTests
         await set.PublishAsync();
         await set.WaitInSyncAsync(2);
         await a.Database.WaitDurableAsync(number, CancellationToken.None);
-        await TestReplicaset.Until(() => a.Node!.Problem is null, "writing again");
+        await Poll.UntilAsync(() => a.Node!.Problem is null, "writing again");
         await a.PutAcknowledgedAsync(3, 3);
     }
 
@@ -222,7 +220,7 @@ public sealed class ReplicationTests
         await a.Node.FenceAsync(2, CancellationToken.None);
         await set.PromoteAsync("a", "a");
         await set.WaitInSyncAsync(2);
-        await TestReplicaset.Until(() => a.Node!.Problem is null, "writing again");
+        await Poll.UntilAsync(() => a.Node!.Problem is null, "writing again");
         await a.PutAcknowledgedAsync(3, 3);
         Assert.Equal(3, b.Rows().Count);
     }
@@ -236,12 +234,12 @@ public sealed class ReplicationTests
         await a.PutAcknowledgedAsync(1, 1);
         ModelledDisk old = b.Disk.AfterKill();
         await a.PutAcknowledgedAsync(2, 2);
-        await TestReplicaset.Until(() => a.Node!.Progress[0].Acknowledged == a.Database.LogLsn, "all equal");
+        await Poll.UntilAsync(() => a.Node!.Progress[0].Acknowledged == a.Database.LogLsn, "all equal");
         await b.CloseAsync();
         b.Disk = old;
         await b.OpenAsync();
         await set.PublishAsync();
-        await TestReplicaset.Until(() => b.Database.SyncedLogLsn == a.Database.LogLsn && set.Authority.Current.InSync.Count == 2 && set.Authority.Changes.Count >= 3, "back; " + set.Describe());
+        await Poll.UntilAsync(() => b.Database.SyncedLogLsn == a.Database.LogLsn && set.Authority.Current.InSync.Count == 2 && set.Authority.Changes.Count >= 3, "back; " + set.Describe());
         Assert.Equal(["+b", "-b", "+b"], set.Authority.Changes);
         await a.PutAcknowledgedAsync(3, 3);
         Assert.Equal(a.Rows(), b.Rows());
@@ -474,9 +472,9 @@ public sealed class ReplicationTests
         // the log stays full to the end: what a stream brought before the cut could still be written else
         b.Disk.Faults = operation => operation.Kind is DiskOperationKind.Write && operation.Path.EndsWith(".xlog", StringComparison.Ordinal) ? DiskFault.Full : DiskFault.None;
         await a.PutAcknowledgedAsync(1, 1);
-        await TestReplicaset.Until(() => b.Node!.CommitLsn > b.Database.SyncedLogLsn, "the replica knows what it lacks; " + set.Describe());
+        await Poll.UntilAsync(() => b.Node!.CommitLsn > b.Database.SyncedLogLsn, "the replica knows what it lacks; " + set.Describe());
         set.Network.Cut(a.Address, b.Address);
-        await TestReplicaset.Until(() => a.Node!.Progress is [{ IsConnected: false }], "the cut");
+        await Poll.UntilAsync(() => a.Node!.Progress is [{ IsConnected: false }], "the cut");
         set.Authority.Promote("b", ["b"]);
         await b.Node!.ApplyReignAsync(set.Authority.Current, CancellationToken.None);
         Assert.Equal(ReplicationRole.Fenced, b.Node.Role);

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -169,9 +170,9 @@ public sealed class SharedLogTests
         await a.CloseAsync();
         b.Disk.Faults = operation => operation.Kind is DiskOperationKind.Write && operation.Path.Contains("xlog", StringComparison.Ordinal) ? DiskFault.Full : DiskFault.None;
         await set.FailOverAsync();
-        await TestReplicaset.Until(() => b.Database.LogStatistics.TakenBack > 0, "the refusal");
+        await Poll.UntilAsync(() => b.Database.LogStatistics.TakenBack > 0, "the refusal");
         b.Disk.Faults = null;
-        await TestReplicaset.Until(() => b.Node!.CommitLsn >= b.Database.LogLsn && b.Database.Reigns().Count == 2, "the term's begin; " + set.Describe());
+        await Poll.UntilAsync(() => b.Node!.CommitLsn >= b.Database.LogLsn && b.Database.Reigns().Count == 2, "the term's begin; " + set.Describe());
         await b.PutAcknowledgedAsync(2, 2);
         ReignRow reign = b.Database.Reigns()[^1];
         Assert.Equal(2, reign.Term);

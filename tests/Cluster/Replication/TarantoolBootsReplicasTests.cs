@@ -40,7 +40,7 @@ public sealed class TarantoolBootsReplicasTests
         await set.PublishAsync();
         await set.WaitInSyncAsync(2);
         await b.PutAcknowledgedAsync(4, 40);
-        await TestReplicaset.Until(() => a.Database.SyncedLogLsn == b.Database.SyncedLogLsn, "equal logs");
+        await Poll.UntilAsync(() => a.Database.SyncedLogLsn == b.Database.SyncedLogLsn, "equal logs");
         foreach (TestMember member in new[] { a, b })
         {
             await member.CrashAsync(Survival.Everything);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
@@ -112,21 +113,10 @@ internal sealed class TestReplicaset : IAsyncDisposable
         }
     }
 
-    public Task WaitInSyncAsync(int count) => Until(() => Authority.Current.InSync.Count == count, $"{count} members in sync; {Describe()}");
+    public Task WaitInSyncAsync(int count) => Poll.UntilAsync(() => Authority.Current.InSync.Count == count, $"{count} members in sync; {Describe()}");
 
     public string Describe() => string.Join("; ", members.Values.Select(member =>
         $"{member.Name}: {member.Node?.Role.ToString() ?? "down"} {(member.IsUp ? member.Node?.Position.ToString() : "")} commit {member.Node?.CommitLsn} {member.Node?.Problem}"));
-
-    public static async Task Until(Func<bool> condition, string what, int seconds = 20)
-    {
-        long limit = Environment.TickCount64 + (seconds * 1000);
-        while (!condition())
-        {
-            if (Environment.TickCount64 > limit)
-                throw new TimeoutException($"not within {seconds} s: {what}");
-            await Task.Delay(2);
-        }
-    }
 
     public async ValueTask DisposeAsync()
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Server;
 using Picodata.Storage;
@@ -98,8 +99,7 @@ public sealed class ThroughputTests(ITestOutputHelper output) : IDisposable
             lock (sync)
                 latencies = [];
             var watch = Stopwatch.StartNew();
-            while (!isOver())
-                await Task.Delay(5);
+            await Poll.UntilAsync(isOver, seconds: double.PositiveInfinity, pauseMs: 5);
             double seconds = watch.Elapsed.TotalSeconds;
             List<double> taken;
             lock (sync)

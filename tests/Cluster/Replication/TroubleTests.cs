@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Storage;
 using Xunit;
@@ -51,9 +52,9 @@ public sealed class TroubleTests
         {
             full.Disk.Faults = static operation => operation.Kind == DiskOperationKind.Write ? DiskFault.Full : DiskFault.None;
             a.Put(2, 2);
-            await TestReplicaset.Until(() => full.Node!.UnwritableFor > TimeSpan.Zero && full.Node.Problem?.Contains("no space left", StringComparison.Ordinal) == true, $"{full.Name} says that its disk is full");
+            await Poll.UntilAsync(() => full.Node!.UnwritableFor > TimeSpan.Zero && full.Node.Problem?.Contains("no space left", StringComparison.Ordinal) == true, $"{full.Name} says that its disk is full");
             full.Disk.Faults = null;
-            await TestReplicaset.Until(() => set.All.All(member => member.Node is { Problem: null, UnwritableFor.Ticks: 0 }), $"nobody says so any more: {set.Describe()}");
+            await Poll.UntilAsync(() => set.All.All(member => member.Node is { Problem: null, UnwritableFor.Ticks: 0 }), $"nobody says so any more: {set.Describe()}");
             await set.WaitInSyncAsync(2);
             await a.PutAcknowledgedAsync(2, 3);
         }
@@ -65,9 +66,9 @@ public sealed class TroubleTests
     {
         await using TestReplicaset set = await TestReplicaset.StartAsync(2);
         set["b"].Disk.Capacity = 1 << 20;
-        await TestReplicaset.Until(() => set["b"].Node!.Problem is { } problem && problem.Contains("no space is left", StringComparison.Ordinal), "the full disk is noticed");
+        await Poll.UntilAsync(() => set["b"].Node!.Problem is { } problem && problem.Contains("no space is left", StringComparison.Ordinal), "the full disk is noticed");
         set["b"].Disk.Capacity = long.MaxValue / 2;
-        await TestReplicaset.Until(() => set["b"].Node is { Problem: null, UnwritableFor.Ticks: 0 }, "it is over");
+        await Poll.UntilAsync(() => set["b"].Node is { Problem: null, UnwritableFor.Ticks: 0 }, "it is over");
     }
 
     /// <summary>Otherwise one statement could depose a primary.</summary>
@@ -85,9 +86,9 @@ public sealed class TroubleTests
         };
         long lost = a.Put(1, 1);
         Assert.Equal(SqlStates.DiskFull, (await Assert.ThrowsAsync<DbException>(() => a.Database.WaitDurableAsync(lost, CancellationToken.None).AsTask())).SqlState);
-        await TestReplicaset.Until(() => tried > 0, "the disk was tried");
+        await Poll.UntilAsync(() => tried > 0, "the disk was tried");
         Assert.Equal(TimeSpan.Zero, a.Node!.UnwritableFor);
-        await TestReplicaset.Until(() => a.Node.Problem is null, "no trouble");
+        await Poll.UntilAsync(() => a.Node.Problem is null, "no trouble");
     }
 
     [Fact]
@@ -108,7 +109,7 @@ public sealed class TroubleTests
         Assert.False(set["b"].Node!.IsCutOff);
 
         hasLease = true;
-        await TestReplicaset.Until(() => a.Node is { IsCutOff: false, Problem: null }, "it goes on");
+        await Poll.UntilAsync(() => a.Node is { IsCutOff: false, Problem: null }, "it goes on");
         await a.PutAcknowledgedAsync(3, 3);
         Assert.Equal([1, 2, 3], a.Rows().Keys);
     }

@@ -2,6 +2,7 @@ using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Sql;
 using Picodata.Storage;
 
@@ -90,7 +91,7 @@ internal sealed class ReplicatedPlace(TestReplicaset set, HomeWay way) : IBankPl
         primary = new OwnerPrimary(set, await set.FailOverAsync(), way);
         await gone.OpenAsync();
         await set.PublishAsync();
-        await TestReplicaset.Until(() => set.Authority.Current.InSync.Count == 2 || gone.Node!.CopyNeeded.IsCompleted, set.Describe());
+        await Poll.UntilAsync(() => set.Authority.Current.InSync.Count == 2 || gone.Node!.CopyNeeded.IsCompleted, set.Describe(), seconds: 20);
         if (gone.Node!.CopyNeeded.IsCompleted)
             await gone.ReplaceByCopyAsync();
         await set.WaitInSyncAsync(2);

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -184,12 +185,12 @@ public sealed class CrashedCoordinatorTests
 
         public async Task UntilSettledAsync()
         {
-            long limit = Environment.TickCount64 + 20_000;
-            while (Owners.Values.Any(owner => owner.Database.PreparedTransactions().Count > 0) || DecisionRows.AreIn(Database))
-            {
-                Assert.True(Environment.TickCount64 < limit, $"not settled within 20 s: {string.Join(", ", Owners.Select(owner => $"{owner.Key} has {owner.Value.Database.PreparedTransactions().Count} prepared"))}, decisions: {DecisionRows.AreIn(Database)}");
-                await Task.Delay(2);
-            }
+            await Poll.UntilAsync(
+                () => !Owners.Values.Any(owner => owner.Database.PreparedTransactions().Count > 0) && !DecisionRows.AreIn(Database),
+                "all is settled",
+                seconds: 20,
+                detail: () => string.Join(", ", Owners.Select(owner => $"{owner.Key} has {owner.Value.Database.PreparedTransactions().Count} prepared"))
+                    + $", decisions: {DecisionRows.AreIn(Database)}");
         }
 
         public async Task<List<long>> KeysAsync()

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
@@ -25,7 +25,7 @@ public sealed class DirectBlockTests
         using Transaction locker = Begin(bank);
         Task granted = locker.LockTable(Table.SpaceId, TableLockMode.Exclusive).Wait!;
 
-        await UntilAsync(async () => !await bank.TryDirectlyAsync(Table, Keys[1], _ => default));
+        await Poll.UntilAsync(async () => !await bank.TryDirectlyAsync(Table, Keys[1], _ => default), pauseMs: 1);
         using var late = new TestBlock(bank);
         Assert.False(await InsertAsync(late, Keys[2]));
         Assert.True(await InsertAsync(block, Keys[1]));
@@ -60,7 +60,7 @@ public sealed class DirectBlockTests
         await using SpreadBank bank = await StartAsync();
         long west = Enumerable.Range(1, 100).First(key => BucketHash.Of(TestTables.Tuple(key), [0], Table.BucketCount) % 3 == 1);
         using TestBlock block = await OpenAsync(bank);
-        await UntilAsync(() => InsertAsync(block, west));
+        await Poll.UntilAsync(() => InsertAsync(block, west), pauseMs: 1);
         using Transaction home = Begin(bank), other = Begin(bank);
         using IShardedTransaction adopted = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
 
@@ -161,11 +161,11 @@ public sealed class DirectBlockTests
         }
 
         Assert.False(await bank.TryDirectlyAsync(SpreadBank.Tables[0], Keys[0], _ => default));
-        await UntilAsync(async () =>
+        await Poll.UntilAsync(async () =>
         {
             using var late = new TestBlock(bank);
             return !await late.TryRunAsync(Table, Keys[1], _ => default);
-        });
+        }, pauseMs: 1);
 
         Assert.True(await open.TryCommitAsync());
     }
@@ -176,7 +176,7 @@ public sealed class DirectBlockTests
         await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(20));
         (await OpenAsync(bank)).Dispose();
 
-        await UntilAsync(() => bank.TryDirectlyAsync(Table, Keys[0], transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(Keys[0], 1))));
+        await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, Keys[0], transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(Keys[0], 1))), pauseMs: 1);
     }
 
     [Fact]
@@ -207,7 +207,7 @@ public sealed class DirectBlockTests
     private static async Task<TestBlock> OpenAsync(SpreadBank bank)
     {
         var block = new TestBlock(bank);
-        await UntilAsync(() => InsertAsync(block, Keys[0]));
+        await Poll.UntilAsync(() => InsertAsync(block, Keys[0]), pauseMs: 1);
         return block;
     }
 
@@ -217,13 +217,5 @@ public sealed class DirectBlockTests
         using IShardedTransaction sharded = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
         Assert.Equal(SqlStates.SerializationFailure, (await Assert.ThrowsAsync<DbException>(() => block.HandOverAsync(sharded))).SqlState);
         Assert.Empty(RowsOf(bank));
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> isSo)
-    {
-        for (var watch = Stopwatch.StartNew(); !await isSo(); await Task.Delay(1))
-        {
-            Assert.True(watch.Elapsed < Patience, "it has not come");
-        }
     }
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -49,12 +50,12 @@ public sealed class KeptLocksTests
         await coordinator.MoveAsync(Parents, [.. Enumerable.Range(16, 15)], "r3", CancellationToken.None);
         long[] keys = [KeyIn(bucket: 1), KeyIn(bucket: 16)];
         await WriteAsync(coordinator, keys, (rows, key) => rows.Insert(Parents, TestTables.Tuple(key, 0)));
-        await UntilAsync(() => !DecisionRows.AreIn(home));
+        await Poll.UntilAsync(() => !DecisionRows.AreIn(home));
 
         // somebody opens views: the deletion is decided, and waits to be applied
         await coordinator.Gate.EnterAsync(GateSide.Views, CancellationToken.None);
         Task deleting = Task.Run(() => WriteAsync(coordinator, keys, (rows, key) => rows.Delete(Parents, TestTables.Tuple(key))));
-        await UntilAsync(() => DecisionRows.AreIn(home));
+        await Poll.UntilAsync(() => DecisionRows.AreIn(home));
 
         bool isFound = await CheckKeyAsync(coordinator, TestTables.Tuple(keys[0]));
         await deleting.WaitAsync(Patience);
@@ -118,6 +119,4 @@ public sealed class KeptLocksTests
         transaction.EndStatement();
         await rows.CommitAsync();
     }
-
-    private static Task UntilAsync(Func<bool> isDone) => Replication.TestReplicaset.Until(isDone, "a decision comes or goes");
 }

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Storage;
 using Xunit;
@@ -13,12 +13,13 @@ internal static class Leftovers
 
     public static async Task CheckAsync(SpreadBank bank, string when)
     {
-        var clock = Stopwatch.StartNew();
-        while (In(bank).ToList() is { Count: > 0 } left)
-        {
-            Assert.True(clock.Elapsed < Patience, $"{when}: left over: {string.Join("; ", left)}");
-            await Task.Delay(5);
-        }
+        List<string> left = [];
+        await Poll.UntilAsync(
+            () => (left = [.. In(bank)]).Count == 0,
+            $"{when}: nothing is left over",
+            Patience.TotalSeconds,
+            pauseMs: 5,
+            detail: () => $"left over: {string.Join("; ", left)}");
     }
 
     private static IEnumerable<string> In(SpreadBank bank) =>

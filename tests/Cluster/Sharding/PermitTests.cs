@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
@@ -153,18 +154,13 @@ public sealed class PermitTests
 
     private static async Task UntilDirectAsync(SpreadBank bank)
     {
-        for (var watch = Stopwatch.StartNew(); !await bank.TryDirectlyAsync(Table, Key, _ => default); await Task.Delay(1))
-        {
-            Assert.True(watch.Elapsed.TotalSeconds < 30, "no permit comes");
-        }
+        await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, Key, _ => default), "a permit comes", pauseMs: 1);
     }
 
     /// <summary>For the time of several permits.</summary>
     private static async Task NeverDirectAsync(SpreadBank bank, Func<Transaction, WriteResult>? body = null)
     {
-        for (var watch = Stopwatch.StartNew(); watch.Elapsed < bank.PermitTime * 10; await Task.Delay(1))
-        {
-            Assert.False(await bank.TryDirectlyAsync(Table, Key, body ?? (_ => default)));
-        }
+        Task<bool> IsDirect() => bank.TryDirectlyAsync(Table, Key, body ?? (_ => default));
+        Assert.False(await Poll.TryUntilAsync(IsDirect, (bank.PermitTime * 10).TotalSeconds, pauseMs: 1));
     }
 }

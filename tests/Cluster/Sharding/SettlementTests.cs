@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -25,7 +25,7 @@ public sealed class SettlementTests
     {
         await using SpreadBank bank = await StartAsync();
         await CommitAsync(bank, call => call.Kind == PartCall.Prepare || call is { Kind: PartCall.Commit, To: "north" });
-        await TestReplicaset.Until(() => bank.Places["north"].Database.PreparedTransactions().Count == 0, "north has applied its part");
+        await Poll.UntilAsync(() => bank.Places["north"].Database.PreparedTransactions().Count == 0, "north has applied its part");
         await ((SinglePlace)bank.Places["north"]).Owner.LosePowerAsync(Survival.Everything);
         await using LostPlace lost = await LoseAsync(bank);
 
@@ -113,7 +113,7 @@ public sealed class SettlementTests
 
         bank.Calls.Passes = call =>
             Task.FromResult(call is not { Kind: PartCall.Commit, To: "west", IsAnswer: true } || Interlocked.Increment(ref commits) > 0);
-        await TestReplicaset.Until(() => Volatile.Read(ref commits) >= 2, "west has answered the decider twice");
+        await Poll.UntilAsync(() => Volatile.Read(ref commits) >= 2, "west has answered the decider twice");
 
         Assert.Single(bank.Places["west"].Database.PreparedTransactions());
     }
@@ -144,10 +144,7 @@ public sealed class SettlementTests
             WriteResult Run(Transaction part) => key != North || northWrites
                 ? part.Insert(Table.SpaceId, TestTables.Tuple(key, 0))
                 : part.LockRow(Table.SpaceId, TestTables.Tuple(key));
-            for (var watch = Stopwatch.StartNew(); !await block.TryRunAsync(Table, key, Run); await Task.Delay(1))
-            {
-                Assert.True(watch.Elapsed < Patience, "no permit has come");
-            }
+            await Poll.UntilAsync(() => block.TryRunAsync(Table, key, Run), "a permit comes", pauseMs: 1);
         }
 
         await block.TryCommitAsync();

@@ -3,6 +3,7 @@ using Picodata.Backup;
 using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -267,7 +268,7 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
         Assert.Equal(wanted, RowsAt(point));
 
         bank.Places["west"].Network.Mend("home2:1", bank.Places["west"].Address);
-        await TestReplicaset.Until(() => bank.Coordinator.Marks.MarkAsync().Result is { Absent.Count: 0 }, "a mark with west");
+        await Poll.UntilAsync(() => bank.Coordinator.Marks.MarkAsync().Result is { Absent.Count: 0 }, "a mark with west");
         PointInTime proved = await FindAsync(RecoveryTarget.AtLsn(partial.Home.Lsn));
         Assert.Empty(proved.LeftOut);
         Assert.Equal(wanted, RowsAt(proved));
@@ -319,7 +320,7 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
     private static async Task<DateTimeOffset> PassTimeAsync()
     {
         DateTimeOffset time = DateTimeOffset.UtcNow.AddMilliseconds(2);
-        await TestReplicaset.Until(() => DateTimeOffset.UtcNow > time.AddMilliseconds(2), "the clock");
+        await Poll.UntilAsync(() => DateTimeOffset.UtcNow > time.AddMilliseconds(2), "the clock");
         return time;
     }
 
@@ -337,7 +338,7 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
     private async Task<ClusterMark> MarkAsync()
     {
         ClusterMark? mark = null;
-        await TestReplicaset.Until(() => (mark = bank.Coordinator.Marks.MarkAsync().Result) is not null, "a mark");
+        await Poll.UntilAsync(() => (mark = bank.Coordinator.Marks.MarkAsync().Result) is not null, "a mark");
 
         // A test may take the home's power next, and the mark's row has to survive that.
         await bank.Home.WaitDurableAsync(bank.Home.AppliedLsn, Never);

@@ -3,8 +3,10 @@ using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Sql;
+using Picodata.Sql.Deparsing;
 using Picodata.Storage;
 using Picodata.Storage.Files;
 using Picodata.Unit.Durability;
@@ -224,7 +226,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     public Task LoseHomeAsync()
     {
         disk.PowerLossAt = disk.Operations + random.Next(1, 8);
-        return TestReplicaset.Until(() => disk.IsDark, "a commit at home");
+        return Poll.UntilAsync(() => disk.IsDark, "a commit at home", seconds: 20);
     }
 
     /// <summary>After everybody has stopped: another reign, from what the disk has kept.</summary>
@@ -263,7 +265,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     {
         SortedDictionary<long, long> rows = await ReadAsync(when, Spread, (_, sharded) => Read(sharded));
         CheckRows(rows, acknowledged, when);
-        await TestReplicaset.Until(() => Places.Values.All(place => place.Database.PreparedTransactions().Count == 0), $"{when}: something is prepared still");
+        await Poll.UntilAsync(() => Places.Values.All(place => place.Database.PreparedTransactions().Count == 0), $"{when}: something is prepared still", seconds: 20);
         var all = new SortedDictionary<long, long>(Places.Values.SelectMany(place => TestTables.Read(place.Database, Table)).Concat(TestTables.Read(home, Table)).ToDictionary());
         Assert.Equal(rows, all);
     }

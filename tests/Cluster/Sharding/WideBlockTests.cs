@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -40,7 +40,7 @@ public sealed class WideBlockTests
         Assert.Equal(Both, await RowsAsync(bank));
 
         bank.Calls.Passes = _ => Task.FromResult(true);
-        await TestReplicaset.Until(() => !DecisionRows.AreIn(bank.Places["east"].Database), "the decision is forgotten");
+        await Poll.UntilAsync(() => !DecisionRows.AreIn(bank.Places["east"].Database), "the decision is forgotten");
     }
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class WideBlockTests
         await Assert.ThrowsAsync<DbException>(block.TryCommitAsync);
         await east.LosePowerAsync();
 
-        await UntilAsync(() => bank.TryDirectlyAsync(Table, West, transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(West, 0))));
+        await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, West, transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(West, 0))), pauseMs: 1);
         Assert.Equal([West], await RowsAsync(bank));
     }
 
@@ -136,7 +136,7 @@ public sealed class WideBlockTests
         long other = KeysAt(1).First(key => BucketOf(key) != BucketOf(West));
 
         Assert.False(await ReadKeyAsync(bank, other));
-        await UntilAsync(() => bank.TryDirectlyAsync(Table, other, _ => default));
+        await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, other, _ => default), pauseMs: 1);
         DbException closed = await Assert.ThrowsAsync<DbException>(() => ReadKeyAsync(bank, West));
         Assert.Equal((SqlStates.ConnectionFailure, "replicaset east cannot be reached"), (closed.SqlState, closed.Message));
 
@@ -210,17 +210,9 @@ public sealed class WideBlockTests
         var block = new TestBlock(bank);
         foreach (long key in (long[])[East, West])
         {
-            await UntilAsync(() => block.TryRunAsync(Table, key, transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(key, 0))));
+            await Poll.UntilAsync(() => block.TryRunAsync(Table, key, transaction => transaction.Insert(Table.SpaceId, TestTables.Tuple(key, 0))), pauseMs: 1);
         }
 
         return block;
-    }
-
-    private static async Task UntilAsync(Func<Task<bool>> isSo)
-    {
-        for (var watch = Stopwatch.StartNew(); !await isSo(); await Task.Delay(1))
-        {
-            Assert.True(watch.Elapsed < Patience, "it has not come");
-        }
     }
 }

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
+using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Storage.Files;
 
@@ -344,16 +345,18 @@ internal sealed class SimulatedInstance : IPeerService
 
     private async Task CopyFromPrimaryAsync()
     {
-        while (true)
+        await Poll.UntilAsync(TryCopyAsync, seconds: double.PositiveInfinity, pauseMs: 200, time: Process.Time);
+
+        async Task<bool> TryCopyAsync()
         {
             if (ClusterModel.From(catalog.Image).ReignOf(seat.Joined!.ReplicasetName) is { } reign && reign.Primary != Name
                 && reign.Members.FirstOrDefault(member => member.Name == reign.Primary) is { } primary && await FetchAsync(primary.Address) is { } image && seat.Disk.Room == DiskRoom.All)
             {
                 seat.Disk.Replace(image.Rows);
-                return;
+                return true;
             }
 
-            await Task.Delay(TimeSpan.FromMilliseconds(200), Process.Time);
+            return false;
         }
     }
 

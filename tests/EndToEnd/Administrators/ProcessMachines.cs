@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Npgsql;
 using Picodata.Harness.Administrators;
+using Picodata.Peers;
 
 namespace Picodata.EndToEnd.Administrators;
 
@@ -86,20 +87,16 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
 
     public async Task<Answer> BackUpAsync(string directory)
     {
-        for (var watch = Stopwatch.StartNew(); ; await Task.Delay(300))
+        try
         {
-            try
-            {
-                return new Answer(Outcome.Done, Assert(await instances[directory].ScalarAsync("BACKUP")));
-            }
-            catch (PostgresException refused)
-            {
-                // a cluster that has just begun may be making its first one
-                if (watch.Elapsed > StartPatience)
-                {
-                    return new Answer(Outcome.Refused, refused.Message);
-                }
-            }
+            // a cluster that has just begun may be making its first one
+            object? made = await Poll.RetryAsync(
+                () => instances[directory].ScalarAsync("BACKUP"), error => error is PostgresException, StartPatience.TotalSeconds, pauseMs: 300);
+            return new Answer(Outcome.Done, Assert(made));
+        }
+        catch (PostgresException refused)
+        {
+            return new Answer(Outcome.Refused, refused.Message);
         }
     }
 
@@ -291,10 +288,7 @@ internal sealed partial class ProcessMachines(int replicationFactor) : IMachines
     private static async Task UntilNoneAsync(NpgsqlConnection connection, string count)
     {
         await using var command = new NpgsqlCommand(count, connection);
-        for (var watch = Stopwatch.StartNew(); watch.Elapsed < InSyncPatience && await command.ExecuteScalarAsync() is not 0L; await Task.Delay(100))
-        {
-            // some seconds, mostly
-        }
+        await Poll.TryUntilAsync(async () => await command.ExecuteScalarAsync() is 0L, InSyncPatience.TotalSeconds, pauseMs: 100);
     }
 
     /// <summary>What the instance has said since it was started last, apart from how it goes on.</summary>

@@ -196,13 +196,9 @@ public sealed class BadNeighboursTests : IDisposable
     /// <summary>What the process holds once it is at most <paramref name="wanted"/>, or the least that it held in that time.</summary>
     private static async Task<long> SettledMemoryAsync(InstanceProcess instance, long wanted, TimeSpan patience)
     {
-        var watch = Stopwatch.StartNew();
         long least = Memory(instance);
-        while (least > wanted && watch.Elapsed < patience)
-        {
-            await Task.Delay(100);
-            least = Math.Min(least, Memory(instance));
-        }
+        await Poll.TryUntilAsync(
+            () => Task.FromResult((least = Math.Min(least, Memory(instance))) <= wanted), patience.TotalSeconds, pauseMs: 100);
 
         return least;
     }

@@ -52,6 +52,14 @@ public sealed class GreedyClientsTests : IDisposable
         }
     }
 
+    /// <summary>By default Npgsql closes the connection two seconds after a cancel. Here the test's patience decides.</summary>
+    private static async Task<NpgsqlConnection> OpenAsync(InstanceProcess instance, int user)
+    {
+        var session = new NpgsqlConnection($"{instance.ConnectionString};Username=user{user};Password={Password};Cancellation Timeout=0");
+        await session.OpenAsync();
+        return session;
+    }
+
     private static void RequireUnderLimit(InstanceProcess instance, string what)
     {
         string line =
@@ -61,9 +69,40 @@ public sealed class GreedyClientsTests : IDisposable
         Assert.InRange(peak, 1, LimitMebibytes);
     }
 
+    /// <summary>
+    /// Returns the time from the first cancel to the statement's end. As in PostgreSQL, a cancel that overtakes its statement has no
+    /// effect. Npgsql sends only one, so further ones go through SQL.
+    /// </summary>
+    private static async Task<TimeSpan> CancelAsync(InstanceProcess instance, NpgsqlCommand command, Task running)
+    {
+        if (running.IsCompleted)
+        {
+            return TimeSpan.Zero;
+        }
+
+        int process = command.Connection!.ProcessID;
+        var cancelled = Stopwatch.StartNew();
+        Task<TimeSpan> ended = running.ContinueWith(_ => cancelled.Elapsed, TaskContinuationOptions.ExecuteSynchronously);
+        command.Cancel();
+        while (await Task.WhenAny(ended, Task.Delay(250)) != ended)
+        {
+            if (cancelled.Elapsed > TimeSpan.FromMinutes(1))
+            {
+                // Npgsql cannot close a connection whose statement runs.
+                instance.Kill();
+                Assert.Fail($"never ends: {command.CommandText[..Math.Min(command.CommandText.Length, 150)]}");
+            }
+
+            Task again = instance.ScalarAsync($"SELECT pg_cancel_backend({process})");
+            await again.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return await ended;
+    }
+
     /// <summary>Returns the statements that ended with an internal error, or too long after their cancel.</summary>
     private static async Task<(int Count, List<string> Wrong)> ActAsync(
-        NpgsqlConnection session, Random random, TimeSpan length, TimeSpan patience)
+        InstanceProcess instance, NpgsqlConnection session, Random random, TimeSpan length, TimeSpan patience)
     {
         (int count, List<string> wrong) = (0, []);
         for (var run = Stopwatch.StartNew(); run.Elapsed < length; count++)
@@ -73,11 +112,9 @@ public sealed class GreedyClientsTests : IDisposable
             await using var command = new NpgsqlCommand(sql, session) { CommandTimeout = 0, AllResultTypesAreUnknown = true };
             Task running = command.ExecuteNonQueryAsync();
             await Task.WhenAny(running, Task.Delay(random.Next(50, 3000)));
-            for (var cancelled = Stopwatch.StartNew(); !running.IsCompleted; await Task.WhenAny(running, Task.Delay(patience)))
+            if (await CancelAsync(instance, command, running) is var taken && taken > patience)
             {
-                wrong.AddRange(cancelled.Elapsed > patience * 0.9 ? [$"not ended {cancelled.Elapsed} after its cancel: {shown}"] : []);
-                Assert.True(cancelled.Elapsed < TimeSpan.FromMinutes(1), $"never ends: {shown}");
-                command.Cancel();
+                wrong.Add($"ended {taken} after its cancel: {shown}");
             }
 
             await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -105,17 +142,20 @@ public sealed class GreedyClientsTests : IDisposable
     private async Task RunAsync(TimeSpan length, int seed, TimeSpan patience)
     {
         using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), "--memory-limit", $"{LimitMebibytes}M");
-        (int Count, List<string> Wrong)[] results = await Task.WhenAll(Enumerable.Range(0, Clients).Select(async number =>
+
+        // One user at a time: transactions that change users and create objects in opposite orders can deadlock.
+        for (int number = 0; number < Clients; number++)
         {
             string user = $"user{number}";
             await instance.ScalarAsync($"CREATE USER {user} PASSWORD '{Password}'; CREATE SCHEMA {user} AUTHORIZATION {user}");
+            await using NpgsqlConnection setup = await OpenAsync(instance, number);
+            await new NpgsqlCommand(GreedyStatements.Setup, setup).ExecuteNonQueryAsync();
+        }
 
-            // By default Npgsql closes the connection two seconds after a cancel. Here the patience decides.
-            await using var session =
-                new NpgsqlConnection($"{instance.ConnectionString};Username={user};Password={Password};Cancellation Timeout=0");
-            await session.OpenAsync();
-            await new NpgsqlCommand(GreedyStatements.Setup, session).ExecuteNonQueryAsync();
-            return await ActAsync(session, new Random((seed * 1000) + number), length, patience);
+        (int Count, List<string> Wrong)[] results = await Task.WhenAll(Enumerable.Range(0, Clients).Select(async number =>
+        {
+            await using NpgsqlConnection session = await OpenAsync(instance, number);
+            return await ActAsync(instance, session, new Random((seed * 1000) + number), length, patience);
         }));
 
         Assert.False(instance.HasExited, instance.LogTail());

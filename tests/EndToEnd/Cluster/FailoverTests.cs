@@ -51,7 +51,7 @@ public sealed class FailoverTests : IDisposable
             {
                 gap = await writers.FirstAfterAsync(moment, TimeSpan.FromSeconds(30));
             }
-            catch (InvalidOperationException silent)
+            catch (TimeoutException silent)
             {
                 throw new InvalidOperationException($"round {round}: {victim} ({role}) was killed, then: {silent.Message}\n{cluster.Logs()}", silent);
             }

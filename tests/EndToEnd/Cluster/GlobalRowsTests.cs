@@ -1,4 +1,5 @@
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -178,18 +179,8 @@ public sealed class GlobalRowsTests : IDisposable
     /// <summary>The first image has come: sessions can run there.</summary>
     private static async Task ReadyAsync(InstanceProcess other)
     {
-        for (int i = 0; ; i++)
-        {
-            try
-            {
-                await using NpgsqlConnection connection = await OpenAsync(other, Here);
-                return;
-            }
-            catch (PostgresException early) when (early.SqlState is "0A000" or "57P03" or "08006" && i < 600)
-            {
-                await Task.Delay(50);
-            }
-        }
+        await using NpgsqlConnection connection = await Poll.RetryAsync(
+            () => OpenAsync(other, Here), error => error is PostgresException { SqlState: "0A000" or "57P03" or "08006" }, seconds: 120, pauseMs: 50);
     }
 
     private static async Task<NpgsqlConnection> OpenAsync(InstanceProcess at, string more)

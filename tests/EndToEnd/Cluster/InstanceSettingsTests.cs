@@ -1,3 +1,4 @@
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -43,12 +44,10 @@ public sealed class InstanceSettingsTests : IDisposable
         await ScenarioCluster.InSyncAsync(first, 2);
         await ScenarioCluster.PatientlyAsync(first, "ALTER SYSTEM SET memtx_memory = 123456789");
         using var http = new HttpClient();
-        var waited = System.Diagnostics.Stopwatch.StartNew();
-        while (!(await http.GetStringAsync(new Uri($"http://{door}/metrics"))).Contains("pico_memtx_limit_bytes 123456789", StringComparison.Ordinal))
-        {
-            Assert.True(waited.Elapsed < TimeSpan.FromMinutes(1), second.LogTail());
-            await Task.Delay(100);
-        }
+        await Poll.UntilAsync(
+            async () => (await http.GetStringAsync(new Uri($"http://{door}/metrics"))).Contains("pico_memtx_limit_bytes 123456789", StringComparison.Ordinal),
+            pauseMs: 100,
+            detail: () => second.LogTail());
     }
 
     [Fact]

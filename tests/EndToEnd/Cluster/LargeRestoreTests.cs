@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -54,22 +55,24 @@ public sealed class LargeRestoreTests : IDisposable
         using (Process killed = Process.Start(new ProcessStartInfo(InstanceProcess.Program, load) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true })!)
         {
             killed.StandardInput.Close();
-            await UntilAsync(home, "rows come", async () => await home.ScalarAsync("SELECT reltuples::INT8 FROM pg_class WHERE relname = 'orders'") is > 0L);
+            await Poll.UntilAsync(async () => await home.ScalarAsync("SELECT reltuples::INT8 FROM pg_class WHERE relname = 'orders'") is > 0L, "rows come", detail: () => home.LogTail());
             killed.Kill();
             await killed.WaitForExitAsync();
         }
 
         Assert.Equal("55000", (await Assert.ThrowsAsync<PostgresException>(() => home.ScalarAsync(Sum))).SqlState);
-        await UntilAsync(home, "the killed command's session is over", async () => await home.ScalarAsync("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'") is 0L);
+        await Poll.UntilAsync(async () => await home.ScalarAsync("SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'") is 0L, "the killed command's session is over", detail: () => home.LogTail());
         Assert.Contains($"orders has its {Rows} rows", await Peer.PicodataAsync(0, load), StringComparison.Ordinal);
         Assert.Equal(sum, await home.ScalarAsync(Sum));
     }
 
-    private static Task UntilSharedOutAsync(InstanceProcess home, long replicasets) => UntilAsync(
-        home, $"buckets are at {replicasets} replicasets", async () => replicasets.Equals(await home.ScalarAsync("SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket WHERE target_replicaset_name IS NULL AND state = 'active'")));
+    private static Task UntilSharedOutAsync(InstanceProcess home, long replicasets) => Poll.UntilAsync(
+        async () => replicasets.Equals(await home.ScalarAsync("SELECT count(DISTINCT current_replicaset_name) FROM _pico_bucket WHERE target_replicaset_name IS NULL AND state = 'active'")),
+        $"buckets are at {replicasets} replicasets",
+        detail: () => home.LogTail());
 
     /// <summary>Its first rows must not come home: they would not fit.</summary>
-    private static Task UntilSpreadAsync(InstanceProcess home) => UntilAsync(home, "the new table is spread", async () =>
+    private static Task UntilSpreadAsync(InstanceProcess home) => Poll.UntilAsync(async () =>
     {
         await using NpgsqlConnection connection = await home.OpenAsync();
         await using var command = new NpgsqlCommand("EXPLAIN (COSTS OFF) SELECT count(*) FROM orders", connection);
@@ -81,15 +84,7 @@ public sealed class LargeRestoreTests : IDisposable
         }
 
         return isSpread;
-    });
-
-    private static async Task UntilAsync(InstanceProcess home, string what, Func<Task<bool>> condition)
-    {
-        for (var watch = Stopwatch.StartNew(); !await condition(); await Task.Delay(20))
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(60), $"not within a minute: {what}\n{home.LogTail()}");
-        }
-    }
+    }, "the new table is spread", detail: () => home.LogTail());
 
     private async Task JoinAsync(string name, InstanceProcess? first)
     {

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 
 namespace Picodata.EndToEnd;
 
@@ -133,15 +134,12 @@ internal sealed class RegisterClients : IAsyncDisposable
     /// <summary>Waits for an answer to an operation that began at or after a moment.</summary>
     public async Task UntilServedAsync(long moment, TimeSpan limit)
     {
-        while (!history.Reverse().Take(200).Any(operation => operation.Begun >= moment && operation.Ended < long.MaxValue))
-        {
-            if (Stopwatch.GetElapsedTime(moment) > limit)
-            {
-                throw new InvalidOperationException($"no operation was answered within {limit.TotalSeconds:F0} s; failures so far: {AckedWriters.Describe(failures)}");
-            }
-
-            await Task.Delay(5);
-        }
+        await Poll.UntilAsync(
+            () => history.Reverse().Take(200).Any(operation => operation.Begun >= moment && operation.Ended < long.MaxValue),
+            "an operation is answered",
+            (limit - Stopwatch.GetElapsedTime(moment)).TotalSeconds,
+            pauseMs: 5,
+            detail: () => $"failures so far: {AckedWriters.Describe(failures)}");
     }
 
     public async Task StopAsync()

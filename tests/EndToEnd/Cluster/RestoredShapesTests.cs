@@ -1,4 +1,5 @@
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -94,18 +95,23 @@ public sealed class RestoredShapesTests(RestoredShapesTests.OneBackup backup) : 
     private async Task UntilAsync(string what, string sql, long wanted)
     {
         object? found = null;
-        for (var watch = System.Diagnostics.Stopwatch.StartNew(); !Equals(found, wanted); await Task.Delay(50))
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(120), $"not within 120 s: {what}; found {found}\n{string.Join('\n', nodes.Select(node => node.LogTail()))}");
-            try
+        await Poll.UntilAsync(
+            async () =>
             {
-                found = await nodes[0].ScalarAsync(sql);
-            }
-            catch (NpgsqlException changing)
-            {
-                found = changing.Message;
-            }
-        }
+                try
+                {
+                    found = await nodes[0].ScalarAsync(sql);
+                }
+                catch (NpgsqlException changing)
+                {
+                    found = changing.Message;
+                }
+
+                return Equals(found, wanted);
+            },
+            what,
+            pauseMs: 50,
+            detail: () => $"found {found}\n{string.Join('\n', nodes.Select(node => node.LogTail()))}");
     }
 
     /// <summary>The backup that all shapes begin with.</summary>

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -58,28 +58,26 @@ internal sealed class ScenarioCluster : IDisposable
     /// <summary>Waits until a query gives these rows at an instance.</summary>
     public static async Task WaitAsync(InstanceProcess at, string sql, params string[] expected)
     {
-        var watch = Stopwatch.StartNew();
         string seen = "(no answer)";
-        while (true)
-        {
-            try
+        await Poll.UntilAsync(
+            async () =>
             {
-                string[] rows = await RowsAsync(at, sql);
-                if (rows.SequenceEqual(expected))
+                try
                 {
-                    return;
+                    string[] rows = await RowsAsync(at, sql);
+                    seen = string.Join("\n", rows);
+                    return rows.SequenceEqual(expected);
                 }
-
-                seen = string.Join("\n", rows);
-            }
-            catch (Exception problem) when (problem is NpgsqlException or IOException)
-            {
-                seen = problem.Message;
-            }
-
-            Assert.True(watch.Elapsed < Limit, $"{sql}\nexpected:\n{string.Join('\n', expected)}\nthere was:\n{seen}\nlog of {at.Directory}:\n{at.LogTail()}");
-            await Task.Delay(30);
-        }
+                catch (Exception problem) when (problem is NpgsqlException or IOException)
+                {
+                    seen = problem.Message;
+                    return false;
+                }
+            },
+            sql,
+            Limit.TotalSeconds,
+            pauseMs: 30,
+            detail: () => $"expected:\n{string.Join('\n', expected)}\nthere was:\n{seen}\nlog of {at.Directory}:\n{at.LogTail()}");
     }
 
     /// <summary>Waits until all these instances are Online for the cluster, as <paramref name="at"/> sees it.</summary>
@@ -89,37 +87,22 @@ internal sealed class ScenarioCluster : IDisposable
     /// <summary>Waits until the only replicaset has so many members in sync and, of three or more, the cluster would survive the loss of any of them.</summary>
     public static async Task InSyncAsync(InstanceProcess at, int count)
     {
-        var watch = Stopwatch.StartNew();
-        while (true)
-        {
-            (_, string text) = await CommandAsync(at, "status");
-            int there = text.Split('\n').Count(line => line.Contains(": in sync", StringComparison.Ordinal) || line.Contains(": primary, at", StringComparison.Ordinal) || line.EndsWith(": primary", StringComparison.Ordinal));
-            int survived = text.Split('\n').Count(line => line.StartsWith(" instance ", StringComparison.Ordinal) && line.EndsWith(": yes", StringComparison.Ordinal));
-            if (there == count && (count < 3 || survived == count))
+        await Poll.UntilNothingMissingAsync(
+            async () =>
             {
-                return;
-            }
-
-            Assert.True(watch.Elapsed < Limit, $"{there} of {count} are in sync:\n{text}\nlog of {at.Directory}:\n{at.LogTail()}");
-            await Task.Delay(300); // each look is a process
-        }
+                (_, string text) = await CommandAsync(at, "status");
+                int there = text.Split('\n').Count(line => line.Contains(": in sync", StringComparison.Ordinal) || line.Contains(": primary, at", StringComparison.Ordinal) || line.EndsWith(": primary", StringComparison.Ordinal));
+                int survived = text.Split('\n').Count(line => line.StartsWith(" instance ", StringComparison.Ordinal) && line.EndsWith(": yes", StringComparison.Ordinal));
+                return there == count && (count < 3 || survived == count) ? "" : $"{there} of {count} are in sync:\n{text}\nlog of {at.Directory}:\n{at.LogTail()}";
+            },
+            Limit.TotalSeconds,
+            pauseMs: 300); // each look is a process
     }
 
     /// <summary>The first value of a statement; tried again while a new primary is being found.</summary>
     public static async Task<object?> PatientlyAsync(InstanceProcess at, string sql)
     {
-        var watch = Stopwatch.StartNew();
-        while (true)
-        {
-            try
-            {
-                return await at.ScalarAsync(sql);
-            }
-            catch (NpgsqlException) when (watch.Elapsed < Limit)
-            {
-                await Task.Delay(30);
-            }
-        }
+        return await Poll.RetryAsync(() => at.ScalarAsync(sql), error => error is NpgsqlException, Limit.TotalSeconds, pauseMs: 30);
     }
 
     /// <summary>Every one of these ids is in the table <c>rows</c>.</summary>
@@ -144,40 +127,31 @@ internal sealed class ScenarioCluster : IDisposable
     /// <summary>Repeats a command of the program with this instance as peer until its output has the text; gives the output.</summary>
     public static async Task<string> UntilSaysAsync(InstanceProcess peer, string text, params string[] arguments)
     {
-        var watch = Stopwatch.StartNew();
-        while (true)
-        {
-            (_, string output) = await CommandAsync(peer, arguments);
-            if (output.Contains(text, StringComparison.Ordinal))
-            {
-                return output;
-            }
-
-            Assert.True(watch.Elapsed < Limit, $"\"{text}\" is not said by {string.Join(' ', arguments)}:\n{output}");
-            await Task.Delay(300); // each look is a process
-        }
+        string output = "";
+        await Poll.UntilAsync(
+            async () => (output = (await CommandAsync(peer, arguments)).Output).Contains(text, StringComparison.Ordinal),
+            $"{string.Join(' ', arguments)} says \"{text}\"",
+            Limit.TotalSeconds,
+            pauseMs: 300, // each look is a process
+            detail: () => output);
+        return output;
     }
 
     /// <summary>Waits until a file is gone.</summary>
     public static async Task GoneAsync(string file)
     {
-        var watch = Stopwatch.StartNew();
-        while (File.Exists(file))
-        {
-            Assert.True(watch.Elapsed < Limit, $"{file} is still there");
-            await Task.Delay(30);
-        }
+        await Poll.UntilAsync(() => !File.Exists(file), $"{file} is removed", Limit.TotalSeconds, pauseMs: 30);
     }
 
     /// <summary>Waits until an instance has logged the text.</summary>
     public static async Task LoggedAsync(InstanceProcess instance, string text)
     {
-        var watch = Stopwatch.StartNew();
-        while (!instance.LogLines().Any(line => line.Contains(text, StringComparison.Ordinal)))
-        {
-            Assert.True(watch.Elapsed < Limit, $"\"{text}\" is not in the log of {instance.Directory}:\n{instance.LogTail()}");
-            await Task.Delay(50);
-        }
+        await Poll.UntilAsync(
+            () => instance.LogLines().Any(line => line.Contains(text, StringComparison.Ordinal)),
+            $"\"{text}\" is in the log of {instance.Directory}",
+            Limit.TotalSeconds,
+            pauseMs: 50,
+            detail: () => instance.LogTail());
     }
 
     /// <summary>UUID of an instance by its name.</summary>

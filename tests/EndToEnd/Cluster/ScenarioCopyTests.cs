@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -151,16 +152,13 @@ internal sealed class ScenarioLoad : IAsyncDisposable
     /// <summary>Waits until so many were acknowledged.</summary>
     public async Task UntilAsync(long count)
     {
-        var watch = System.Diagnostics.Stopwatch.StartNew();
-        while (Acknowledged.Count < count)
-        {
-            if (watch.Elapsed > TimeSpan.FromSeconds(30))
-            {
-                Assert.Fail($"{Acknowledged.Count} of {count} rows were acknowledged in 30 s; {newestProblem}\n{string.Join('\n', instances.Select(instance => $"log of {instance.Directory}:\n{instance.LogTail()}"))}");
-            }
-
-            await Task.Delay(10);
-        }
+        await Poll.UntilAsync(
+            () => Acknowledged.Count >= count,
+            $"{count} rows are acknowledged",
+            seconds: 30,
+            pauseMs: 10,
+            detail: () => $"{Acknowledged.Count} are; {newestProblem}\n"
+                + string.Join('\n', instances.Select(instance => $"log of {instance.Directory}:\n{instance.LogTail()}")));
     }
 
     public async Task StopAsync()

@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -62,11 +62,6 @@ public sealed class ScenarioExpelTests : IDisposable
 
     private static async Task EndsAsync(InstanceProcess instance)
     {
-        var watch = Stopwatch.StartNew();
-        while (!instance.HasExited)
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), $"{instance.Directory} goes on:\n{instance.LogTail()}");
-            await Task.Delay(20);
-        }
+        await Poll.UntilAsync(() => instance.HasExited, $"{instance.Directory} exits", seconds: 30, detail: () => instance.LogTail());
     }
 }

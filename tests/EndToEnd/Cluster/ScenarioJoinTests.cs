@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -112,11 +113,8 @@ public sealed class ScenarioJoinTests : IDisposable
             InstanceProcess joiner = cluster.Planned(name);
             string file = Path.Combine(joiner.Directory, "instance_uuid");
             joiner.Launch();
-            while (!File.Exists(file))
-            {
-                Assert.False(joiner.HasExited, joiner.LogTail());
-                await Task.Delay(1);
-            }
+            await Poll.UntilAsync(() => File.Exists(file) || joiner.HasExited, pauseMs: 1);
+            Assert.True(File.Exists(file), joiner.LogTail());
 
             // the request is on its way, answered, or about to be sent: any of them must do
             string uuid;

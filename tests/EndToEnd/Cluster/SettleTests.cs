@@ -1,4 +1,5 @@
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 using static Picodata.EndToEnd.Cluster.ScenarioCluster;
 
@@ -125,15 +126,26 @@ public sealed class SettleTests : IDisposable
         await Home.ScalarAsync("BACKUP");
     }
 
+    /// <summary>Transfers until the instance has ended. Moving rows and pauses make single transactions fail.</summary>
     private static async Task TransferAsync(InstanceProcess at, long from, long to)
     {
-        await using NpgsqlConnection client = await at.OpenAsync();
-        while (true)
+        while (!at.HasExited)
         {
-            await using NpgsqlTransaction block = await client.BeginTransactionAsync();
-            await DirectCluster.RunAsync(client, $"UPDATE t SET n = n - 1 WHERE id = {from}");
-            await DirectCluster.RunAsync(client, $"UPDATE t SET n = n + 1 WHERE id = {to}");
-            await block.CommitAsync();
+            try
+            {
+                await using NpgsqlConnection client = await at.OpenAsync();
+                while (true)
+                {
+                    await using NpgsqlTransaction block = await client.BeginTransactionAsync();
+                    await DirectCluster.RunAsync(client, $"UPDATE t SET n = n - 1 WHERE id = {from}");
+                    await DirectCluster.RunAsync(client, $"UPDATE t SET n = n + 1 WHERE id = {to}");
+                    await block.CommitAsync();
+                }
+            }
+            catch (NpgsqlException failure)
+            {
+                TestContext.Current.TestOutputHelper?.WriteLine($"a transfer failed: {failure.Message}");
+            }
         }
     }
 
@@ -163,8 +175,8 @@ public sealed class SettleTests : IDisposable
             SELECT count(*) FROM {table} JOIN _pico_bucket ON {table}.bucket_id BETWEEN bucket_id_start AND bucket_id_end
             WHERE current_replicaset_name = '{replicaset}'
             """);
-        await ManualCluster.UntilAsync(async () => (await RowsAsync(Home, $"EXPLAIN ANALYZE SELECT * FROM {table}"))
-            .Any(line => line.Contains($"{replicaset}: rows={rows} ", StringComparison.Ordinal)));
+        await Poll.UntilAsync(async () => (await RowsAsync(Home, $"EXPLAIN ANALYZE SELECT * FROM {table}"))
+            .Any(line => line.Contains($"{replicaset}: rows={rows} ", StringComparison.Ordinal)), pauseMs: 200);
     }
 
     private async Task<long[]> KeysAsync(string replicaset) => (long[])(await Home.ScalarAsync(
@@ -180,11 +192,9 @@ public sealed class SettleTests : IDisposable
     {
         const string Waiting = $"SELECT min(transaction_id) FROM _pico_in_doubt WHERE decider = '{Lost}' AND tables = '{{t}}' "
             + $"AND replicaset = 'default_2' AND places = '{{{Lost},default_2}}'";
-        var payers = new List<Task>();
+        Task[] payers = [.. Enumerable.Range(0, 6).Select(i => TransferAsync(decider, own[i], other[i]))];
         for (int tries = 0; tries < 20; tries++)
         {
-            payers.RemoveAll(payer => payer.IsCompleted);
-            payers.AddRange([.. Enumerable.Range(payers.Count, 6 - payers.Count).Select(i => TransferAsync(decider, own[i], other[i]))]);
             await WaitAsync(Home, $"SELECT ({Waiting}) IS NOT NULL", "true");
             await decider.PauseAsync();
             await Home.ScalarAsync(Waiting); // it waits for the paused one, so that calls which were on their way have arrived

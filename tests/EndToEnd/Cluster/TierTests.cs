@@ -1,4 +1,5 @@
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -171,18 +172,18 @@ public sealed class TierTests : IDisposable
     private static async Task UntilAtHomeAsync(InstanceProcess home, params string[] expected)
     {
         string[] found = [];
-        for (var watch = System.Diagnostics.Stopwatch.StartNew(); watch.Elapsed < TimeSpan.FromSeconds(30); await Task.Delay(300))
-        {
-            await home.ScalarAsync("CHECKPOINT");
-            string newest = Directory.GetFiles(home.Directory, "*.snap").Order(StringComparer.Ordinal).Last();
-            (int exitCode, string output, string errors) = await Peer.RunAsync(InstanceProcess.Program, ["inspect", "--summary", newest]);
-            Assert.True(exitCode == 0, output + errors);
-            found = [.. output.Split('\n').Select(line => line.Trim()).Where(line => line.StartsWith("space 1", StringComparison.Ordinal)).Select(line => line[(line.IndexOf(' ', 6) + 1)..])];
-            if (found.SequenceEqual(expected))
+        await Poll.TryUntilAsync(
+            async () =>
             {
-                return;
-            }
-        }
+                await home.ScalarAsync("CHECKPOINT");
+                string newest = Directory.GetFiles(home.Directory, "*.snap").Order(StringComparer.Ordinal).Last();
+                (int exitCode, string output, string errors) = await Peer.RunAsync(InstanceProcess.Program, ["inspect", "--summary", newest]);
+                Assert.True(exitCode == 0, output + errors);
+                found = [.. output.Split('\n').Select(line => line.Trim()).Where(line => line.StartsWith("space 1", StringComparison.Ordinal)).Select(line => line[(line.IndexOf(' ', 6) + 1)..])];
+                return found.SequenceEqual(expected);
+            },
+            seconds: 30,
+            pauseMs: 300);
 
         Assert.Equal(expected, found);
     }

@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -48,17 +48,7 @@ public sealed class UsersOnInstancesTests : IDisposable
     /// <summary>On a busy machine two instances lose touch for a moment, and answer that they cannot say who is primary: that is no answer to the question.</summary>
     private static async Task<T> InTouchAsync<T>(Func<Task<T>> ask)
     {
-        for (long began = Stopwatch.GetTimestamp(); ;)
-        {
-            try
-            {
-                return await ask();
-            }
-            catch (PostgresException lost) when (lost.SqlState is "40001" or "40003" && Stopwatch.GetElapsedTime(began) < TimeSpan.FromSeconds(30))
-            {
-                await Task.Delay(100, TestContext.Current.CancellationToken);
-            }
-        }
+        return await Poll.RetryAsync(ask, error => error is PostgresException { SqlState: "40001" or "40003" }, seconds: 30, pauseMs: 100);
     }
 
     private static async Task<object?> CountAsync(NpgsqlConnection connection)

@@ -16,6 +16,9 @@ public sealed partial class CatalogKindTests
     /// <summary>Only system tables are local, and <c>sql:key:</c> begins the name of a lock.</summary>
     private static readonly string[] NotStored = ["DistributionKind.Local", "sql:key:"];
 
+    /// <summary>A seal forbids the DDL of the samples, so <see cref="IntegrityTests"/> restores a sealed cluster instead.</summary>
+    private static readonly string[] RestoredElsewhere = ["sql:seal:"];
+
     [Fact]
     public async Task Every_kind_has_a_sample()
     {
@@ -26,7 +29,7 @@ public sealed partial class CatalogKindTests
         await SampleDatabase.ChangeAsync(cluster);
         await using NpgsqlConnection connection = await cluster.OpenAsync();
 
-        HashSet<string> covered = [.. NotStored];
+        HashSet<string> covered = [.. NotStored, .. RestoredElsewhere];
         foreach ((string kind, string query) in Sample.All.SelectMany(sample => sample.Kinds))
         {
             Assert.Equal((kind, ("t", null)), (kind, await SampleDatabase.AnswerAsync(connection, $"SELECT EXISTS ({query})")));

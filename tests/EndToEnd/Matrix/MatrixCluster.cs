@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Matrix;
@@ -127,13 +127,8 @@ internal sealed class MatrixCluster : IDisposable
 
     public async Task UntilAsync(string what, Func<Task<bool>> condition, Func<string>? detail = null)
     {
-        for (var watch = Stopwatch.StartNew(); !await condition(); await Task.Delay(100))
-        {
-            if (watch.Elapsed > Patience)
-            {
-                string logs = string.Join("\n\n", nodes.Select(node => node.LogTail()));
-                Assert.Fail($"not within {Patience}: {what}\n{detail?.Invoke()}\n{logs}");
-            }
-        }
+        await Poll.UntilAsync(
+            condition, what, Patience.TotalSeconds, pauseMs: 100,
+            () => $"{detail?.Invoke()}\n{string.Join("\n\n", nodes.Select(node => node.LogTail()))}");
     }
 }

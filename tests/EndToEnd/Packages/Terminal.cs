@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Packages;
@@ -50,16 +51,17 @@ internal sealed class Terminal(params string[] way) : IDisposable
     /// <summary>Repeats a line until it succeeds. Gives up when the newest process of <see cref="Start"/> has ended.</summary>
     public async Task<string> UntilAsync(string line, TimeSpan? limit = null)
     {
-        for (var watch = Stopwatch.StartNew(); ; await Task.Delay(500))
-        {
-            (int exitCode, string said) = await TryAsync(line);
-            if (exitCode == 0)
+        (int exitCode, string said) = (0, "");
+        await Poll.TryUntilAsync(
+            async () =>
             {
-                return said;
-            }
-
-            Assert.True(watch.Elapsed < (limit ?? WaitLimit) && started is not [.., { HasExited: true }], $"`{line}` still ends with {exitCode}: {said}\n{Told()}");
-        }
+                (exitCode, said) = await TryAsync(line);
+                return exitCode == 0 || started is [.., { HasExited: true }];
+            },
+            (limit ?? WaitLimit).TotalSeconds,
+            pauseMs: 500);
+        Assert.True(exitCode == 0, $"`{line}` still ends with {exitCode}: {said}\n{Told()}");
+        return said;
     }
 
     /// <summary>Runs a line in the background. What it says is shown when something fails.</summary>

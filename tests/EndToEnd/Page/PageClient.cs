@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -15,14 +15,6 @@ internal sealed class PageClient(string address, HttpMessageHandler? way = null)
 
     /// <summary>What opens the HTTP port of a test's instance.</summary>
     public static string[] Listening(int port) => ["-c", "instance.http.enabled=true", "--http-listen", $"127.0.0.1:{port}"];
-
-    public static async Task UntilAsync(string what, Func<Task<bool>> condition)
-    {
-        for (var watch = Stopwatch.StartNew(); !await condition(); await Task.Delay(20))
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(120), $"not in time: {what}");
-        }
-    }
 
     /// <param name="route">Below /api/v1.</param>
     public async Task<(int Status, JsonNode? Body)> SendAsync(string method, string route, string? body = null)
@@ -40,7 +32,7 @@ internal sealed class PageClient(string address, HttpMessageHandler? way = null)
     public async Task<JsonNode> AskAsync(string route, string? body = null)
     {
         (int Status, JsonNode? Body) answer = default;
-        await UntilAsync(route, async () => (answer = await SendAsync(body is null ? "GET" : "POST", route, body)).Status != 503);
+        await Poll.UntilAsync(async () => (answer = await SendAsync(body is null ? "GET" : "POST", route, body)).Status != 503, route);
         Assert.True(answer.Status == 200, $"{route}: {answer.Status} {answer.Body}");
         return answer.Body!;
     }
@@ -57,7 +49,7 @@ internal sealed class PageClient(string address, HttpMessageHandler? way = null)
     public async Task<JsonNode> RunJobAsync(string route, string body = "{}")
     {
         JsonNode job = await AskAsync(route, body);
-        await UntilAsync("the job ends", async () => (job = (await AskAsync("backups"))["job"] ?? job)["ended"] is not null);
+        await Poll.UntilAsync(async () => (job = (await AskAsync("backups"))["job"] ?? job)["ended"] is not null, "the job ends");
         return job;
     }
 

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Picodata.EndToEnd.Released;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -34,20 +35,20 @@ public sealed class PageClusterTests : IDisposable
         }
 
         await cluster["i1"].ScalarAsync("ALTER USER clerk NOLOGIN");
-        await PageClient.UntilAsync("the session ends", async () => await clerk.StatusAsync("GET", "picture") == 401);
+        await Poll.UntilAsync(async () => await clerk.StatusAsync("GET", "picture") == 401, "the session ends");
 
         // a machine without power closes no connection
         await cluster["i1"].PauseAsync();
         await UntilHomeIsAsync(arbiter, "Serving, i2, 1 copies, 2 voters");
         cluster["i1"].Kill();
         cluster["i3"].Kill();
-        await PageClient.UntilAsync("the session has gone with its instance", async () => await replica.StatusAsync("GET", "picture") == 401);
+        await Poll.UntilAsync(async () => await replica.StatusAsync("GET", "picture") == 401, "the session has gone with its instance");
 
         // it waits for a majority, and runs no SQL meanwhile
         cluster["i2"].Kill();
         cluster["i2"].Launch();
         using var alone = new PageClient(cluster.AddressOf("i2"));
-        await PageClient.UntilAsync("it lets in", async () =>
+        await Poll.UntilAsync(async () =>
         {
             try
             {
@@ -57,7 +58,7 @@ public sealed class PageClusterTests : IDisposable
             {
                 return false;
             }
-        });
+        }, "it lets in");
         Assert.Equal(401, (await alone.LogInAsync("admin", "wrong")).Status);
         await UntilHomeIsAsync(alone, "Stopped, i2, 1 copies, 1 voters");
         Assert.Single((await alone.AskAsync("backups"))["backups"]!.AsArray());
@@ -83,9 +84,9 @@ public sealed class PageClusterTests : IDisposable
         Assert.Equal(503, await client.StatusAsync("POST", "backups"));
     }
 
-    private static Task UntilHomeIsAsync(PageClient client, string wanted) => PageClient.UntilAsync(wanted, async () =>
+    private static Task UntilHomeIsAsync(PageClient client, string wanted) => Poll.UntilAsync(async () =>
     {
         JsonNode picture = await client.AskAsync("picture"), home = picture["tiers"]![0]!["replicasets"]![0]!;
         return $"{home["service"]}, {home["primary"]}, {home["copies"]} copies, {picture["votersUp"]} voters" == wanted;
-    });
+    }, wanted);
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -137,7 +138,8 @@ public sealed class PageRoutesTests(PagedInstance instance) : IClassFixture<Page
 
         Assert.Equal(200, await client.StatusAsync("GET", "picture"));
         Assert.Equal(unknown, (await client.LogInAsync("careless")).Body.ToJsonString());
-        await PageClient.UntilAsync("it is audited", () => Task.FromResult(File.ReadLines(instance.AuditFile).Count(line => line.Contains("auth_fail") && line.Contains("careless")) == 5));
+        await Poll.UntilAsync(() => Task.FromResult(File.ReadLines(
+            instance.AuditFile).Count(line => line.Contains("auth_fail") && line.Contains("careless")) == 5), "it is audited");
         await (await ConnectAsync("careless")).DisposeAsync();
         await instance.Process.ScalarAsync("ALTER USER careless LOGIN");
         Assert.Equal(200, (await client.LogInAsync("careless")).Status);
@@ -152,7 +154,8 @@ public sealed class PageRoutesTests(PagedInstance instance) : IClassFixture<Page
         Task sleeping = command.ExecuteNonQueryAsync(TestContext.Current.CancellationToken);
         string route = $"activity/{connection.ProcessID}";
         async Task<JsonNode> SeenByAsync(PageClient client) => (await client.AskAsync("activity"))["sessions"]!.AsArray().Single(row => (int)row!["pid"]! == connection.ProcessID)!;
-        await PageClient.UntilAsync("it runs", async () => await SeenByAsync(owner) is var row && $"{row["state"]} {row["query"]}" == "active SELECT pg_sleep(600)");
+        await Poll.UntilAsync(async () => await SeenByAsync(owner) is var row
+            && $"{row["state"]} {row["query"]}" == "active SELECT pg_sleep(600)", "it runs");
 
         Assert.Equal("<insufficient privilege>", (string?)(await SeenByAsync(other))["query"]);
         Assert.Equal("", (string?)(await SeenByAsync(other))["state"]);
@@ -172,8 +175,9 @@ public sealed class PageRoutesTests(PagedInstance instance) : IClassFixture<Page
         await using NpgsqlConnection holder = await ConnectAsync("admin"), waiter = await ConnectAsync("admin");
         await new NpgsqlCommand("SELECT pg_advisory_lock(41)", holder).ExecuteNonQueryAsync();
         Task waiting = new NpgsqlCommand("SELECT pg_advisory_lock(41)", waiter).ExecuteNonQueryAsync();
-        await PageClient.UntilAsync("the holder is named", async () => (await admin.AskAsync("activity"))["sessions"]!.AsArray()
-            .Single(row => (int)row!["pid"]! == waiter.ProcessID)!["blockedBy"]!.ToJsonString() == $"[{holder.ProcessID}]");
+        await Poll.UntilAsync(async () => (await admin.AskAsync("activity"))["sessions"]!.AsArray()
+            .Single(row => (int)row!["pid"]! == waiter.ProcessID)!["blockedBy"]!.ToJsonString() == $"[{holder.ProcessID}]",
+            "the holder is named");
         await new NpgsqlCommand("SELECT pg_advisory_unlock(41)", holder).ExecuteNonQueryAsync();
         await waiting;
     }

@@ -1,4 +1,5 @@
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd;
@@ -50,14 +51,14 @@ internal sealed class ZonedCluster : IDisposable
             await UntilWholeAsync();
         }
 
-        Task UntilWholeAsync() => PageClient.UntilAsync("the cluster is whole", async () =>
-            (await Peer.RunAsync(InstanceProcess.Program, ["status", "--peer", this["i3"].IprotoAddress])).Output.Split('\n').Count(line => line.Contains(" ZONE=") && line.EndsWith(": yes", StringComparison.Ordinal)) == 3);
+        Task UntilWholeAsync() => Poll.UntilAsync(async () =>
+            (await Peer.RunAsync(InstanceProcess.Program, ["status", "--peer", this["i3"].IprotoAddress])).Output.Split('\n').Count(line => line.Contains(" ZONE=") && line.EndsWith(": yes", StringComparison.Ordinal)) == 3, "the cluster is whole");
     }
 
     /// <summary>A client that is logged in; users reach other instances a moment behind their commit.</summary>
     public async Task<PageClient> VisitAsync(string name, string user = "admin")
     {
-        await PageClient.UntilAsync($"{name} knows {user}", async () =>
+        await Poll.UntilAsync(async () =>
         {
             try
             {
@@ -70,7 +71,7 @@ internal sealed class ZonedCluster : IDisposable
             {
                 return false;
             }
-        });
+        }, $"{name} knows {user}");
         var client = new PageClient(AddressOf(name));
         Assert.Equal(200, (await client.LogInAsync(user)).Status);
         return client;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 
 namespace Picodata.EndToEnd;
 
@@ -54,23 +55,28 @@ internal sealed class AckedWriters : IAsyncDisposable
     public async Task<TimeSpan> FirstAfterAsync(long moment, TimeSpan limit)
     {
         int seen = 0;
-        while (true)
+        TimeSpan? first = null;
+        await Poll.UntilAsync(
+            IsAcknowledged,
+            "a write is acknowledged",
+            (limit - Stopwatch.GetElapsedTime(moment)).TotalSeconds,
+            pauseMs: 1,
+            detail: () => $"failures so far: {Describe(failures)}");
+        return first!.Value;
+
+        bool IsAcknowledged()
         {
             foreach (Ack ack in acks.Skip(seen))
             {
                 seen++;
                 if (ack.Begun >= moment)
                 {
-                    return Stopwatch.GetElapsedTime(moment, ack.Ended);
+                    first = Stopwatch.GetElapsedTime(moment, ack.Ended);
+                    return true;
                 }
             }
 
-            if (Stopwatch.GetElapsedTime(moment) > limit)
-            {
-                throw new InvalidOperationException($"no write was acknowledged within {limit.TotalSeconds:F0} s; failures so far: {Describe(failures)}");
-            }
-
-            await Task.Delay(1);
+            return false;
         }
     }
 

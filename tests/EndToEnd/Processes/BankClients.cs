@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Npgsql;
+using Picodata.Peers;
 
 namespace Picodata.EndToEnd;
 
@@ -72,14 +72,21 @@ internal sealed class BankClients : IAsyncDisposable
 
     private async Task UntilAsync(Func<bool> isDone)
     {
-        for (var watch = Stopwatch.StartNew(); !isDone(); await Task.Delay(10))
-        {
-            ThrowIfWrong();
-            if (watch.Elapsed > TimeSpan.FromSeconds(60))
+        await Poll.UntilAsync(
+            () =>
             {
-                throw new InvalidOperationException($"the bank stands still behind {Acknowledged} transfers, counted {looks} times: {AckedWriters.Describe(failures)}");
-            }
-        }
+                if (isDone())
+                {
+                    return true;
+                }
+
+                ThrowIfWrong();
+                return false;
+            },
+            "the bank goes on",
+            seconds: 60,
+            pauseMs: 10,
+            detail: () => $"it stands still after {Acknowledged} transfers, counted {looks} times: {AckedWriters.Describe(failures)}");
     }
 
     /// <summary>Ends the clients; gives what was done, for the test's output. Throws when anything was wrong at any time.</summary>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Npgsql;
+using Picodata.Peers;
 
 namespace Picodata.EndToEnd;
 
@@ -110,14 +111,16 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
         return ((string)(await explain.ExecuteScalarAsync())!).Contains("\"Places\"", StringComparison.Ordinal);
     }
 
-    /// <summary>True when default_2 has buckets of the table. <see cref="IsSpreadAsync"/> is true earlier: a table's first map names the home only.</summary>
-    public static async Task<bool> HasMovedAsync(NpgsqlConnection connection, string table)
+    /// <summary>
+    /// True when a replicaset has buckets of the table. <see cref="IsSpreadAsync"/> is true earlier: a first map names the home only.
+    /// </summary>
+    public static async Task<bool> HasMovedAsync(NpgsqlConnection connection, string table, string replicaset = "default_2")
     {
         await using var explain = new NpgsqlCommand($"EXPLAIN ANALYZE SELECT count(*) FROM {table}", connection);
         await using NpgsqlDataReader lines = await explain.ExecuteReaderAsync();
         while (await lines.ReadAsync())
         {
-            if (lines.GetString(0).StartsWith("  default_2: ", StringComparison.Ordinal))
+            if (lines.GetString(0).StartsWith($"  {replicaset}: ", StringComparison.Ordinal))
             {
                 return true;
             }
@@ -214,7 +217,7 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
             await UntilAsync("the catalog survives the loss of any instance", async () =>
                 (status = await StatusAsync(await PrimaryAsync())).Length > 0 && !status.Contains("lose its majority", StringComparison.Ordinal));
         }
-        catch (InvalidOperationException late)
+        catch (TimeoutException late)
         {
             throw new InvalidOperationException($"{status}\n{late.Message}", late);
         }
@@ -244,16 +247,7 @@ internal sealed partial class ClusterProcesses : IAsyncDisposable
     /// <summary>Waits for a condition; throws with the tails of all logs when it does not come true in time.</summary>
     public async Task UntilAsync(string what, Func<Task<bool>> condition, TimeSpan? limit = null)
     {
-        var watch = Stopwatch.StartNew();
-        while (!await condition())
-        {
-            if (watch.Elapsed > (limit ?? Patience))
-            {
-                throw new InvalidOperationException($"not within {(limit ?? Patience).TotalSeconds:F0} s: {what}\n{Logs()}");
-            }
-
-            await Task.Delay(10);
-        }
+        await Poll.UntilAsync(condition, what, (limit ?? Patience).TotalSeconds, pauseMs: 10, () => Logs());
     }
 
     /// <summary>Tails of all logs.</summary>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using Npgsql;
+using Picodata.Peers;
 
 namespace Picodata.EndToEnd;
 
@@ -178,23 +179,14 @@ internal sealed class InstanceProcess : IDisposable
     /// <summary>Waits until the started process answers.</summary>
     public async Task UntilReadyAsync()
     {
-        var watch = Stopwatch.StartNew();
-        while (true)
+        try
         {
-            try
-            {
-                await using NpgsqlConnection connection = await OpenAsync();
-                return;
-            }
-            catch (Exception problem) when (problem is NpgsqlException or SocketException)
-            {
-                if (process!.HasExited || watch.Elapsed > StartTimeLimit)
-                {
-                    throw new InvalidOperationException($"the instance in {Directory} did not start ({problem.Message}); its log:\n{LogTail()}", problem);
-                }
-
-                await Task.Delay(20);
-            }
+            await using NpgsqlConnection connection = await Poll.RetryAsync(
+                () => OpenAsync(), error => error is NpgsqlException or SocketException && !process!.HasExited, StartTimeLimit.TotalSeconds, pauseMs: 20);
+        }
+        catch (Exception problem) when (problem is NpgsqlException or SocketException)
+        {
+            throw new InvalidOperationException($"the instance in {Directory} did not start ({problem.Message}); its log:\n{LogTail()}", problem);
         }
     }
 

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Amazon.Runtime;
 using Amazon.S3;
 using Amazon.S3.Model;
+using Picodata.Peers;
 
 namespace Picodata.EndToEnd;
 
@@ -142,18 +143,13 @@ internal sealed class ObjectStorage : IDisposable
 
     private async Task UntilAsync(Func<Task<bool>> isSo)
     {
-        for (var watch = Stopwatch.StartNew(); !await isSo(); await Task.Delay(50))
-        {
-            if (servers.Find(server => server.HasExited) is { } ended)
-            {
-                throw new InvalidOperationException($"a server of the object storage in {directory} ended with {ended.ExitCode}: {string.Join(' ', ended.StartInfo.ArgumentList)}");
-            }
-
-            if (watch.Elapsed > StartTimeLimit)
-            {
-                throw new InvalidOperationException($"the object storage in {directory} did not start within {StartTimeLimit}");
-            }
-        }
+        await Poll.UntilAsync(
+            async () => await isSo() || (servers.Find(server => server.HasExited) is { } ended
+                ? throw new InvalidOperationException($"a server of the object storage in {directory} ended with {ended.ExitCode}: {string.Join(' ', ended.StartInfo.ArgumentList)}")
+                : false),
+            $"the object storage in {directory} starts",
+            StartTimeLimit.TotalSeconds,
+            pauseMs: 50);
     }
 
     private static async Task<bool> ListensAsync(int port)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Picodata.Peers;
 
 namespace Picodata.EndToEnd;
 
@@ -32,10 +33,7 @@ internal sealed class SlowLink : IAsyncDisposable
             await IpAsync("link", "set", slow.inner, "up");
             string socket = slow.directory.Sub("switch");
             slow.Start(switching, "--hub", "--tap", near, "--sock", socket);
-            while (!File.Exists(Path.Combine(socket, "ctl")))
-            {
-                await Task.Delay(5);
-            }
+            await Poll.UntilAsync(() => File.Exists(Path.Combine(socket, "ctl")));
 
             slow.Start(filtering, "-v", $"{socket}:tap://{far}", "-d", $"{delay.TotalMilliseconds:F0}");
             await IpAsync("link", "set", near, "up", "master", slow.inner);

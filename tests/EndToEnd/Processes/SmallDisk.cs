@@ -7,11 +7,12 @@ internal sealed class SmallDisk : IDisposable
 {
     private const int Margin = 1 << 20;
 
-    private readonly string filler;
+    private readonly string filler, ballast;
     private volatile bool isFull;
     private Task filling = Task.CompletedTask;
 
-    private SmallDisk(string path) => (Path, filler) = (path, System.IO.Path.Combine(path, "filler"));
+    private SmallDisk(string path) =>
+        (Path, filler, ballast) = (path, System.IO.Path.Combine(path, "filler"), System.IO.Path.Combine(path, "ballast"));
 
     public string Path { get; }
 
@@ -27,11 +28,25 @@ internal sealed class SmallDisk : IDisposable
         return new SmallDisk(path);
     }
 
-    /// <summary>From now on nobody gets any room, also not what others give back.</summary>
+    /// <summary>Takes all room but so much, so that <see cref="Fill"/> is quick. Taking a gibibyte lasts longer than a backup.</summary>
+    public void Leave(int megabytes)
+    {
+        File.Delete(ballast);
+        TakeMost(ballast, megabytes << 20).Dispose();
+    }
+
+    /// <summary>When this returns nobody gets any room, also not what others give back.</summary>
     public void Fill()
     {
+        if (isFull)
+        {
+            return;
+        }
+
         isFull = true;
-        filling = Task.Run(TakeAll);
+        FileStream file = TakeMost(filler, Margin);
+        TakeRest(file);
+        filling = Task.Run(() => KeepFull(file));
     }
 
     /// <summary>There is room again.</summary>
@@ -50,32 +65,43 @@ internal sealed class SmallDisk : IDisposable
         unmount.WaitForExit();
     }
 
-    private void TakeAll()
+    private static void TakeRest(FileStream file)
     {
-        using FileStream file = TakeMost();
         byte[] page = new byte[4096];
-        while (isFull)
+        try
         {
-            try
+            while (true)
             {
                 file.Write(page);
             }
-            catch (IOException)
+        }
+        catch (IOException)
+        {
+            // The disk is full.
+        }
+    }
+
+    private void KeepFull(FileStream file)
+    {
+        using (file)
+        {
+            while (isFull)
             {
-                Thread.Yield(); // full
+                TakeRest(file);
+                Thread.Yield();
             }
         }
     }
 
     /// <summary>A file with all the room but a little, at its end; others may take some of it meanwhile, and then it is tried again.</summary>
-    private FileStream TakeMost()
+    private FileStream TakeMost(string name, int left)
     {
         while (true)
         {
-            long most = Math.Max(0, new DriveInfo(Path).AvailableFreeSpace - Margin);
+            long most = Math.Max(0, new DriveInfo(Path).AvailableFreeSpace - left);
             try
             {
-                return new FileStream(filler, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 0, PreallocationSize = most }) { Position = most };
+                return new FileStream(name, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, BufferSize = 0, PreallocationSize = most }) { Position = most };
             }
             catch (IOException) when (most > 0)
             {

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Npgsql;
 using Picodata.EndToEnd.Cluster;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Released;
@@ -126,17 +127,7 @@ public sealed partial class ReleasedStateTests : IDisposable
     /// <summary>The instances must have their own ports back; another run of this test may be at it.</summary>
     private static async Task UntilFreeAsync(int[] ports)
     {
-        for (int tries = 0; tries < 600; tries++)
-        {
-            if (ports.All(IsFree))
-            {
-                return;
-            }
-
-            await Task.Delay(100);
-        }
-
-        Assert.Fail($"somebody listens on one of {string.Join(", ", ports)}");
+        await Poll.UntilAsync(() => ports.All(IsFree), $"nobody listens on {string.Join(", ", ports)}", pauseMs: 100);
     }
 
     private static bool IsFree(int port)

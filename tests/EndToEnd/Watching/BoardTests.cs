@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Picodata.EndToEnd.Cluster;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Watching;
@@ -47,11 +48,11 @@ public sealed class BoardTests : IDisposable
         cluster.First.Kill();
         await ScenarioCluster.PatientlyAsync(instances[1], "INSERT INTO t DEFAULT VALUES");
         await AlertsAsync(prometheus, fire: ["PicodataInstanceLost", "PicodataNotScraped", "PicodataBackupOld", "PicodataReplicaOutOfSync"], rest: ["PicodataNoPrimary", "PicodataNoRaftLeader"]);
-        await Condition.UntilAsync(async () => await prometheus.QueryAsync("""ALERTS{alertname="PicodataInstanceLost"}""") is [var one] && one.GetProperty("metric").GetProperty("name").GetString() == "i1" ? "" : "not i1 alone is lost");
+        await Poll.UntilNothingMissingAsync(async () => await prometheus.QueryAsync("""ALERTS{alertname="PicodataInstanceLost"}""") is [var one] && one.GetProperty("metric").GetProperty("name").GetString() == "i1" ? "" : "not i1 alone is lost");
         await cluster.First.StartAgainAsync();
         await AlertsAsync(prometheus, fire: ["PicodataBackupOld"], rest: ["PicodataInstanceLost", "PicodataNotScraped", "PicodataReplicaOutOfSync"]);
         await BoardAsync(prometheus, instances[2]);
-        await Condition.UntilAsync(async () => string.Join('\n', await prometheus.BrokenRulesAsync()));
+        await Poll.UntilNothingMissingAsync(async () => string.Join('\n', await prometheus.BrokenRulesAsync()));
     }
 
     /// <summary>The queries of all panels and variables, as Grafana sends them.</summary>
@@ -69,7 +70,7 @@ public sealed class BoardTests : IDisposable
     {
         List<string> empty = Queries();
         Assert.True(empty.Count > 30, $"the board has {empty.Count} queries");
-        return Condition.UntilAsync(async () =>
+        return Poll.UntilNothingMissingAsync(async () =>
         {
             await ScenarioCluster.PatientlyAsync(client, "INSERT INTO t DEFAULT VALUES");
             foreach (string query in empty.ToArray())
@@ -85,6 +86,6 @@ public sealed class BoardTests : IDisposable
     }
 
     /// <summary>Alerts that are not named may do either: those for slow commits and full disks depend on the machine.</summary>
-    private static Task AlertsAsync(PrometheusServer prometheus, string[] fire, string[] rest) => Condition.UntilAsync(async () =>
+    private static Task AlertsAsync(PrometheusServer prometheus, string[] fire, string[] rest) => Poll.UntilNothingMissingAsync(async () =>
         await prometheus.FiringAsync() is var firing && fire.All(firing.Contains) && !rest.Any(firing.Contains) ? "" : $"expected {string.Join(", ", fire)}; these fire: {string.Join(", ", firing)}");
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Watching;
@@ -30,7 +31,7 @@ public sealed class MetricsTests : IDisposable
 
         Assert.Empty((await Scraped.FromAsync(door)).Series("pico_backup_age_seconds"));
         await instance.ScalarAsync("BACKUP");
-        await Condition.UntilAsync(async () => await Scraped.FromAsync(door) is var now && now.Sum("pico_backups") == 1 && now.Sum("pico_backup_age_seconds") > 0 ? "" : "the backup is not shown");
+        await Poll.UntilNothingMissingAsync(async () => await Scraped.FromAsync(door) is var now && now.Sum("pico_backups") == 1 && now.Sum("pico_backup_age_seconds") > 0 ? "" : "the backup is not shown");
 
         Assert.Equal(0, await instance.StopAsync());
         JsonElement[] lines = [.. instance.LogLines().Where(line => line.Length > 0).Select(line => JsonElement.Parse(line))];
@@ -52,7 +53,7 @@ public sealed class MetricsTests : IDisposable
         // these need a replica, or trouble
         string[][] released = [.. Scraped.Released.Where(words => words[0] is not ("pico_replication_lag_rows" or "pico_replication_lag_seconds" or "pico_replication_trouble"))];
         Scraped shown = null!;
-        await Condition.UntilAsync(async () => string.Join(' ', released.Select(words => words[0]).Except((shown = await Scraped.FromAsync(door)).Types.Keys)));
+        await Poll.UntilNothingMissingAsync(async () => string.Join(' ', released.Select(words => words[0]).Except((shown = await Scraped.FromAsync(door)).Types.Keys)));
         foreach (string[] words in released)
         {
             Assert.Equal((words[0], words[1]), (words[0], shown.Types[words[0]]));

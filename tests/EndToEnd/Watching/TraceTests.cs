@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Npgsql;
 using Picodata.EndToEnd.Cluster;
 using Picodata.EndToEnd.Released;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Watching;
@@ -76,7 +77,7 @@ public sealed class TraceTests : IDisposable
         InstanceProcess instance = cluster.Planned("i1", [.. Traced(1), .. Scraped.Listen(door)]);
         instance.Environment["OTEL_EXPORTER_OTLP_HEADERS"] = "x-key=k1";
         await instance.StartAgainAsync();
-        await Condition.UntilAsync(() => Task.FromResult(collector.Unanswered > 0 ? "" : "nothing is sent"));
+        await Poll.UntilNothingMissingAsync(() => Task.FromResult(collector.Unanswered > 0 ? "" : "nothing is sent"));
 
         // more than the queue holds: waiting for the collector would take ten seconds for each 512 of them
         await instance.ScalarAsync(string.Concat(Enumerable.Repeat("SELECT 1;", 20_000)));
@@ -141,7 +142,7 @@ public sealed class TraceTests : IDisposable
     private Task TracedAsync(NpgsqlConnection session, string sql, string path)
     {
         var traces = new List<string>();
-        return Condition.UntilAsync(async () =>
+        return Poll.UntilNothingMissingAsync(async () =>
         {
             traces.Add(NewTrace());
             await new NpgsqlCommand(sql.Replace("{0}", $"{++key}") + Comment(traces[^1]), session).ExecuteNonQueryAsync();
@@ -149,7 +150,7 @@ public sealed class TraceTests : IDisposable
         });
     }
 
-    private Task PathsAsync(string trace, string path) => Condition.UntilAsync(() => Task.FromResult(Lacks(Paths(trace), path)));
+    private Task PathsAsync(string trace, string path) => Poll.UntilNothingMissingAsync(() => Task.FromResult(Lacks(Paths(trace), path)));
 
     private static string Lacks(IEnumerable<string> paths, string path) => paths.Contains(path) ? "" : $"no trace has {path}; there are:\n{string.Join('\n', paths.Distinct())}";
 

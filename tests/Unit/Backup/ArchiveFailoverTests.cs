@@ -3,6 +3,7 @@ using Picodata.Backup;
 using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Server;
 using Picodata.Storage;
@@ -54,7 +55,7 @@ public sealed class ArchiveFailoverTests
             await set.FailOverAsync();
             await primary.OpenAsync();
             await set.PublishAsync();
-            await TestReplicaset.Until(() => set.Authority.Current.InSync.Count == 3 || primary.Node!.CopyNeeded.IsCompleted, $"reign {reign}: {set.Describe()}");
+            await Poll.UntilAsync(() => set.Authority.Current.InSync.Count == 3 || primary.Node!.CopyNeeded.IsCompleted, $"reign {reign}: {set.Describe()}");
             if (primary.Node!.CopyNeeded.IsCompleted)
             {
                 await primary.ReplaceByCopyAsync();
@@ -65,7 +66,7 @@ public sealed class ArchiveFailoverTests
         TestMember newest = set[set.Authority.Current.Primary];
         await newest.PutAcknowledgedAsync(++last, last);
         moments.Add((newest.Database.LogLsn, last));
-        await TestReplicaset.Until(() => ArchiveIndex.Read(shared, [Archive], TestReplicaset.Cluster).Follow(backup.Place).Place.Lsn == newest.Node!.CommitLsn, "everything is archived");
+        await Poll.UntilAsync(() => ArchiveIndex.Read(shared, [Archive], TestReplicaset.Cluster).Follow(backup.Place).Place.Lsn == newest.Node!.CommitLsn, "everything is archived");
         await over.CancelAsync();
         await Task.WhenAll(archiving);
         foreach ((long lsn, long keys) in moments.Where((_, i) => i % (moments.Count / 8 + 1) == 0).Append(moments[^1]))

@@ -1,8 +1,8 @@
-using System.Diagnostics;
 using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Backup;
 using Picodata.Harness.Cluster;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Server;
 using Picodata.Storage;
@@ -60,7 +60,7 @@ public sealed class LogArchiverTests : IAsyncLifetime
         hangs.Reset();
         for (int i = 0; i < 20; i++)
             await PutAsync(i);
-        await UntilAsync(() => archiver.Exposure > TimeSpan.FromMilliseconds(300));
+        await Poll.UntilAsync(() => archiver.Exposure > TimeSpan.FromMilliseconds(300));
         Assert.True(archiver.ArchivedLsn < node.CommitLsn);
         await end.CancelAsync();
         await running.WaitAsync(TimeSpan.FromSeconds(20));
@@ -85,7 +85,7 @@ public sealed class LogArchiverTests : IAsyncLifetime
         target.Faults = _ => DiskFault.Full;
         for (int i = 0; i < 10; i++)
             await PutAsync(i);
-        await UntilAsync(() => archiver.Failures > 0);
+        await Poll.UntilAsync(() => archiver.Failures > 0);
         target.Faults = null;
         await UntilArchivedAsync();
         Assert.Equal(0, archiver.Gaps);
@@ -93,7 +93,7 @@ public sealed class LogArchiverTests : IAsyncLifetime
         target.Faults = _ => DiskFault.IoError;
         long failures = archiver.Failures;
         await PutAsync(11);
-        await UntilAsync(() => archiver.Failures > failures);
+        await Poll.UntilAsync(() => archiver.Failures > failures);
         for (int i = 0; i < 3; i++)
         {
             await PutAsync(i);
@@ -125,7 +125,7 @@ public sealed class LogArchiverTests : IAsyncLifetime
         using var again = new CancellationTokenSource();
         var other = new LogArchiver(watched, Archive, TimeProvider.System, NullLogger.Instance);
         running = RunAsync(again.Token, other);
-        await UntilAsync(() => other.Failures > 0);
+        await Poll.UntilAsync(() => other.Failures > 0);
         await again.CancelAsync();
         await running;
         Assert.Equal((operations, null), (target.Operations, other.ArchivedLsn));
@@ -143,13 +143,7 @@ public sealed class LogArchiverTests : IAsyncLifetime
         }
     }
 
-    private Task UntilArchivedAsync() => UntilAsync(() => archiver.ArchivedLsn == node.CommitLsn && archiver.Exposure == TimeSpan.Zero);
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        for (var watch = Stopwatch.StartNew(); !condition(); await Task.Delay(2))
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(60), "not within a minute");
-    }
+    private Task UntilArchivedAsync() => Poll.UntilAsync(() => archiver.ArchivedLsn == node.CommitLsn && archiver.Exposure == TimeSpan.Zero);
 
     private async Task PutAsync(long key) => await database.WaitDurableAsync(Change(transaction => TestTables.Put(transaction, Table, key, 1)), Never).AsTask().WaitAsync(TimeSpan.FromSeconds(20));
 

@@ -1,6 +1,7 @@
 using Picodata.Core;
 using Picodata.Harness;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Storage;
 using Picodata.Storage.Files;
 using Xunit;
@@ -203,14 +204,14 @@ public sealed class DatabaseLifeTests
         lock (database.Engine.Gate)
         {
             AssertDurable(large.Commit());
-            Assert.True(SpinWait.SpinUntil(() => database.Engine.HasMuchReleased, TimeSpan.FromSeconds(20)));
+            Poll.Until(() => database.Engine.HasMuchReleased, seconds: 20);
             for (int key = 0; key < 10; key++)
                 AssertDurable(Commit(database, key));
             Assert.True(database.Engine.HasMuchReleased);
         }
-        Assert.True(SpinWait.SpinUntil(() => !database.Engine.HasMuchReleased, TimeSpan.FromSeconds(20)));
+        Poll.Until(() => !database.Engine.HasMuchReleased, seconds: 20);
 
-        void AssertDurable(long lsn) => Assert.True(SpinWait.SpinUntil(() => database.DurableLsn >= lsn, TimeSpan.FromSeconds(20)), $"LSN {lsn} waits");
+        void AssertDurable(long lsn) => Poll.Until(() => database.DurableLsn >= lsn, $"LSN {lsn} is durable", seconds: 20);
     }
 
     [Theory]

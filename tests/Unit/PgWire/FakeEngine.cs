@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Types;
 
 namespace Picodata.Unit.PgWire;
 
@@ -28,8 +29,11 @@ internal sealed class FakeEngine : ISqlEngine
 
     public List<FakeSession> Sessions { get; } = [];
 
-    public AuthenticationRequirement GetAuthentication(string user) =>
+    public AuthenticationRequirement GetAuthentication(string user, LoginOrigin origin = default) =>
         Users.GetValueOrDefault(user) ?? new(AuthenticationMethod.ScramSha256, ScramSecret(Guid.NewGuid().ToString(), 4096));
+
+    public ValueTask<bool> ProveAsync(string user, string password, LoginOrigin origin) =>
+        JudgeAsync(user, () => password == "secret", origin);
 
     public ValueTask<bool> JudgeAsync(string user, Func<bool> fits, LoginOrigin origin = default)
     {

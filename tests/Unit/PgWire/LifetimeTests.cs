@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Harness;
+using Picodata.Peers;
 using Picodata.PgWire;
 using Xunit;
 
@@ -72,7 +73,7 @@ public sealed class LifetimeTests
         _engine.Sessions[0].IdleTimeLimit = _engine.Sessions[1].IdleTimeLimit = TimeSpan.FromSeconds(5);
         await idle.AskAsync(new Frames().Query("rows 1"));
         await open.AskAsync(new Frames().Query("begin"));
-        await time.UntilTimersAsync(2);
+        await Poll.UntilAsync(() => time.Timers >= 2);
         time.Advance(TimeSpan.FromSeconds(6));
         Assert.Equal("57P05", Assert.Single(await idle.UntilClosedAsync()).SqlState);
         Assert.Equal("25P03", Assert.Single(await open.UntilClosedAsync()).SqlState);
@@ -128,7 +129,7 @@ public sealed class LifetimeTests
         Assert.Equal("TDCZ", WireClient.Types(await other.AskAsync(new Frames().Query("rows 1".PadRight(200_000)))));
 
         // given back behind the answer
-        Assert.True(SpinWait.SpinUntil(() => _engine.Memory.Used == 0, TimeSpan.FromSeconds(20)), $"{_engine.Memory.Used}");
+        Poll.Until(() => _engine.Memory.Used == 0, seconds: 20, detail: () => $"{_engine.Memory.Used}");
     }
 
     [Fact]

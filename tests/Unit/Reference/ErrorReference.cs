@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Picodata.Core;
+using Picodata.Sql;
 using Picodata.Sql.Routines;
 using Xunit;
 using static Picodata.Unit.Reference.GeneratedPage;

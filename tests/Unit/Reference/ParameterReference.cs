@@ -17,7 +17,7 @@ internal static class ParameterReference
             + "\n## A tier\n\nKeys under `cluster.tier.NAME`.\n" + Table("key|value|default|meaning", ConfigParameter.OfTier.Select(Row))
             + "\n## The instance\n" + Table(Head, current.Where(parameter => !parameter.Path.StartsWith("cluster.", StringComparison.Ordinal)).Select(Row))
             + "\n## Older spellings\n" + Table("still accepted|for the key", OlderSpellings(current))
-            + $"\n## Keys of Picodata without an effect\n\nThey are accepted with a warning, unless they ask for LDAP, or for logs or snapshots outside of the working directory.\n\n{Code(OriginalKeys.All.Select(key => key.Path))}.\n";
+            + $"\n## Keys of Picodata without an effect\n\nThey are accepted with a warning, unless they ask for logs or snapshots outside of the working directory.\n\n{Code(OriginalKeys.All.Select(key => key.Path))}.\n";
     }
 
     public static string OfAlterSystem()

@@ -1,3 +1,4 @@
+using Picodata.Sql;
 using Picodata.Sql.Types;
 using Xunit;
 

@@ -29,7 +29,9 @@ public sealed class AuditLogTests : IDisposable
 
         string[] lines = await File.ReadAllLinesAsync(file);
         using JsonDocument first = JsonDocument.Parse(lines[0]), second = JsonDocument.Parse(lines[1]);
-        Assert.Equal(["id", "time", "title", "severity", "initiator", "message"], first.RootElement.EnumerateObject().Select(member => member.Name));
+        Assert.Equal(
+            ["id", "time", "title", "severity", "initiator", "message", "chain", "prev", "hash"],
+            first.RootElement.EnumerateObject().Select(member => member.Name));
         Assert.Equal(("3.7.1", "first", "high", "alice"), (Text(first, "id"), Text(first, "title"), Text(first, "severity"), Text(first, "initiator")));
         Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}[+-]\d{4}$", Text(first, "time"));
         Assert.Equal(("3.7.2", "\"ж\"\n"), (Text(second, "id"), Text(second, "name")));

@@ -101,7 +101,10 @@ public sealed class ConfigLoaderTests : IDisposable
 
     [Fact]
     public void A_file_needs_the_name_of_the_cluster() =>
-        Assert.StartsWith("empty `cluster.name` parameter which is required to define instance membership: add `name:`", Refusal("instance:\n  name: i1\n"));
+        Assert.Equal(
+            "empty `cluster.name` parameter which is required to define instance membership: "
+                + "add `name:` to the file's `cluster:` section, or pass --cluster-name",
+            Refusal("instance:\n  name: i1\n"));
 
     [Fact]
     public void A_tab_is_shown_where_it_stands() =>

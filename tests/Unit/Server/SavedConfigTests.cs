@@ -77,7 +77,10 @@ public sealed class SavedConfigTests : IDisposable
     [InlineData("/home/ann/Касса", "''", "line 7: .*is empty")]
     [InlineData("  log:", "  wal_dir: /mnt/wal\n  log:", "move the files there")]
     [InlineData("  log:", "    tls: {enabled: yes}\n  log:", "HTTPS needs cert_file and key_file")]
-    [InlineData("  log:", "  ldap: {enabled: true}\n  log:", "LDAP is not supported")]
+    [InlineData("  log:", "  ldap: {enabled: true}\n  log:", "`instance.ldap.connect` is required")]
+    [InlineData("  log:", "  ldap: {enabled: true, connect: '127.0.0.1:1', dn_format: 'cn=ann'}\n  log:", "USER exactly once")]
+    [InlineData("  log:", "  ldap: {enabled: true, connect: '127.0.0.1:1', dn_format: '$USER,$USER'}\n  log:", "USER exactly once")]
+    [InlineData("  log:", "  ldap: {enabled: true, connect: '127.0.0.1:1', dn_format: $USER, tls: {method: ssl}}\n  log:", "or start_tls")]
     public void What_is_in_doubt_is_refused(string usual, string typed, string message) => Assert.Matches(message, Refusal(Sample.Replace(usual, typed)));
 
     [Fact]

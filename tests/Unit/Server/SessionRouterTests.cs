@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Picodata.Peers;
 using Picodata.Server;
 using Xunit;
 
@@ -20,10 +21,7 @@ public sealed class SessionRouterTests
         bool isDeposed = false;
         await using var routed = new SessionRouter.RoutedStream(near.GetStream(), () => Interlocked.Increment(ref looks) > 0 && Volatile.Read(ref isDeposed), TimeProvider.System);
         Task<int> read = routed.ReadAsync(new byte[1]).AsTask();
-        while (Volatile.Read(ref looks) < 3)
-        {
-            await Task.Delay(10);
-        }
+        await Poll.UntilAsync(() => Volatile.Read(ref looks) >= 3);
 
         Assert.False(read.IsCompleted);
         Volatile.Write(ref isDeposed, true);

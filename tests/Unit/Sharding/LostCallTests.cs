@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -105,8 +106,7 @@ public sealed class LostCallTests
 
     private static async Task UntilDecidedAsync(TestShards shards, int count)
     {
-        while (Count() != count)
-            await Task.Delay(1);
+        await Poll.UntilAsync(() => Count() == count, pauseMs: 1);
 
         int Count()
         {

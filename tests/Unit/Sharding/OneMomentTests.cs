@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -24,8 +25,7 @@ public sealed class OneMomentTests
             await SetAsync(session, inEast, 1);
         });
         using TestSession reader = shards.Begin(IsolationLevel.ReadCommitted);
-        while (await GetAsync(reader, atHome) != 1)
-            await Task.Yield();
+        await Poll.UntilAsync(async () => await GetAsync(reader, atHome) == 1, pauseMs: 1);
         Task<long> seen = GetAsync(reader, inEast);
         await Task.WhenAny(seen, Task.Delay(50));
         Assert.False(commit.IsCompleted);

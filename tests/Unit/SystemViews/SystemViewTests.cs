@@ -1,5 +1,7 @@
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Deparsing;
+using Picodata.Sql.Parsing;
 using Picodata.Sql.SystemViews;
 using Picodata.Storage;
 using Xunit;
@@ -185,7 +187,7 @@ public sealed class SystemViewTests
     [InlineData("user", "\"user\"")]
     [InlineData("_a1", "_a1")]
     [InlineData("1a", "\"1a\"")]
-    public void Identifiers_are_quoted_when_they_must(string name, string expected) => Assert.Equal(expected, Deparser.Identifier(name));
+    public void Identifiers_are_quoted_when_they_must(string name, string expected) => Assert.Equal(expected, Identifiers.Quote(name));
 
     [Fact]
     public void Definitions_read_as_they_were_written()

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Picodata.Cluster;
 using Picodata.Core;
+using Picodata.PgWire;
 using Picodata.Sql;
 
 namespace Picodata.Server;
@@ -48,22 +49,24 @@ internal sealed class PageSessions(InstanceContext here, Membership member, Page
             throw HttpRefusal.BadRequest("a login needs \"username\" and \"password\"");
         }
 
+        RequireAdmitted(user, address);
         IPasswordLogins known = users.Current ?? throw HttpRefusal.Unavailable($"{member.Self.Name} has no copy of the users yet: log in at another instance");
 
         // taken first: a password that is changed meanwhile ends the session
         UserStanding? standing = known.StandingOf(user);
+        bool isPrivate = here.Config.IsPageEncrypted || Loopback.Is(address);
         ValueTask<bool> proving;
         await turns.WaitAsync(cancel);
         try
         {
-            proving = known.ProveAsync(user, password, address);
+            proving = known.ProveAsync(user, password, new LoginOrigin(address, IsHttp: true, isPrivate));
         }
         finally
         {
             turns.Release();
         }
 
-        if (!await proving)
+        if (!await VerdictAsync(proving))
         {
             here.Loggers.CreateLogger("Http").LogWarning("login of user {User} from {Address} was refused: password authentication failed", user, address);
             throw new HttpRefusal(401, "wrongCredentials", "invalid credentials");
@@ -97,7 +100,10 @@ internal sealed class PageSessions(InstanceContext here, Membership member, Page
 
         try
         {
-            return await PeerJson.CallAsync<TokenUse, TokenVerdict>(here.Network, address, Procedure, use, IssuerLimit, cancel);
+            TokenVerdict verdict =
+                await PeerJson.CallAsync<TokenUse, TokenVerdict>(here.Network, address, Procedure, use, IssuerLimit, cancel);
+            RequireAdmitted(verdict.Visitor.User, null);
+            return verdict;
         }
         catch (PeerException failed)
         {
@@ -111,6 +117,7 @@ internal sealed class PageSessions(InstanceContext here, Membership member, Page
     public TokenVerdict Answer(TokenUse use)
     {
         PageSession session = table.Find(use.Digest, use.Purpose == TokenPurpose.Refresh);
+        RequireAdmitted(session.Visitor.User, null);
         if (users.Current is { } known && home.WhyEnded(known.StandingOf(session.Visitor.User), session.Visitor) is { } refusal)
         {
             table.End(session);
@@ -127,6 +134,27 @@ internal sealed class PageSessions(InstanceContext here, Membership member, Page
         }
 
         return new TokenVerdict(session.Visitor, use.Purpose == TokenPurpose.Refresh ? table.Renew(session, member.Self.RaftId) : null);
+    }
+
+    private void RequireAdmitted(string user, string? address)
+    {
+        if (here.Gate.Refuse(user, address) is { } refusal)
+        {
+            throw new HttpRefusal(403, "authError", refusal.Message);
+        }
+    }
+
+    private static async Task<bool> VerdictAsync(ValueTask<bool> proving)
+    {
+        try
+        {
+            return await proving;
+        }
+        catch (DbException refused)
+        {
+            string text = $"{refused.Message}: {refused.Hint}";
+            throw refused.SqlState == SqlStates.CannotConnectNow ? HttpRefusal.Unavailable(text) : new HttpRefusal(403, "authError", text);
+        }
     }
 
     private async Task ConfirmAsync(PageSession session)

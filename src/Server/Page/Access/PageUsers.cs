@@ -52,6 +52,7 @@ internal sealed class PageUsers(InstanceContext here, Membership member, Instanc
             OwnsTopology = false,
             Audit = here.Audit,
             JudgeAtHome = logins.JudgeAsync,
+            Ldap = logins.Ldap,
         };
         return SqlEngine.ForLogins(database, options, here.Time, Random.Shared, here.Loggers.CreateLogger("Sql"));
     }

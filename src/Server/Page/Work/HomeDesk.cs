@@ -15,7 +15,7 @@ internal sealed class HomeDesk(InstanceContext here, Membership member, Instance
     /// <summary>A primary without a lease holds its answers back.</summary>
     private static readonly TimeSpan StatementLimit = TimeSpan.FromSeconds(5);
 
-    private readonly PgConnectionService door = new(sql.Engine, new PgWireOptions { IsProved = true }, here.Time, here.Loggers.CreateLogger("Http"));
+    private readonly PgConnectionService door = new(sql.Engine, new PgWireOptions { IsProved = true, Gate = here.Gate }, here.Time, here.Loggers.CreateLogger("Http"));
 
     private bool IsPrimary => sql.Role.IsOpen && member.IsHome;
 

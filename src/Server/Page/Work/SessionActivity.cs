@@ -11,7 +11,11 @@ internal sealed record SessionsAnswer(string Instance, SessionAnswer[] Sessions)
 /// <param name="SessionStart">Microseconds since 1970, as <paramref name="StatementStart"/>.</param>
 /// <param name="Query">Its beginning, when it is long.</param>
 /// <param name="BlockedBy">Sessions whose locks it waits for; 0 stands for a prepared transaction.</param>
-internal sealed record SessionAnswer(int Pid, string User, string Database, string Application, string? Address, string State, bool WaitsForLock, double Seconds, long SessionStart, long? StatementStart, string Query, int[] BlockedBy);
+internal sealed record SessionAnswer(int Pid, string User, string Database, string Application, string? Address, string State, bool WaitsForLock, double Seconds, long SessionStart, long? StatementStart, string Query, int[]? BlockedBy)
+{
+    /// <summary>Never null: a primary of 0.2.0 does not send this field.</summary>
+    public int[] BlockedBy { get; } = BlockedBy ?? [];
+}
 
 /// <summary>The statements by which the page looks at sessions and stops them.</summary>
 internal static class SessionActivity

@@ -26,8 +26,6 @@ internal enum DirectFrame : byte
 /// <summary>One stream of <see cref="DirectFrame"/>s. Any thread may write; what is written while a send is under way goes with the next. One thread reads.</summary>
 internal sealed class DirectFrames(Stream stream)
 {
-    public const string Service = "direct";
-
     /// <summary>A MessagePack array with the version.</summary>
     public static readonly byte[] Opening = [0x91, 3];
 

@@ -84,7 +84,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         try
         {
             using var limit = new CancellationTokenSource(here.Network.Patience, here.Time);
-            Stream stream = await here.Network.OpenAsync(owner, DirectFrames.Service, DirectFrames.Opening, limit.Token);
+            Stream stream = await here.Network.OpenAsync(owner, StreamServices.Direct, DirectFrames.Opening, limit.Token);
             return new DirectLine(stream, () => !here.Ending.IsCancellationRequested && Now!.Buckets.Values.Any(all => Array.Exists(all, known => known?.Address == owner)), here.Time);
         }
         catch (Exception failed) when (failed is PeerException or OperationCanceledException)

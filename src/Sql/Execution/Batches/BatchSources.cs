@@ -1,4 +1,6 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Plans;
 using Picodata.Storage;
 
 namespace Picodata.Sql.Execution;

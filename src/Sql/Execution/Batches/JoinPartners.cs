@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 using Picodata.Storage.Files;

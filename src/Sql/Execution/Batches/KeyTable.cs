@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.Intrinsics.X86;
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Storage;
 
 namespace Picodata.Sql.Execution;

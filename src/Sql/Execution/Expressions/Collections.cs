@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.Execution;
 
@@ -192,30 +193,7 @@ internal sealed class ArrayEvaluator(Evaluator[] elements, bool isNested, SqlTyp
             values[i] = elements[i].Evaluate(row, context);
         }
 
-        return Datum.Array(isNested ? Nest(values, elementType) : DatumArray.Of(elementType, values));
-    }
-
-    /// <summary>Puts arrays of equal shape side by side as one with a dimension more.</summary>
-    public static DatumArray Nest(Datum[] arrays, SqlType elementType)
-    {
-        int[]? shape = null;
-        var all = new List<Datum>();
-        foreach (Datum array in arrays)
-        {
-            int[] lengths = array.IsNull ? [] : array.AsArray.Lengths;
-            if (shape is not null && (!lengths.AsSpan().SequenceEqual(shape) || (shape.Length > 0 && !array.AsArray.LowerBounds.SequenceEqual(arrays[0].AsArray.LowerBounds))))
-            {
-                throw new DbException(SqlStates.ArraySubscriptError, "multidimensional arrays must have array expressions with matching dimensions");
-            }
-
-            shape = lengths;
-            Functions.ArrayShapes.CheckDimensions(shape.Length + 1);
-            all.AddRange(array.IsNull ? [] : array.AsArray.Elements);
-        }
-
-        return shape is null || shape.Length == 0
-            ? DatumArray.Of(elementType)
-            : new DatumArray(elementType, [.. all], [arrays.Length, .. shape], [1, .. arrays[0].AsArray.LowerBounds]);
+        return Datum.Array(isNested ? ArrayShapes.Nest(values, elementType) : DatumArray.Of(elementType, values));
     }
 }
 

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.Execution;
 
@@ -137,7 +138,7 @@ internal sealed class ArraySubPlan(CompiledNode plan, CellBinding[] bindings, in
         }
 
         SqlType elementType = type.Element!;
-        return Datum.Array(nested ? ArrayEvaluator.Nest([.. elements], elementType) : DatumArray.Of(elementType, [.. elements]));
+        return Datum.Array(nested ? ArrayShapes.Nest([.. elements], elementType) : DatumArray.Of(elementType, [.. elements]));
     }
 }
 

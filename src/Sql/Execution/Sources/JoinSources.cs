@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Storage;
 
 namespace Picodata.Sql.Execution;

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Plans;
 
 namespace Picodata.Sql.Execution;

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Plans;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 

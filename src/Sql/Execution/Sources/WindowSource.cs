@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.Execution;
 

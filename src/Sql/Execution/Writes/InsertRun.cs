@@ -102,7 +102,7 @@ internal sealed class InsertRun : WriteRun
         {
             // behind the rows those of UPDATE fire first
             triggers.Begin(TriggerKind.Update, shape.Assignments, Context.Triggers);
-            List<Routines.TriggerEvent> ofInsert = Context.Triggers.OfStatement.FindAll(cause => cause.Event == TriggerKind.Insert);
+            List<TriggerEvent> ofInsert = Context.Triggers.OfStatement.FindAll(cause => cause.Event == TriggerKind.Insert);
             Context.Triggers.OfStatement.RemoveAll(ofInsert.Contains);
             Context.Triggers.OfStatement.AddRange(ofInsert);
         }

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql.Execution;

@@ -1,5 +1,5 @@
 using Picodata.Core;
-using Picodata.Sql.SystemViews;
+using Picodata.Sql.Deparsing;
 using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Execution;
@@ -42,7 +42,7 @@ internal sealed class PartitionRoute(Partition named, Evaluator[] keys)
 
     /// <summary>The row's leaf, and its index that one of the root works for; null when it has none.</summary>
     public (TableDef Leaf, TableIndex Index)? IndexOfLeaf(TableIndex working, Datum[] row, ExecutionContext context) =>
-        Find(row, context) is var leaf && SystemScan.IndexesOf(leaf.Table).FirstOrDefault(index => IndexShapes.InRoot(leaf, index) == working) is { } own ? (leaf.Table, own) : null;
+        Find(row, context) is var leaf && ClientView.IndexesOf(leaf.Table).FirstOrDefault(index => IndexShapes.InRoot(leaf, index) == working) is { } own ? (leaf.Table, own) : null;
 
     private Datum[] Values(Datum[] row, ExecutionContext context)
     {

@@ -1,5 +1,4 @@
 using Picodata.Core;
-using Picodata.Sql.SystemViews;
 using Picodata.Sql.Types;
 
 namespace Picodata.Sql.Execution;
@@ -30,6 +29,6 @@ internal static class ShownValues
 
     private static bool MayShow(TableDef table, int number, ExecutionContext context, IEnumerable<RelationAccess> accesses) =>
         context.Evaluation.FindFeature<OwnerRights>() is not { Reader: var user }
-        || (context.Evaluation.Feature<ISystemAccess>().Users is { } users && !new RowPolicies(users, user).Count(table, user)
-            && StatementRights.MayShow(users, user, table, number, accesses));
+        || (context.Evaluation.Feature<ISessionCatalog>().Users is { } users && !new RowPolicies(users, user).Count(table, user)
+            && RelationRights.MayShow(users, user, table, number, accesses));
 }

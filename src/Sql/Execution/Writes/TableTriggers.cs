@@ -1,7 +1,7 @@
 using Picodata.Core;
+using Picodata.Sql.Commands;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
-using Picodata.Sql.Routines;
 
 namespace Picodata.Sql.Execution;
 
@@ -10,7 +10,7 @@ internal sealed class PendingTriggers(EvaluationContext evaluation, StatementMem
 {
     private readonly bool isReplica = evaluation.Settings?.Get("session_replication_role") == "replica";
 
-    public RoutineCalls Calls { get; } = evaluation.Feature<RoutineCalls>();
+    public ITriggerCalls Calls { get; } = evaluation.Feature<ITriggerCalls>();
 
     /// <summary>AFTER triggers for rows, in the order of the rows.</summary>
     public List<TriggerEvent> OfRows { get; } = [];
@@ -178,7 +178,7 @@ internal sealed partial class TableTriggers
     }
 
     private bool Concerns(StoredTrigger trigger, TriggerKind kind, AssignmentShape[] assigned, PendingTriggers pending, Partition? leaf) =>
-        trigger.Kind.HasFlag(kind) && IsFor(leaf, trigger) && pending.Fires(hasCopies && leaf is not null ? InheritedTriggers.FiringIn(leaf, trigger) : trigger.Firing)
+        trigger.Kind.HasFlag(kind) && IsFor(leaf, trigger) && pending.Fires(hasCopies && leaf is not null ? PartitionTriggers.FiringIn(leaf, trigger) : trigger.Firing)
         && (kind != TriggerKind.Update || trigger.Columns.Count == 0 || assigned.Any(assignment => trigger.Columns.Contains(table.Columns[assignment.Ordinal].Name)));
 
     private Datum Record(Datum[]? row, TriggerCall call) => row is null ? Datum.Null : Datum.Record(Array.ConvertAll(visible, ordinal => row[ordinal]), call.Row.Shape);

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Deparsing;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -336,7 +337,7 @@ internal sealed class WriteTarget
     {
         TableIndex index = IndexOf(storageIndex);
         (TableDef named, TableIndex shown) = Route?.IndexOfLeaf(index, row, context) ?? (Table, index);
-        string columns = string.Join(", ", shown.Keys.Select((key, i) => key.Text is null ? named.Columns[key.Ordinal].Name : new SystemViews.IndexText(named, shown, context.Evaluation, isPretty: true).Column(i)));
+        string columns = string.Join(", ", shown.Keys.Select((key, i) => key.Text is null ? named.Columns[key.Ordinal].Name : PrintedIndexText.For(named, shown, context.Evaluation, isPretty: true).Column(i)));
         string values = string.Join(", ", index.Keys.Select((_, i) => index.PartOf(i)).TakeLast(shown.Keys.Count).Select(part => ShownValues.Text(row[part.Ordinal], Table.Columns[part.Ordinal].Type, context)));
         bool isShown = !hidesValues && ShownValues.AreReadable(Table, index.Keys.TakeLast(shown.Keys.Count).Select(key => key.Text is null ? key.Ordinal : -1), context);
         return new DbException(

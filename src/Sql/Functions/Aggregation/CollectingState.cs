@@ -13,7 +13,7 @@ internal sealed class CollectingState(Func<Datum[], Datum> finish) : AggregateSt
     public override void Accumulate(ReadOnlySpan<Datum> arguments)
     {
         values.Add(arguments[0]);
-        bytes += Execution.StatementMemory.SizeOf(arguments);
+        bytes += StatementMemory.SizeOf(arguments);
     }
 
     public override Datum Finish() => values.Count == 0 ? Datum.Null : finish([.. values]);

@@ -48,9 +48,9 @@ internal sealed class JsonRecords(string function, IReadOnlyList<RangeColumn> co
             return Datum.Array(ReadArray(node, type.Element!, column));
         }
 
-        if (type.Definition is CompositeType composite && node.Kind != JsonKind.String)
+        if (type.Definition is ICompositeType composite && node.Kind != JsonKind.String)
         {
-            RangeColumn[] fields = [.. composite.Fields.Select(field => new RangeColumn(field.Name, field.Type, field.TypeModifier))];
+            RangeColumn[] fields = composite.Columns;
             return composite.Make(new JsonRecords(function, fields, json, context).Row(node, before));
         }
 

@@ -1,5 +1,3 @@
-using Picodata.Core;
-
 namespace Picodata.Sql.Functions;
 
 /// <summary>The lists of operators.</summary>
@@ -17,9 +15,9 @@ internal static class BuiltInOperators
         InetFunctions.AddOperators(builder);
         LsnFunctions.AddOperators(builder);
         TextOperators.Add(builder);
-        TextSearch.VectorFunctions.AddOperators(builder);
-        TextSearch.QueryFunctions.AddOperators(builder);
-        TextSearch.DocumentFunctions.AddOperators(builder);
+        VectorFunctions.AddOperators(builder);
+        QueryFunctions.AddOperators(builder);
+        DocumentFunctions.AddOperators(builder);
         ArrayOperators.Add(builder);
         PathFunctions.AddOperators(builder);
         RangeFunctions.AddOperators(builder, byName: false);
@@ -30,7 +28,7 @@ internal static class BuiltInOperators
     internal static IReadOnlyList<FunctionDef> MakePrefix()
     {
         var builder = new FunctionBuilder();
-        TextSearch.QueryFunctions.AddPrefix(builder);
+        QueryFunctions.AddPrefix(builder);
         NumberOperators.AddPrefix(builder);
         BitFunctions.AddPrefix(builder);
         InetFunctions.AddPrefix(builder);

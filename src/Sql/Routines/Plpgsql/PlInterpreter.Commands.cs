@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Execution;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql.Routines;
@@ -46,7 +47,7 @@ internal sealed partial class PlInterpreter
     {
         UtilityResult done = RunQuery(run.Query, run.Into is null ? 0 : run.Into.IsStrict ? 2 : 1);
         rowCount = RoutineFrame.CountOf(done);
-        if (!run.Query.IsDynamic && SqlSession.IsData(run.Query.Sql.Statement))
+        if (!run.Query.IsDynamic && StatementKinds.IsData(run.Query.Sql.Statement))
         {
             SetFound(rowCount > 0);
         }

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 
 namespace Picodata.Sql.Routines;

@@ -1,5 +1,5 @@
 using Picodata.Core;
-using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
 
 namespace Picodata.Sql.Routines;
 

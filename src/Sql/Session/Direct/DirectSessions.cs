@@ -15,7 +15,7 @@ public sealed class DirectSessions
 
     private readonly Lock gate = new();
     private readonly SqlEngine engine;
-    private readonly Dictionary<byte[], Stack<SqlSession>> idle = new(SameBytes.Instance);
+    private readonly Dictionary<byte[], Stack<DirectSession>> idle = new(SameBytes.Instance);
     private readonly TaskCompletionSource closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int idleCount;
     private int rented;
@@ -35,14 +35,14 @@ public sealed class DirectSessions
             }
 
             rented++;
-            if (idle.TryGetValue(profile, out Stack<SqlSession>? same) && same.TryPop(out SqlSession? kept))
+            if (idle.TryGetValue(profile, out Stack<DirectSession>? same) && same.TryPop(out DirectSession? kept))
             {
                 idleCount--;
                 return kept;
             }
         }
 
-        SqlSession? made = null;
+        DirectSession? made = null;
         try
         {
             return made = Open(profile);
@@ -71,7 +71,7 @@ public sealed class DirectSessions
         return profile.ToArray();
     }
 
-    internal void GiveBack(byte[] profile, SqlSession session)
+    internal void GiveBack(byte[] profile, DirectSession session)
     {
         lock (gate)
         {
@@ -80,7 +80,7 @@ public sealed class DirectSessions
                 EndIdle();
             }
 
-            if (!idle.TryGetValue(profile, out Stack<SqlSession>? same))
+            if (!idle.TryGetValue(profile, out Stack<DirectSession>? same))
             {
                 idle.Add(profile, same = []);
             }
@@ -107,7 +107,7 @@ public sealed class DirectSessions
         }
     }
 
-    private SqlSession? Open(byte[] profile)
+    private DirectSession? Open(byte[] profile)
     {
         var reader = new MsgPackReader(profile);
         (uint login, uint databaseOid, string database) = (reader.ReadUInt32(), reader.ReadUInt32(), reader.ReadString());
@@ -119,7 +119,7 @@ public sealed class DirectSessions
 
         try
         {
-            return engine.State.Users.Find(login) is { } user ? SqlSession.ForDirect(engine, user, databaseOid, database, profile, settings) : null;
+            return engine.State.Users.Find(login) is { } user ? DirectSession.Open(engine, user, databaseOid, database, profile, settings) : null;
         }
         catch (DbException)
         {
@@ -140,9 +140,9 @@ public sealed class DirectSessions
 
     private void EndIdle()
     {
-        foreach (SqlSession session in idle.Values.SelectMany(same => same))
+        foreach (DirectSession session in idle.Values.SelectMany(same => same))
         {
-            session.EndDirect();
+            session.Close();
         }
 
         idle.Clear();

@@ -31,9 +31,9 @@ public static class BootstrapRows
 
     private static void AddSchema(List<BootstrapRow> rows, Guid replicaset)
     {
-        rows.Add(new TupleBuilder(2).Text("cluster").Text(replicaset.ToString("D")).ToRow(SystemSpaces.Schema));
-        rows.Add(new TupleBuilder(2).Text("max_id").Number(511).ToRow(SystemSpaces.Schema));
-        rows.Add(new TupleBuilder(4).Text("version").Number(2).Number(3).Number(1).ToRow(SystemSpaces.Schema));
+        rows.Add(new TupleBuilder(2).Text(KeyFamily.Cluster.Text).Text(replicaset.ToString("D")).ToRow(SystemSpaces.Schema));
+        rows.Add(new TupleBuilder(2).Text(KeyFamily.LastSpaceId.Text).Number(511).ToRow(SystemSpaces.Schema));
+        rows.Add(new TupleBuilder(4).Text(KeyFamily.FormatVersion.Text).Number(2).Number(3).Number(1).ToRow(SystemSpaces.Schema));
     }
 
     private static void AddCollations(List<BootstrapRow> rows)

@@ -63,6 +63,7 @@ public sealed class DirectCluster : IAsyncLifetime
     {
         string name = $"t{Interlocked.Increment(ref tables)}";
         await AtHomeAsync($"CREATE TABLE {name} (id bigint PRIMARY KEY, n int NOT NULL DEFAULT 0{more}); INSERT INTO {name} (id) SELECT unnest(ARRAY[{string.Join(',', Keys[..10])}])");
+        await UntilMovedAsync(name);
         return name;
     }
 
@@ -75,6 +76,16 @@ public sealed class DirectCluster : IAsyncLifetime
         await RunAsync(connection, "SELECT 'mark'");
         object? value = await RunAsync(connection, sql);
         return (value, await AtHomeAsync($"SELECT query FROM pg_stat_activity WHERE pid = {connection.ProcessID}") is "SELECT 'mark'");
+    }
+
+    /// <summary>Waits until a small table is at all replicasets. Until then a move can fail a transaction that keeps its view.</summary>
+    public async Task UntilMovedAsync(string table)
+    {
+        await using NpgsqlConnection home = await Processes["i1"].OpenAsync();
+        foreach (string replicaset in (string[])["default_2", "default_3"])
+        {
+            await Processes.UntilAsync($"{table} is at {replicaset}", () => ClusterProcesses.HasMovedAsync(home, table, replicaset));
+        }
     }
 
     /// <summary>A client of i3 in a block whose one statement has run at the owner.</summary>

@@ -1,6 +1,7 @@
 --- kinds
 Function | SELECT FROM pg_proc WHERE proname = 'rate' AND prokind = 'f'
 Procedure | SELECT FROM pg_proc WHERE proname = 'deposit' AND prokind = 'p'
+Aggregate | SELECT FROM pg_proc WHERE proname = 'turnover' AND prokind = 'a'
 Trigger | SELECT FROM pg_trigger WHERE tgname = 'account_journal'
 View | SELECT FROM pg_class WHERE relname = 'rich' AND relkind = 'v'
 
@@ -25,6 +26,13 @@ CREATE FUNCTION accounts() RETURNS SETOF account LANGUAGE sql STABLE SECURITY DE
 CREATE VIEW rich AS SELECT id, balance FROM account WHERE balance > 10 WITH CHECK OPTION;
 CREATE VIEW summary WITH (security_barrier) AS SELECT count(*) AS n, rate(sum(balance)::int) AS worth FROM rich;
 CREATE TRIGGER summary_insert INSTEAD OF INSERT ON summary FOR EACH ROW EXECUTE FUNCTION refuse();
+CREATE TYPE tally AS (total bigint, n int);
+CREATE FUNCTION count_in(t tally, v int) RETURNS tally LANGUAGE sql STRICT AS 'SELECT t.total + v, t.n + 1';
+CREATE FUNCTION tell(t tally) RETURNS text LANGUAGE sql AS $$SELECT t.total || ' in ' || t.n$$;
+CREATE AGGREGATE turnover(int) (SFUNC = count_in, STYPE = tally, INITCOND = '(0,0)', FINALFUNC = tell);
+CREATE AGGREGATE highest(int) (SFUNC = int4larger, STYPE = int);
+CREATE VIEW totals AS SELECT turnover(balance), highest(balance) FROM account;
+COMMENT ON AGGREGATE turnover(int) IS 'sum and count';
 COMMENT ON FUNCTION rate(int) IS 'with a factor';
 COMMENT ON VIEW rich IS 'above ten';
 COMMENT ON TRIGGER account_stamp ON account IS 'counts writes';
@@ -40,6 +48,7 @@ GRANT EXECUTE ON FUNCTION accounts() TO clerk;
 SELECT sum(stamps) || ' ' || (SELECT count(*) FROM journal) FROM account => 31 30
 SELECT sum(interest) FROM frozen => 6
 SELECT worth FROM summary => 300
+SELECT turnover || ', ' || highest FROM totals => 390 in 30, 100
 INSERT INTO account (id) VALUES (100) RETURNING balance || ' ' || stamps => 15 1
 CALL forget(1)
 SELECT count(*) FROM journal => 30

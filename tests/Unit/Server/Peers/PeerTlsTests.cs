@@ -70,7 +70,8 @@ public sealed class PeerTlsTests : IDisposable
         await using WebApplication port = await OpenAsync(Tls(ours, "i1"));
         await RefusedAsync(AddressOf(port), new PeerProof(null, Tls(ours, "i2")), "has not authenticated with the service password");
         await RefusedAsync(AddressOf(port), new PeerProof(null, Tls(others, "pico_service", trusted: ours)), "does not verify");
-        await using var network = new PeerNetwork(new PeerProof(null, Tls(ours, "pico_service")), Identity);
+        await RefusedAsync(AddressOf(port), new PeerProof(null, Tls(ours, "pico_service2@host")), "access denied");
+        await using var network = new PeerNetwork(new PeerProof(null, Tls(ours, "pico_service@host")), Identity);
         Assert.Equal([0x90], (await network.CallAsync(AddressOf(port), ".proc_echo", new byte[] { 0x90 }, default)).ToArray());
     }
 

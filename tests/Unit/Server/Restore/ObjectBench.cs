@@ -1,5 +1,6 @@
 using Picodata.Server;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Picodata.Storage;
 using Picodata.Unit.Golden;
 

@@ -1,7 +1,8 @@
-using System.Text.RegularExpressions;
 using Picodata.Core;
 using Picodata.Server;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Deparsing;
 using Xunit;
 using static Picodata.Unit.Server.ObjectBench;
 
@@ -39,6 +40,8 @@ public sealed class SchemaRestoreTests
         CREATE VIEW app.open WITH (security_barrier) AS SELECT o.id, o.state FROM app.orders o WHERE state = 'open';
         CREATE TRIGGER instead INSTEAD OF UPDATE ON app.open FOR EACH ROW EXECUTE FUNCTION app.note();
         CREATE FUNCTION app.everything() RETURNS SETOF app.orders LANGUAGE sql SET search_path = app AS 'SELECT * FROM orders';
+        CREATE FUNCTION app.later(a app.state, b app.state) RETURNS app.state LANGUAGE sql AS 'SELECT greatest(a, b)';
+        CREATE AGGREGATE app.latest(app.state) (SFUNC = app.later, STYPE = app.state, INITCOND = 'new');
         CREATE PROCEDURE app.forget(int) AS $$DELETE FROM app.log WHERE id = $1$$;
         ALTER TABLE app.orders OWNER TO keeper; ALTER TABLE app.orders ENABLE ROW LEVEL SECURITY;
         CREATE POLICY seen ON app.orders TO reader USING (state IN (SELECT state FROM app.by_state));
@@ -56,6 +59,8 @@ public sealed class SchemaRestoreTests
                 FROM information_schema.columns WHERE table_schema = 'app'
             UNION ALL SELECT concat_ws(' ', conname, pg_get_constraintdef(oid)) FROM pg_constraint WHERE connamespace = 'app'::regnamespace
             UNION ALL SELECT concat_ws(' ', pg_get_functiondef(oid), proacl) FROM pg_proc WHERE pronamespace = 'app'::regnamespace
+                AND prokind <> 'a'
+            UNION ALL SELECT concat_ws(' ', aggfnoid, aggtransfn, aggtranstype::regtype, agginitval) FROM pg_aggregate
             UNION ALL SELECT pg_get_triggerdef(oid) FROM pg_trigger WHERE NOT tgisinternal
             UNION ALL SELECT concat_ws(' ', policyname, roles, qual) FROM pg_policies
             UNION ALL SELECT concat_ws(' ', nspowner::regrole, nspacl, obj_description(oid,
@@ -70,23 +75,35 @@ public sealed class SchemaRestoreTests
         Assert.Empty(CatalogKind.All.Except(cluster.Bench.Engine.CatalogObjects.Select(one => one.Kind)));
     }
 
-    /// <summary>K1 of <see cref="CatalogKind"/>: whoever keeps a new kind of row in <c>_schema</c> has to tell the restore of it.</summary>
+    /// <summary>K3 of <see cref="CatalogKind"/>.</summary>
     [Fact]
-    public void Every_key_in_the_sources_belongs_to_a_kind()
+    public async Task Every_kind_can_be_restored_and_is_dropped_with_its_schema()
     {
-        var root = new DirectoryInfo(AppContext.BaseDirectory);
-        while (!File.Exists(Path.Combine(root.FullName, "Picodata.slnx")))
+        await using ObjectBench cluster = await OpenAsync($"{Users}; {Shop}");
+        CatalogSnapshot catalog = cluster.Bench.Engine.State.Catalog;
+        CatalogObject[] wholes = [.. cluster.Bench.Engine.CatalogObjects.Where(one => one.Kind.Scope == KindScope.Whole)];
+        Assert.All(wholes, one => KindRestore.Of(one));
+
+        uint schema = catalog.FindSchema("app")!.Oid;
+        HashSet<uint> members = [.. SchemaMembers.Kinds.SelectMany(kind => kind.In(catalog, schema)).Select(member => member.Oid)];
+        IEnumerable<CatalogKind> dropped = wholes.Where(one => members.Contains(one.Oid)).Select(one => one.Kind);
+        Assert.Empty(wholes.Where(one => one.Schema is not null).Select(one => one.Kind).Except(dropped));
+    }
+
+    [Fact]
+    public async Task The_owner_of_an_object_of_any_kind_cannot_be_dropped()
+    {
+        await using ObjectBench cluster = await OpenAsync($"{Users}; {Shop}; CREATE ROLE heir");
+        await cluster.RunAsync("CREATE DATABASE other");
+        IEnumerable<CatalogObject> wholes = cluster.Bench.Engine.CatalogObjects.Where(one => one.Kind.Scope == KindScope.Whole);
+        foreach (CatalogObject one in wholes.Where(one => one.Name.StartsWith("app") || one.Name == "other").DistinctBy(one => one.Kind))
         {
-            root = root.Parent!;
+            await cluster.RunAsync($"ALTER {one.Kind.Word} {one.Name} OWNER TO heir");
+            Assert.Equal((one.Kind, SqlStates.DependentObjectsStillExist), (one.Kind, await cluster.StateAsync("DROP ROLE heir")));
+            await cluster.RunAsync($"ALTER {one.Kind.Word} {one.Name} OWNER TO admin");
         }
 
-        string[] keys =
-        [
-            .. Directory.EnumerateFiles(Path.Combine(root.FullName, "src"), "*.cs", SearchOption.AllDirectories)
-                .SelectMany(file => Regex.Matches(File.ReadAllText(file), "\"(sql:[a-z_:-]+)")).Select(match => match.Groups[1].Value),
-        ];
-        Assert.Contains("sql:view:", keys);
-        Assert.Equal(["sql:routine:"], keys.Where(key => !CatalogKind.Knows(key)).Distinct());
+        await cluster.RunAsync("DROP ROLE heir");
     }
 
     [Fact]

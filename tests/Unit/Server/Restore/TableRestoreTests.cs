@@ -1,6 +1,8 @@
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Server;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Xunit;
 using static Picodata.Unit.Server.ObjectBench;
 
@@ -226,11 +228,7 @@ public sealed class TableRestoreTests
         };
         Assert.Contains("would have 2 rows", (await Assert.ThrowsAsync<ConfigException>(() => cluster.RestoreAsync(Table("t", "back"))))
             .Message);
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(30));
-        while (await cluster.RunAsync("SELECT name FROM _pico_table WHERE id > 1024") != "t")
-        {
-            await Task.Delay(10, limit.Token);
-        }
+        await Poll.UntilAsync(async () => await cluster.RunAsync("SELECT name FROM _pico_table WHERE id > 1024") == "t");
     }
 
     [Fact]

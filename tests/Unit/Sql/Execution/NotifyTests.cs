@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Sql;
 using Picodata.Unit.Golden;
 using Xunit;
@@ -23,10 +24,9 @@ public sealed class NotifyTests
             """);
         await first.RunAsync("begin; select from t where id = 2 for update");
         Task<string> waiting = second.RunAsync("update t set n = 1");
-        while (await server.RunAsync("select last_value from pg_sequences where sequencename = 's'") == "(-)")
-        {
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(
+            async () => await server.RunAsync("select last_value from pg_sequences where sequencename = 's'") != "(-)",
+            pauseMs: 1);
 
         await first.RunAsync("delete from t where id = 2; commit");
         await waiting;

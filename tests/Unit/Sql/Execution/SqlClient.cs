@@ -4,6 +4,7 @@ using Picodata.Core;
 using Picodata.Harness;
 using Picodata.Harness.Disk;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 
@@ -22,15 +23,16 @@ internal sealed class SqlServer : IAsyncDisposable
     }
 
     /// <param name="version">Of the program, as other members see it; null for this one's.</param>
-    public static async Task<SqlServer> StartAsync(IAuditLog? audit = null, string? version = null)
+    public static async Task<SqlServer> StartAsync(
+        IAuditLog? audit = null, string? version = null, TimeProvider? clock = null, ILdapServer? ldap = null)
     {
         var time = new QuietTime();
         Database database = await Database.OpenAsync(
             new StorageOptions { Directory = "/data", WalMode = WalMode.Fsync, MemtxMemory = 256L << 20, CheckpointInterval = TimeSpan.Zero },
             new StorageEnvironment(new ModelledDisk()) { Time = time, Random = new Random(1) }, CancellationToken.None);
-        var options = new SqlEngineOptions { InstanceUuid = new Guid(1, 0, 0, new byte[8]), ReplicasetUuid = new Guid(2, 0, 0, new byte[8]), ClusterUuid = new Guid(3, 0, 0, new byte[8]), Audit = audit };
+        var options = new SqlEngineOptions { InstanceUuid = new Guid(1, 0, 0, new byte[8]), ReplicasetUuid = new Guid(2, 0, 0, new byte[8]), ClusterUuid = new Guid(3, 0, 0, new byte[8]), Audit = audit, Ldap = ldap };
         options = version is null ? options : options with { Version = version };
-        return new SqlServer(database, await SqlEngine.OpenAsync(database, options, TimeProvider.System, new Random(1), NullLogger.Instance, CancellationToken.None));
+        return new SqlServer(database, await SqlEngine.OpenAsync(database, options, clock ?? TimeProvider.System, new Random(1), NullLogger.Instance, CancellationToken.None));
     }
 
     /// <summary>The door of log-ins.</summary>
@@ -128,7 +130,7 @@ internal sealed class SqlClient(ISqlSession session) : ISessionOutput, IAsyncDis
 
     void ISessionOutput.CommandComplete(string tag) => Tag = tag;
 
-    void ISessionOutput.Notice(Notice notice) => Notices.Add(notice.Message);
+    void ICommandOutput.Notice(Notice notice) => Notices.Add(notice.Message);
 
     void ISessionOutput.ParameterStatus(string name, string value)
     {
@@ -142,27 +144,27 @@ internal sealed class SqlClient(ISqlSession session) : ISessionOutput, IAsyncDis
     {
     }
 
-    void ISessionOutput.CopyOut(bool binary, int columnCount)
+    void ICommandOutput.CopyOut(bool binary, int columnCount)
     {
     }
 
-    void ISessionOutput.CopyData(ReadOnlySpan<byte> bytes)
+    void ICommandOutput.CopyData(ReadOnlySpan<byte> bytes)
     {
     }
 
-    void ISessionOutput.CopyDone()
+    void ICommandOutput.CopyDone()
     {
     }
 
-    void ISessionOutput.CopyIn(bool binary, int columnCount)
+    void ICommandOutput.CopyIn(bool binary, int columnCount)
     {
     }
 
-    ValueTask<ReadOnlyMemory<byte>> ISessionOutput.ReadCopyDataAsync(CancellationToken cancel) => new(ReadOnlyMemory<byte>.Empty);
+    ValueTask<ReadOnlyMemory<byte>> ICommandOutput.ReadCopyDataAsync(CancellationToken cancel) => new(ReadOnlyMemory<byte>.Empty);
 
-    int ISessionOutput.PendingBytes => 0;
+    int ICommandOutput.PendingBytes => 0;
 
-    ValueTask ISessionOutput.FlushAsync(CancellationToken cancel) => ValueTask.CompletedTask;
+    ValueTask ICommandOutput.FlushAsync(CancellationToken cancel) => ValueTask.CompletedTask;
 
     public ValueTask DisposeAsync() => session.DisposeAsync();
 }

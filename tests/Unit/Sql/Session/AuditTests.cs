@@ -23,7 +23,8 @@ public sealed class AuditTests : IAuditLog
         Assert.Equal(
             [
                 "medium create_table admin name=t", "medium create_index admin name=i", "medium rename_index admin old_name=i new_name=j", "medium drop_index admin name=j",
-                "medium change_table_format admin name=t", "medium rename_table admin old_name=t new_name=u",
+                "medium change_table_format admin name=t", "medium alter_table admin name=t",
+                "medium rename_table admin old_name=t new_name=u",
                 "medium create_procedure admin name=p", "medium rename_procedure admin old_name=p new_name=q", "medium drop_procedure admin name=q",
             ],
             Take());
@@ -104,6 +105,47 @@ public sealed class AuditTests : IAuditLog
         await alice.RunAsync("drop table t");
         await admin.RunAsync("drop user alice");
         Assert.Equal("(0)", await admin.RunAsync("select count(*) from _pico_user_audit_policy"));
+    }
+
+    /// <summary>The examples of the reference cover every kind of statement.</summary>
+    [Fact]
+    public async Task Every_command_that_changes_a_definition_has_an_event()
+    {
+        await using SqlServer server = await SqlServer.StartAsync(this);
+        await using SqlClient client = server.Connect();
+        List<string> silent = [];
+        string examples = Reference.SqlReference.Beside("../../Reference/statements.txt");
+        foreach (string line in File.ReadLines(examples).Where(line => line[0] is not ('#' or '[')))
+        {
+            string sql = line.Split(" | ")[1];
+            client.Notices.Clear();
+            bool hasRun = await Record.ExceptionAsync(() => client.RunAsync(sql)) is null && client.Notices.Count == 0;
+            if (Take().Length == 0 && hasRun && sql.Split(' ')[0] is "create" or "alter" or "drop" or "grant" or "revoke" or "comment")
+            {
+                silent.Add(sql);
+            }
+        }
+
+        // This example sets the value that the user already has.
+        Assert.Equal("alter user ann valid until 'infinity'", string.Join('\n', silent));
+    }
+
+    [Fact]
+    public async Task A_command_without_an_event_of_its_own_is_recorded_by_its_tag()
+    {
+        await using SqlServer server = await SqlServer.StartAsync(this);
+        await using SqlClient client = server.Connect();
+        await client.RunAsync("create table t (id int primary key); create user alice with password 'T0psecret!'");
+        Take();
+        await client.RunAsync("create sequence s; alter sequence s increment 2; comment on table t is 'x'; drop sequence s");
+        await client.RunAsync("drop sequence if exists s");
+        await client.RunAsync("alter user alice set search_path = app");
+        Assert.Equal(
+            [
+                "medium create_sequence admin name=s", "medium alter_sequence admin name=s", "medium comment admin name=t",
+                "medium drop_sequence admin name=s", "high change_user admin user=alice",
+            ],
+            Take());
     }
 
     void IAuditLog.Tell(AuditEvent what) =>

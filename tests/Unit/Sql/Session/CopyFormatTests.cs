@@ -2,6 +2,7 @@ using System.Text;
 using CsCheck;
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Xunit;
 
 namespace Picodata.Unit.Sql.Session;

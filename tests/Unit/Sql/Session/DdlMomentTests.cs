@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;

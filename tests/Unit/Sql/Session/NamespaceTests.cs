@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Sql;
 using Picodata.Unit.Golden;
 using Picodata.Unit.Sql.Execution;
@@ -108,11 +109,9 @@ public sealed class NamespaceTests
         await second.RunAsync("begin; create table holds_the_catalog (a int)");
         await first.DisposeAsync();
         await second.RunAsync("rollback");
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
-        while (await second.RunAsync("select count(*) from pg_namespace where nspname like 'pg_temp%'") != "(0)")
-        {
-            await Task.Delay(1, limit.Token);
-        }
+        await Poll.UntilAsync(
+            async () => await second.RunAsync("select count(*) from pg_namespace where nspname like 'pg_temp%'") == "(0)",
+            pauseMs: 1);
 
         Assert.Equal("", await second.RunAsync(Spaces));
     }

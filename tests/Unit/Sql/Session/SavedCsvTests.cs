@@ -1,6 +1,7 @@
 using System.Text;
 using Picodata.Core;
 using Picodata.Sql;
+using Picodata.Sql.Commands;
 using Picodata.Unit.Golden;
 using Xunit;
 

@@ -100,7 +100,7 @@ public sealed class TwoPhaseTests
     public async Task Tables_that_wait_for_the_rows_of_a_restore_are_locked_when_they_have_them()
     {
         await using SqlBench first = await OpenAsync();
-        await RunAsync(first, $"comment on table t is '{SqlEngine.AwaitsRowsMark}'");
+        await RunAsync(first, $"comment on table t is '{WaitingTables.AwaitsRowsMark}'");
         await RunAsync(first, "begin; update t set v = 10 where id = 1; prepare transaction 'x'");
         await using SqlBench bench = await AfterPowerLossAsync(first);
         Assert.Contains("is waiting for its rows", (await Assert.ThrowsAsync<DbException>(() => RunAsync(bench, "commit prepared 'x'"))).Message, StringComparison.Ordinal);

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
 
@@ -203,6 +204,9 @@ public sealed class ExchangeTests : IAsyncLifetime
     private async Task UntilNothingIsHeldAsync()
     {
         await places.UntilComputingAsync(0).WaitAsync(Patience);
-        Assert.True(SpinWait.SpinUntil(() => places is { Outboxes: 0, ExchangeBytes: 0 }, Patience), $"{places.Outboxes} outboxes and {places.ExchangeBytes} bytes are left");
+        await Poll.UntilAsync(
+            () => places is { Outboxes: 0, ExchangeBytes: 0 },
+            seconds: Patience.TotalSeconds,
+            detail: () => $"{places.Outboxes} outboxes and {places.ExchangeBytes} bytes are left");
     }
 }

@@ -1,3 +1,4 @@
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.Unit.Sql.Transactions;
@@ -22,11 +23,8 @@ public sealed class BlockingPidsTests
         string question = $"select pg_blocking_pids({await sessions.B.LinesAsync("select pg_backend_pid()")})::text";
         await sessions.A.RunAsync($"begin; {holding}");
         Task<string> blocked = Task.Run(() => sessions.B.RunAsync(waiting));
-        while (await sessions.C.LinesAsync(question) == "{}")
-        {
-            Assert.False(blocked.IsCompleted, $"did not wait: {waiting}");
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(async () => await sessions.C.LinesAsync(question) != "{}" || blocked.IsCompleted, pauseMs: 1);
+        Assert.False(blocked.IsCompleted, $"did not wait: {waiting}");
 
         Assert.Equal($"{{{holder}}}", await sessions.C.LinesAsync(question));
         Assert.Equal("{}", await sessions.C.LinesAsync($"select pg_blocking_pids({holder})::text"));

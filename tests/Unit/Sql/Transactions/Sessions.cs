@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Sql;
 using Picodata.Unit.Sql.Execution;
 using Picodata.Unit.Sql.Spread;
@@ -47,11 +48,10 @@ internal sealed class Sessions(SpreadPlaces places) : IAsyncDisposable
     public async Task<Task<string>> BlockAsync(SqlClient client, string sql)
     {
         Task<string> running = client.RunAsync(sql);
-        while (await All[^1].RunAsync("select count(*) from pg_stat_activity where wait_event_type = 'Lock'") == "(0)")
-        {
-            Assert.False(running.IsCompleted, $"did not wait: {sql}");
-            await Task.Yield();
-        }
+        const string Waiters = "select count(*) from pg_stat_activity where wait_event_type = 'Lock'";
+        bool waits = false;
+        await Poll.UntilAsync(async () => (waits = await All[^1].RunAsync(Waiters) != "(0)") || running.IsCompleted, sql, pauseMs: 1);
+        Assert.True(waits, $"did not wait: {sql}");
 
         return running;
     }

@@ -30,6 +30,19 @@
     dest: /etc/picodata/picodata.yaml
     mode: "0644"
 
+# Asked of the list and not noted by a handler, so that a run which was cut off is finished by the next.
+# The first start makes the list. Differences in other files are left for the administrator to judge.
+- name: Sign the configuration if it differs from the signed list
+  ansible.builtin.shell: |
+    set -eu
+    [ -e /etc/picodata/integrity/integrity.list ] || exit 0
+    found=$(picodata integrity verify) || true
+    if [ "$found" = "$(printf 'dbms: file /etc/picodata/picodata.yaml was changed\nINTEGRITY VIOLATION: differences: 1')" ]; then
+      picodata integrity renew --config /etc/picodata/picodata.yaml
+    fi
+  register: picodata_signed
+  changed_when: picodata_signed.stdout != ""
+
 - name: Write the secrets
   ansible.builtin.template:
     src: environment.j2

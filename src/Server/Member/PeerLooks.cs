@@ -1,0 +1,78 @@
+using System.Collections.Immutable;
+using Microsoft.Extensions.Logging;
+using Picodata.Cluster;
+using Picodata.Core;
+
+namespace Picodata.Server;
+
+/// <summary>A quick look at who is there, before a start decides anything.</summary>
+internal sealed class PeerLooks(InstanceContext here)
+{
+    /// <summary>Who does not answer within it says nothing.</summary>
+    public static readonly TimeSpan Limit = TimeSpan.FromSeconds(1);
+
+    /// <summary>An instance without a leader looks for a majority for <see cref="Limit"/> before it tells of itself.</summary>
+    private static readonly TimeSpan SightLimit = 3 * Limit;
+
+    /// <summary>iproto addresses of all others that the catalog, the configuration or an order names.</summary>
+    public ImmutableArray<string> Of(ClusterModel model, InstanceRow row) =>
+    [
+        .. model.Instances.Values.Where(other => !other.IsExpelled && other.Name != row.Name).Select(other => model.AddressOf(other)).Append(here.Files.Successor).OfType<string>()
+            .Concat(here.Config.Peers).Where(address => address != here.Config.IprotoAdvertise).Distinct(),
+    ];
+
+    /// <summary>iproto address of the leader that one of them knows, or null.</summary>
+    public async Task<string?> LivingLeaderAsync(ImmutableArray<string> addresses, CancellationToken stop) =>
+        (await LookAsync(addresses, stop)).Select(look => look.Leader).FirstOrDefault(leader => leader is not null);
+
+    /// <summary>Where the original of a copy runs; null when that is not elsewhere, or does not answer, or somebody else does.</summary>
+    public async Task<string?> FindTwinAsync(ClusterModel model, InstanceRow self, CancellationToken stop)
+    {
+        if (model.AddressOf(self) is not { } address || address == here.Config.IprotoAdvertise || (await LookAsync([address], stop))[0] is not { IsThere: true, IsOfAnother: false })
+        {
+            return null;
+        }
+
+        // another member may have been put in its place
+        return (await AskAsync(address, stop)).Sight is { } there && there.Uuid != self.Uuid ? null : address;
+    }
+
+    /// <summary>What an instance tells of itself and its cluster, or why it does not.</summary>
+    public async Task<RecoveryVoice> AskAsync(string address, CancellationToken cancel)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
+        limit.CancelAfter(SightLimit);
+        try
+        {
+            return new RecoveryVoice(address, await RecoverySight.AskAsync(here.Network, address, limit.Token), null);
+        }
+        catch (Exception silent) when (silent is PeerException or OperationCanceledException && !cancel.IsCancellationRequested)
+        {
+            return new RecoveryVoice(address, null, silent.Message);
+        }
+    }
+
+    /// <summary>What peers say at once: a leader, a refusal, or nothing.</summary>
+    public async Task<PeerLook[]> LookAsync(ImmutableArray<string> addresses, CancellationToken stop) => await Task.WhenAll(addresses.Select(async address =>
+    {
+        var request = new DiscoveryRequest(here.Chance.NextUuid(), false, [], [], address);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        limit.CancelAfter(Limit);
+        try
+        {
+            return new PeerLook(address, true, DiscoveryAnswer.Decode((await here.Network.CallAsync(address, ".proc_discover", request.Encode(), limit.Token)).Span).Leader, null);
+        }
+        catch (Exception silent) when (silent is PeerException or OperationCanceledException && !stop.IsCancellationRequested)
+        {
+            here.Log.LogDebug("{Address} knows no leader: {Reason}", address, silent.Message);
+            return new PeerLook(address, silent is PeerException { Failure: PeerFailure.Refused }, null, silent.Message);
+        }
+    }));
+}
+
+/// <param name="IsThere">It answered, if only with a refusal.</param>
+internal sealed record PeerLook(string Address, bool IsThere, string? Leader, string? Refusal)
+{
+    /// <summary>It belongs to another cluster.</summary>
+    public bool IsOfAnother => Refusal?.Contains(" mismatch: ", StringComparison.Ordinal) == true;
+}

@@ -1,0 +1,40 @@
+using Picodata.Cluster;
+using Picodata.Core;
+using Picodata.Sharding;
+using Picodata.Sql;
+using Picodata.Sql.SystemViews;
+
+namespace Picodata.Server;
+
+/// <summary>The rows of <c>_pico_in_doubt</c>: asks the primaries of all replicasets that may have rows.</summary>
+internal sealed class WaitingParts(InstanceContext here, Membership member)
+{
+    /// <summary>Also reaches this instance itself, where it is such a primary.</summary>
+    public DoubtCalls Calls => new(here.Network, AddressOf, here.Time);
+
+    /// <summary>Replicasets that do not answer are left out: the view is needed just when one is lost.</summary>
+    public async Task<IReadOnlyList<PartInDoubt>> ListAsync(CancellationToken cancel)
+    {
+        ClusterModel model = member.Model;
+        IEnumerable<string> versions = model.OtherHolders.SelectMany(model.MembersOf).Select(row => row.PicodataVersion);
+        if (!MemberVersions.Know(versions, ClusterFeature.ClusterRestores))
+        {
+            throw new DbException(
+                SqlStates.FeatureNotSupported,
+                $"_pico_in_doubt needs all instances to run version {ClusterFeature.ClusterRestores.Since} or later");
+        }
+
+        (List<OwnerDoubts> heard, _) = await Calls.AskAsync(model.OtherHolders, "", cancel).ConfigureAwait(false);
+        return
+        [
+            .. heard.SelectMany(owner => owner.Parts.Select(part => new PartInDoubt(
+                part.Id, owner.Replicaset, part.Decider.Length == 0 ? model.DataReplicaset! : part.Decider,
+                part.Places.Count == 0 ? null : [part.Decider, .. part.Places], part.Age, part.Tables))),
+        ];
+    }
+
+    private string? AddressOf(string replicaset) =>
+        member.Model.Reigns.GetValueOrDefault(replicaset)?.Primary == member.Self.Name
+            ? here.Config.IprotoAdvertise
+            : member.PrimaryAddress(_ => replicaset);
+}

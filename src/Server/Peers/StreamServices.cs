@@ -1,0 +1,14 @@
+namespace Picodata.Server;
+
+/// <summary>The names of the services whose streams the transport treats specially.</summary>
+internal static class StreamServices
+{
+    /// <summary>A primary's log, sent to a replica.</summary>
+    public const string Replication = "replication";
+
+    /// <summary>A client's session, passed on to the instance that runs it. See <see cref="SessionOpening"/>.</summary>
+    public const string Session = "session";
+
+    /// <summary>Statements that go straight to the owner of their rows (docs/internals/direct.md).</summary>
+    public const string Direct = "direct";
+}

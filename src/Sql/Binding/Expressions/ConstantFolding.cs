@@ -1,0 +1,101 @@
+using Picodata.Core;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql;
+
+/// <summary>Computes immutable casts and calls of constants during binding.</summary>
+internal static class ConstantFolding
+{
+    /// <summary>Computes an immutable cast of a constant.</summary>
+    public static BoundExpression FoldCast(BindingContext context, BoundCast cast)
+    {
+        if (cast.Operand is not BoundConstant constant || cast.Cast.Volatility != Volatility.Immutable)
+        {
+            return cast;
+        }
+
+        if (constant.Value.IsNull)
+        {
+            return new BoundConstant(Datum.Null, cast.Type);
+        }
+
+        try
+        {
+            Datum value = cast.Cast.Convert(constant.Value, context.Evaluation);
+            return new BoundConstant(CastTable.ApplyModifier(cast.Type, cast.TypeModifier, value, cast.IsExplicit), cast.Type);
+        }
+        catch (DbException)
+        {
+            // The cast may be in a branch that is never taken, so its error is raised at run time.
+            return cast;
+        }
+    }
+
+    /// <summary>Computes an immutable function of constants. If it fails, the call stays, and the error is raised at run time.</summary>
+    public static BoundExpression FoldCall(BindingContext context, BoundCall call)
+    {
+        if (call.Function.Volatility != Volatility.Immutable || call.Type == SqlType.Record || call.Function.Body is null)
+        {
+            return call;
+        }
+
+        var values = new Datum[call.Arguments.Count];
+        for (int i = 0; i < values.Length; i++)
+        {
+            if (call.Arguments[i] is not BoundConstant constant)
+            {
+                return call;
+            }
+
+            values[i] = constant.Value;
+        }
+
+        try
+        {
+            return new BoundConstant(call.Function.Invoke(values, context.Evaluation), call.Type);
+        }
+        catch (DbException)
+        {
+            return call;
+        }
+    }
+
+    /// <summary>
+    /// Folds a call. Arithmetic on narrow integers uses the function for bigint (see <see cref="NarrowIntegers"/>). A constant that exceeds
+    /// its type becomes a bigint.
+    /// </summary>
+    public static BoundExpression FoldArithmetic(BindingContext context, BoundCall call, Expr? written)
+    {
+        bool isArithmetic = call.Type is { IsInteger: true, Length: < 8 } && call.Arguments.All(argument => argument.Type.IsInteger)
+            && (call.Operator is not null || call.Function.Name is "abs" or "gcd" or "lcm");
+        if (!isArithmetic || (written is not null && HasWrittenType(written)))
+        {
+            return FoldCall(context, call);
+        }
+
+        ResolvedFunction wide =
+            call.Operator is null ? context.Functions.Resolve(call.Function.Name, [.. call.Arguments.Select(_ => SqlType.Int8)])
+            : call.Arguments.Count == 1 ? OperatorTable.ResolvePrefix(call.Operator, SqlType.Int8)
+            : OperatorTable.Resolve(call.Operator, SqlType.Int8, SqlType.Int8);
+        BoundExpression result = FoldCall(context, call with { Function = wide });
+        return result is BoundConstant constant && !NarrowIntegers.Fits(constant.Value, call.Type)
+            ? constant with { Type = SqlType.Int8 }
+            : result;
+    }
+
+    /// <summary>True for a cast, and for arithmetic over casts only. In these the user has chosen the integer width.</summary>
+    private static bool HasWrittenType(Expr e)
+    {
+        StackGuard.Check();
+        return e switch
+        {
+            CastExpr => true,
+            UnaryExpr x => HasWrittenType(x.Operand),
+            BinaryExpr x => HasWrittenType(x.Right) && HasWrittenType(x.Left),
+            FunctionCallExpr x => x.Arguments.Count > 0 && x.Arguments.All(HasWrittenType),
+            _ => false,
+        };
+    }
+}

@@ -1,0 +1,21 @@
+using Picodata.Core;
+using Picodata.Sql.Functions;
+
+namespace Picodata.Sql;
+
+/// <summary>What expressions may ask their session about the catalog. Valid within one statement.</summary>
+public interface ISessionCatalog
+{
+    /// <summary>The statement's catalog.</summary>
+    CatalogSnapshot Catalog { get; }
+
+    /// <summary>The context of the session's expressions; null without a session.</summary>
+    EvaluationContext? Evaluation => null;
+
+    /// <summary>The current users and privileges; null without a session.</summary>
+    internal UserCatalog? Users => null;
+
+    /// <summary>One value of the primary key of a cursor's current row. 34000 without the cursor, 24000 without such a row.</summary>
+    Datum CursorKey(string cursor, TableDef table, int part) =>
+        throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{cursor}\" does not exist");
+}

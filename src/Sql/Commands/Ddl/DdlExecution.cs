@@ -1,0 +1,33 @@
+using Picodata.Sql.Functions;
+using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>
+/// The execution of a plan for a DDL statement, under a named identity. Dispose of it before the catalog is reloaded.
+/// </summary>
+internal sealed class DdlExecution : IDisposable
+{
+    private readonly OwnerRights.Scope identity;
+
+    /// <param name="owner">
+    /// Whose expressions run. A statement only gives up rights: a user without the owner's rights keeps his own.
+    /// </param>
+    public DdlExecution(DdlContext ddl, CodeOwner owner)
+    {
+        CodeOwner runner = ddl.Gate.Users.HasRightsOf(ddl.User.Id, owner.User) ? owner : OfStatement(ddl);
+        identity = ddl.Evaluation.FindFeature<OwnerRights>()?.Assume(runner, ddl.State, isMaintenance: true) ?? default;
+        Context = new ExecutionContext(ddl.Transaction, ddl.Evaluation, new StatementMemory(0));
+    }
+
+    public ExecutionContext Context { get; }
+
+    /// <summary>For an expression that the statement itself contains.</summary>
+    public static CodeOwner OfStatement(DdlContext ddl) => new(ddl.User.Id, ddl.Schema.Oid);
+
+    public void Dispose()
+    {
+        Context.End();
+        identity.Dispose();
+    }
+}

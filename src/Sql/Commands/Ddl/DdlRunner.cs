@@ -1,0 +1,156 @@
+using Picodata.Core;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
+using Picodata.Storage;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>Runs a change of the catalog in the session's transaction, and repeats it after each wait for a lock.</summary>
+internal sealed class DdlRunner(
+    IInstance instance, ISessionLogin login, ICommandTransaction transaction, EvaluationContext evaluation, OwnerRights ownerRights,
+    PendingNotices notices, IStatementRights rights, ISpreadStatements spread, IStatementRunner runner)
+{
+    /// <summary>True once the session has run DDL, so it may have temporary objects.</summary>
+    public bool HasRun { get; private set; }
+
+    /// <summary>Runs a change that has a fixed command tag.</summary>
+    public ValueTask<string> RunAsync(Statement statement, string tag, Action<DdlContext> run) => RunAsync(statement, context =>
+    {
+        run(context);
+        return tag;
+    });
+
+    /// <summary>Runs a change and returns its command tag. The client gets only the notices of the last attempt.</summary>
+    public async ValueTask<string> RunAsync(Statement statement, Func<DdlContext, string> run)
+    {
+        if ((transaction.IsReadOnly && transaction.InBlock) || instance.IsStandby)
+        {
+            throw new DbException(
+                SqlStates.ReadOnlySqlTransaction, "cannot execute a statement that changes the catalog in a read-only transaction");
+        }
+
+        HasRun = true;
+        while (true)
+        {
+            Transaction current = runner.BeginStatement();
+            await spread.FixMomentAsync().ConfigureAwait(false);
+            int told = notices.Count;
+            int start = current.Savepoint();
+            RowsElsewhereException? elsewhere = null;
+            string? unclaimed = null;
+            Task wait;
+            try
+            {
+                return RunOnce(current, statement, run);
+            }
+            catch (LockWaitException blocked)
+            {
+                wait = blocked.Wait;
+            }
+            catch (RowsElsewhereException found)
+            {
+                elsewhere = found;
+                wait = Task.CompletedTask;
+            }
+            catch (TierUnclaimedException first)
+            {
+                unclaimed = first.Tier;
+                wait = Task.CompletedTask;
+            }
+
+            notices.Truncate(told);
+            transaction.RollbackStatement();
+            current.RollbackTo(start);
+            transaction.ForgetCatalog();
+            if (elsewhere is not null)
+            {
+                wait = await spread.BringHomeAsync(elsewhere.Table, elsewhere.DropsRows).ConfigureAwait(false);
+            }
+            else if (unclaimed is not null)
+            {
+                await instance.Shards!.ClaimAsync(unclaimed, runner.Token).ConfigureAwait(false);
+            }
+
+            await runner.WaitLockAsync(wait);
+        }
+    }
+
+    /// <summary>Drops the tables with ON COMMIT DROP, just before the commit.</summary>
+    public async ValueTask DropAtCommitAsync()
+    {
+        uint[] spaces = [.. transaction.DropAtCommit];
+        transaction.DropAtCommit.Clear();
+        foreach (uint space in spaces)
+        {
+            if (transaction.Catalog.Catalog.FindTableBySpace(space) is { } table)
+            {
+                var drop = new DropStatement(ObjectKind.Table, [new ObjectName([table.Schema, table.Name])], true, true);
+                await RunAsync(drop, context => DropDdl.Run(context, drop)).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private string RunOnce(Transaction current, Statement statement, Func<DdlContext, string> run)
+    {
+        DdlContext context = MakeContext(current, statement);
+        int written = current.WriteCount;
+        CatalogSnapshot before = context.Catalog;
+        string tag;
+        using (ownerRights.Withhold())
+        {
+            tag = run(context);
+        }
+
+        if (current.WriteCount > written)
+        {
+            CheckAsked(context, statement);
+            CommandEvent.Add(context, statement, tag);
+        }
+
+        if (context.State.Users.Defaults.Count > 0 && MakesObjects(statement) && DefaultPrivilegeDdl.Apply(context, before))
+        {
+            transaction.HasUserChanges = true;
+        }
+
+        transaction.EndStatement();
+        transaction.MarkDdl(context.AuditedChanges);
+        return tag;
+    }
+
+    /// <summary>True when default privileges apply. ALTER TABLE creates the sequences of new columns.</summary>
+    private static bool MakesObjects(Statement statement) => statement
+        is CreateTableStatement or CreateViewStatement or CreateSequenceStatement or CreateFunctionStatement or CreateProcedureStatement
+            or CreateSchemaStatement or AlterTableStatement;
+
+    /// <summary>A change that has checked no right is a bug in this program. The statement then fails.</summary>
+    private static void CheckAsked(DdlContext context, Statement statement)
+    {
+        if (!context.Gate.WasAsked)
+        {
+            throw new DbException(SqlStates.InternalError, $"{statement.GetType().Name} has asked for no right");
+        }
+    }
+
+    private DdlContext MakeContext(Transaction current, Statement statement) =>
+        new(current, transaction.Catalog, rights.Actor, evaluation, () => Reload(current))
+        {
+            Gate = AccessGate.For(statement, transaction.Users, rights.Actor),
+            Initiator = login.Name,
+            OwnSchema = login.OwnSchema,
+            NewestVersion = () => transaction.Isolation != IsolationLevel.ReadCommitted ? null : instance.Database.Schema.Version,
+            Tiers = instance.Tiers,
+            HomeTier = instance.Tier,
+            Shards = instance.Shards,
+            IsSpread = instance.Shards is { } shards ? table => spread.IsSpread(shards, table) : null,
+            Notice = (state, message) => notices.Add(NoticeSeverity.Notice, state, message),
+        };
+
+    private CatalogState Reload(Transaction current)
+    {
+        // A statement does not see its own rows, so the rest of the command becomes a new statement.
+        current.EndStatement();
+        current.BeginStatement();
+        return transaction.Reload();
+    }
+}

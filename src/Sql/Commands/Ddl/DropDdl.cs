@@ -1,0 +1,278 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Storage;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>DROP and TRUNCATE, with what depends on the dropped.</summary>
+internal static class DropDdl
+{
+    /// <summary>Drops all named objects; gives the command tag.</summary>
+    public static string Run(DdlContext context, DropStatement statement)
+    {
+        string kind = KindName(statement.Kind);
+        context.LockCatalog();
+        if (statement.Kind == ObjectKind.Table)
+        {
+            KeyDependents.DropAmong(context, statement.Names);
+        }
+
+        // partitions go with their parents; views that read others of the list go first
+        Relation?[] named = [.. statement.Names.Select(context.Find)];
+        IEnumerable<ObjectName> names = statement.Names.Where((_, i) => !PartitionDdl.IsBelowOneOf(context, named[i], named));
+        foreach (ObjectName name in names.OrderBy(name => context.Find(name) is ViewDef view ? ViewDdl.Using(context, view, null).Count() : 0))
+        {
+            One(context, statement, name);
+            context.Reload();
+        }
+
+        return "DROP " + kind.ToUpperInvariant();
+    }
+
+    private static string KindName(ObjectKind kind) => kind switch
+    {
+        ObjectKind.Table => "table",
+        ObjectKind.View => "view",
+        ObjectKind.Index => "index",
+        ObjectKind.Sequence => "sequence",
+        _ => throw new DbException(SqlStates.FeatureNotSupported, $"DROP {kind.ToString().ToUpperInvariant()} is not supported"),
+    };
+
+    private static void One(DdlContext context, DropStatement statement, ObjectName name)
+    {
+        if (statement.Kind == ObjectKind.Index)
+        {
+            DropIndex(context, statement, name);
+            return;
+        }
+
+        Relation? relation = context.Find(name);
+        if (relation is null)
+        {
+            Missing(context, statement, name);
+            return;
+        }
+
+        switch (statement.Kind, relation)
+        {
+            case (ObjectKind.Table, TableDef):
+                DropTable(context, context.Table(name, AccessCommand.Drop), statement.IsCascade);
+                return;
+            case (ObjectKind.View, ViewDef view):
+                context.Gate.Require(AccessCommand.Drop, view);
+                DropView(context, view, statement.IsCascade);
+                return;
+            case (ObjectKind.Sequence, SequenceDef sequence):
+                context.Gate.Require(AccessCommand.Drop, sequence);
+                DropSequence(context, sequence, statement.IsCascade);
+                return;
+            case (_, VirtualTableDef):
+                throw AccessGate.DeniedForAll("drop", name.Name);
+            default:
+                throw new DbException(SqlStates.WrongObjectType, $"\"{name.Name}\" is not a {KindName(statement.Kind)}", position: name.Position);
+        }
+    }
+
+    private static void Missing(DdlContext context, DropStatement statement, ObjectName name)
+    {
+        string kind = KindName(statement.Kind);
+        if (!statement.IfExists)
+        {
+            context.CheckSchemaOf(name);
+            string state = statement.Kind == ObjectKind.Index ? SqlStates.UndefinedObject : SqlStates.UndefinedTable;
+            throw new DbException(state, $"{kind} \"{name.Name}\" does not exist", position: name.Position);
+        }
+
+        context.Notice(SqlStates.SuccessfulCompletion, $"{kind} \"{name.Name}\" does not exist, skipping");
+    }
+
+    /// <summary>Drops a relation with all that depends on it. The caller has asked for the right.</summary>
+    public static void Cascade(DdlContext context, Relation relation)
+    {
+        StackGuard.Check();
+        switch (relation)
+        {
+            case TableDef table:
+                DropTable(context, table, isCascade: true);
+                break;
+            case ViewDef view:
+                DropView(context, view, isCascade: true);
+                break;
+            default:
+                DropSequence(context, (SequenceDef)relation, isCascade: true);
+                break;
+        }
+    }
+
+    private static void DropTable(DdlContext context, TableDef table, bool isCascade)
+    {
+        if (table.IsInTree)
+        {
+            PartitionDdl.Release(context, table, isCascade, partition => DropSpace(context, partition, isCascade));
+        }
+
+        DropSpace(context, context.Catalog.FindTableBySpace(table.SpaceId) ?? table, isCascade);
+    }
+
+    private static void DropSpace(DdlContext context, TableDef table, bool isCascade)
+    {
+        context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+        KeyDependents.DropOfTable(context, table, isCascade);
+        DropDependents(context, table, isCascade, "table");
+        context.NeedRows(table, dropsRows: true);
+        context.Writer.Delete(SystemSpaces.Truncate, RowBuilder.Key(table.SpaceId));
+        foreach (SequenceDef sequence in OwnedBy(context, table))
+        {
+            if (isCascade)
+            {
+                SequenceDependents.Drop(context, sequence, isCascade, table.Oid);
+            }
+
+            SequenceDdl.Delete(context, sequence);
+        }
+
+        context.Writer.Delete(SystemSpaces.SpaceSequence, RowBuilder.Key(table.SpaceId));
+        foreach (TableIndex index in table.Indexes.Reverse())
+        {
+            context.DeleteIndex(table.SpaceId, index.Storage.Id);
+        }
+
+        context.Writer.Delete(SystemSpaces.Space, RowBuilder.Key(table.SpaceId));
+        context.Writer.Delete(context.State.SystemSpace(PicoSystemTables.Table), RowBuilder.Key(table.SpaceId));
+        context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(TableExtras.Key(table.SpaceId)));
+        context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(SpreadTable.MapKey(table.SpaceId))); // that of a table which never had rows
+        ColumnTypes.DeleteWidened(context, table);
+        context.DeleteName(table.Oid);
+        context.DeletePrivileges("table", table.SpaceId);
+        context.Audit(CatalogKind.Table, "drop", "dropped", table.Name);
+    }
+
+    /// <summary>Sequences that belong to columns of the table.</summary>
+    public static IEnumerable<SequenceDef> OwnedBy(DdlContext context, TableDef table) =>
+        context.Catalog.Relations.OfType<SequenceDef>().Where(sequence => sequence.OwnerTableOid == table.Oid).ToArray();
+
+    public static void DropView(DdlContext context, ViewDef view, bool isCascade)
+    {
+        DropDependents(context, view, isCascade, "view");
+        context.Writer.Delete(SystemSpaces.Schema, RowBuilder.Key(ViewRow.Key(view.StoredName)));
+        context.DeleteName(view.Oid);
+        context.DeletePrivileges("table", view.Oid);
+        context.Audit(CatalogKind.View, "drop", "dropped", view.Name);
+    }
+
+    private static void DropSequence(DdlContext context, SequenceDef sequence, bool isCascade)
+    {
+        SequenceDependents.Drop(context, sequence, isCascade);
+        SequenceDdl.Delete(context, sequence);
+    }
+
+    /// <summary>Views that read the relation, or one column of it: dropped with CASCADE, else 2BP01.</summary>
+    public static void DropDependents(DdlContext context, Relation relation, bool isCascade, string kind, int? ordinal = null)
+    {
+        StackGuard.Check();
+        string what = ordinal is { } column ? $"column {relation.Columns[column].Name} of {kind} {relation.Name}" : $"{kind} {relation.Name}";
+        foreach (ViewDef view in ViewDdl.Using(context, relation, ordinal))
+        {
+            if (!isCascade)
+            {
+                throw Depends(what, $"view {view.Name} depends on {what}");
+            }
+
+            context.Notice(SqlStates.SuccessfulCompletion, $"drop cascades to view {view.Name}");
+            DropView(context, view, true);
+        }
+
+        PolicyDdl.DropDependents(context, relation, isCascade, what, ordinal);
+        TriggerDdl.DropDependents(context, relation, isCascade, what, ordinal);
+    }
+
+    /// <summary>2BP01.</summary>
+    public static DbException Depends(string what, string detail) =>
+        new(SqlStates.DependentObjectsStillExist, $"cannot drop {what} because other objects depend on it", detail, "Use DROP ... CASCADE to drop the dependent objects too.");
+
+    private static void DropIndex(DdlContext context, DropStatement statement, ObjectName name)
+    {
+        if (context.Catalog.FindIndex(name.Schema, name.Name) is not { } found)
+        {
+            Missing(context, statement, name);
+            return;
+        }
+
+        (TableDef table, TableIndex index) = found;
+        if (table.IsSystem)
+        {
+            throw AccessGate.DeniedForAll("drop", table.Name);
+        }
+
+        context.Gate.Require(AccessCommand.DropIndex, table);
+        PartitionIndexes.RequireOwn(context, table, index);
+        if (index.IsPrimary)
+        {
+            throw new DbException(SqlStates.DependentObjectsStillExist, "DROP INDEX on primary index is forbidden", hint: $"table {table.Name} stores its rows in this index");
+        }
+
+        if (index.IsConstraint && !statement.IsCascade)
+        {
+            throw new DbException(SqlStates.DependentObjectsStillExist, $"cannot drop index {index.Name} because constraint {index.Name} on table {table.Name} requires it", hint: $"You can drop constraint {index.Name} on table {table.Name} instead.");
+        }
+
+        KeyDependents.DropOfIndex(context, table, index, statement.IsCascade);
+        if (table.IsInTree)
+        {
+            PartitionIndexes.Drop(context, table, index.Name);
+        }
+        else
+        {
+            Delete(context, table, index);
+        }
+
+        context.Audit(CatalogKind.Index, "drop", "dropped", index.Name);
+    }
+
+    /// <summary>Removes a secondary index.</summary>
+    public static void Delete(DdlContext context, TableDef table, TableIndex index)
+    {
+        context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+        context.DeleteIndex(table.SpaceId, index.Storage.Id);
+        TableExtras extras = context.State.ExtrasOf(table.SpaceId);
+        if (extras.UniqueConstraints.Contains(index.Storage.Id) || extras.Indexes.ContainsKey(index.Storage.Id))
+        {
+            context.PutExtras(table.SpaceId, extras with { UniqueConstraints = [.. extras.UniqueConstraints.Where(id => id != index.Storage.Id)], Indexes = extras.Indexes.Remove(index.Storage.Id) });
+        }
+    }
+
+    public static void Truncate(DdlContext context, TruncateStatement statement)
+    {
+        List<TableDef> tables = KeyDependents.ToTruncate(context, statement);
+        foreach (TableDef table in tables)
+        {
+            WaitingTables.RequireRows(table);
+            if (new RowPolicies(context.Gate.Users, context.User.Id).Count(table, context.User.Id))
+            {
+                // WRITE includes TRUNCATE, and must not reach what policies hide
+                throw new DbException(SqlStates.InsufficientPrivilege, $"row-level security of table \"{table.Name}\" hides rows from TRUNCATE: only its owner may truncate it");
+            }
+
+            if (table.PartitionLink is null)
+            {
+                context.NeedRows(table, dropsRows: true);
+                context.Writer.Truncate(table.SpaceId);
+            }
+            else if (!PartitionDdl.IsBelowOneOf(context, table, tables))
+            {
+                PartitionContent.Delete(context, PartitionDdl.Now(context, table));
+            }
+
+            context.Audit(CatalogKind.Table, "truncate", "truncated", table.Name);
+            if (statement.RestartIdentity)
+            {
+                foreach (SequenceDef sequence in OwnedBy(context, table))
+                {
+                    // written again, the sequence is the transaction's own: a rollback takes the restart back
+                    SequenceDdl.Write(context, sequence);
+                    context.Transaction.SetSequenceValue(sequence.SequenceId, sequence.Start, false);
+                }
+            }
+        }
+    }
+}

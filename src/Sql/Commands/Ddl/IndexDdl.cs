@@ -1,0 +1,159 @@
+using Picodata.Core;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Parsing;
+using Picodata.Storage;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>CREATE INDEX.</summary>
+internal static class IndexDdl
+{
+    public static void Create(DdlContext context, CreateIndexStatement statement)
+    {
+        context.LockCatalog();
+        TableDef table = context.Table(statement.Table, AccessCommand.CreateIndex);
+        context.Schema = context.Catalog.SchemaOf(table);
+        PartitionDdl.Lock(context, table);
+        StorageParameters.CheckIndex(statement.Storage);
+        IndexDefinition definition = IndexDefinitions.Of(context, table, statement);
+        string name = statement.Name ?? context.FreeName($"{IndexDefinitions.NameOf(table.Name, table, definition, statement.Clauses)}_idx", []);
+        if (context.IsTaken(name) && statement.IfNotExists)
+        {
+            context.Notice(SqlStates.DuplicateTable, $"relation \"{name}\" already exists, skipping");
+            return;
+        }
+
+        RequireRightToCompute(context, table, definition);
+        IndexDefinitions.Add(context, table, name, statement.IsUnique, definition, statement.Clauses);
+        PartitionIndexes.Created(context, table, name, statement.Table.IsOnly);
+        context.Audit(CatalogKind.Index, "create", "created", name);
+    }
+
+    /// <summary>
+    /// The right to create tables allows plain indexes on all of them. The errors of an expression show values, and a stored function
+    /// runs with the rights of everybody who writes the table.
+    /// </summary>
+    private static void RequireRightToCompute(DdlContext context, TableDef table, IndexDefinition definition)
+    {
+        if (!definition.IsComputed || context.Gate.May(AccessCommand.Alter, AccessObject.Of(table)))
+        {
+            return;
+        }
+
+        bool callsFunctions = IndexExpressions.Bind(context.Catalog, table, definition).All
+            .Any(key => ExpressionRewriter.Any(key, node => node is BoundCall { Function.Definition.Stored: not null }));
+        if (callsFunctions || !KeyLink.MayRead(context.Gate.Users, context.User.Id, table))
+        {
+            context.Gate.Require(AccessCommand.Alter, table);
+        }
+    }
+
+    /// <summary>The name of an index that was given none, without its ending.</summary>
+    public static string NameOf(string table, IReadOnlyList<ColumnDef> columns, IReadOnlyList<IndexPart> parts, KeyClauses? clauses) =>
+        string.Join('_', parts.Select(part => columns[part.Ordinal].Name).Concat(clauses?.Include.Select(column => column.Name) ?? []).Prepend(table));
+
+    /// <summary>What is kept of the clauses; 42703 for an unknown column.</summary>
+    /// <param name="canDefer">False for a key that rows are found by, or that other replicasets check.</param>
+    public static IndexOptions OptionsOf(DdlContext context, IReadOnlyList<ColumnDef> columns, KeyClauses? clauses, bool canDefer)
+    {
+        if (clauses is null)
+        {
+            return IndexOptions.None;
+        }
+
+        if (clauses.NullsAreEqual)
+        {
+            MemberVersions.Require(context.Transaction, ClusterFeature.EqualNulls);
+        }
+
+        Deferral deferral = canDefer && context.MembersKnow(ClusterFeature.DeferredKeys) ? clauses.Deferral : Deferral.None;
+        if (deferral != clauses.Deferral)
+        {
+            context.Notice(SqlStates.SuccessfulCompletion, UnusedClauses.Notices[UnusedClause.Deferrable]);
+        }
+
+        return new IndexOptions([.. clauses.Include.Select(Ordinal)], deferral);
+
+        int Ordinal(Identifier name) => columns.FirstOrDefault(column => column.Name == name.Name && !column.IsHidden)?.Ordinal
+            ?? throw new DbException(SqlStates.UndefinedColumn, $"column \"{name}\" does not exist", position: name.Position);
+    }
+
+    /// <summary>The clauses that would make an index like this one.</summary>
+    public static KeyClauses ClausesOf(TableDef table, TableIndex index) =>
+        new([.. index.Options.Include.Select(ordinal => new Identifier(table.Columns[ordinal].Name, 0))], index.Storage.NullsAreEqual, index.Options.Deferral);
+
+    /// <summary>The parts of an index as a statement names them.</summary>
+    public static IndexItem[] ItemsOf(TableDef table, TableIndex index) =>
+        [.. index.Parts.Select(part => new IndexItem(table.Columns[part.Ordinal].Name, null, part.Descending, NullsOrder.Default))];
+
+    /// <summary>Writes the options of an index, and loads the catalog anew.</summary>
+    public static void PutOptions(DdlContext context, TableDef table, uint id, IndexOptions options)
+    {
+        TableExtras extras = context.State.ExtrasOf(table.SpaceId);
+        context.PutExtras(table.SpaceId, extras with { Indexes = extras.Indexes.SetItem(id, options) });
+        context.Reload();
+    }
+
+    /// <summary>The indexes that REINDEX has work with: those whose keys are stored in the rows. 42P01, 3F000.</summary>
+    public static (TableDef Table, TableIndex Index)[] ToReindex(CatalogSnapshot catalog, ReindexStatement statement)
+    {
+        ObjectName name = statement.Name;
+        if (statement.Kind == ObjectKind.Schema && catalog.FindSchema(name.Name) is null)
+        {
+            throw new DbException(SqlStates.InvalidSchemaName, $"schema \"{name}\" does not exist", position: name.Position);
+        }
+
+        bool isMissing = statement.Kind == ObjectKind.Index ? catalog.FindIndex(name.Schema, name.Name) is null
+            : statement.Kind == ObjectKind.Table && catalog.FindRelation(name.Schema, name.Name) is not { Kind: RelationKind.Table };
+        return isMissing ? throw new DbException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist", position: name.Position)
+            : [.. from table in catalog.Relations.OfType<TableDef>() from index in table.ComputedIndexes where IsMeant(table, index) select (table, index)];
+
+        bool IsMeant(TableDef table, TableIndex index) => statement.Kind switch
+        {
+            ObjectKind.Index => index == catalog.FindIndex(name.Schema, name.Name)!.Value.Index,
+            ObjectKind.Table => table == catalog.FindRelation(name.Schema, name.Name),
+            ObjectKind.Schema => table.SchemaOid == catalog.FindSchema(name.Name)!.Oid,
+            _ => !catalog.SchemaOf(table).IsTemporary,
+        };
+    }
+
+    /// <summary>Computes the stored keys anew; 42501 unless the user may make indexes on their tables, 23505.</summary>
+    public static void Reindex(DdlContext context, ReindexStatement statement)
+    {
+        context.LockCatalog();
+        foreach ((TableDef table, TableIndex index) in ToReindex(context.Catalog, statement))
+        {
+            context.Gate.Require(AccessCommand.CreateIndex, table);
+            KeyFields.Refill(context, table, index);
+        }
+    }
+
+    /// <summary>Makes the index; gives its id.</summary>
+    public static uint Add(DdlContext context, TableDef table, string name, bool isUnique, IReadOnlyList<IndexPart> parts, KeyClauses? clauses, IndexDefinition? definition = null)
+    {
+        context.CheckFree(name);
+        context.Writer.LockTable(table.SpaceId, TableLockMode.ShareWrite);
+        if (isUnique)
+        {
+            context.CheckKey(table, parts);
+            context.NeedRows(table);
+        }
+
+        uint id = table.NextIndexId;
+        IndexOptions options = OptionsOf(context, table.Columns, clauses, canDefer: table.Spread is null || table.Tier == context.HomeTier);
+        context.PutIndex(table.SpaceId, id, name, isUnique, parts, table.Columns, clauses is { NullsAreEqual: true }, definition?.Predicate is not null);
+        if (options.Deferral != Deferral.None)
+        {
+            // the unique index has checked the rows that are there
+            context.DeleteIndex(table.SpaceId, id);
+            context.PutIndex(table.SpaceId, id, name, false, parts, table.Columns, clauses!.NullsAreEqual);
+        }
+
+        if (clauses is not null || definition is not null)
+        {
+            PutOptions(context, table, id, options with { Definition = definition });
+        }
+
+        return id;
+    }
+}

@@ -1,0 +1,201 @@
+using Picodata.Core;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Plans;
+using Picodata.Sql.Types;
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>
+/// Hidden fields of a table's rows that hold what its partial and expression indexes are ordered by. Storage, replicas and Tarantool see
+/// plain indexes over them. Every write computes them, as it does generated columns.
+///
+/// 1. Each expression has a field. A partial index has one more, its first part: true in the rows of the predicate, else NULL.
+///    A key with NULL there is never a duplicate.
+/// 2. They stand behind the columns, so that attribute numbers have no gaps: a new column takes the place of the first of them.
+/// 3. A field that no index has as a part is spare. It holds NULL or old values of its type, and the next index or column takes it.
+/// </summary>
+internal static class KeyFields
+{
+    private const byte Nil = 0xc0;
+
+    /// <summary>The ordinal that a new column gets.</summary>
+    public static int EndOfColumns(TableDef table)
+    {
+        int end = table.Columns.Count;
+        while (end > 0 && table.Columns[end - 1].IsKeyField)
+        {
+            end--;
+        }
+
+        return end;
+    }
+
+    /// <summary>Gives the table the fields of a new index, and fills them. Returns the index's parts; the catalog is loaded anew.</summary>
+    public static IReadOnlyList<IndexPart> Add(DdlContext context, TableDef table, IndexDefinition definition, IndexExpressions expressions, CodeOwner owner)
+    {
+        context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+        context.ReadRows(table);
+        List<ColumnDef> columns = [.. table.Columns];
+        var spare = new Queue<ColumnDef>(columns.Where(column => column.IsKeyField && IndexOver(table, column.Ordinal) is null));
+        List<IndexPart> parts = definition.Predicate is null ? [] : [new IndexPart(Take(SqlType.Bool), false)];
+        parts.AddRange(definition.Keys.Select((key, i) => new IndexPart(key.Text is null ? key.Ordinal : Take(expressions.Keys[i].Type), key.Descending)));
+        context.PutTable(table, table.Name, columns);
+        context.Reload();
+        Fill(context, context.Catalog.FindTableBySpace(table.SpaceId)!, parts, expressions, owner);
+        context.Reload();
+        return parts;
+
+        int Take(SqlType type)
+        {
+            if (spare.TryDequeue(out ColumnDef? free))
+            {
+                columns[free.Ordinal] = Field(free.Ordinal, type);
+                return free.Ordinal;
+            }
+
+            columns.Add(Field(columns.Count, type));
+            return columns.Count - 1;
+        }
+    }
+
+    /// <summary>Computes the fields of an index anew in all rows: a function may give other values than it did.</summary>
+    public static void Refill(DdlContext context, TableDef table, TableIndex index)
+    {
+        context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+        context.ReadRows(table);
+        context.DeleteIndex(table.SpaceId, index.Storage.Id);
+        context.Reload();
+        Fill(context, table, index.Parts, index.Expressions!.Value, PartitionIndexes.OwnerOf(context.Catalog, table, index.Name));
+        context.PutIndex(index, index.Name, table.Columns);
+        context.Reload();
+    }
+
+    /// <summary>Writes the table with a new column at <see cref="EndOfColumns"/>, which is NULL in all rows.</summary>
+    public static void PutColumn(DdlContext context, TableDef table, ColumnDef column)
+    {
+        List<ColumnDef> columns = [.. table.Columns];
+        if (column.Ordinal == columns.Count)
+        {
+            context.PutTable(table, table.Name, [.. columns, column]);
+            return;
+        }
+
+        context.ReadRows(table);
+        (int from, int to) = (column.Ordinal, columns.Count);
+        TableIndex? index = IndexOver(table, from);
+        if (index is not null)
+        {
+            context.DeleteIndex(table.SpaceId, index.Storage.Id);
+            columns.Add(Field(to, columns[from].Type));
+        }
+
+        context.Reload();
+        Rewrite(context, table, index is null ? [from] : [from, to], (tuple, output) =>
+        {
+            output.WriteNil();
+            output.WriteRaw(FieldOf(tuple, from));
+        });
+        columns[from] = column;
+        context.PutTable(table, table.Name, columns);
+        if (index is not null)
+        {
+            IndexPart[] parts = [.. index.Parts.Select(part => part.Ordinal == from ? part with { Ordinal = to } : part)];
+            context.PutIndex(table.SpaceId, index.Storage.Id, index.Storage.Name, index.IsUnique, parts, columns, index.Storage.NullsAreEqual, index.IsPartial);
+        }
+    }
+
+    private static TableIndex? IndexOver(TableDef table, int ordinal) => table.Indexes.FirstOrDefault(index => index.Parts.Any(part => part.Ordinal == ordinal));
+
+    /// <summary>Its format is <c>any</c>, so that every state of the rows fits while they are filled. The index demands the type.</summary>
+    private static ColumnDef Field(int ordinal, SqlType type) => new($"{ColumnDef.KeyFieldPrefix}{ordinal + 1}........", NarrowIntegers.Wide(type))
+    {
+        Ordinal = ordinal,
+        IsHidden = true,
+        FieldType = FieldType.Any,
+    };
+
+    private static void Fill(DdlContext context, TableDef table, IReadOnlyList<IndexPart> parts, IndexExpressions expressions, CodeOwner owner)
+    {
+        var read = new List<int>();
+        (int Ordinal, BoundExpression Value)[] fields = [.. expressions.Map(e => ExpressionRewriter.Rewrite(e, AsParameter)).Fields(table, parts).OrderBy(field => field.Ordinal)];
+        ExecutablePlan plan = ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [.. fields.Select(field => new PlanOutput("key", field.Value))]));
+        using var execution = new DdlExecution(context, owner);
+        RowDecoder decoder = RowDecoder.InPlace(table, read);
+        ColumnCodec[] codecs = [.. fields.Select(field => TableCodecs.Of(table.Columns[field.Ordinal]))];
+        Rewrite(context, table, [.. fields.Select(field => field.Ordinal)], (tuple, output) =>
+        {
+            var row = new Datum[table.Columns.Count];
+            decoder.Decode(tuple, row);
+            execution.Context.Parameters = row;
+            using RowSource keys = plan.Execute(execution.Context).Rows!;
+            keys.MoveNext();
+            for (int i = 0; i < codecs.Length; i++)
+            {
+                codecs[i].Write(keys.Current[i], output);
+            }
+        });
+
+        BoundExpression? AsParameter(BoundExpression node)
+        {
+            if (node is not BoundColumn column)
+            {
+                return null;
+            }
+
+            read.Add(column.Column);
+            return new BoundParameter(column.Column, column.Type);
+        }
+    }
+
+    /// <summary>Gives some fields of all rows new values. No trigger fires and no constraint is asked: the columns stay as they are.</summary>
+    /// <param name="ordinals">In ascending order.</param>
+    /// <param name="compute">Writes a row's new values one after the other.</param>
+    private static void Rewrite(DdlContext context, TableDef table, int[] ordinals, Action<ReadOnlySpan<byte>, MsgPackWriter> compute)
+    {
+        var (values, changed, key) = (new MsgPackWriter(), new MsgPackWriter(), new MsgPackWriter());
+        using IndexCursor cursor = context.Transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, false);
+        while (cursor.MoveNext())
+        {
+            context.Evaluation.ThrowIfCancelled();
+            values.Clear();
+            compute(cursor.Current, values);
+            if (!TryChange(cursor.Current, ordinals, values.WrittenSpan, changed))
+            {
+                continue;
+            }
+
+            key.Clear();
+            key.WriteArrayHead(table.PrimaryIndex!.Parts.Count);
+            foreach (IndexPart part in table.PrimaryIndex.Parts)
+            {
+                key.WriteRaw(FieldOf(cursor.Current, part.Ordinal));
+            }
+
+            SystemWriter.Check(context.Transaction.Update(table.SpaceId, key.WrittenSpan, changed.WrittenSpan));
+        }
+    }
+
+    /// <summary>Writes the tuple with the values in their fields; false when it has them already.</summary>
+    private static bool TryChange(ReadOnlySpan<byte> tuple, int[] ordinals, ReadOnlySpan<byte> values, MsgPackWriter output)
+    {
+        var old = new MsgPackReader(tuple);
+        var given = new MsgPackReader(values);
+        int present = old.ReadArrayHead(), count = Math.Max(present, ordinals[^1] + 1);
+        bool differs = false;
+        output.Clear();
+        output.WriteArrayHead(count);
+        for (int i = 0; i < count; i++)
+        {
+            ReadOnlySpan<byte> was = i < present ? old.ReadRaw() : [Nil];
+            ReadOnlySpan<byte> now = ordinals.Contains(i) ? given.ReadRaw() : was;
+            differs |= !now.SequenceEqual(was);
+            output.WriteRaw(now);
+        }
+
+        return differs;
+    }
+
+    private static ReadOnlySpan<byte> FieldOf(ReadOnlySpan<byte> tuple, int ordinal) => new TupleReader(tuple).Raw(ordinal) is { IsEmpty: false } field ? field : [Nil];
+}

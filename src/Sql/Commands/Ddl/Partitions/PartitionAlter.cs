@@ -1,0 +1,180 @@
+using Picodata.Core;
+using Picodata.Sql.Deparsing;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.SystemViews;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>One action of ALTER TABLE in a tree of partitions: it is run on each table that it concerns, so that they keep the same columns and constraints.</summary>
+/// <param name="named">The table that the statement names, before the action.</param>
+/// <param name="isOnly">ONLY was said, and there are partitions to leave out.</param>
+internal sealed class PartitionAlter(DdlContext context, Partition named, bool isOnly)
+{
+    private TableDef Table => named.Table;
+
+    private IEnumerable<TableDef> Below => named.Tree.Skip(1).Select(partition => partition.Table);
+
+    /// <summary>False when the statement has nothing to do with partitions.</summary>
+    public static bool TryRun(DdlContext context, TableDef table, AlterTableStatement statement)
+    {
+        if (!table.IsInTree && !statement.Actions.Any(action => action is AttachAction or DetachAction))
+        {
+            return false;
+        }
+
+        PartitionDdl.Lock(context, table);
+        foreach (AlterAction action in statement.Actions.OrderBy(action => action is AddConstraintAction { Constraint: TableForeignKey }))
+        {
+            table = context.Catalog.FindTableBySpace(table.SpaceId)!;
+            switch (action)
+            {
+                case AttachAction attach:
+                    PartitionDdl.Attach(context, table, attach);
+                    break;
+                case DetachAction detach:
+                    PartitionDdl.Detach(context, table, detach);
+                    break;
+                default:
+                    Partition named = context.Catalog.PartitionOf(table) ?? throw new DbException(SqlStates.InvalidObjectDefinition, $"table \"{table.Name}\" is not partitioned");
+                    new PartitionAlter(context, named, statement.Name.IsOnly && named.Children.Count > 0).Run(action);
+                    break;
+            }
+        }
+
+        PartitionIndexes.Settle(context, table);
+        return true;
+    }
+
+    /// <summary>True when the table's partition key reads the column.</summary>
+    public static bool IsInKey(TableDef table, string column) =>
+        table.PartitionKey is { } key && (key.Keys.Any(part => part.Text is null && table.Columns[part.Ordinal].Name == column) || key.Reads(column));
+
+    private void Run(AlterAction action)
+    {
+        if (named.Parent is not null)
+        {
+            PartitionRules.CheckOnPartition(named, action);
+        }
+
+        PartitionRules.CheckOnParent(named, action, isOnly);
+        switch (action)
+        {
+            case DropColumnAction or AlterTypeAction or RenameColumnAction or DropExpressionAction when !IsSkipped(action):
+                // views over a partition are bound while the root has the column still
+                RunOn(named.Tree.Reverse().Select(partition => partition.Table), action);
+                break;
+            case AlterDefaultAction or AlterNotNullAction when !isOnly:
+                RunOn(Below.Prepend(Table), action);
+                break;
+            case DropConstraintAction { Constraint: var name } when IsCheck(name):
+                RunOn(Below.Prepend(Table), action);
+                break;
+            case RenameConstraintAction { Constraint: var name } when IsCheck(name):
+                RunOn(Below.Prepend(Table), action);
+                break;
+            case ValidateConstraintAction { Constraint: var name } when IsCheck(name):
+                RunOn(Below.Prepend(Table), action);
+                break;
+            case DropConstraintAction drop:
+                DropKey(drop);
+                break;
+            default:
+                RunOn([Table], action);
+                PassDown(action);
+                break;
+        }
+
+        CheckRows(action as AlterTypeAction);
+    }
+
+    private bool IsCheck(string name) => Table.Checks.Any(check => check.Name == name);
+
+    /// <summary>Its notice is told once.</summary>
+    private bool IsSkipped(AlterAction action) => action is DropColumnAction drop && Table.FindColumn(drop.Column) < 0;
+
+    private void RunOn(IEnumerable<TableDef> tables, AlterAction action)
+    {
+        foreach (TableDef table in tables)
+        {
+            context.Evaluation.ThrowIfCancelled();
+            AlterTable.RunOn(context, table, action);
+        }
+    }
+
+    private void DropKey(DropConstraintAction drop)
+    {
+        TableIndex? key = ClientView.IndexesOf(Table).FirstOrDefault(index => index.Name == drop.Constraint && ClientView.IsConstraint(Table, index));
+        foreach ((TableDef table, TableIndex index) in key is null ? [] : PartitionIndexes.Below(named, key))
+        {
+            RunOn([table], drop with { Constraint = index.Name });
+        }
+
+        RunOn([Table], drop);
+    }
+
+    /// <summary>Gives the partitions the columns, checks and keys that the action has added.</summary>
+    private void PassDown(AlterAction action)
+    {
+        if (action is not (AddColumnAction or AddConstraintAction))
+        {
+            return;
+        }
+
+        Partition changed = PartitionDdl.Now(context, Table);
+        PartitionIndexes.CheckUniqueKeys(changed);
+        if (isOnly)
+        {
+            return;
+        }
+
+        if (action is AddColumnAction add && Table.FindColumn(add.Column.Name) < 0)
+        {
+            RunOn(Below, new AddColumnAction(TableLike.Column(context, changed.Table, changed.Table.Columns[changed.Table.FindColumn(add.Column.Name)], PartitionDdl.Inherited(Table)), false));
+        }
+
+        foreach (CheckDef check in changed.Table.Checks.Where(check => !IsCheck(check.Name)))
+        {
+            string text = context.Catalog.Shown(check.Text);
+            RunOn(
+                Below.Where(table => !table.Checks.Any(own => own.Name == check.Name && PartitionFit.MeanTheSame(context, table, own.Text, check.Text))),
+                new AddConstraintAction(new TableCheck(SqlParser.ParseExpression(text), text, check.IsNotValid) { Name = check.Name }));
+        }
+
+        foreach (string index in ClientView.IndexesOf(changed.Table).Select(index => index.Name).Except(ClientView.IndexesOf(Table).Select(index => index.Name)))
+        {
+            PartitionIndexes.PassDown(context, Table, index);
+        }
+    }
+
+    /// <summary>An action on a partition has looked at its empty space: what partitions demand beyond the root is proved here. 23502, 23503, 23514.</summary>
+    /// <param name="conversion">Null unless the action has changed values.</param>
+    private void CheckRows(AlterTypeAction? conversion)
+    {
+        foreach ((Partition old, Partition now) in named.Tree.Zip(PartitionDdl.Now(context, Table).Tree).Where(pair => pair.Second is { IsLeaf: true }))
+        {
+            (TableDef table, TableDef root) = (now.Table, now.Root.Table);
+            foreach (ColumnDef column in SystemScan.ColumnsOf(table).Where(column => !column.IsNullable && root.Columns[now.RootOrdinal(column.Ordinal)].IsNullable))
+            {
+                if ((old.Table.Columns[column.Ordinal].IsNullable || column.Name == conversion?.Column) && PartitionContent.HasRow(context, now.Reached, Parse($"{Identifiers.Quote(column.Name)} IS NULL")))
+                {
+                    throw AlterTable.HasNulls(table, column.Name);
+                }
+            }
+
+            foreach (CheckDef check in table.Checks.Where(check => !check.IsNotValid && !root.Checks.Any(other => other.Name == check.Name && !other.IsNotValid)))
+            {
+                if ((conversion is not null || !old.Table.Checks.Any(other => other.Text == check.Text && !other.IsNotValid)) && PartitionContent.HasRow(context, now.Reached, new NotExpr(Parse(check.Text))))
+                {
+                    throw TableRewrite.Violated(table, check.Name);
+                }
+            }
+
+            foreach (ForeignKey key in table.ForeignKeys.Where(key => key.Columns.Any(ordinal => table.Columns[ordinal].Name == conversion?.Column)))
+            {
+                ForeignKeyDdl.Prove(context, key, readsRows: !key.IsNotValid);
+            }
+        }
+
+        static Expr Parse(string text) => SqlParser.ParseExpression(text);
+    }
+}

@@ -1,0 +1,51 @@
+using Picodata.Sql.Deparsing;
+using Picodata.Storage;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>Defaults, checks and views whose texts name a sequence.</summary>
+internal static class SequenceDependents
+{
+    /// <summary>Before the sequence goes: they go too with CASCADE, else 2BP01.</summary>
+    /// <param name="dropped">Oid of a table that goes with it; 0 for none.</param>
+    public static void Drop(DdlContext context, SequenceDef sequence, bool isCascade, uint dropped = 0)
+    {
+        string what = $"sequence {sequence.Name}";
+        foreach (uint oid in context.Catalog.Relations.Where(relation => relation is ViewDef view && Names(context, view.Text, sequence)).Select(view => view.Oid).ToArray())
+        {
+            if (context.Catalog.FindRelation(oid) is { } view)
+            {
+                Ask($"view {view.Name}", isCascade);
+                DropDdl.Cascade(context, view);
+                context.Reload();
+            }
+        }
+
+        foreach (TableDef found in context.Catalog.Relations.OfType<TableDef>().Where(table => table.Oid != dropped
+            && table.Columns.Select(column => column.DefaultText).Concat(table.Checks.Select(check => check.Text)).Any(text => Names(context, text, sequence))))
+        {
+            // the statement may have changed it already
+            context.Reload();
+            var table = (TableDef)context.Catalog.FindRelation(found.Oid)!;
+            ColumnDef[] columns = [.. table.Columns.Where(column => Names(context, column.DefaultText, sequence))];
+            CheckDef[] checks = [.. table.Checks.Where(check => Names(context, check.Text, sequence))];
+            Array.ForEach(columns, column => Ask($"default value for column {column.Name} of table {table.Name}", isCascade && column is { Identity: IdentityKind.None, IsHidden: false }));
+            Array.ForEach(checks, check => Ask($"constraint {check.Name} on table {table.Name}", isCascade));
+            context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
+            context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { Checks = [.. table.Checks.Except(checks)] });
+            context.PutTable(table, table.Name, [.. table.Columns.Select(column => columns.Contains(column) ? column with { DefaultText = null } : column)]);
+        }
+
+        void Ask(string dependent, bool mayGo)
+        {
+            if (!mayGo)
+            {
+                throw DropDdl.Depends(what, $"{dependent} depends on {what}");
+            }
+        }
+    }
+
+    private static bool Names(DdlContext context, string? text, SequenceDef sequence) =>
+        text is not null && text.Contains(sequence.Name.Split('"', '\'')[0], StringComparison.OrdinalIgnoreCase)
+        && TextNames.In(text).Any(name => name.Kind == NameKind.Relation && name.Name == sequence.Name && TextNames.Resolve(context.Catalog.OfTexts, name)?.Oid == sequence.SchemaOid);
+}

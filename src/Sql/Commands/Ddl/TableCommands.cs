@@ -1,0 +1,101 @@
+using Picodata.Core;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>The commands on tables that do more than change the catalog: CREATE TABLE [AS], TRUNCATE and REINDEX.</summary>
+internal sealed class TableCommands(
+    ICommandTransaction transaction, EvaluationContext evaluation, PendingNotices notices, ISpreadStatements spread,
+    IStatementRunner runner, IWriteChecks checks, DdlRunner ddl)
+{
+    public ValueTask<string> CreateAsync(CreateTableStatement create) =>
+        ddl.RunAsync(create, "CREATE TABLE", context => Create(context, create));
+
+    public async ValueTask<string> CreateAsAsync(
+        CreateTableStatement create, Query query, VariableBindings? variables = null, Datum[]? values = null)
+    {
+        IReadOnlyList<ResultColumn> columns = new Binder(transaction.Catalog.Catalog, FunctionTable.BuiltIn, evaluation, null,
+            new BindOptions { Variables = variables }).Bind(new QueryStatement(query)).ResultColumns!;
+        if (create.Columns.Count > columns.Count)
+        {
+            throw new DbException(
+                SqlStates.SyntaxError, "too many column names were specified", position: create.Columns[columns.Count].Position);
+        }
+
+        var definitions = new List<ColumnDefinition>();
+        for (int i = 0; i < columns.Count; i++)
+        {
+            TypeName written = ColumnTypes.Written(columns[i].Type, columns[i].TypeModifier);
+            definitions.Add(new ColumnDefinition(i < create.Columns.Count ? create.Columns[i].Name : columns[i].Name, written, []));
+        }
+
+        TableDef? made = null;
+        await ddl.RunAsync(create, "",
+            context => made = Create(context, create with { AsQuery = null, Columns = definitions }, isFilled: true)).ConfigureAwait(false);
+        if (made is null || create.WithNoData)
+        {
+            return "CREATE TABLE AS";
+        }
+
+        var fill = new InsertStatement(new ObjectName([made.Schema, made.Name]), null, [], query) { NewTable = made.Oid };
+        UtilityResult inserted =
+            await runner.CollectAsync(new PlannedStatement(fill, [], null) { Variables = variables }, values ?? []).ConfigureAwait(false);
+        return "SELECT " + inserted.Tag["INSERT 0 ".Length..];
+    }
+
+    /// <summary>If there are triggers, a separate statement finds and locks the tables first.</summary>
+    public async ValueTask<string> TruncateAsync(TruncateStatement truncate)
+    {
+        var pending = new PendingTriggers(evaluation, runner.Memory);
+        await spread.FixMomentAsync().ConfigureAwait(false);
+        if (transaction.Catalog.Catalog.StoredRoutines.Triggers.Any(trigger => trigger.Kind.HasFlag(TriggerKind.Truncate)))
+        {
+            List<TableDef> tables = [];
+            int told = notices.Count;
+            await ddl.RunAsync(truncate, "", context => tables = KeyDependents.ToTruncate(context, truncate)).ConfigureAwait(false);
+            notices.Truncate(told);
+            await runner.ReachCalls;
+            tables.ForEach(table => TableTriggers.Of(table)?.Begin(TriggerKind.Truncate, [], pending));
+        }
+
+        await ddl.RunAsync(truncate, "", context => DropDdl.Truncate(context, truncate)).ConfigureAwait(false);
+        if (pending.OfStatement.Count > 0)
+        {
+            await checks.FireAfterAsync(pending).ConfigureAwait(false);
+        }
+
+        return "TRUNCATE TABLE";
+    }
+
+    public ValueTask<string> ReindexAsync(ReindexStatement reindex)
+    {
+        if (IndexDdl.ToReindex(transaction.Catalog.Catalog, reindex).Length > 0)
+        {
+            return ddl.RunAsync(reindex, "REINDEX", context => IndexDdl.Reindex(context, reindex));
+        }
+
+        notices.Tell(UnusedClauses.Notices[UnusedClause.Reindex]);
+        return new ValueTask<string>("REINDEX");
+    }
+
+    /// <summary>Returns the new table if the rest of the statement or of the transaction needs it; otherwise null.</summary>
+    private TableDef? Create(DdlContext context, CreateTableStatement create, bool isFilled = false)
+    {
+        if (!CreateTable.Run(context, create) || !(isFilled || create.OnCommit == "drop"))
+        {
+            return null;
+        }
+
+        context.Reload();
+        var made = (TableDef)context.Catalog.RelationIn(context.Schema.Oid, create.Name.Name)!;
+        if (create.OnCommit == "drop")
+        {
+            transaction.DropAtCommit.Add(made.SpaceId);
+        }
+
+        return made;
+    }
+}

@@ -1,0 +1,39 @@
+using Picodata.Storage;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>Restores an enum, a domain or a composite type.</summary>
+internal sealed class TypeRestore : KindRestore<UserType>
+{
+    /// <summary>Labels and checks take the ids after that of their type.</summary>
+    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous)
+    {
+        TypeRow past = DefinitionOf(one).Row;
+        return TypeRow.OidOf(TypeDdl.NewIds(context, 1 + past.Labels.Count + past.Checks.Count));
+    }
+
+    public override uint? Match(CatalogSnapshot present, SchemaDef schema, CatalogObject one, Relocation places, RestoreReport report) =>
+        present.Types.Find(schema.Oid, one.OwnName) is { } now && TypeFit.Fits(DefinitionOf(one).Row, now.Row, places)
+            ? now.Type.Oid
+            : null;
+
+    /// <summary>Labels keep their keys and attributes their positions: stored values depend on them.</summary>
+    public override void Write(RestoreOutput target, RestoredObject one)
+    {
+        (Relocation places, TypeRow past) = (target.Places, DefinitionOf(one.Past).Row);
+        uint id = (one.Oid - TypeRow.OidOf(0)) / (TypeRow.OidOf(1) - TypeRow.OidOf(0)), next = id;
+        TypeRow row = past with
+        {
+            Id = id,
+            SchemaOid = one.Schema!.Oid,
+            Name = one.Name,
+            Owner = target.Rights.Owner(past.Owner),
+            Labels = [.. past.Labels.Select(label => label with { Id = ++next })],
+            Base = places.StoredType(past.Base),
+            DefaultText = places.Text(past.DefaultText),
+            Checks = [.. past.Checks.Select(check => new DomainCheck(++next, check.Check with { Text = places.Text(check.Check.Text) }))],
+            Attributes = [.. past.Attributes.Select(attribute => attribute with { Type = places.StoredType(attribute.Type) })],
+        };
+        target.Context.Writer.Insert(SystemSpaces.Schema, row.ToRow());
+    }
+}

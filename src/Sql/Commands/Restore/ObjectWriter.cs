@@ -1,0 +1,48 @@
+namespace Picodata.Sql.Commands;
+
+/// <summary>
+/// Writes the rows of the catalog for restored objects, each through its <see cref="KindRestore"/>, and reports them.
+/// Parts that tie two objects together are left to <see cref="LinkedParts"/>.
+/// </summary>
+internal sealed class ObjectWriter(DdlContext context, Relocation places, RestoredRights rights, RestoreReport report)
+{
+    public void Write()
+    {
+        var output = new RestoreOutput(context, places, rights, report);
+
+        // names in the files are made from the loaded databases and schemas, and views need their types loaded
+        foreach (IGrouping<RestoreStage, RestoredObject> stage in places.Restored.GroupBy(one => KindRestore.Of(one.Past).Stage)
+            .OrderBy(stage => stage.Key))
+        {
+            foreach (RestoredObject one in stage)
+            {
+                context.Evaluation.ThrowIfCancelled();
+                KindRestore.Of(one.Past).Write(output, one);
+            }
+
+            context.Reload();
+        }
+
+        Dictionary<uint, CatalogObject> written = CatalogListing.Of(context.State).Where(one => one.Kind.Scope == KindScope.Whole)
+            .ToDictionary(one => one.Oid);
+        foreach (RestoredObject one in places.Restored)
+        {
+            Tell(one.Past, written[one.Oid]);
+        }
+    }
+
+    private void Tell(CatalogObject past, CatalogObject now)
+    {
+        // the rows of a partition are counted with its topmost table
+        uint space = (past.Definition as TableDef)?.SpaceId ?? 0;
+        RestoreLine line = past.Kind == CatalogKind.Table
+            ? new(RestoreLine.Table, past.Name, space, CatalogOids.SpaceOf(now.Oid))
+            : new(RestoreLine.Object, past.Kind.Name, space);
+        report.Add(line with { Name = now.Name });
+
+        if (KindRestore.Of(past).IsAudited)
+        {
+            context.Audit(past.Kind, "create", "created", now.OwnName);
+        }
+    }
+}

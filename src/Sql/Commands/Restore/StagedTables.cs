@@ -1,0 +1,85 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Storage;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>
+/// Creates the spaces that receive restored rows. A staged table has the field types, the indexes and the distribution of the
+/// final one, so that no row moves and no index is built when it gets its definition. It names no other object of the catalog.
+/// </summary>
+internal static class StagedTables
+{
+    /// <summary>Returns the staged spaces by the spaces of the past.</summary>
+    /// <param name="isPlaced">A table of another tier than the home's gets its buckets there.</param>
+    public static Dictionary<uint, uint> Create(DdlContext context, RestoreRoots roots, bool isPlaced)
+    {
+        var staged = new Dictionary<uint, uint>();
+        var names = new HashSet<string>();
+        foreach ((TableDef table, ObjectWish wish) in roots.Tables)
+        {
+            context.Evaluation.ThrowIfCancelled();
+            string name = WaitingTables.Prefix + (table.PartitionLink is null ? wish.To.Table ?? table.Name : table.Name);
+            context.SchemaForNew(new ObjectName([name]), CatalogKind.Table, isTemporary: true);
+            staged[table.SpaceId] = Create(context, table, context.FreeName(name, names));
+        }
+
+        context.Reload();
+        foreach (TableDef table in staged.Values.Select(space => context.Catalog.FindTableBySpace(space)!))
+        {
+            if (isPlaced && table.Spread is { } spread && table.Tier != context.HomeTier
+                && !context.Shards!.TryPlace(context.Transaction, spread))
+            {
+                throw new TierUnclaimedException(table.Tier);
+            }
+        }
+
+        return staged;
+    }
+
+    private static uint Create(DdlContext context, TableDef table, string name)
+    {
+        uint id = context.NewSpaceId();
+        Distribution distribution = DistributionOf(context, table);
+        ColumnDef[] columns = [.. table.Columns.Select(column => Bare(column, distribution.Columns.Contains(column.Ordinal)))];
+        context.Writer.Insert(
+            SystemSpaces.Space, SpaceRows.Space(id, context.PutName(CatalogOids.Table(id), name), table.IsUnlogged, columns));
+        context.PutPicoTable(id, name, distribution, columns, UserCatalog.Admin, table.IsUnlogged);
+        foreach (IndexDef index in table.Space.Indexes)
+        {
+            context.Writer.Insert(
+                SystemSpaces.Index, RowEdit.With(index.Tuple, (0, SystemRows.Of(id)), (2, SystemRows.Of($"{id}_{index.Id}"))));
+        }
+
+        context.PutExtras(id, new TableExtras { AwaitedBackup = "" });
+        return id;
+    }
+
+    /// <summary>
+    /// A table whose rows have to stay together is staged at the home without a distribution key, so that no bucket moves.
+    /// </summary>
+    private static Distribution DistributionOf(DdlContext context, TableDef table)
+    {
+        if (table.Distribution.Kind != DistributionKind.ShardedByColumns)
+        {
+            return table.Distribution;
+        }
+
+        TableTier tier = context.Tiers.FirstOrDefault(one => one.Name == table.Tier && one is { BucketCount: > 0, HasInstances: true })
+            ?? context.Tiers.First(one => one.IsDefault);
+        return table.Spread is null
+            ? table.Distribution with { Columns = [], Tier = context.HomeTier }
+            : table.Distribution with { Tier = tier.Name };
+    }
+
+    /// <summary>
+    /// The types of users may not exist yet. An enum is stored as bytes; any other column of such a type is staged as a dropped one.
+    /// </summary>
+    private static ColumnDef Bare(ColumnDef column, bool distributes)
+    {
+        ColumnDef bare = column with { DefaultText = null, GeneratedText = null, Identity = IdentityKind.None, Domain = null };
+        return UserType.Of(column.Type) is null ? bare
+            : distributes ? bare with { Type = SqlType.Bytea }
+            : bare with { Name = $"{ColumnDef.DroppedPrefix}{column.Ordinal + 1}........", IsHidden = true };
+    }
+}

@@ -1,0 +1,72 @@
+using System.Globalization;
+using Picodata.Core;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Parsing;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>
+/// Works out <c>sql_motion_row_max</c> and <c>sql_vdbe_opcode_max</c> for a statement. The statement's option comes first,
+/// then the session's setting, then the cluster's. A value that is still at its default limits nothing.
+/// </summary>
+internal sealed class StatementLimits(SessionSettings settings, ICommandTransaction transaction, bool isAdminSocket)
+{
+    /// <summary>The limit of statements without options, and what it was worked out from.</summary>
+    private (int Settings, CatalogState? Catalog, long Steps) usualSteps;
+
+    public (long Max, bool IsWished) LimitOf(string name, Statement statement, Datum[] parameters)
+    {
+        if (StatementOptions.Limit(name, statement, parameters) is { } own)
+        {
+            return (own, true);
+        }
+
+        // Backups and restores read whole tables through sessions like the admin console's.
+        bool isExempt = isAdminSocket && name == StatementOptions.OpcodeMax;
+        long standard = SystemParameter.Find(name).DefaultValue.AsInt;
+        long ofSession = long.Parse(settings.Get(name), CultureInfo.InvariantCulture);
+        long max = ofSession != standard || isExempt ? ofSession : transaction.Catalog.Config.Integer(name);
+        return (max, max != standard);
+    }
+
+    public MotionLimit MotionLimitOf(Statement statement, Datum[] parameters)
+    {
+        (long max, bool isWished) = LimitOf(StatementOptions.MotionRowMax, statement, parameters);
+        return new MotionLimit(max, isWished);
+    }
+
+    /// <summary>Steps that one run of the plan may take; 0 for any number.</summary>
+    public long StepLimitOf(CachedPlan plan, Datum[] parameters)
+    {
+        bool isUsual = plan.Statement.OptionClause.Count == 0;
+        if (isUsual && usualSteps.Settings == settings.Version && ReferenceEquals(usualSteps.Catalog, plan.Catalog))
+        {
+            return usualSteps.Steps;
+        }
+
+        long steps = LimitOf(StatementOptions.OpcodeMax, plan.Statement, parameters) is (var max, true) ? max : 0;
+        if (isUsual)
+        {
+            usualSteps = (settings.Version, plan.Catalog, steps);
+        }
+
+        return steps;
+    }
+
+    /// <summary>
+    /// Applies the statement's own row limit to what it inserts into sharded tables or returns from them. The option counts rows wherever
+    /// they are, so one instance gives the same outcome as a larger cluster.
+    /// </summary>
+    public static StatementOutcome LimitRows(CachedPlan plan, Datum[] parameters, StatementOutcome outcome)
+    {
+        if (StatementOptions.Limit(StatementOptions.MotionRowMax, plan.Statement, parameters) is not { } max
+            || !plan.Bound.Accesses.Any(access => access.Relation is TableDef { Distribution.Kind: DistributionKind.ShardedByColumns }))
+        {
+            return outcome;
+        }
+
+        var limit = new MotionLimit(max, IsWished: true);
+        limit.Check(plan.Bound is BoundInsert ? outcome.AffectedRows : 0);
+        return outcome.Rows is { } rows ? new StatementOutcome(null, outcome.AffectedRows, limit.Count(rows)) : outcome;
+    }
+}

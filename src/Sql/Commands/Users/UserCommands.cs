@@ -1,0 +1,146 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
+using Picodata.Storage;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>Runs the statements on users, roles, privileges and audit policies in the session's transaction.</summary>
+internal sealed class UserCommands(
+    IInstance instance, ISessionLogin login, ICommandTransaction transaction, SessionSettings settings, SessionIdentity identity,
+    PendingNotices notices, IStatementRights rights, DdlRunner ddl)
+{
+    public async ValueTask<string> RunAsync(Statement statement)
+    {
+        string tag = await ddl.RunAsync(statement, context => RunUsers(context, statement)).ConfigureAwait(false);
+        transaction.HasUserChanges = true;
+        return tag;
+    }
+
+    /// <summary>Locks the users and privileges, and loads their newest state. No other transaction can change them afterwards.</summary>
+    public UserCatalog LockUsers(DdlContext context)
+    {
+        foreach (SystemTable table in (SystemTable[])[PicoSystemTables.User, PicoSystemTables.Privilege])
+        {
+            SystemRows.Lock(context.Transaction, table);
+            if (!context.Transaction.SeesAll(SystemRows.SpaceOf(context.Transaction, table)))
+            {
+                throw transaction.Isolation != IsolationLevel.ReadCommitted
+                    ? new DbException(
+                        SqlStates.SerializationFailure, "users were changed since the transaction began to read",
+                        hint: "run the transaction again")
+                    : new LockWaitException(Task.CompletedTask);
+            }
+        }
+
+        return UserCatalog.Load(context.Transaction);
+    }
+
+    /// <summary>Runs <c>AUDIT POLICY dml_default BY user</c>. <c>EXCEPT</c> turns the policy off for the user.</summary>
+    public static string SetAuditPolicy(DdlContext context, AuditPolicyStatement statement)
+    {
+        context.Gate.RequireAdmin(AccessCommand.AuditPolicy, "Audit policy");
+        if (statement.Policy != UserCatalog.AuditPolicyName)
+        {
+            throw new DbException(
+                SqlStates.UndefinedObject, $"audit policy \"{statement.Policy}\" does not exist",
+                hint: $"the only audit policy is {UserCatalog.AuditPolicyName}", position: statement.Position);
+        }
+
+        UserEntry target = context.State.Users.Get(statement.User);
+        if (target.IsRole)
+        {
+            throw new DbException(SqlStates.WrongObjectType, $"\"{target.Name}\" is a role: audit policies are for users");
+        }
+
+        UserRows.PutAuditPolicy(context.Transaction, target.Id, !statement.IsExcept);
+        context.Audit(
+            "audit_policy", AuditSeverity.High,
+            $"audit policy `{statement.Policy}` for user `{target.Name}` was turned {(statement.IsExcept ? "off" : "on")}",
+            ("policy", statement.Policy), ("user", target.Name));
+        return "AUDIT POLICY";
+    }
+
+    private string RunUsers(DdlContext context, Statement statement)
+    {
+        UserCatalog current = LockUsers(context);
+        context.Gate = AccessGate.For(statement, current, current.Find(rights.Actor.Id) ?? rights.Actor);
+        var users = new UserStatementContext(context.Transaction, current, rights.Actor.Id, 1)
+        {
+            Gate = context.Gate,
+            Policy = context.State.Config.PasswordPolicy,
+            DefaultMethod = settings.Get("password_encryption") == "md5" ? PasswordMethod.Md5 : PasswordMethod.ScramSha256,
+            Salt = instance.NewSalt,
+            HasLdap = instance.HasLdap,
+            ParseMoment = text => TypeCodec.For(SqlType.TimestampTz).ParseText(text, settings.Types).AsInt,
+            LoginId = login.UserId,
+            SessionUser = identity.Authorized.Name,
+            FindObject = (kind, name) =>
+                FindGrantObject(context, kind, name, (statement as GrantStatement)?.ArgumentTypes.GetValueOrDefault(name)),
+            AllObjects = (kind, schema) => AllObjects(context.Catalog, kind, context.Catalog.GetSchema(schema.Name, schema.Position).Oid),
+            TryGrantOnNamespaces = (granting, grant) => NamespaceGrants.TryRun(context, granting, grant),
+            OwnedObjects = id => OwnedObjects(context, id),
+            Notify = notices.AddUnfiltered,
+            Unlock = instance.Logins.Unlock,
+            Audit = context.Audit,
+        };
+        return statement is DefaultPrivilegesStatement defaults
+            ? DefaultPrivilegeDdl.Alter(context, users, defaults)
+            : UserStatements.Execute(users, statement);
+    }
+
+    private static AccessObject FindGrantObject(DdlContext context, ObjectKind kind, ObjectName name, IReadOnlyList<TypeName>? types)
+    {
+        if (kind is ObjectKind.Type or ObjectKind.Domain)
+        {
+            return TypeDdl.AccessOf(context, name, kind == ObjectKind.Domain);
+        }
+
+        if (kind is ObjectKind.Procedure or ObjectKind.Function or ObjectKind.Routine)
+        {
+            return FunctionChanges.ToGrant(context, kind, name, types);
+        }
+
+        Relation relation = context.Find(name)
+            ?? throw new DbException(SqlStates.UndefinedTable, $"relation \"{name}\" does not exist", position: name.Position);
+        return AccessObject.Of(relation);
+    }
+
+    private static List<AccessObject> AllObjects(CatalogSnapshot catalog, ObjectKind kind, uint schema) =>
+        kind is ObjectKind.Procedure or ObjectKind.Function or ObjectKind.Routine ? [.. FunctionChanges.AllToGrant(catalog, kind, schema)]
+        : [.. catalog.Relations.Where(relation => relation.SchemaOid == schema)
+            .Where(relation => kind == ObjectKind.Sequence ? relation is SequenceDef : relation is ViewDef or TableDef { IsSystem: false })
+            .Select(AccessObject.Of)];
+
+    private static List<string> OwnedObjects(DdlContext context, uint id)
+    {
+        var lines = new List<string>();
+        Add("tables", context.Catalog.AllRelations.Where(relation => relation.Owner == id && relation is TableDef or ViewDef)
+            .Select(relation => relation.StoredName));
+        Add("sequences", context.Catalog.AllRelations.OfType<SequenceDef>()
+            .Where(sequence => sequence.Owner == id && sequence.OwnerTableOid == 0).Select(sequence => sequence.StoredName));
+        Add("types", context.Catalog.Types.All.Where(type => type.Row.Owner == id).Select(type => type.DisplayName));
+        Add("policies",
+            context.Catalog.AllRelations.OfType<TableDef>()
+                .SelectMany(table => table.RowSecurity.Policies.Where(policy => policy.Roles.Contains(id))
+                .Select(policy => $"{policy.Name} on {table.StoredName}")));
+        Add("functions",
+            context.Catalog.StoredRoutines.Functions.Where(function => function.Owner == id).Select(function => function.Name));
+        Add("procedures", context.Catalog.AllRoutines.Where(routine => routine.Owner == id).Select(routine => routine.Name));
+        Add("schemas", context.Catalog.Namespaces.Schemas.Where(schema => schema.Owner == id).Select(schema => schema.Name));
+        Add("databases", context.Catalog.Namespaces.Databases.Where(database => database.Owner == id).Select(database => database.Name));
+        Add("users",
+            context.State.Users.Users.Where(other => other.Owner == id && !other.IsRole && other.Id != id).Select(other => other.Name));
+        Add("roles", context.State.Users.Users.Where(other => other.Owner == id && other.IsRole).Select(other => other.Name));
+        return lines;
+
+        void Add(string kind, IEnumerable<string> names)
+        {
+            string list = string.Join(", ", names.Order(StringComparer.Ordinal));
+            if (list.Length > 0)
+            {
+                lines.Add($"owner of {kind} {list}");
+            }
+        }
+    }
+}

@@ -1,0 +1,246 @@
+using System.Text;
+using Picodata.Core;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Plans;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// Writes planned expressions over the rows of some relations as SQL, for another instance. Values become parameters of their exact types. What was written is read again and must come out as what it was made of: an
+/// expression for which that fails is left to its owner, who computes it at home. So nothing here has to be complete to be right.
+/// </summary>
+/// <param name="isAlone">There will be one relation only, which needs no alias.</param>
+internal sealed class FragmentText(CatalogSnapshot catalog, Func<bool> hasOlderMembers, bool isAlone)
+{
+    private readonly List<FragmentParameter> parameters = [];
+    private readonly List<(BoundRange Range, string Name)> relations = [];
+    private readonly List<VirtualTableDef> brought = [];
+    private bool? isMixed;
+
+    public IReadOnlyList<FragmentParameter> Parameters => parameters;
+
+    /// <summary>Adds a table or brought rows; gives what columns are said by, and the text for FROM.</summary>
+    public (BoundRange Range, string From) Add(Relation relation)
+    {
+        relation = (relation as TableDef)?.Partition?.Root.Table ?? relation;
+        var range = new BoundRange($"t{relations.Count}", [.. relation.Columns.Select(column => new RangeColumn(column.Name, column.Type))]);
+        string database = relation is TableDef && catalog.Path.Database != DatabaseDef.FirstOid ? Quote(catalog.Database.Name) + "." : "";
+        string name = $"{database}{Quote(relation.Schema)}.{Quote(relation.Name)}{(isAlone ? "" : " AS " + range.Alias)}";
+        relations.Add((range, name));
+        if (relation is VirtualTableDef rows)
+        {
+            brought.Add(rows);
+        }
+
+        return (range, name);
+    }
+
+    /// <summary>Adds a subquery with columns <c>c0</c>, <c>c1</c>, ... of these types; the caller writes its text.</summary>
+    public BoundRange AddSubquery(SqlType[] types) => Add(new VirtualTableDef
+    {
+        Oid = 0,
+        Schema = BroughtRows.Schema,
+        Name = $"q{relations.Count}",
+        Columns = [.. types.Select((type, i) => new ColumnDef($"c{i}", type))],
+        Rows = _ => throw new InvalidOperationException("the relation only stands for a subquery while expressions are checked"),
+    }).Range;
+
+    /// <summary>What follows the name of an aggregate without DISTINCT and ORDER BY: arguments and FILTER. Null when they cannot be written.</summary>
+    public string? Operands(AggregateCall call, PlacedRows rows)
+    {
+        string?[] arguments = [.. call.Arguments.Select(argument => Of(rows.Over(argument)))];
+        if (arguments.Contains(null))
+        {
+            return null;
+        }
+
+        string listed = $"({(arguments.Length == 0 ? "*" : string.Join(", ", arguments))})";
+        return call.Filter is null ? listed : Of(rows.Over(call.Filter)) is { } filter ? $"{listed} FILTER (WHERE {filter})" : null;
+    }
+
+    public string Column(BoundColumn column) => (isAlone ? "" : column.Range.Alias + ".") + Quote(column.Name);
+
+    /// <summary>How much there is, for <see cref="BackTo"/>.</summary>
+    public (int Relations, int Brought, int Parameters) Mark() => (relations.Count, brought.Count, parameters.Count);
+
+    /// <summary>Forgets what was added since.</summary>
+    public void BackTo((int Relations, int Brought, int Parameters) mark)
+    {
+        relations.RemoveRange(mark.Relations, relations.Count - mark.Relations);
+        brought.RemoveRange(mark.Brought, brought.Count - mark.Brought);
+        parameters.RemoveRange(mark.Parameters, parameters.Count - mark.Parameters);
+    }
+
+    /// <summary>A new parameter.</summary>
+    public string Parameter(BoundExpression value, SqlType type)
+    {
+        parameters.Add(new FragmentParameter(value, type));
+        return string.Create(System.Globalization.CultureInfo.InvariantCulture, $"${parameters.Count}");
+    }
+
+    /// <summary>The expression, whose columns are of the relations, as SQL; null when it cannot be computed elsewhere with certainty of the same result.</summary>
+    public string? Of(BoundExpression expression)
+    {
+        if (expression is BoundColumn column)
+        {
+            return Column(column);
+        }
+
+        int before = parameters.Count;
+        var text = new StringBuilder();
+        if (Fragment.CanCarry(expression.Type) && (IsSameInAllVersions(expression) || !(isMixed ??= hasOlderMembers())) && Write(expression, text) && MeansTheSame(expression, text.ToString(), before))
+        {
+            return text.ToString();
+        }
+
+        parameters.RemoveRange(before, parameters.Count - before);
+        return null;
+    }
+
+    /// <summary>Version 0.1.0 lacks functions and types, and has other answers for some. Plain comparisons are alike.</summary>
+    private static bool IsSameInAllVersions(BoundExpression expression) => !ExpressionRewriter.Any(expression, part =>
+        (part.Type.Element ?? part.Type).Kind == DatumKind.Custom || (part is BoundCall or BoundCast or BoundSubscript or BoundRow or BoundNullIf && !IsValue(part)));
+
+    private static string Quote(string name) => $"\"{name.Replace("\"", "\"\"")}\"";
+
+    private bool MeansTheSame(BoundExpression expression, string text, int firstParameter)
+    {
+        try
+        {
+            SqlType[] types = [.. parameters.Select(parameter => parameter.Type)];
+            var options = new BindOptions { IsFragment = true, Brought = brought };
+            var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(TypeContext.Default), types, options);
+            BoundStatement bound = binder.Bind(SqlParser.ParseStatement($"SELECT {text} FROM {string.Join(", ", relations.Select(relation => relation.Name))}"));
+            if (bound is not BoundQuery { Body: BoundSelect { From: { } from } select } || select.IsGrouped != expression is BoundAggregate)
+            {
+                return false;
+            }
+
+            int next = firstParameter;
+            BoundRange[] ranges = new BoundRange[relations.Count];
+            for (int i = ranges.Length - 1; i >= 0; i--)
+            {
+                ranges[i] = ((BoundLeaf)(i > 0 ? ((BoundJoin)from).Right : from)).Range;
+                from = i > 0 ? ((BoundJoin)from).Left : from;
+            }
+
+            BoundExpression wanted = ExpressionRewriter.Rewrite(expression, part => part switch
+            {
+                BoundColumn column => new BoundColumn(ranges[relations.FindIndex(relation => relation.Range == column.Range)], column.Column, column.Type),
+                _ when IsValue(part) => new BoundParameter(next++, part.Type),
+                _ => null,
+            });
+            return select.Targets[0].Expression.Equals(wanted);
+        }
+        catch (DbException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>The same for all rows, and known at home alone: what the session says of itself, too.</summary>
+    private static bool IsValue(BoundExpression part) =>
+        part is BoundConstant or BoundParameter or BoundExecParameter or BoundField { Record: BoundParameter }
+        || (part is BoundCall { Function.Volatility: Volatility.Stable } && !ExpressionRewriter.Any(part, node => node is BoundColumn or BoundSlot or BoundSubquery or BoundCall { Function.Volatility: Volatility.Volatile }));
+
+    private bool Write(BoundExpression expression, StringBuilder text)
+    {
+        StackGuard.Check();
+        switch (expression)
+        {
+            case BoundColumn column:
+                text.Append(Column(column));
+                return true;
+            case var value when IsValue(value):
+                text.Append(Parameter(expression, expression.Type));
+                return Fragment.CanCarry(expression.Type);
+            case BoundComparison { Left: BoundRow { Names: null } left, Right: BoundRow { Names: null } right } rows:
+                return WriteAll(text, "(ROW(", ", ", $") {Conditions.Sign(rows.Operator)} ", [.. left.Fields])
+                    && WriteAll(text, "ROW(", ", ", "))", [.. right.Fields]);
+            case BoundComparison comparison:
+                return WriteAll(text, "(", $" {Conditions.Sign(comparison.Operator)} ", ")", comparison.Left, comparison.Right);
+            case BoundDistinctFrom distinct:
+                return WriteAll(text, "(", distinct.Negated ? " IS NOT DISTINCT FROM " : " IS DISTINCT FROM ", ")", distinct.Left, distinct.Right);
+            case BoundAnd and:
+                return WriteAll(text, "(", " AND ", ")", [.. and.Operands]);
+            case BoundOr or:
+                return WriteAll(text, "(", " OR ", ")", [.. or.Operands]);
+            case BoundNot not:
+                return WriteAll(text, "(NOT ", "", ")", not.Operand);
+            case BoundIsNull test:
+                return WriteAll(text, "(", "", test.Negated ? " IS NOT NULL)" : " IS NULL)", test.Operand);
+            case BoundIsBool test:
+                return WriteAll(text, "(", "", $" IS {(test.Negated ? "NOT " : "")}{test.Value switch { true => "TRUE", false => "FALSE", null => "UNKNOWN" }})", test.Operand);
+            case BoundInList list:
+                return WriteAll(text, "(", "", list.Negated ? " NOT IN " : " IN ", list.Operand) && WriteAll(text, "(", ", ", "))", [.. list.Items]);
+            default:
+                return WriteCompound(expression, text);
+        }
+    }
+
+    private bool WriteCompound(BoundExpression expression, StringBuilder text)
+    {
+        switch (expression)
+        {
+            case BoundCall { Function.Volatility: Volatility.Immutable, Operator: { } sign, Arguments.Count: 2 } call:
+                return WriteAll(text, "(", $" {sign} ", ")", [.. call.Arguments]);
+            case BoundCall { Function.Volatility: Volatility.Immutable, Operator: { } sign, Arguments.Count: 1 } call:
+                return WriteAll(text, $"({sign} ", "", ")", [.. call.Arguments]);
+            case BoundCall { Function.Volatility: Volatility.Immutable, Operator: null } call:
+                return WriteAll(text, $"{Quote(call.Function.Name)}(", ", ", ")", [.. call.Arguments]);
+            case BoundCast { Cast.Volatility: Volatility.Immutable, TypeModifier: -1 } cast:
+                return cast.IsExplicit && !cast.Type.IsArray ? WriteAll(text, "CAST(", "", $" AS {cast.Type.Name})", cast.Operand) : Write(cast.Operand, text);
+            case BoundAggregate aggregate:
+                return WriteAggregate(aggregate, text);
+            case BoundRelabel relabel:
+                return Write(relabel.Operand, text);
+            case BoundCoalesce coalesce:
+                return WriteAll(text, "COALESCE(", ", ", ")", [.. coalesce.Operands]);
+            case BoundGreatest greatest:
+                return WriteAll(text, greatest.IsLeast ? "LEAST(" : "GREATEST(", ", ", ")", [.. greatest.Operands]);
+            case BoundCase { Operand: null } choice:
+                text.Append("CASE");
+                return choice.Whens.All(when => WriteAll(text, " WHEN ", " THEN ", "", when.Condition, when.Result))
+                    && (choice.Else is null || WriteAll(text, " ELSE ", "", "", choice.Else)) && text.Append(" END").Length > 0;
+            default:
+                return false;
+        }
+    }
+
+    /// <summary>Only aggregates that depend on no setting of the session.</summary>
+    private bool WriteAggregate(BoundAggregate call, StringBuilder text)
+    {
+        if (call.Function.Name is not ("count" or "sum" or "avg" or "min" or "max" or "string_agg" or "array_agg" or "bool_and" or "bool_or" or "every" or "bit_and" or "bit_or" or "bit_xor"
+            or "stddev" or "stddev_pop" or "stddev_samp" or "variance" or "var_pop" or "var_samp"))
+        {
+            return false;
+        }
+
+        bool isWritten = WriteAll(text, $"{call.Function.Name}({(call.IsDistinct ? "DISTINCT " : "")}", ", ", call.Arguments.Count == 0 ? "*" : "", [.. call.Arguments]);
+        foreach ((int i, BoundSortKey key) in call.OrderBy.Index())
+        {
+            isWritten &= WriteAll(text, i == 0 ? " ORDER BY " : ", ", "", $"{(key.Descending ? " DESC" : "")} NULLS {(key.NullsFirst ? "FIRST" : "LAST")}", key.Expression);
+        }
+
+        text.Append(')');
+        return isWritten && (call.Filter is null || WriteAll(text, " FILTER (WHERE ", "", ")", call.Filter));
+    }
+
+    private bool WriteAll(StringBuilder text, string before, string between, string behind, params ReadOnlySpan<BoundExpression> parts)
+    {
+        text.Append(before);
+        for (int i = 0; i < parts.Length; i++)
+        {
+            text.Append(i > 0 ? between : "");
+            if (!Write(parts[i], text))
+            {
+                return false;
+            }
+        }
+
+        text.Append(behind);
+        return true;
+    }
+}

@@ -1,0 +1,138 @@
+using Picodata.Core;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql.Execution;
+
+/// <summary>
+/// A statement that was bound, planned and compiled against one catalog. Immutable but for its counters; shared by sessions.
+/// </summary>
+internal sealed class CachedPlan
+{
+    private bool? isPortable;
+
+    private int uses;
+
+    public required BoundStatement Bound { get; init; }
+
+    public required ExecutablePlan Plan { get; init; }
+
+    public required CatalogState Catalog { get; init; }
+
+    /// <summary>The statement that it was made of.</summary>
+    public required Statement Statement { get; init; }
+
+    /// <summary>What its literals were read with.</summary>
+    public required LiteralSettings Literals { get; init; }
+
+    public required IReadOnlyList<ResultColumn>? Columns { get; init; }
+
+    /// <summary>Rows of the tables when it was planned.</summary>
+    public required (uint Space, long Rows)[] Sizes { get; init; }
+
+    /// <summary>What its estimates rest on.</summary>
+    public TableStatistics[] Statistics { get; init; } = [];
+
+    public bool HasOldStatistics => Array.Exists(Statistics, table => table.IsOutdated);
+
+    /// <summary>The table that it writes, when its rows are the cluster's (<see cref="IClusterRows"/>).</summary>
+    public required TableDef? ClusterTable { get; init; }
+
+    /// <summary>Runs in microseconds whatever the tables hold (<see cref="BriefPlans"/>).</summary>
+    public required bool IsBrief { get; init; }
+
+    /// <summary>What it does with tables that may be spread; null when there are none.</summary>
+    public required SpreadAccesses? SpreadAccesses { get; init; }
+
+    /// <summary>Null unless it can run wherever one bucket is.</summary>
+    public KeyedPlan? Keyed { get; init; }
+
+    /// <summary>It reads no table, and any instance can compute it.</summary>
+    public bool IsPortable => isPortable ??= Bound.Accesses.Count == 0 && KeyedUses.Of(Plan.Root) is [];
+
+    /// <summary>Null until one of its functions has needed a table that the permit lacked.</summary>
+    public uint[]? SpacesWithCalls { get; set; }
+
+    /// <summary>So many of its next runs are not sent to their owners.</summary>
+    public int RoutesToSkip { get; set; }
+
+    /// <summary>So many direct runs are left to the home at once: the last one was too long or too large. Races cost a run.</summary>
+    public int DirectRunsToSkip { get; set; }
+
+    /// <summary>It locks rows, and each of these locks is taken at the row's owner too.</summary>
+    public bool LocksAtOwners { get; init; }
+
+    /// <summary>For whom it was made, where policies of tables were asked for; null when it is everybody's.</summary>
+    public RowPolicies? Reader { get; init; }
+
+    /// <summary>Another user needs another one.</summary>
+    public bool IsPersonal { get; init; }
+
+    /// <summary>A table whose policies leave out rows, or null.</summary>
+    public TableDef? Guarded { get; init; }
+
+    /// <summary>With constants in place of its parameters an index might serve it.</summary>
+    public bool WantsConstants { get; init; }
+
+    /// <summary>It calls stored functions, or writes a table with triggers.</summary>
+    public bool CallsRoutines { get; init; }
+
+    /// <summary>Of all tables that it names.</summary>
+    public uint[] Spaces => field ??= [.. Sizes.Select(table => table.Space)];
+
+    /// <summary>Of the tables whose rows it writes or locks.</summary>
+    public uint[] LockedSpaces => field ??= [.. Bound.Accesses.Where(
+        access => access.Writes || access.Locks).Select(access => access.Relation).OfType<TableDef>().Select(table => table.SpaceId)];
+
+    /// <summary>It changes rows of a user's global table.</summary>
+    public bool WritesGlobalTable { get; init; }
+
+    /// <summary>Which tag its completion has.</summary>
+    public required string Tag { get; init; }
+
+    public IReadOnlyList<SqlType> ParameterTypes => Bound.ParameterTypes;
+
+    /// <summary>It shows somebody what he may see, as users and rights are now.</summary>
+    public bool IsFor(RowPolicies reader) =>
+        Reader is null || (ReferenceEquals(Reader.Users, reader.Users) && (!IsPersonal || Reader.Actor == reader.Actor));
+
+    /// <summary>True when another catalog has the same search path, and defines the plan's tables and views as its own did.</summary>
+    public bool HasSameRelationsIn(CatalogState other) =>
+        Catalog.Catalog.Path.Key == other.Catalog.Path.Key
+            && Bound.Accesses.All(access => (access.Relation, other.Catalog.FindRelation(access.Relation.Oid)) switch
+        {
+            (TableDef before, TableDef now) => ReferenceEquals(before.Space, now.Space),
+            (ViewDef before, ViewDef now) => before.Text == now.Text,
+            (_, var now) => now is not null,
+        });
+
+    /// <summary>
+    /// True when tables have grown, shrunk, changed or moved so much that another plan may be better. Looks at sizes only now and then,
+    /// for it is asked on
+    /// every execution.
+    /// </summary>
+    public bool IsStale(Func<uint, long> rows)
+    {
+        if (SpreadAccesses is { IsStale: true })
+        {
+            return true;
+        }
+
+        int count = Interlocked.Increment(ref uses);
+        if ((count & (count - 1)) != 0 && (count & 1023) != 0)
+        {
+            return false;
+        }
+
+        foreach ((uint space, long planned) in Sizes)
+        {
+            long now = rows(space);
+            if ((now > 1000 || planned > 1000) && (now > planned * 4 || now * 4 < planned))
+            {
+                return true;
+            }
+        }
+
+        return HasOldStatistics;
+    }
+}

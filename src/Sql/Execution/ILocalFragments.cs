@@ -1,0 +1,8 @@
+namespace Picodata.Sql.Execution;
+
+/// <summary>Runs the part of a statement that reads this instance's own rows.</summary>
+internal interface ILocalFragments : IFragments
+{
+    /// <summary>The rows that wait here for other replicasets.</summary>
+    Outboxes Outboxes { get; }
+}

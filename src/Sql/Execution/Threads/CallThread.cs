@@ -1,0 +1,61 @@
+namespace Picodata.Sql.Execution;
+
+/// <summary>Tracks the thread on which the running call of a session executes, and the call's seat in the pool.</summary>
+internal sealed class CallThread(PoolSeats seats)
+{
+    private bool hasSeat, isLong;
+
+    /// <summary>The thread that the call has moved to; 0: none yet.</summary>
+    private int ownThread;
+
+    /// <summary>
+    /// True when the call may continue on the pool; otherwise it needs its own thread. The answer holds until the call ends.
+    /// </summary>
+    public bool HasSeat
+    {
+        get
+        {
+            if (!hasSeat && !LacksSeat)
+            {
+                hasSeat = seats.TryTake();
+                LacksSeat = !hasSeat;
+            }
+
+            return hasSeat;
+        }
+    }
+
+    /// <summary>The call has asked for a seat and got none.</summary>
+    public bool LacksSeat { get; private set; }
+
+    /// <summary>
+    /// True when the call may take long and this thread may belong to the client's socket. An earlier move proves nothing: if the part
+    /// that moved ends quickly, its caller continues on the thread where it began.
+    /// </summary>
+    public bool MustLeave => isLong && ownThread != Environment.CurrentManagedThreadId;
+
+    /// <summary>From here on the call may take long.</summary>
+    public CallThread Long()
+    {
+        isLong = true;
+        return this;
+    }
+
+    /// <summary>Notes that the call has moved to this thread, which now serves nobody else.</summary>
+    public void Arrived() => ownThread = Environment.CurrentManagedThreadId;
+
+    /// <summary>What follows may run on a thread of the client's socket.</summary>
+    public void Flushed() => ownThread = 0;
+
+    /// <summary>Ends the call and frees its seat.</summary>
+    public void End()
+    {
+        LacksSeat = isLong = false;
+        ownThread = 0;
+        if (hasSeat)
+        {
+            hasSeat = false;
+            seats.Leave();
+        }
+    }
+}

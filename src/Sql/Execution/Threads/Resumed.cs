@@ -1,0 +1,57 @@
+using System.Runtime.CompilerServices;
+
+namespace Picodata.Sql.Execution;
+
+/// <summary>Chooses the thread on which the open statement of a session continues.</summary>
+internal interface IStatementThreads
+{
+    /// <summary>For work that may take long.</summary>
+    StatementThread Reach { get; }
+
+    /// <summary>For pulling rows. A brief local statement stays on its thread.</summary>
+    StatementThread ReachRows { get; }
+}
+
+/// <summary>
+/// A step of a statement. Awaiting it waits for the step and then moves the caller to a thread that may pull rows.
+/// An async method cannot do that for its caller: if the method finishes quickly, the caller stays on the thread where it began.
+/// </summary>
+internal readonly struct Resumed<T>(ValueTask<T> step, IStatementThreads threads) : ICriticalNotifyCompletion
+{
+    public bool IsCompleted => step.IsCompletedSuccessfully ? threads.ReachRows.IsCompleted : step.IsCompleted;
+
+    public Resumed<T> GetAwaiter() => this;
+
+    public T GetResult()
+    {
+        T result = step.GetAwaiter().GetResult();
+        threads.ReachRows.GetResult();
+        return result;
+    }
+
+    public void OnCompleted(Action continuation) => UnsafeOnCompleted(continuation);
+
+    public void UnsafeOnCompleted(Action continuation)
+    {
+        if (step.IsCompletedSuccessfully)
+        {
+            threads.ReachRows.UnsafeOnCompleted(continuation);
+            return;
+        }
+
+        Resumed<T> self = this;
+        step.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(() => self.Continue(continuation));
+    }
+
+    private void Continue(Action continuation)
+    {
+        if (IsCompleted)
+        {
+            continuation();
+        }
+        else
+        {
+            threads.ReachRows.UnsafeOnCompleted(continuation);
+        }
+    }
+}

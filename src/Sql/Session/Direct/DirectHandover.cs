@@ -1,0 +1,195 @@
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Types;
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// Exchanges the state of a client's session with other instances (docs/internals/direct.md). It describes the session for those that
+/// run its direct statements, takes their blocks over, and resumes the session on the home's next primary.
+/// <see cref="ISqlSession"/> documents the members.
+/// </summary>
+internal sealed class DirectHandover(
+    SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, SessionSequences sequences,
+    SessionWork work, SqlStripe counts, PendingNotices notices, SessionPlans plans, Portals portals, KeptStatements statements,
+    PreparedStatements preparer, TransactionUndo undo)
+{
+    /// <summary>Bytes. Each direct statement carries the profile.</summary>
+    private const int LongestProfile = 4096;
+
+    private (int OfSettings, byte[]? Bytes) profile = (-1, null);
+    private (int OfSettings, byte[] Bytes) settingsState = (-1, []);
+
+    public byte[]? DirectProfile
+    {
+        get
+        {
+            if (transaction.HasBegun)
+            {
+                return null;
+            }
+
+            if (profile.OfSettings != settings.Version)
+            {
+                byte[]? now = MakeProfile();
+                profile = (settings.Version, now is not null && now.AsSpan().SequenceEqual(profile.Bytes) ? profile.Bytes : now);
+            }
+
+            // A temporary table may have the name of another table.
+            return transaction.Catalog.Catalog.Path.Temporary is null ? profile.Bytes : null;
+        }
+    }
+
+    public StatementText? TextOf(string statementName)
+    {
+        // In another time zone its literals would be other values.
+        if (statements.Find(statementName) is not { Text.Length: <= DirectText.Longest, IsFromSql: false } prepared
+            || prepared.Planned.Plan?.Literals.AreThoseOf(settings.Types) == false)
+        {
+            return null;
+        }
+
+        bool isDirect = BlockCommand.Of(prepared.Planned.Statement) is not null
+            || (prepared.Planned.Plan is { Keyed: not null } && ReferenceEquals(prepared.ReadUnder, plans.Cache));
+        if (prepared.Told?.IsDirect != isDirect)
+        {
+            uint[] oids = [.. prepared.Planned.Declared.Select(type => type?.Oid ?? 0)];
+            prepared.Told = new StatementText(new DirectText(prepared.Text, oids, DirectStatement.ShapeOf(prepared)), isDirect);
+        }
+
+        return prepared.Told;
+    }
+
+    public LentRanges? LendRanges() => sequences.Lend(engine.Database);
+
+    public void NoteTaken(uint sequenceOid, int count) => sequences.NoteTaken(sequenceOid, count);
+
+    public void WatchStatements(HashSet<string> changed) => statements.Changed = changed;
+
+    public SessionState? StateWith(int knownStatements)
+    {
+        if (DirectProfile is null || knownStatements != statements.Count || portals.Count > 0 || transaction.Channels.Arrival is not null
+            || engine.AdvisoryLocks.AreHeldBy(login.ProcessId))
+        {
+            return null;
+        }
+
+        if (settingsState.OfSettings != settings.Version)
+        {
+            var now = new MsgPackWriter();
+            now.WriteUInt64(login.UserId);
+            now.WriteUInt64(login.DatabaseOid);
+            settings.Write(now);
+            settingsState = (settings.Version, now.WrittenSpan.SequenceEqual(settingsState.Bytes) ? settingsState.Bytes : now.ToArray());
+        }
+
+        return new SessionState(settingsState.Bytes, sequences.Drawn);
+    }
+
+    public void Resume(
+        SessionState state, IEnumerable<(uint SequenceOid, long Value)> taken, IEnumerable<(string Name, DirectText Text)> prepared)
+    {
+        var reader = new MsgPackReader(state.Settings);
+        if ((reader.ReadUInt32(), reader.ReadUInt32()) != (login.UserId, login.DatabaseOid))
+        {
+            throw new DbException(SqlStates.AdminShutdown, "its user or its database has been replaced");
+        }
+
+        settings.Read(ref reader);
+        _ = settings.TakeReports();
+        sequences.Resume(state.Drawn, taken);
+        work.Begin(null);
+        try
+        {
+            foreach ((string name, DirectText text) in prepared)
+            {
+                PrepareAgain(name, text);
+            }
+        }
+        finally
+        {
+            notices.Clear();
+            work.End();
+        }
+    }
+
+    public async ValueTask TakeOverAsync(BlockState block)
+    {
+        work.Begin(block.LastText);
+        try
+        {
+            transaction.OpenBlock(block);
+            counts.Count(SqlEvent.BlockTakenOver, Math.Min(block.Parts.Count, 1));
+
+            // All parts are adopted, even after a failure: an abandoned part would keep its locks for seconds.
+            DbException? loss = null;
+            foreach (BlockPart part in block.Parts)
+            {
+                DbException? failure = await AdoptAsync(block.Id, part).ConfigureAwait(false);
+                loss ??= part.HasWritten ? failure : null;
+            }
+
+            if (loss is not null)
+            {
+                undo.GiveUp();
+                transaction.Lose(loss);
+            }
+        }
+        finally
+        {
+            work.End();
+        }
+    }
+
+    private byte[]? MakeProfile()
+    {
+        // The home would consider a session idle that sends it nothing.
+        if (!settings.GetBool("direct_statements") || transaction.Isolation != IsolationLevel.ReadCommitted
+            || work.IdleLimit(transaction.InBlock) > TimeSpan.Zero || !settings.Types.Encoding.IsUtf8)
+        {
+            return null;
+        }
+
+        IEnumerable<(string Name, string Value)> travelling = settings.Stored()
+            .Where(setting => setting.Name != "application_name" && SettingDef.TryFind(setting.Name) is var known
+                && known?.IsReadOnly != true && known?.Default != setting.Value);
+        return DirectSessions.ProfileOf(
+            login.UserId, login.DatabaseOid, login.Options.Database, travelling) is { Length: <= LongestProfile } bytes ? bytes : null;
+    }
+
+    private void PrepareAgain(string name, DirectText text)
+    {
+        try
+        {
+            // The key is separate because the text is in standard form, whatever the settings say about backslashes.
+            string key = "\u0006" + SessionPlans.PlanKeyOf(text.Sql, text.ParameterOids!);
+            if (DirectStatement.ShapeOf(preparer.Prepare(name, text.Sql, text.ParameterOids!, key)) != text.Shape)
+            {
+                throw ResultColumn.TypeChanged();
+            }
+        }
+        catch (DbException) when (name.Length == 0)
+        {
+            // The unnamed statement would have failed at its next use, and usually has none.
+            statements.Remove(name);
+        }
+    }
+
+    /// <summary>Returns the reason when the part is lost. A block can continue without a part that has only read.</summary>
+    private async ValueTask<DbException?> AdoptAsync(Guid block, BlockPart part)
+    {
+        try
+        {
+            await transaction.EnsureElsewhere(engine.Options.Shards!)
+                .AdoptAsync(part.Owner, block, part.Statements, work.Token).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception failure) when (failure is DbException or OperationCanceledException)
+        {
+            return work.Told(failure, null) as DbException
+                ?? new DbException(SqlStates.ConnectionFailure, $"replicaset {part.Owner} cannot be reached");
+        }
+    }
+}

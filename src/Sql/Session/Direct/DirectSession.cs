@@ -1,0 +1,283 @@
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Types;
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// Plans and runs direct statements for a client's session on another instance (docs/internals/direct.md).
+/// It reports only successes. A statement that fails, waits or takes long is rolled back and left to the home,
+/// which has the errors, the lock queues and the means to cancel.
+/// </summary>
+internal sealed class DirectSession(
+    SqlEngine engine, SessionLogin login, SessionTransaction transaction, EvaluationContext evaluation, SessionSequences sequences,
+    MemoryShare share, SessionWork work, StatementClock clock, SqlStripe counts, PendingNotices notices, StatementLimits limits,
+    SessionPlans plans, StatementRunner runner, TransactionUndo undo, DirectAdmission admission, byte[] profile) : IDirectSession
+{
+    /// <summary>Milliseconds. Another direct statement releases a row much sooner.</summary>
+    private const string DirectLockPatience = "10";
+
+    private const int DirectRunsSkipped = 32;
+
+    private static readonly string[] DirectBeginnings = ["select", "insert", "update", "delete", "with", "/*", "--"];
+
+    /// <summary>A block has to reach the home before a recalled permit has run out.</summary>
+    private static readonly TimeSpan LongestDirectRun = TimeSpan.FromMilliseconds(500), LongestRunInBlock = TimeSpan.FromMilliseconds(100);
+
+    public TypeContext Types => evaluation.Types;
+
+    public MemoryShare Memory => share;
+
+    /// <summary>Opens a session with the user and the settings of a client's profile.</summary>
+    public static DirectSession Open(
+        SqlEngine engine, UserEntry user, uint databaseOid, string database, byte[] profile, List<(string Name, string Value)> adopted)
+    {
+        var core = new SessionCore(engine, new SessionOptions(user.Name, database), user, databaseOid, new DirectAdmission());
+        var parts = new SessionParts(core);
+        adopted.ForEach(setting => core.Settings.Adopt(setting.Name, setting.Value));
+        core.Settings.Adopt("lock_timeout", DirectLockPatience);
+        return new DirectSession(core.Engine, core.Login, core.Transaction, core.Evaluation, core.Sequences, core.Share, core.Work,
+            core.Clock, core.Counts, core.Notices, parts.Limits, parts.Plans, parts.Runner, parts.Undo, core.Direct!, profile);
+    }
+
+    public void GiveBack() => engine.Direct.GiveBack(profile, this);
+
+    public async ValueTask<DirectStatement?> PlanAsync(DirectText text)
+    {
+        if (text.Sql.Length > DirectText.Longest || !MayBeDirect(text.Sql) || (text.ParameterOids is null && !plans.TryNormalize(text.Sql)))
+        {
+            return null;
+        }
+
+        try
+        {
+            PlannedStatement? planned = text.ParameterOids is null ? plans.KeptPlan() : KeptPlanOf(text);
+            if (planned is null)
+            {
+                await PoolThread.Anew;
+                planned = PlanAnew(text);
+            }
+
+            Datum[]? literals = null;
+            return planned?.Plan is { Keyed: not null } plan
+                && (text.ParameterOids is not null || (!plan.WantsConstants && plans.TryTakeLiterals(plan, out literals)))
+                ? new DirectStatement(planned, literals)
+                : null;
+        }
+        catch (Exception wrong) when (IsLeftToHome(wrong))
+        {
+            return null;
+        }
+    }
+
+    public int? BucketOf(DirectStatement statement, Datum[] parameters) =>
+        statement.Plan.Keyed!.BucketOf(parameters, evaluation, statement.Drawn);
+
+    public async ValueTask<bool> RunAsync(DirectStatement statement, Datum[] parameters, IDirectTicket ticket, ISessionOutput output)
+    {
+        clock.Begin();
+        bool isDone = false;
+        try
+        {
+            isDone = await TryRunDirectAsync(statement, parameters, ticket, output, LongestDirectRun).ConfigureAwait(false)
+                && await transaction.TryCommitAsync(ticket).ConfigureAwait(false);
+        }
+        catch (DbException)
+        {
+            // Nothing was committed, and the home will raise the same error.
+        }
+        finally
+        {
+            if (transaction.HasBegun)
+            {
+                undo.Rollback();
+            }
+        }
+
+        try
+        {
+            await (isDone ? transaction.WaitDurableLastAsync() : default).ConfigureAwait(false);
+        }
+        catch (DbException) when (!statement.Writes)
+        {
+            isDone = false;
+        }
+        catch (DbException)
+        {
+            clock.Fail();
+            throw;
+        }
+
+        return CountDirect(isDone);
+    }
+
+    public async ValueTask<bool> RunAsync(
+        DirectStatement statement, Datum[] parameters, IDirectBlock block, BlockState state, ISessionOutput output)
+    {
+        clock.Begin();
+        try
+        {
+            bool isKept = await TryKeepAsync(statement, parameters, block, state, output).ConfigureAwait(false);
+            await (isKept ? transaction.WaitDurableLastAsync() : default).ConfigureAwait(false);
+            return CountDirect(isKept);
+        }
+        catch (DbException)
+        {
+            block.GiveUp();
+            return CountDirect(isDone: false);
+        }
+    }
+
+    public async ValueTask<bool> CommitAsync(IDirectBlock block, IReadOnlyList<BlockPart> others)
+    {
+        if (await block.CommitAsync(others).ConfigureAwait(false) is not { } lsn)
+        {
+            return false;
+        }
+
+        // Everything that the block has read was durable before it was shown.
+        await (lsn == 0 ? default : engine.Database.WaitDurableBrieflyAsync(lsn)).ConfigureAwait(false);
+        counts.Count(SqlEvent.DirectBlock);
+        counts.Count(SqlEvent.WideBlock, Math.Min(others.Count, 1));
+        return true;
+    }
+
+    /// <summary>Closes the session. It has no transaction, statements or locks to end.</summary>
+    public void Close() => work.Dispose();
+
+    private static bool IsLeftToHome(Exception error) =>
+        error is DbException or OperationCanceledException or InsufficientExecutionStackException or OutOfMemoryException;
+
+    private bool MayBeDirect(string sql)
+    {
+        ReadOnlySpan<char> start = sql.AsSpan().TrimStart();
+        foreach (string beginning in DirectBeginnings)
+        {
+            if (start.StartsWith(beginning, StringComparison.OrdinalIgnoreCase))
+            {
+                return !BackslashStrings.AreIn(sql, evaluation.Settings);
+            }
+        }
+
+        return false;
+    }
+
+    private PlannedStatement? KeptPlanOf(DirectText text)
+    {
+        string key = SessionPlans.PlanKeyOf(text.Sql, text.ParameterOids!);
+        return plans.Find(key) is { HasOldStatistics: false } kept
+            ? new PlannedStatement(kept.Statement, plans.Declared(text.ParameterOids!, kept.Statement), key) { Plan = kept }
+            : null;
+    }
+
+    private PlannedStatement? PlanAnew(DirectText text)
+    {
+        work.Begin(null);
+        try
+        {
+            if (text.ParameterOids is not { } oids)
+            {
+                return plans.NormalizedPlan();
+            }
+
+            Statement statement = SqlParser.ParseStatement(text.Sql);
+            var planned = new PlannedStatement(statement, plans.Declared(oids, statement), SessionPlans.PlanKeyOf(text.Sql, oids));
+            return StatementKinds.IsData(statement) && plans.PlanOf(planned).Keyed is not null ? planned : null;
+        }
+        finally
+        {
+            work.End();
+        }
+    }
+
+    private async ValueTask<bool> TryKeepAsync(
+        DirectStatement statement, Datum[] parameters, IDirectBlock block, BlockState state, ISessionOutput output)
+    {
+        TransactionMark before = block.Transaction.Mark();
+        transaction.OpenBlock(state, block.Transaction);
+        try
+        {
+            if (await TryRunDirectAsync(statement, parameters, block.Ticket, output, LongestRunInBlock).ConfigureAwait(false)
+                && block.TryKeep())
+            {
+                return true;
+            }
+
+            transaction.RollbackStatement();
+            block.Transaction.RollbackTo(before, keepsLocks: false);
+            return false;
+        }
+        finally
+        {
+            transaction.HandOver();
+        }
+    }
+
+    /// <summary>False when the statement must be rolled back.</summary>
+    private async ValueTask<bool> TryRunDirectAsync(
+        DirectStatement statement, Datum[] parameters, IDirectTicket ticket, ISessionOutput output, TimeSpan longest)
+    {
+        CachedPlan plan = statement.Plan;
+        if (plan.DirectRunsToSkip > 0)
+        {
+            plan.DirectRunsToSkip--;
+            return false;
+        }
+
+        (admission.Running, sequences.Given) = ((statement, ticket), statement.Drawn);
+        work.Begin(null);
+        using ITimer? limit = plan.IsBrief
+            ? null
+            : engine.Time.CreateTimer(_ => work.Cancel(CancelReason.StatementTimeout), null, longest, Timeout.InfiniteTimeSpan);
+        try
+        {
+            login.Recognize();
+            if ((statement.Writes && transaction.Users.AreWritesAudited(login.UserId))
+                || limits.MotionLimitOf(plan.Statement, parameters).IsWished)
+            {
+                return false;
+            }
+
+            string tag = await runner.RunAsync(statement.Planned, parameters, output).ConfigureAwait(false);
+            notices.SendTo(output);
+            output.CommandComplete(tag);
+
+            // A value may have widened its column.
+            return !transaction.HasDdl;
+        }
+        catch (Exception error) when (IsLeftToHome(error))
+        {
+            if (error is OperationCanceledException or DbException { SqlState: SqlStates.QueryCanceled or SqlStates.ProgramLimitExceeded })
+            {
+                plan.DirectRunsToSkip = DirectRunsSkipped;
+            }
+
+            return false;
+        }
+        finally
+        {
+            admission.Running = null;
+            notices.Clear();
+            work.End();
+        }
+    }
+
+    private bool CountDirect(bool isDone)
+    {
+        if (isDone)
+        {
+            counts.Count(SqlEvent.DirectRun);
+            clock.End();
+        }
+        else
+        {
+            clock.Forget();
+        }
+
+        return isDone;
+    }
+}

@@ -1,0 +1,61 @@
+using Picodata.Sql.Commands;
+using Picodata.Sql.SystemViews;
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>Keeps the newest committed catalog, and loads it again after each change. Thread-safe.</summary>
+internal sealed class CommittedCatalog(Database database, SqlEngineOptions options, NamedTransactions named)
+{
+    private readonly Lock loading = new();
+    private long changes = 1;
+    private long versions;
+    private CatalogState state = null!;
+    private long stateChanges;
+
+    /// <summary>The newest committed catalog.</summary>
+    public CatalogState State
+    {
+        get
+        {
+            CatalogState current = Volatile.Read(ref state);
+            return current is not null && current.SchemaVersion == database.Schema.Version && Volatile.Read(ref stateChanges) == Changes
+                ? current
+                : Reload();
+        }
+    }
+
+    public IReadOnlyList<TableTier> Tiers =>
+        options.Tiers?.Invoke() ?? [new TableTier(options.Tier, options.BucketCount, IsDefault: true, HasInstances: true)];
+
+    /// <summary>Counts the changes of the catalog, by sessions and by other writers.</summary>
+    private long Changes => Volatile.Read(ref changes) + database.ForeignCatalogChanges;
+
+    /// <summary>Notes that a committed transaction has changed the catalog. Sessions see the change from now on.</summary>
+    public void MarkChanged() => Interlocked.Increment(ref changes);
+
+    /// <summary>The catalog as a transaction sees it, with its own changes.</summary>
+    public CatalogState Load(Transaction transaction) =>
+        CatalogLoader.Load(
+            transaction, options.Tier, Tiers, Interlocked.Increment(ref versions), Volatile.Read(ref state), SystemCatalog.Additions);
+
+    private CatalogState Reload()
+    {
+        lock (loading)
+        {
+            long seen = Changes;
+            using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, true);
+            transaction.BeginStatement();
+            CatalogState loaded = Load(transaction);
+            transaction.EndStatement();
+            transaction.Rollback();
+
+            // Other replicasets must have the same types before any statement is planned with them.
+            database.NoteDefinitions();
+            named.Follow(loaded);
+            Volatile.Write(ref state, loaded);
+            Volatile.Write(ref stateChanges, seen);
+            return loaded;
+        }
+    }
+}

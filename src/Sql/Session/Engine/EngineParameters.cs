@@ -1,0 +1,48 @@
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>Applies the parameters of ALTER SYSTEM that govern this instance. They take effect without a restart.</summary>
+internal sealed class EngineParameters(Database database, SqlEngineOptions options, CommittedCatalog committed)
+{
+    /// <summary>The options that the instance started with. They apply to parameters that are at their defaults.</summary>
+    private readonly StorageOptions initial = database.Options;
+
+    /// <summary>Bytes that one statement may hold.</summary>
+    public long StatementMemoryLimit { get; private set; } = 256 << 20;
+
+    /// <summary>The time limit for sessions that set none; zero for no limit.</summary>
+    public TimeSpan StatementTimeout { get; private set; }
+
+    public long MaxConnections => committed.State.Config.Integer("max_connections");
+
+    /// <summary>Puts the stored parameters into effect.</summary>
+    public void Apply()
+    {
+        SystemConfiguration config = committed.State.Config;
+        StatementMemoryLimit = config.Integer("sql_statement_memory_max");
+        StatementTimeout = config.Seconds("sql_statement_timeout");
+        options.ClusterRows?.Govern(
+            "governor_auto_offline_timeout", config.Seconds("governor_auto_offline_timeout").TotalSeconds, standard: 30);
+        options.ClusterRows?.Govern("rebalancer_enabled", config.Bool("rebalancer_enabled") ? 1 : 0, standard: 0);
+        database.Reconfigure(current => current with
+        {
+            CheckpointCount = Changed(config, "memtx_checkpoint_count") is { } count ? (int)count : initial.CheckpointCount,
+            CheckpointInterval = Changed(config, "memtx_checkpoint_interval") is { } interval
+                ? TimeSpan.FromSeconds(Math.Min(interval, 1_000_000_000))
+                : initial.CheckpointInterval,
+            CheckpointWalThreshold = Changed(config, "memtx_checkpoint_wal_threshold") ?? initial.CheckpointWalThreshold,
+            WalMaxSize = Changed(config, "wal_max_size") ?? initial.WalMaxSize,
+            CopyGrace = Changed(config, "copy_grace") is { } grace
+                ? TimeSpan.FromSeconds(Math.Min(grace, 1_000_000_000))
+                : initial.CopyGrace,
+            MemtxMemory = Changed(config, "memtx_memory") ?? initial.MemtxMemory,
+        });
+    }
+
+    private static long? Changed(SystemConfiguration config, string name)
+    {
+        long value = config.Integer(name);
+        return value == SystemParameter.Find(name).DefaultValue.AsInt ? null : value;
+    }
+}

@@ -1,0 +1,140 @@
+using System.Collections.Concurrent;
+using Picodata.Core;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Plans;
+using Picodata.Storage;
+using Picodata.Storage.Files;
+using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
+
+namespace Picodata.Sql;
+
+/// <summary>Plans and runs fragments of statements on this instance's rows, for a coordinator on any instance. Thread-safe.</summary>
+internal sealed class FragmentRunner(
+    Database database, SqlEngineOptions options, CommittedCatalog committed, EngineParameters parameters, TimeProvider time,
+    Func<TableDef, TableStatistics> statisticsOf) : ILocalFragments
+{
+    private const int MostFragments = 1000;
+
+    private readonly ConcurrentDictionary<string, FragmentPlan> fragments = new(StringComparer.Ordinal);
+
+    /// <summary>The rows that wait here for other replicasets.</summary>
+    public Outboxes Outboxes { get; } = new(options.ClientMemory);
+
+    /// <inheritdoc/>
+    public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel)
+    {
+        CatalogState catalog = committed.State;
+        Fragment asked = Fragment.Read(fragment.Span, catalog.Catalog);
+        ExecutablePlan plan = PlanOf(asked, catalog);
+        var evaluation = new EvaluationContext(FragmentSettings.Of(asked.Sql)) { Time = time, Cancel = cancel };
+        var context = new ExecutionContext(
+            transaction, evaluation, new StatementMemory(parameters.StatementMemoryLimit, asked.Exchange is null ? null : Outboxes.Memory))
+        {
+            Parameters = asked.Values,
+            Virtual = asked is { Brought.Count: 0, Exchange: null } ? null : new VirtualScanContext
+            {
+                Catalog = committed.State.Catalog,
+                Transaction = transaction,
+                Cancel = cancel,
+                Brought = asked.Brought,
+                Exchanged = asked.Exchange is null ? null : new ReceivedRows(asked.Exchange, Outboxes, options.ExchangePeers),
+            },
+        };
+        if (asked.Exchange is { Output: not null } sending)
+        {
+            return new SendingCursor(plan, context, sending, Outboxes);
+        }
+
+        return new FragmentCursor(plan.Execute(context).Rows!, [.. plan.Columns.Select(column => column.Type)], context);
+    }
+
+    public void ForgetFragments() =>
+        options.Counters.For(0).Count(SqlEvent.FragmentEvicted, fragments.Keys.Count(key => fragments.TryRemove(key, out _)));
+
+    /// <summary>The plan of a fragment for this instance's rows.</summary>
+    public PlanNode PlanFragment(
+        CatalogSnapshot catalog, string sql, IReadOnlyList<SqlType> types, IReadOnlyList<SqlType[]> brought,
+        IReadOnlyList<ExchangedRelation> exchanged)
+    {
+        var options = new BindOptions
+        {
+            IsFragment = true,
+            Brought =
+                [.. brought.Select((columns, i) => BroughtRows.Define(i, columns)), .. exchanged.Select(relation => relation.Define())],
+        };
+        var binder = new Binder(catalog, FunctionTable.BuiltIn, new EvaluationContext(FragmentSettings.Of(sql)), types, options);
+        return binder.Bind(SqlParser.ParseStatement(sql)) is BoundQuery { LockedTables.Count: 0 } bound
+            ? new Planner(space => database.Statistics(space).Rows) { Statistics = statisticsOf }.Plan(bound)
+            : throw new DbException(SqlStates.InternalError, "a fragment can only read");
+    }
+
+    private ExecutablePlan PlanOf(Fragment asked, CatalogState catalog)
+    {
+        string key = $"{asked.Sql}\u0002{string.Join(',', asked.Types.Select(type => type.Oid))}";
+        foreach (BroughtRows rows in asked.Brought)
+        {
+            key += $"\u0002{string.Join(',', rows.Types.Select(type => type.Oid))}";
+        }
+
+        ExchangedRelation[] exchanged = asked.Exchange is null ? [] : [.. asked.Exchange.Inputs.Select(input => input.Relation)];
+        foreach (ExchangedRelation relation in exchanged)
+        {
+            key += "\u0003" + relation.PlanKey;
+        }
+
+        SqlStripe counts = options.Counters.For(0);
+        if (fragments.TryGetValue(key, out FragmentPlan? kept) && ReferenceEquals(kept.Catalog, catalog))
+        {
+            counts.Count(SqlEvent.FragmentFound);
+            return kept.Plan;
+        }
+
+        counts.Count(kept is null ? SqlEvent.FragmentMissed : SqlEvent.FragmentStale);
+        ExecutablePlan plan = ExecutablePlan.Compile(
+            PlanFragment(catalog.Catalog, asked.Sql, asked.Types, [.. asked.Brought.Select(rows => rows.Types)], exchanged));
+        if (fragments.Count >= MostFragments)
+        {
+            ForgetFragments();
+        }
+
+        counts.Count(SqlEvent.FragmentAdded);
+        var made = new FragmentPlan(catalog, plan);
+        if (!fragments.TryAdd(key, made))
+        {
+            counts.Count(SqlEvent.FragmentEvicted);
+            fragments[key] = made;
+        }
+
+        return plan;
+    }
+
+    private sealed record FragmentPlan(CatalogState Catalog, ExecutablePlan Plan);
+
+    private sealed class FragmentCursor(RowSource rows, SqlType[] types, ExecutionContext context) : IndexCursor
+    {
+        private readonly MsgPackWriter row = new();
+
+        public override ReadOnlySpan<byte> Current => row.WrittenSpan;
+
+        public override bool MoveNext()
+        {
+            if (!rows.MoveNext())
+            {
+                return false;
+            }
+
+            row.Clear();
+            Fragment.WriteRow(rows.Current, types, row);
+            return true;
+        }
+
+        public override void Dispose()
+        {
+            rows.Dispose();
+            context.End();
+            context.Memory.End();
+        }
+    }
+}

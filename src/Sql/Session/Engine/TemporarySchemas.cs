@@ -1,0 +1,176 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging;
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Types;
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// Drops the temporary objects of sessions that have ended. Thread-safe.
+///
+/// 1. A session's temporary schema is named after its process id. The files hold the schema, but not the rows of its tables.
+/// 2. Only one engine of a cluster has sessions that write. When it opens, it drops all such schemas and skips their process ids.
+/// </summary>
+internal sealed class TemporarySchemas(
+    Database database, SqlEngineOptions options, CommittedCatalog committed, TimeProvider time, ILogger log)
+{
+    private readonly CancellationTokenSource closing = new();
+    private readonly Lock dropping = new();
+
+    /// <summary>The schemas of sessions that have ended. While there are any, one loop drops them.</summary>
+    private readonly HashSet<uint> abandoned = [];
+
+    private Task drops = Task.CompletedTask;
+
+    /// <summary>Drops the schemas that earlier engines have left. Returns the highest process id among them, or 0.</summary>
+    public int DropLeftSchemas()
+    {
+        int lastProcessId = 0;
+        foreach (SchemaDef left in committed.State.Catalog.Namespaces.Schemas.Where(schema => schema.IsTemporary))
+        {
+            lastProcessId =
+                Math.Max(lastProcessId, int.Parse(left.Name.AsSpan(SchemaDef.TemporaryPrefix.Length), CultureInfo.InvariantCulture));
+            DropTemporary(left.Oid);
+        }
+
+        return lastProcessId;
+    }
+
+    /// <summary>
+    /// Drops the schema of a session that has ended, if it had one. The drop may wait for transactions that hold its locks.
+    /// </summary>
+    public void DropTemporary(uint schemaOid)
+    {
+        if (options.WaitCurrent is not null || closing.IsCancellationRequested || committed.State.Catalog.FindSchema(schemaOid) is null)
+        {
+            return;
+        }
+
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (dropping)
+        {
+            if (!abandoned.Add(schemaOid) || abandoned.Count > 1)
+            {
+                return;
+            }
+
+            drops = done.Task;
+        }
+
+        _ = DropAbandonedAsync(done);
+    }
+
+    public async ValueTask StopDroppingAsync()
+    {
+        await closing.CancelAsync().ConfigureAwait(false);
+        await Volatile.Read(ref drops).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Drops all waiting schemas in one transaction, which waits only once for the catalog. New temporary tables wait for it too.
+    /// </summary>
+    private async Task DropAbandonedAsync(TaskCompletionSource done)
+    {
+        for (uint[] schemas = TakeAbandoned([]); schemas.Length > 0; schemas = TakeAbandoned(schemas))
+        {
+            try
+            {
+                while (!await TryDropAsync(schemas).ConfigureAwait(false))
+                {
+                    schemas = TakeAbandoned([]);
+                }
+            }
+            catch (Exception failure)
+            {
+                log.Log(closing.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning, failure,
+                    "temporary objects of a session that has ended stay until the next start");
+            }
+        }
+
+        done.SetResult();
+    }
+
+    private uint[] TakeAbandoned(uint[] finished)
+    {
+        lock (dropping)
+        {
+            abandoned.ExceptWith(finished);
+            return [.. abandoned];
+        }
+    }
+
+    /// <summary>False when the drop has waited for a lock and must be tried again.</summary>
+    private async Task<bool> TryDropAsync(uint[] schemas)
+    {
+        using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, false);
+        try
+        {
+            transaction.BeginStatement();
+            while (transaction.LockRow(SystemSpaces.Schema, SystemSpaces.SchemaKey(SpreadTable.TablesLock)).Wait is { } holder)
+            {
+                transaction.RollbackStatement();
+                await holder.WaitAsync(closing.Token).ConfigureAwait(false);
+                transaction.BeginStatement();
+            }
+
+            // The catalog is read after its lock is taken.
+            transaction.EndStatement();
+            transaction.BeginStatement();
+            Drop(transaction, schemas);
+            return true;
+        }
+        catch (LockWaitException blocked)
+        {
+            transaction.RollbackStatement();
+
+            // A deadlock also ends this wait, and the transaction then releases its locks.
+            await blocked.Wait.WaitAsync(closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            closing.Token.ThrowIfCancellationRequested();
+            return false;
+        }
+        catch (DbException deadlock) when (deadlock.SqlState == SqlStates.DeadlockDetected)
+        {
+            return false;
+        }
+    }
+
+    private void Drop(Transaction transaction, uint[] schemas)
+    {
+        DdlContext context = ContextWithoutSession(transaction);
+        foreach (SchemaDef schema in schemas.Select(context.Catalog.FindSchema).OfType<SchemaDef>())
+        {
+            context.Visit(schema.Database);
+            context.Evaluation.Types.Names = new CatalogNames(context.Catalog);
+            SchemaDdl.Delete(context, schema);
+        }
+
+        transaction.EndStatement();
+        transaction.Commit();
+        committed.MarkChanged();
+        if (context.AuditedChanges.Count > 0)
+        {
+            options.Audit?.TellEverywhere([.. context.AuditedChanges]);
+        }
+    }
+
+    private DdlContext ContextWithoutSession(Transaction transaction)
+    {
+        CatalogState now = committed.Load(transaction);
+        var evaluation = new EvaluationContext(new TypeContext()) { Time = time, Cancel = closing.Token };
+        return new DdlContext(transaction, now, now.Users.Find(UserCatalog.Admin)!, evaluation, () =>
+        {
+            transaction.EndStatement();
+            transaction.BeginStatement();
+            return committed.Load(transaction);
+        })
+        {
+            NewestVersion = () => database.Schema.Version,
+            Tiers = committed.Tiers,
+            HomeTier = options.Tier,
+            Notice = (_, _) => { },
+        };
+    }
+}

@@ -1,0 +1,199 @@
+using Picodata.Core;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
+using Picodata.Storage;
+using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
+
+namespace Picodata.Sql;
+
+/// <summary>Finds and locks the parents and children of foreign keys, on any replicaset. No statement is open between its calls.</summary>
+internal sealed class KeyRows(
+    SqlEngine engine, SessionTransaction transaction, EvaluationContext evaluation, SessionWork work, SpreadStatements spread,
+    SessionPlans plans, StatementRunner runner, DirectAdmission? direct)
+{
+    /// <summary>This many parents are found within microseconds.</summary>
+    private const int BriefKeys = 8;
+
+    /// <summary>Locks the parents of the values. Returns the values without a parent, or null when there are none.</summary>
+    /// <param name="areOfChild">The values have the child's types.</param>
+    public async ValueTask<List<Datum[]>?> WithoutParentAsync(KeyLink link, List<Datum[]> all, bool areOfChild)
+    {
+        if (all.Count > BriefKeys)
+        {
+            await runner.Reach;
+            all = spread.IsSpread(link.Parent) && !transaction.Storage!.KeepsView
+                ? await LockManyParentsAsync(link, all, areOfChild).ConfigureAwait(false)
+                : all;
+        }
+
+        WaitingTables.RequireRows(link.Parent);
+        await KeepPlacesAsync(link.Parent).ConfigureAwait(false);
+        ExecutionContext context = await runner.BeginByKeyAsync(link.Parent);
+        List<Datum[]>? missing = null;
+        foreach (Datum[] values in all)
+        {
+            evaluation.ThrowIfCancelled();
+            bool isFound;
+            while (link.LockParent(areOfChild ? link.ToParent(values, evaluation) : values, context, out isFound) is { } wait)
+            {
+                await runner.WaitLockAsync(wait);
+            }
+
+            if (!isFound)
+            {
+                (missing ??= []).Add(values);
+            }
+        }
+
+        transaction.EndStatement();
+        return missing;
+    }
+
+    /// <summary>
+    /// Returns the key's values in a row that the queries find and that still has them once it is locked. Null when there is no such row.
+    /// </summary>
+    /// <param name="isBeyondView">The queries read the newest committed rows instead of the transaction's snapshot.</param>
+    public async ValueTask<Datum[]?> FindChildAsync(KeyLink link, IEnumerable<KeyCall> queries, bool isBeyondView)
+    {
+        foreach (KeyCall query in queries)
+        {
+            // A row that was gone when it was locked may have a new primary key. The search repeats until it finds no new such row.
+            var gone = new HashSet<Datum[]>(RowEquality.Instance);
+            int known;
+            do
+            {
+                known = gone.Count;
+                if (await (isBeyondView ? FindCommittedAsync(link, query, gone) : FindSeenAsync(link, query, gone)).ConfigureAwait(false)
+                    is { } values)
+                {
+                    return values;
+                }
+            }
+            while (gone.Count > known);
+        }
+
+        return null;
+    }
+
+    /// <summary>True when others may have committed rows of the table that the next statement does not see.</summary>
+    public bool MayMissRows(TableDef table) =>
+        transaction.Storage is { KeepsView: true } current
+            && (!current.SeesAll(table.SpaceId) || (spread.IsSpread(table) && !spread.IsNew(table.Spread!)));
+
+    /// <summary>
+    /// Saves a request to another replicaset for each parent: one query finds the parents, and a second one shows which still exist once
+    /// they are locked. Returns the values that this has not confirmed. Not for a transaction with a fixed snapshot.
+    /// </summary>
+    private async ValueTask<List<Datum[]>> LockManyParentsAsync(KeyLink link, List<Datum[]> all, bool areOfChild)
+    {
+        List<Datum[]> wanted = areOfChild ? all.ConvertAll(values => link.ToParent(values, evaluation)) : all;
+        var proved = new HashSet<Datum[]>(RowEquality.Instance);
+        foreach (KeyCall query in link.Parents.Find(wanted.FindAll(values => !RowEquality.HasNull(values))))
+        {
+            var locked = new HashSet<Datum[]>(
+                (await runner.CollectAsync(query.Planned, query.Parameters).ConfigureAwait(false)).Rows, RowEquality.Instance);
+            foreach (Datum[] row in locked)
+            {
+                evaluation.ThrowIfCancelled();
+                while (link.ShareParent(row, transaction.Storage!) is { } wait)
+                {
+                    await runner.WaitLockAsync(wait);
+                }
+            }
+
+            proved.UnionWith((await runner.CollectAsync(query.Planned, query.Parameters).ConfigureAwait(false)).Rows.Where(locked.Contains)
+                .Select(row => row[..link.Key.Columns.Count]));
+        }
+
+        return [.. all.Where((_, i) => !proved.Contains(wanted[i]))];
+    }
+
+    private async ValueTask<Datum[]?> FindSeenAsync(KeyLink link, KeyCall query, HashSet<Datum[]> gone)
+    {
+        await KeepPlacesAsync(link.Child).ConfigureAwait(false);
+        ExecutionContext context = runner.SideContext(transaction.Storage!);
+        using OpenStatement open = await runner.StartAsync(query.Planned, query.Parameters, context);
+        Datum[]? values = await FirstLockedAsync(link, open.Rows!, context, gone).ConfigureAwait(false);
+        open.Complete();
+        return values;
+    }
+
+    /// <summary>Reads in a separate transaction with a new snapshot, and takes the locks in the session's transaction.</summary>
+    private async ValueTask<Datum[]?> FindCommittedAsync(KeyLink link, KeyCall query, HashSet<Datum[]> gone)
+    {
+        WaitingTables.RequireRows(link.Child);
+        await KeepPlacesAsync(link.Child).ConfigureAwait(false);
+        ExecutionContext own = await runner.BeginByKeyAsync(link.Child);
+        if (!ReferenceEquals(own.Transaction.Schema.Space(link.Child.SpaceId), engine.Database.Schema.Space(link.Child.SpaceId)))
+        {
+            // The plan does not fit the table that other transactions have written.
+            throw WriteTarget.SerializationFailure();
+        }
+
+        CachedPlan plan = plans.PlanOf(query.Planned);
+        using Transaction look = engine.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
+        look.BeginStatement();
+        SpreadTable[]? tables = plan.SpreadAccesses?.Spread();
+        using IShardedTransaction? elsewhere = tables is null ? null : engine.Options.Shards!.Begin(look, IsolationLevel.ReadCommitted);
+        ExecutionContext context = runner.SideContext(look);
+        (context.Parameters, context.Fragments) = (query.Parameters, engine.Fragments);
+        context.Virtual = runner.VirtualContext(plan.Catalog, look);
+        if (elsewhere is not null)
+        {
+            await elsewhere.BeginStatementAsync(
+                plan.SpreadAccesses!.With(tables!, query.Parameters), readsHome: false, work.Token).ConfigureAwait(false);
+            context.Spread = new SpreadRows(elsewhere, tables!);
+            transaction.WaitsForOwners = true;
+        }
+
+        await runner.Reach;
+        Datum[]? values;
+        using (RowSource rows = plan.Plan.Execute(context).Rows!)
+        {
+            values = await FirstLockedAsync(link, rows, own, gone).ConfigureAwait(false);
+        }
+
+        context.End();
+        elsewhere?.EndStatement();
+        transaction.AwaitToo(look.ReadLsn);
+        transaction.EndStatement();
+        return values;
+    }
+
+    /// <param name="gone">Receives the rows that have changed since the query found them.</param>
+    private async ValueTask<Datum[]?> FirstLockedAsync(KeyLink link, RowSource rows, ExecutionContext context, HashSet<Datum[]> gone)
+    {
+        while (rows.MoveNext())
+        {
+            Datum[] row = rows.Current.ToArray();
+            Datum[]? values;
+            while (link.LockChild(row, context, out values) is { } wait)
+            {
+                await runner.WaitLockAsync(wait);
+            }
+
+            if (values is not null)
+            {
+                return values;
+            }
+
+            context.Memory.Charge(gone.Add(row) ? StatementMemory.SizeOf(row) : 0);
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Keeps a table's buckets in place with a writer's lock, because the newest version of a row is read where the newest map has it.
+    /// </summary>
+    private async ValueTask KeepPlacesAsync(TableDef table)
+    {
+        // A trigger may have changed a foreign key.
+        direct?.RequireSpace(table.SpaceId);
+        while ((spread.IsSpread(table) || transaction.IsDirect)
+            && transaction.Storage!.LockTable(table.SpaceId, TableLockMode.Write).Wait is { } wait)
+        {
+            await runner.WaitLockAsync(wait);
+        }
+    }
+}

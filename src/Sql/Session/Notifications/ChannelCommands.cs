@@ -1,0 +1,59 @@
+using System.Text;
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Parsing;
+
+namespace Picodata.Sql;
+
+/// <summary>Runs LISTEN, UNLISTEN and NOTIFY.</summary>
+internal sealed class ChannelCommands(SqlEngine engine, SessionLogin login, SessionTransaction transaction, StatementFrame frame)
+{
+    /// <summary>PostgreSQL's limits, in bytes of UTF-8.</summary>
+    private const int LongestChannel = 63, LongestPayload = 7999;
+
+    public string Run(Statement statement)
+    {
+        frame.Settle();
+
+        // This begins the transaction, which must be ended even if it reads and writes nothing.
+        transaction.Modes = transaction.Modes;
+        switch (statement)
+        {
+            case ListenStatement listen:
+                engine.RequirePrimary("LISTEN");
+                transaction.Channels.Listen(ChannelOf(listen.Channel));
+                return "LISTEN";
+            case NotifyStatement notify:
+                Notify(ChannelOf(notify.Channel), notify.Payload);
+                return "NOTIFY";
+            default:
+                transaction.Channels.Unlisten(((UnlistenStatement)statement).Channel is { } name ? ChannelOf(name) : null);
+                return "UNLISTEN";
+        }
+    }
+
+    /// <summary>
+    /// Sends a notification with the open transaction; 22023 for a bad channel or payload, 25006 where the session only reads copies.
+    /// </summary>
+    public void Notify(string channel, string payload)
+    {
+        string? fault = channel.Length == 0 ? "channel name cannot be empty"
+            : Encoding.UTF8.GetByteCount(channel) > LongestChannel ? "channel name too long"
+            : Encoding.UTF8.GetByteCount(payload) > LongestPayload ? "payload string too long"
+            : null;
+        if (fault is not null)
+        {
+            throw new DbException(SqlStates.InvalidParameterValue, fault);
+        }
+
+        engine.RequirePrimary("NOTIFY");
+        transaction.Channels.Notify(new Notification(login.ProcessId, channel, payload));
+    }
+
+    /// <summary>PostgreSQL truncates a long identifier, and clients know the channel by the truncated name.</summary>
+    private static string ChannelOf(string identifier)
+    {
+        System.Text.Unicode.Utf8.FromUtf16(identifier, stackalloc byte[LongestChannel], out int fitting, out _);
+        return identifier[..fitting];
+    }
+}

@@ -1,0 +1,188 @@
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Routines;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// Runs the statements of functions, procedures and triggers in a session (docs/internals/routines.md).
+///
+/// 1. A call suspends the open statement. Statements inside run through the same code as a client's, one after another.
+/// 2. A call keeps its thread, which may block. A statement inside returns to that thread after each wait.
+/// 3. A statement that must run again undoes the writes of its calls, and drops the notices that they raised.
+/// </summary>
+internal sealed class RoutineHost(
+    SqlEngine engine, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation, OwnerRights ownerRights,
+    MemoryShare share, PendingNotices notices, StatementFrame frame, StatementRights rights, SpreadStatements spread,
+    SessionPlans plans, StatementRunner runner, Portals portals, TransactionUndo undo, TransactionControl control,
+    Lazy<SessionCommands> commands, DirectAdmission? direct) : IRoutineSession
+{
+    private int subtransactions;
+
+    public EvaluationContext Evaluation => evaluation;
+
+    public CatalogState Catalog => transaction.Catalog;
+
+    public CachedPlan PlanOf(PlannedStatement statement)
+    {
+        CachedPlan plan = plans.PlanOf(statement);
+        direct?.Refuse(when: plan is { Keyed: null, IsPortable: false });
+        return plan;
+    }
+
+    public bool HasCursor(string name)
+    {
+        direct?.Refuse();
+        return portals.Contains(name);
+    }
+
+    public IDisposable Enter(StoredFunction function, bool asksRight)
+    {
+        if (asksRight)
+        {
+            rights.CheckExecute(function);
+        }
+
+        StatementMemory variables = evaluation.Feature<RoutineCalls>().Memory;
+        var scope = new CallScope(function, transaction, frame, settings, variables, share, engine.Options.Shards?.HasSpread == true);
+        try
+        {
+            settings.Identity!.Definer = ownerRights.DefinerOf(function);
+            foreach ((string name, string value) in function.Settings)
+            {
+                settings.Set(name, value, isLocal: true);
+            }
+
+            return scope;
+        }
+        catch
+        {
+            scope.Dispose();
+            throw;
+        }
+    }
+
+    public UtilityResult Run(PlannedStatement statement, Datum[] parameters, long mostRows) =>
+        Wait(RunInsideAsync(statement, parameters, mostRows));
+
+    public void OpenCursor(string name, PlannedStatement declare, Datum[] parameters)
+    {
+        direct?.Refuse();
+        Wait(commands.Value.Cursors.DeclareAsync(
+            (DeclareCursorStatement)declare.Statement with { Name = name }, declare.Variables!.Source, [], parameters, declare));
+    }
+
+    public void Notify(Notice notice) => notices.Raise(notice, engine.Parameters.StatementMemoryLimit);
+
+    public string BeginSubtransaction()
+    {
+        // An exception handler would catch the error that sends the statement to the home.
+        direct?.Refuse();
+        string name = $"\0{++subtransactions}";
+        transaction.SetSavepoint(name);
+        return name;
+    }
+
+    public void EndSubtransaction(string savepoint, bool takesBack)
+    {
+        subtransactions--;
+        if (takesBack)
+        {
+            undo.RollbackTo(savepoint);
+        }
+
+        transaction.Release(savepoint);
+    }
+
+    public void EndTransaction(bool commits, bool chains)
+    {
+        if (!frame.Call!.MayEndTransaction || subtransactions > 0)
+        {
+            string message = frame.Call.MayEndTransaction
+                ? $"cannot {(commits ? "commit" : "roll back")} while a subtransaction is active"
+                : "invalid transaction termination";
+            throw new DbException(SqlStates.InvalidTransactionTermination, message);
+        }
+
+        Wait(EndInsideAsync(commits, chains));
+    }
+
+    /// <summary>Blocks until a statement ends. A failed one is rolled back, so that the enclosing statement can continue.</summary>
+    private T Wait<T>(ValueTask<T> step)
+    {
+        try
+        {
+            return frame.Call!.Thread.Wait(step);
+        }
+        finally
+        {
+            transaction.RollbackStatement();
+        }
+    }
+
+    private async ValueTask<bool> EndInsideAsync(bool commits, bool chains)
+    {
+        TransactionCharacteristics modes = transaction.Modes;
+        if (commits)
+        {
+            await control.CommitAsync().ConfigureAwait(false);
+            await transaction.WaitDurableAsync().ConfigureAwait(false);
+        }
+        else
+        {
+            undo.Rollback();
+        }
+
+        if (chains)
+        {
+            transaction.Modes = modes;
+        }
+
+        transaction.Ensure();
+        evaluation.TransactionTimestamp = evaluation.ClockTimestamp();
+        await spread.FixMomentAsync().ConfigureAwait(false);
+        return true;
+    }
+
+    private async ValueTask<UtilityResult> RunInsideAsync(PlannedStatement planned, Datum[] parameters, long mostRows)
+    {
+        StackGuard.Check();
+        direct?.Refuse(when: !StatementKinds.IsData(planned.Statement));
+        if (planned.Statement is PrepareStatement or DeallocateStatement or DiscardStatement or ListenStatement or UnlistenStatement
+            or DeclareCursorStatement { IsHold: true })
+        {
+            ownerRights.RefuseInMaintenance("change the state of the session");
+        }
+
+        switch (planned.Statement)
+        {
+            case var data when StatementKinds.IsData(data):
+                return await runner.CollectAsync(planned, parameters, mostRows).ConfigureAwait(false);
+            case CallStatement procedure when !commands.Value.Calls.IsOfPicodata(procedure):
+                return await commands.Value.Calls.CallStoredAsync(planned, parameters).ConfigureAwait(false);
+            case CallStatement procedure:
+                return UtilityResult.Of(
+                    await commands.Value.Calls.CallAsync(procedure, parameters, planned.Variables).ConfigureAwait(false));
+            case DeclareCursorStatement declare:
+                return UtilityResult.Of(
+                    await commands.Value.Cursors.DeclareAsync(
+                        declare, planned.Variables!.Source, [], parameters, planned).ConfigureAwait(false));
+            case CreateTableStatement { AsQuery: { } query } create:
+                return UtilityResult.Of(
+                    await commands.Value.Ddl.Tables.CreateAsAsync(create, query, planned.Variables, parameters).ConfigureAwait(false));
+            case TransactionStatement or CopyStatement or BackupStatement:
+                string what = planned.Statement is TransactionStatement
+                    ? "a transaction command"
+                    : planned.Statement is CopyStatement ? "COPY" : "BACKUP";
+                throw Refusals.Unsupported($"{what} inside of a function",
+                    planned.Statement is TransactionStatement ? "Use a BEGIN block with an EXCEPTION clause instead." : null);
+            default:
+                return await CommandTable.RunAsync(
+                    commands.Value, planned.Statement, planned.Variables?.Source ?? "", []).ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,275 @@
+using System.Globalization;
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Plans;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql;
+
+/// <summary>Finds or makes the plans of a session's statements. A plan is used only with the catalog that it was made with.</summary>
+internal sealed class SessionPlans(
+    SqlEngine engine, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation, SessionWork work,
+    SqlStripe counts, StatementRights rights, SpreadStatements spread) : IStatementPlans
+{
+    private readonly StatementNormalizer normalizer = new();
+    private PlanCache cache = null!;
+    private int plansOfSettings = -1;
+    private SearchPath? plansOfPath;
+
+    /// <summary>The shared cache for the session's current settings and search path.</summary>
+    public PlanCache Cache
+    {
+        get
+        {
+            SearchPath path = transaction.Catalog.Catalog.Path;
+            if (plansOfSettings != settings.Version || !ReferenceEquals(plansOfPath, path))
+            {
+                // Other sessions cannot use plans for a path with this session's temporary schema.
+                (plansOfSettings, plansOfPath) = (settings.Version, path);
+                TypeContext types = settings.Types;
+                cache = path.Temporary is not null
+                    ? new PlanCache()
+                    : engine.Plans.For($"{types.TimeZone.Name}|{types.DateOrder}|{types.DateStyle}|{types.IntervalStyle}|{path.Key}");
+            }
+
+            return cache;
+        }
+    }
+
+    /// <summary>The key under which Parse keeps its plans.</summary>
+    public static string PlanKeyOf(string sql, IReadOnlyList<uint> oids) => oids.Count == 0 ? sql : $"{sql}\u0002{string.Join(',', oids)}";
+
+    /// <summary>The shared plan with this key; null when there is none.</summary>
+    public CachedPlan? Find(string key) => Cache.Find(key, transaction.Catalog, rights.Reader);
+
+    /// <summary>The statement's plan for the present catalog.</summary>
+    public CachedPlan PlanOf(PlannedStatement planned)
+    {
+        StackGuard.Check();
+        CatalogState catalog = transaction.Catalog;
+        if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(rights.Reader) && !kept.IsStale(RowsOf))
+        {
+            return kept;
+        }
+
+        if (planned is { Plan: { } old, IsOfKey: false, Variables: null } && !old.Literals.AreThoseOf(settings.Types)
+            && old.HasSameRelationsIn(catalog))
+        {
+            return planned.Plan = MakePlanWithLiteralsOf(old, planned, catalog);
+        }
+
+        bool isShared = planned.CacheKey is not null && !transaction.HasDdl;
+        if (isShared && Cache.Find(planned.CacheKey, catalog, rights.Reader) is { } found && !ReferenceEquals(found, planned.Plan)
+            && !found.HasOldStatistics)
+        {
+            counts.Count(SqlEvent.PlanFound);
+            return planned.Plan = found;
+        }
+
+        CachedPlan plan = planned.IsOfKey || planned.Variables is not null
+            ? MakePlan(planned.Statement, planned.Declared, catalog, planned.IsOfKey, planned.Variables)
+            : MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog);
+        planned.Plan = plan;
+        if (isShared)
+        {
+            Cache.Add(planned.CacheKey!, plan);
+        }
+
+        return plan;
+    }
+
+    public CachedPlan MakePlan(Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog) =>
+        MakePlan(statement, declared, catalog, isOfKey: false, variables: null);
+
+    /// <summary>The types that a client has declared for parameters; null for those that it has left open.</summary>
+    public SqlType?[] Declared(IReadOnlyList<uint> oids, Statement statement)
+    {
+        var types = new SqlType?[Math.Max(oids.Count, 0)];
+        for (int i = 0; i < types.Length; i++)
+        {
+            types[i] = oids[i] is 0 or 705 ? null : SqlType.ByOid(oids[i]) ?? transaction.Catalog.Catalog.FindType(oids[i])
+                ?? throw new DbException(
+                    SqlStates.UndefinedObject, $"type with OID {oids[i].ToString(CultureInfo.InvariantCulture)} does not exist",
+                    position: statement.Position);
+        }
+
+        return types;
+    }
+
+    /// <summary>Rewrites backslash escapes into standard strings. Returns the same object if there are none.</summary>
+    public string InStandardForm(string sql)
+    {
+        work.IsParsing = true;
+        string standard = BackslashStrings.AreIn(sql, evaluation.Settings) ? BackslashStrings.ToStandard(sql) : sql;
+        work.IsParsing = false;
+        return standard;
+    }
+
+    /// <summary>Takes the literals out of a text. The next three methods work on the result.</summary>
+    public bool TryNormalize(string sql) => normalizer.TryNormalize(sql);
+
+    /// <summary>The cached plan of the normalized text; null when there is none.</summary>
+    public PlannedStatement? KeptPlan() =>
+        Cache.Find(normalizer.Key, transaction.Catalog, rights.Reader) is { } found && !found.IsStale(RowsOf)
+        ? new PlannedStatement(found.Statement, [.. found.ParameterTypes], null) { Plan = found }
+        : null;
+
+    /// <summary>Plans the normalized text and caches the plan. Null when the text has an error.</summary>
+    public PlannedStatement? NormalizedPlan()
+    {
+        CatalogState catalog = transaction.Catalog;
+        var types = new SqlType?[normalizer.Literals.Count];
+        for (int i = 0; i < types.Length; i++)
+        {
+            SqlType type = normalizer.Literals[i].Type;
+            types[i] = type == SqlType.Unknown ? null : type;
+        }
+
+        string key = normalizer.Key.ToString();
+        try
+        {
+            Statement statement = SqlParser.ParseStatement(normalizer.Text.ToString());
+            CachedPlan plan = MakePlan(statement, types, catalog);
+            Cache.Add(key, plan);
+            return new PlannedStatement(statement, [.. plan.ParameterTypes], null) { Plan = plan };
+        }
+        catch (DbException)
+        {
+            return null; // The original text will raise the error, with the right position.
+        }
+    }
+
+    /// <summary>
+    /// Converts the literals to the plan's types. False when one does not fit; the original text will then raise the error.
+    /// </summary>
+    public bool TryTakeLiterals(CachedPlan plan, out Datum[] parameters)
+    {
+        IReadOnlyList<ExtractedLiteral> literals = normalizer.Literals;
+        parameters = new Datum[literals.Count];
+        for (int i = 0; i < parameters.Length; i++)
+        {
+            ExtractedLiteral literal = literals[i];
+            SqlType wanted = plan.ParameterTypes[i];
+            if (literal.Type != SqlType.Unknown || wanted == SqlType.Text || wanted == SqlType.Varchar)
+            {
+                parameters[i] = literal.Value;
+                continue;
+            }
+
+            try
+            {
+                parameters[i] = TypeCodec.For(wanted).ParseText(literal.Value.AsText, settings.Types);
+            }
+            catch (DbException)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Counts a use of a cached plan, for monitoring.</summary>
+    public void CountFound() => counts.Count(SqlEvent.PlanFound);
+
+    /// <summary>
+    /// As in PostgreSQL, a SET after PREPARE affects the literals only when the statement's own relations change. Such a plan is not
+    /// shared.
+    /// </summary>
+    private CachedPlan MakePlanWithLiteralsOf(CachedPlan old, PlannedStatement planned, CatalogState catalog) =>
+        old.Literals.Within(settings.Types, () => MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog));
+
+    /// <summary>A plan whose open parameters take 64 bits wherever an integer is wanted.</summary>
+    private CachedPlan MakePlanWithWideParameters(Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog)
+    {
+        CachedPlan plan = MakePlan(statement, declared, catalog);
+        try
+        {
+            return plan.Bound.WideParameterTypes is { } wide ? MakePlan(statement, wide, catalog) : plan;
+        }
+        catch (DbException error) when (error.SqlState == SqlStates.UndefinedFunction)
+        {
+            // The parameter belongs to a function that takes no bigint.
+            return plan;
+        }
+    }
+
+    private long RowsOf(uint space) => engine.Database.Statistics(space).Rows + (engine.Options.Shards?.EstimateRows(space) ?? 0);
+
+    private CachedPlan MakePlan(
+        Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog, bool isOfKey, VariableBindings? variables)
+    {
+        counts.Count(SqlEvent.PlanMade);
+        ReadPreference.Of(statement, []);
+        AccessGate.CommandsOf(statement);
+        var options = new BindOptions
+        {
+            Policies = isOfKey ? null : rights.Reader,
+            Variables = variables,
+            CatalogOfBodies = catalog.Catalog,
+            MayInline = function => StatementRights.IsPublic(function, catalog.Users),
+        };
+        var binder = new Binder(isOfKey || variables?.IsKeptText == true ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn,
+            evaluation, declared, options);
+        BoundStatement bound = binder.Bind(statement);
+        foreach (RelationAccess access in bound.Accesses)
+        {
+            WaitingTables.RequireRows(access.Relation);
+        }
+
+        var planner = new Planner(RowsOf, engine.Options.Shards is null ? null : spread.IsSpread)
+        {
+            Statistics = engine.StatisticsOf,
+            IsForOwner = transaction.IsDirect,
+        };
+        PlanNode whole = planner.Plan(bound);
+        PlanNode root = engine.Options.Shards is null
+            ? whole
+            : new PushDown(catalog.Catalog, spread.IsSpread, RowsOf, transaction.HasOlderMembers)
+            {
+                KnowTypes = catalog.Catalog.Types.IsSameAs(engine.State.Catalog.Types),
+                LeastExchanged = engine.Options.LeastExchanged,
+            }
+                .Rewrite(whole, bound);
+        bool callsRoutines = binder.Uses.Called.Count > 0
+            || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
+        return new CachedPlan
+        {
+            Bound = bound,
+            Plan = ExecutablePlan.Compile(root, engine.Options.BatchCost),
+            Catalog = catalog,
+            Statement = statement,
+            Literals = LiteralSettings.Of(settings.Types),
+            Reader = binder.Uses.HasAskedPolicies ? options.Policies : null,
+            IsPersonal = binder.Uses.IsPersonal,
+            Guarded = binder.Uses.Guarded,
+            Columns = bound.ResultColumns,
+            ClusterTable = bound.Accesses.Where(access => access.Writes).Select(access => access.Relation).OfType<TableDef>()
+                .FirstOrDefault(table => table.IsSystem && StatementRights.IsOpenToAdministrators(table)),
+            IsBrief = !callsRoutines && BriefPlans.IsBrief(root),
+            CallsRoutines = callsRoutines,
+            WritesGlobalTable = bound.Accesses.Any(
+                access => access is { Writes: true, Relation: TableDef { IsSystem: false, Distribution.Kind: DistributionKind.Global } }),
+            SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
+            Keyed = isOfKey || (variables is not null && !transaction.IsDirect) ? null : KeyedPlan.Of(bound, whole, catalog.Catalog),
+            LocksAtOwners = !callsRoutines && KeyedPlan.LocksAtOwners(bound, whole),
+            Statistics = planner.UsedStatistics,
+            WantsConstants = planner.WantsConstants,
+            Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>()
+                .Select(table => (table.SpaceId, RowsOf(table.SpaceId)))],
+            Tag = TagOf(bound),
+        };
+    }
+
+    private static string TagOf(BoundStatement bound) => bound switch
+    {
+        BoundInsert => "INSERT 0 ",
+        BoundUpdate => "UPDATE ",
+        BoundDelete => "DELETE ",
+        BoundMerge => "MERGE ",
+        _ => "SELECT ",
+    };
+}

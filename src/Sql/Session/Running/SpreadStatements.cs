@@ -1,0 +1,243 @@
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
+using Picodata.Storage;
+using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// Extends statements to the other replicasets that hold rows of their tables (docs/internals/sharding.md).
+/// Storage's transaction is the home's part. The coordinator holds the other parts, from the first statement that needs one.
+///
+/// 1. A statement begins on other replicasets after its table locks and before it reads. So it has one snapshot, and no row moves.
+/// 2. A statement that may wait for another instance runs on a thread of its own (<see cref="StatementThreads"/>).
+/// 3. If the transaction changes a table's definition or location, the table's rows stay at the home until the transaction ends.
+///    Other replicasets do not know the new definition yet.
+/// </summary>
+internal sealed class SpreadStatements(
+    SqlEngine engine, SessionTransaction transaction, EvaluationContext evaluation, SessionWork work, StatementFrame frame,
+    StatementThreads threads, StatementLimits limits) : ISpreadStatements
+{
+    public static ReadOnlyMemory<byte> MapKey(uint spaceId) => RowBuilder.Key(SpreadTable.MapKey(spaceId));
+
+    /// <summary>
+    /// Takes the snapshot of a REPEATABLE READ transaction on all replicasets, before it reads anything here. Call this before anything
+    /// that begins a transaction and looks at the catalog.
+    /// </summary>
+    public ValueTask FixMomentAsync()
+    {
+        if (engine.Options.Shards is not { } shards)
+        {
+            return ValueTask.CompletedTask;
+        }
+
+        transaction.Ensure();
+        return transaction.Isolation != IsolationLevel.ReadCommitted && transaction.Elsewhere is null && shards.HasSpread
+            ? FixMomentAsync(shards)
+            : ValueTask.CompletedTask;
+    }
+
+    /// <summary>
+    /// Begins the open statement on the other replicasets that it concerns. If the result is not null, nothing was done: the caller waits
+    /// for it and runs the statement again.
+    /// </summary>
+    /// <param name="runsOnce">False for COPY, which runs its plan for each row.</param>
+    public ValueTask<Task?> BeginSpreadAsync(ExecutionContext context, CachedPlan plan, Datum[] parameters, bool runsOnce = false)
+    {
+        context.Spread = null;
+        context.Fragments = engine.Fragments;
+        if (plan.SpreadAccesses?.Spread() is not { } spread)
+        {
+            context.Motion = default;
+            return default;
+        }
+
+        context.Motion = limits.MotionLimitOf(plan.Statement, parameters);
+        return runsOnce && context is { Motion.IsWished: false, Statistics: null } && IsAtHome(plan, parameters)
+            ? default
+            : BeginSpreadAsync(context, plan.SpreadAccesses, spread, parameters);
+    }
+
+    public async ValueTask<Task?> BeginSpreadAsync(
+        ExecutionContext context, SpreadAccesses accesses, SpreadTable[] spread, Datum[] parameters)
+    {
+        Transaction current = transaction.Storage!;
+        if (transaction.HasDdl && Array.Find(spread, table => IsNew(table) && HasPlaces(current, table.SpaceId)) is { } made)
+        {
+            return await BringHomeAsync(made, dropsRows: false).ConfigureAwait(false);
+        }
+
+        if (transaction.Isolation != IsolationLevel.ReadCommitted
+            && Array.Exists(spread, table => IsAltered(current, table) && !IsNew(table)))
+        {
+            throw new DbException(
+                SqlStates.SerializationFailure, "a table was changed since the transaction began to read, or by the transaction itself",
+                hint: "run the transaction again, in READ COMMITTED if it changes tables");
+        }
+
+        if (transaction.HasDdl)
+        {
+            spread = Array.FindAll(spread, table => HasMap(current, table.SpaceId));
+            if (Array.Find(spread, table => IsAltered(current, table) && HasPlaces(current, table.SpaceId)) is { } changed)
+            {
+                return await BringHomeAsync(changed, dropsRows: false).ConfigureAwait(false);
+            }
+        }
+
+        if (spread.Length == 0)
+        {
+            return null;
+        }
+
+        transaction.CheckMembers();
+        IShardedTransaction elsewhere = transaction.EnsureElsewhere(engine.Options.Shards!);
+        await elsewhere.BeginStatementAsync(
+            accesses.With(spread, parameters), accesses.ReadsOthers(spread), work.Token).ConfigureAwait(false);
+        transaction.WaitsForOwners = true;
+        if (context.Statistics is not null)
+        {
+            elsewhere.Measure();
+        }
+
+        context.Spread = new SpreadRows(elsewhere, spread);
+        return null;
+    }
+
+    /// <summary>
+    /// Keeps direct statements away from a sharded table until the transaction ends: they would not see row locks that only the home has.
+    /// Returns what to wait for, or null.
+    /// </summary>
+    public Task? KeepRowLocksHere(Transaction current, uint spaceId) =>
+        engine.Options.Shards?.IsSpread(spaceId) == true ? current.LockTable(spaceId, TableLockMode.RowLocks).Wait : null;
+
+    /// <summary>
+    /// Does the same for each table of a plan whose row locks the other replicasets do not keep. They do keep the locks of a write that
+    /// is suspended for a function, whatever that function rolls back.
+    /// </summary>
+    public Task? KeepRowLocksHere(Transaction current, CachedPlan plan)
+    {
+        IReadOnlyList<RelationAccess> accesses = plan.Bound.Accesses;
+        for (int i = 0; i < accesses.Count; i++)
+        {
+            if (accesses[i] is { Relation: TableDef table, Locks: true }
+                && engine.Options.Shards?.IsSpread(table.SpaceId) == true && !DoOwnersKeepLocks(plan)
+                && KeepRowLocksHere(current, table.SpaceId) is { } wait)
+            {
+                return wait;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Tells the other replicasets to keep the row locks of the statement that has just run, if they can.</summary>
+    public void KeepOwnersLocks(CachedPlan plan, ExecutionContext context)
+    {
+        if (context.Spread is { } spread && DoOwnersKeepLocks(plan))
+        {
+            spread.Transaction.KeepLocks();
+        }
+    }
+
+    /// <summary>
+    /// Moves all rows of a table to the home, in a statement that replaces the open one. Returns what the caller must wait for before it
+    /// runs its own statement again.
+    /// </summary>
+    /// <param name="dropsRows">The caller's statement removes all rows, so they need not move: the other replicasets drop them.</param>
+    public async ValueTask<Task> BringHomeAsync(SpreadTable table, bool dropsRows)
+    {
+        transaction.RollbackStatement();
+        Transaction current = frame.BeginStatement();
+        WriteResult locked = current.LockTable(table.SpaceId, TableLockMode.Exclusive);
+        if (locked.Outcome == WriteOutcome.MustWait)
+        {
+            transaction.RollbackStatement();
+            return locked.Wait!;
+        }
+
+        if (!HasMap(current, table.SpaceId))
+        {
+            transaction.EndStatement();
+            return Task.CompletedTask;
+        }
+
+        if (IsNew(table))
+        {
+            SystemWriter.Check(current.Delete(SystemSpaces.Schema, MapKey(table.SpaceId).Span));
+            transaction.EndStatement();
+            transaction.MarkDdl();
+            return Task.CompletedTask;
+        }
+
+        // After the table lock and this call, no write that could arrive after the change is on its way to another replicaset.
+        transaction.CheckMembers();
+        IShardedTransaction elsewhere = transaction.EnsureElsewhere(engine.Options.Shards!);
+        await elsewhere.BeginStatementAsync([new ShardAccess(table, default, true)], readsHome: true, work.Token).ConfigureAwait(false);
+        transaction.WaitsForOwners = true;
+        await threads.Reach;
+        Task? wait = null;
+        if (dropsRows && elsewhere.Savepoint() == 0)
+        {
+            elsewhere.Forget(table);
+        }
+        else
+        {
+            wait = elsewhere.BringHome(table);
+        }
+
+        if (wait is not null)
+        {
+            transaction.RollbackStatement();
+            return wait;
+        }
+
+        transaction.EndStatement();
+        transaction.MarkDdl();
+        return Task.CompletedTask;
+    }
+
+    public bool IsSpread(IShards shards, TableDef table) =>
+        table.Spread is not null && shards.IsSpread(table.SpaceId) && HasPlaces(transaction.Storage!, table.SpaceId);
+
+    public bool IsSpread(TableDef table) => table.Spread is not null && engine.Options.Shards is not null && IsSpread(table.SpaceId);
+
+    /// <summary>The same question for the planner, which may run outside of a transaction.</summary>
+    public bool IsSpread(uint spaceId) => engine.Options.Shards!.IsSpread(spaceId)
+        && (!transaction.HasDdl || transaction.Storage is null || HasMap(transaction.Storage, spaceId));
+
+    /// <summary>True when this transaction has created the table.</summary>
+    public bool IsNew(SpreadTable table) => engine.Database.Schema.Space(table.SpaceId) is null;
+
+    private async ValueTask FixMomentAsync(IShards shards)
+    {
+        IShardedTransaction elsewhere = transaction.EnsureElsewhere(shards);
+        await elsewhere.BeginStatementAsync([], readsHome: true, work.Token).ConfigureAwait(false);
+        elsewhere.EndStatement();
+    }
+
+    /// <summary>
+    /// True when the statement concerns one bucket and the home has it. It then needs no coordinator and no thread that may block.
+    /// </summary>
+    private bool IsAtHome(CachedPlan plan, Datum[] parameters) =>
+        plan is { Keyed: { Tables: [var table] } keyed, CallsRoutines: false }
+            && transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false }
+        && keyed.BucketOf(parameters, evaluation) is { } bucket
+        && engine.Options.Shards!.IsAtHome(transaction.Storage!, table, bucket, keyed.Writes);
+
+    /// <summary>
+    /// True for FOR UPDATE whose locks last until the transaction ends. Another replicaset cannot tell which locks a savepoint frees.
+    /// </summary>
+    private bool DoOwnersKeepLocks(CachedPlan plan) =>
+        plan.LocksAtOwners && frame.Call is null && transaction.LastSavepoint is null && !transaction.HasOlderMembers();
+
+    /// <summary>True when other replicasets do not have the definition that the transaction uses.</summary>
+    private bool IsAltered(Transaction current, SpreadTable table) =>
+        !ReferenceEquals(current.Schema.Space(table.SpaceId), engine.Database.Schema.Space(table.SpaceId));
+
+    private static bool HasMap(Transaction current, uint spaceId) => current.TryGetLatest(SystemSpaces.Schema, MapKey(spaceId).Span, out _);
+
+    private static bool HasPlaces(Transaction current, uint spaceId) =>
+        current.TryGetLatest(SystemSpaces.Schema, MapKey(spaceId).Span, out ReadOnlySpan<byte> map) && SpreadTable.HasPlaces(map);
+}

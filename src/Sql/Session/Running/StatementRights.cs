@@ -1,0 +1,144 @@
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Execution;
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>Checks what the user of a session may do. It asks for each statement, because users and rights change at any time.</summary>
+internal sealed class StatementRights(
+    SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, SessionIdentity identity,
+    SessionWork work) : IStatementRights
+{
+    private RowPolicies? reader;
+
+    /// <summary>The last check of the right to execute that has passed.</summary>
+    private (UserCatalog? Users, uint Actor, uint Function) mayExecute;
+
+    public UserEntry Actor => identity.Actor;
+
+    public AccessGate Gate => new(transaction.Users, Actor);
+
+    /// <summary>The user whose row policies apply to new plans.</summary>
+    public RowPolicies Reader
+    {
+        get
+        {
+            UserCatalog users = transaction.Users;
+            uint actor = identity.ActorId;
+            return reader is { } kept && ReferenceEquals(kept.Users, users) && kept.Actor == actor
+                ? kept
+                : reader = new RowPolicies(users, actor);
+        }
+    }
+
+    public static bool IsPublic(StoredFunction function, UserCatalog users) =>
+        users.Holds(UserCatalog.Public, "execute", "routine", function.Id);
+
+    public static bool IsOpenToAdministrators(Relation relation) => relation.Name is "_pico_replicaset" or "_pico_tier";
+
+    public void Check(CachedPlan plan)
+    {
+        IReadOnlyList<RelationAccess> accesses = plan.Bound.Accesses;
+        UserEntry actor = Actor;
+        if (plan.Guarded is { } guarded && !settings.GetBool("row_security"))
+        {
+            throw new DbException(
+                SqlStates.InsufficientPrivilege, $"query would be affected by row-level security policy for table \"{guarded.Name}\"");
+        }
+
+        for (int i = 0; i < accesses.Count; i++)
+        {
+            RelationAccess access = accesses[i];
+            if (engine.IsStandby && !transaction.IsDirect)
+            {
+                StandbySession.RequireHere(access.Relation, !engine.Options.HoldsGlobalRowsOnly,
+                    id => transaction.Storage!.TryGet(SystemSpaces.Schema, 0, SpreadStatements.MapKey(id).Span, out _));
+            }
+
+            if (access.Locks && transaction.IsReadOnly)
+            {
+                throw new DbException(SqlStates.ReadOnlySqlTransaction, "cannot execute SELECT FOR UPDATE in a read-only transaction");
+            }
+
+            if (access.Writes)
+            {
+                CheckWritable(access.Relation, plan.Tag);
+                if (plan.ClusterTable is { } table && engine.Options.ClusterRows is not null)
+                {
+                    CheckAlone(table, transaction.Storage!);
+                }
+            }
+
+            // Admin and the relation's owner may do everything.
+            uint by = access.ViewOwner ?? actor.Id;
+            if (by != UserCatalog.Admin && by != access.Relation.Owner && access.Relation is not VirtualTableDef)
+            {
+                RelationRights.Require(GateOf(access), access, plan.Bound);
+            }
+        }
+    }
+
+    /// <summary>42501 unless the actor may execute the function.</summary>
+    public void CheckExecute(StoredFunction function)
+    {
+        if (mayExecute != (transaction.Users, identity.ActorId, function.Id))
+        {
+            // The public right on a new function reaches the shared users only with the commit.
+            if (!IsPublic(function, transaction.Users) && !(transaction.HasDdl && IsPublic(function, transaction.Catalog.Users)))
+            {
+                Gate.Require(AccessCommand.Call, function.AsObject);
+            }
+
+            mayExecute = transaction.HasDdl ? default : (transaction.Users, identity.ActorId, function.Id);
+        }
+    }
+
+    public void CheckMayEnd(ISessionLogin other)
+    {
+        if (Actor.Id != UserCatalog.Admin && other.UserId != Actor.Id)
+        {
+            throw new DbException(SqlStates.InsufficientPrivilege, "must be admin or the same user to end another session's work");
+        }
+    }
+
+    public void AuditWrite()
+    {
+        if (transaction.Users.AreWritesAudited(identity.LoginId))
+        {
+            engine.Options.Audit?.Tell(new AuditEvent("dml", AuditSeverity.Medium, login.Name, $"user `{login.Name}` has changed rows")
+            {
+                Fields = [("sql", work.LastQuery), ("user", login.Name), ("remote_address", login.Options.RemoteAddress ?? "")],
+            });
+        }
+    }
+
+    /// <summary>A view reads with the rights that its owner has now.</summary>
+    public AccessGate GateOf(RelationAccess access)
+    {
+        UserCatalog users = transaction.Users;
+        return new AccessGate(users, access.ViewOwner is not { } owner ? Actor : users.Find(owner) ?? throw new DbException(
+            SqlStates.InsufficientPrivilege, $"the owner of the view that reads \"{access.Relation.Name}\" was dropped"));
+    }
+
+    private void CheckWritable(Relation relation, string tag)
+    {
+        if (transaction.IsReadOnly)
+        {
+            throw new DbException(SqlStates.ReadOnlySqlTransaction, $"cannot execute {tag.Split(' ')[0]} in a read-only transaction");
+        }
+
+        if (relation is TableDef { IsSystem: true } && !IsOpenToAdministrators(relation))
+        {
+            throw new DbException(SqlStates.InsufficientPrivilege, $"Write access to table '{relation.Name}' is denied for all users");
+        }
+    }
+
+    private void CheckAlone(TableDef table, Transaction current)
+    {
+        if (transaction.InBlock || current.HasWrites)
+        {
+            throw new DbException(SqlStates.ActiveSqlTransaction, $"UPDATE of {table.Name} cannot run inside a transaction block");
+        }
+    }
+}

@@ -1,0 +1,490 @@
+using System.Globalization;
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Plans;
+using Picodata.Sql.SystemViews;
+using Picodata.Storage;
+using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
+
+namespace Picodata.Sql;
+
+/// <summary>Checks the constraints after the writes of a statement.</summary>
+internal interface IAfterWrites
+{
+    ValueTask CheckWritesAsync(PlannedStatement planned, ExecutionContext context);
+}
+
+/// <summary>
+/// Runs the statements of a session: takes their locks, executes their plans, and repeats them after a wait.
+///
+/// The runner owns the change of thread. Each method that opens a statement or waits inside of one returns a
+/// <see cref="Resumed{T}"/>, so a caller cannot reach the rows without moving to the thread that may pull them.
+/// </summary>
+internal sealed class StatementRunner(
+    SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation,
+    SessionWork work, StatementClock clock, SqlStripe counts, PendingNotices notices, StatementFrame frame, StatementThreads threads,
+    StatementRights rights, StatementLimits limits, SpreadStatements spread, SessionPlans plans, TriggerQueue triggers,
+    ClusterRowUpdates clusterRows, DirectAdmission? direct) : IStatementRunner
+{
+    /// <summary>Set once, after construction: the checks run their own statements through this runner.</summary>
+    public IAfterWrites Checks { private get; set; } = null!;
+
+    public CancellationToken Token => work.Token;
+
+    public StatementMemory Memory => frame.Memory;
+
+    public StatementThread Reach => threads.Reach;
+
+    public StatementThread ReachCalls => threads.ReachCalls;
+
+    public StatementThread ReachOwners => threads.ReachOwners;
+
+    public Transaction BeginStatement() => frame.BeginStatement();
+
+    /// <summary>Plans a statement, runs its writes, and leaves it open for the caller to pull its rows.</summary>
+    public Resumed<OpenStatement> StartAsync(PlannedStatement planned, Datum[] parameters)
+    {
+        Transaction current = transaction.Ensure();
+        OpenStatement open = frame.Spare ?? new OpenStatement(transaction, new ExecutionContext(current, evaluation, frame.Memory), frame);
+        frame.Spare = null;
+        return new(RunWritesAsync(planned, parameters, open), threads);
+    }
+
+    /// <summary>As the other overload, for a statement that runs beside the client's in a context of its own.</summary>
+    public Resumed<OpenStatement> StartAsync(PlannedStatement planned, Datum[] parameters, ExecutionContext context) =>
+        new(RunWritesAsync(planned, parameters, new OpenStatement(transaction, context)), threads);
+
+    public Resumed<IOpenStatement> OpenAsync(PlannedStatement planned, Datum[] parameters, PlanStatistics? statistics = null)
+    {
+        return new(StartedAsync(), threads);
+
+        async ValueTask<IOpenStatement> StartedAsync() => await (statistics is null
+            ? StartAsync(planned, parameters)
+            : StartAsync(planned, parameters, new(transaction.Ensure(), evaluation, frame.Memory) { Statistics = statistics }));
+    }
+
+    /// <summary>Runs a statement of a simple query and writes its rows. Returns the command tag.</summary>
+    public async ValueTask<string> RunAsync(PlannedStatement planned, Datum[] parameters, ISessionOutput output)
+    {
+        using OpenStatement open = await StartAsync(planned, parameters);
+        CachedPlan plan = open.Plan;
+        long count = open.AffectedRows;
+        if (plan.Columns is not null)
+        {
+            notices.SendTo(output);
+            output.RowDescription(plan.Columns);
+        }
+
+        if (open.Rows is { } rows)
+        {
+            long sent = 0;
+            while (rows.MoveNext())
+            {
+                output.Row(rows.Current);
+                sent++;
+                if (output.PendingBytes > ICommandOutput.FlushAt)
+                {
+                    await FlushAsync(output);
+                }
+            }
+
+            count = plan.Plan.IsWrite ? count : sent;
+        }
+
+        open.Complete();
+        return Tag(plan.Tag, count);
+    }
+
+    /// <summary>Writes the next rows of a started portal, and then its suspension or its command tag.</summary>
+    public async ValueTask SendRowsAsync(Portal portal, int maxRows, ISessionOutput output)
+    {
+        await threads.ReachRows;
+        int sent = 0;
+        if (portal.Kept is { } kept)
+        {
+            while (sent < maxRows && portal.At < kept.Count)
+            {
+                output.Row(kept[portal.At++]);
+                sent++;
+            }
+        }
+        else if (portal.Open?.Rows is { } source)
+        {
+            while (sent < maxRows && source.MoveNext())
+            {
+                output.Row(source.Current);
+                sent++;
+                if (output.PendingBytes > ICommandOutput.FlushAt)
+                {
+                    await FlushAsync(output);
+                }
+            }
+        }
+
+        // PostgreSQL also suspends when the limit equals the number of remaining rows.
+        if (sent == maxRows && portal.State == PortalState.Running && portal.Columns is not null)
+        {
+            output.PortalSuspended();
+            return;
+        }
+
+        bool isWrite = portal.Tag is "INSERT 0 " or "UPDATE " or "DELETE " or "MERGE ";
+        string tag = portal.Tag.EndsWith(' ') ? Tag(portal.Tag, isWrite ? portal.Affected : sent) : portal.Tag;
+        frame.Finish(portal);
+        notices.SendTo(output);
+        output.CommandComplete(tag);
+    }
+
+    public async ValueTask<UtilityResult> CollectAsync(PlannedStatement planned, Datum[] parameters, long mostRows = long.MaxValue)
+    {
+        using OpenStatement open = await StartAsync(planned, parameters);
+        RowSource? rows = open.Rows;
+        var kept = new List<Datum[]>();
+        long count = 0;
+        for (; (count < mostRows || mostRows == 0) && rows?.MoveNext() == true; count++)
+        {
+            if (mostRows > 0)
+            {
+                Datum[] row = rows.Current.ToArray();
+                frame.Memory.Charge(StatementMemory.SizeOf(row));
+                kept.Add(row);
+            }
+        }
+
+        open.Complete();
+        return new UtilityResult(Tag(open.Plan.Tag, open.Plan.Plan.IsWrite ? open.AffectedRows : count), open.Plan.Columns, kept);
+    }
+
+    /// <summary>Evaluates an argument of EXECUTE or CALL, as a statement of its own.</summary>
+    public Datum Evaluate(BoundExpression expression, Datum[]? parameters = null)
+    {
+        if (expression is BoundConstant constant)
+        {
+            return constant.Value;
+        }
+
+        if (Conditions.HasSubquery(expression))
+        {
+            throw new DbException(SqlStates.FeatureNotSupported, "cannot use subquery in an argument of EXECUTE or CALL");
+        }
+
+        Transaction current = BeginStatement();
+        ExecutablePlan plan = ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [new PlanOutput("value", expression)]));
+        var context = new ExecutionContext(current, evaluation, frame.Memory) { Parameters = parameters ?? [] };
+        using RowSource rows = plan.Execute(context).Rows!;
+        rows.MoveNext();
+        Datum value = rows.Current[0];
+        transaction.EndStatement();
+        return value;
+    }
+
+    public async ValueTask<bool> TryLockForBatchesAsync(CachedPlan plan)
+    {
+        Transaction current = BeginStatement();
+        await spread.FixMomentAsync().ConfigureAwait(false);
+        Task? change = LockTables(current, plan);
+        transaction.EndStatement();
+        if (change is not null)
+        {
+            await WaitLockAsync(change);
+        }
+
+        return change is null;
+    }
+
+    public Resumed<ExecutionContext> BeginBatchAsync(CachedPlan plan) => new(OpenBatchAsync(plan), threads);
+
+    public Resumed<ExecutionContext> BeginOnTableAsync(Func<TableDef> find, TableLockMode mode) =>
+        new(OpenOnTableAsync(find, mode), threads);
+
+    /// <summary>Begins a statement that reads the newest versions of single rows. The caller has locked the table against DDL.</summary>
+    public Resumed<ExecutionContext> BeginByKeyAsync(TableDef table) => new(OpenByKeyAsync(table), threads);
+
+    public Resumed<bool> WaitLockAsync(Task wait) => new(AsLongAsync(work.WaitLockAsync(wait)), threads);
+
+    public Resumed<bool> FlushAsync(ICommandOutput output) => new(AsLongAsync(SendAsync(output)), threads);
+
+    public Resumed<ReadOnlyMemory<byte>> ReadAsync(ICommandOutput output) => new(ReceiveAsync(output), threads);
+
+    /// <summary>A context with its own memory account, for a statement that runs beside the client's.</summary>
+    public ExecutionContext SideContext(Transaction current) => new(current, evaluation, new StatementMemory(frame.Memory.Limit));
+
+    public VirtualScanContext VirtualContext(CatalogState catalog, Transaction current) => new()
+    {
+        Now = settings.Types.TransactionTimestamp,
+        Catalog = catalog.Catalog,
+        Transaction = current,
+        Session = evaluation.Feature<ISystemAccess>(),
+        UserName = rights.Actor.Name,
+        DatabaseName = login.Options.Database,
+        Cancel = work.Token,
+    };
+
+    /// <summary>Plans a statement and runs its writes. After a wait for a lock it rolls the statement back and starts again.</summary>
+    private async ValueTask<OpenStatement> RunWritesAsync(PlannedStatement planned, Datum[] parameters, OpenStatement open)
+    {
+        StackGuard.Check();
+        ExecutionContext context = open.Context;
+        while (true)
+        {
+            Transaction current = BeginStatement();
+            if (engine.Options.Shards is not null)
+            {
+                await spread.FixMomentAsync().ConfigureAwait(false);
+            }
+
+            CachedPlan plan = plans.PlanOf(planned);
+            direct?.Admit(planned, plan, parameters, evaluation);
+            if (!plan.IsBrief)
+            {
+                await Reach;
+            }
+
+            if (!planned.IsOfKey)
+            {
+                rights.Check(plan);
+            }
+
+            if (LockTables(current, plan) is { } change)
+            {
+                transaction.RollbackStatement();
+                await work.WaitLockAsync(change).ConfigureAwait(false);
+                continue;
+            }
+
+            if (engine.Options.Shards is not null
+                && await spread.BeginSpreadAsync(context, plan, parameters, runsOnce: true).ConfigureAwait(false) is { } moved)
+            {
+                await work.WaitLockAsync(moved).ConfigureAwait(false);
+                continue;
+            }
+
+            clock.Runs(plan.Plan.IsWrite || plan.Bound.HasWritingCtes, isLocal: context.Spread is null);
+            PrepareCalls(plan, context);
+            await threads.ReachRows;
+            int told = notices.Count;
+            context.Transaction = current;
+            context.Parameters = parameters;
+            context.StepLimit = limits.StepLimitOf(plan, parameters);
+            context.Virtual = plan.Plan.Program.ReadsComputed ? VirtualContext(plan.Catalog, current) : null;
+            StatementOutcome outcome = plan.Plan.Execute(context);
+            if (outcome.Wait is null)
+            {
+                spread.KeepOwnersLocks(plan, context);
+                await Checks.CheckWritesAsync(planned, context).ConfigureAwait(false);
+                await triggers.FireAfterAsync(plan, context).ConfigureAwait(false);
+                if (plan.ClusterTable is not { } table || await clusterRows.PassOnAsync(table, outcome).ConfigureAwait(false))
+                {
+                    ReportRun(planned, plan);
+                    return open.Opened(plan, StatementLimits.LimitRows(plan, parameters, outcome));
+                }
+
+                continue;
+            }
+
+            TakeBackRun(plan, told);
+            await work.WaitLockAsync(outcome.Wait).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reports a successful run to the audit log and to monitoring.</summary>
+    private void ReportRun(PlannedStatement planned, CachedPlan plan)
+    {
+        if ((plan.Plan.IsWrite || plan.Bound.HasWritingCtes) && !planned.IsOfKey)
+        {
+            rights.AuditWrite();
+        }
+
+        if (plan.WritesGlobalTable || (engine.IsStandby && direct is null))
+        {
+            counts.Count(engine.IsStandby ? SqlEvent.ReplicaRead : SqlEvent.GlobalWrite);
+        }
+    }
+
+    /// <summary>
+    /// Locks the plan's tables against DDL until the transaction ends, and then checks that the plan still fits them. Returns null on
+    /// success. Otherwise returns what to wait for before the statement is planned again.
+    /// </summary>
+    private Task? LockTables(Transaction current, CachedPlan plan)
+    {
+        if ((LockRelations(current, plan) ?? spread.KeepRowLocksHere(current, plan)) is { } wait)
+        {
+            return wait;
+        }
+
+        if (current.HasView && transaction.Isolation == IsolationLevel.ReadCommitted && !engine.IsStandby)
+        {
+            // The snapshot was opened before the locks, to read the catalog.
+            current.RenewView();
+        }
+
+        if (current.KeepsView && plan.Catalog.SchemaVersion != engine.Database.Schema.Version)
+        {
+            RequireKnownKeys(current, plan);
+        }
+
+        return ReferenceEquals(plan.Catalog, transaction.Catalog) ? null : Task.CompletedTask;
+    }
+
+    private static Task? LockRelations(Transaction current, CachedPlan plan)
+    {
+        IReadOnlyList<RelationAccess> accesses = plan.Bound.Accesses;
+        for (int i = 0; i < accesses.Count; i++)
+        {
+            if (accesses[i].Relation is not TableDef table)
+            {
+                continue;
+            }
+
+            if (current.Schema.Space(table.SpaceId) is null)
+            {
+                return Task.CompletedTask;
+            }
+
+            WriteResult result = current.LockTable(table.SpaceId, accesses[i].Writes ? TableLockMode.Write : TableLockMode.Shared);
+            if (result.Outcome == WriteOutcome.MustWait)
+            {
+                return result.Wait;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>40001 when a transaction with a fixed snapshot writes a table that has gained or lost a child table since then.</summary>
+    private static void RequireKnownKeys(Transaction current, CachedPlan plan)
+    {
+        foreach (RelationAccess access in plan.Bound.Accesses)
+        {
+            if (access is { Writes: true, Relation: TableDef { IsSystem: false } table })
+            {
+                ForeignKeyDdl.RequireKnown(current, table);
+            }
+        }
+    }
+
+    /// <summary>Prepares the context for functions and triggers. A plan that has any needs a thread that may block.</summary>
+    private void PrepareCalls(CachedPlan plan, ExecutionContext context)
+    {
+        (context.Outer, context.Accesses) = (frame.Call?.Writer, plan.Bound.Accesses);
+        (context.CallsRoutines, context.WatchedSpaces) = (plan.CallsRoutines, null);
+        if (plan.CallsRoutines)
+        {
+            frame.Calling = (plan, context);
+            transaction.WaitsForOwners = true;
+            context.WatchedSpaces = plan.LockedSpaces;
+        }
+    }
+
+    /// <summary>Rolls back the open statement, which will run again.</summary>
+    /// <param name="told">The number of notices from before the statement.</param>
+    private void TakeBackRun(CachedPlan plan, int told)
+    {
+        transaction.RollbackStatement();
+        if (plan.CallsRoutines)
+        {
+            notices.Truncate(told);
+            transaction.ForgetCatalog();
+        }
+    }
+
+    private async ValueTask<ExecutionContext> OpenBatchAsync(CachedPlan plan)
+    {
+        Transaction current = BeginStatement();
+        var context = new ExecutionContext(current, evaluation, frame.Memory) { Virtual = VirtualContext(plan.Catalog, current) };
+        if (engine.Options.Shards is not null)
+        {
+            await spread.FixMomentAsync().ConfigureAwait(false);
+            while ((LockRelations(current, plan) ?? await spread.BeginSpreadAsync(context, plan, []).ConfigureAwait(false)) is { } wait)
+            {
+                transaction.RollbackStatement();
+                await work.WaitLockAsync(wait).ConfigureAwait(false);
+                BeginStatement();
+            }
+        }
+
+        PrepareCalls(plan, context);
+        return context;
+    }
+
+    private async ValueTask<ExecutionContext> OpenOnTableAsync(Func<TableDef> find, TableLockMode mode)
+    {
+        while (true)
+        {
+            await Reach;
+            Transaction current = BeginStatement();
+            await spread.FixMomentAsync().ConfigureAwait(false);
+            TableDef table = find();
+            ExecutionContext context = SideContext(current);
+            Task? wait = current.LockTable(table.SpaceId, mode).Wait
+                ?? (ReferenceEquals(find().Space, table.Space) ? null : Task.CompletedTask);
+            if (wait is not null)
+            {
+                transaction.RollbackStatement();
+            }
+            else if (spread.IsSpread(table))
+            {
+                IShards shards = engine.Options.Shards!;
+                SpreadAccesses accesses = mode == TableLockMode.Write
+                    ? SpreadAccesses.ByKey(table, shards) : SpreadAccesses.Whole(table, shards);
+                wait = await spread.BeginSpreadAsync(context, accesses, [table.Spread!], []).ConfigureAwait(false);
+            }
+
+            if (wait is null)
+            {
+                return context;
+            }
+
+            await work.WaitLockAsync(wait).ConfigureAwait(false);
+        }
+    }
+
+    private async ValueTask<ExecutionContext> OpenByKeyAsync(TableDef table)
+    {
+        while (true)
+        {
+            ExecutionContext context = SideContext(BeginStatement());
+            SpreadAccesses? accesses = spread.IsSpread(table) ? SpreadAccesses.ByKey(table, engine.Options.Shards!) : null;
+            if (accesses is null
+                || await spread.BeginSpreadAsync(context, accesses, [table.Spread!], []).ConfigureAwait(false) is not { } wait)
+            {
+                return context;
+            }
+
+            await work.WaitLockAsync(wait).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A call that has waited counts as long from then on.</summary>
+    private async ValueTask<bool> AsLongAsync(ValueTask wait)
+    {
+        await wait.ConfigureAwait(false);
+        await Reach;
+        return true;
+    }
+
+    private async ValueTask SendAsync(ICommandOutput output)
+    {
+        await transaction.WaitShownAsync(work.Token).ConfigureAwait(false);
+        await output.FlushAsync(work.Token).ConfigureAwait(false);
+        work.Thread.Flushed();
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> ReceiveAsync(ICommandOutput output)
+    {
+        ReadOnlyMemory<byte> piece = await output.ReadCopyDataAsync(work.Token).ConfigureAwait(false);
+        await Reach;
+        return piece;
+    }
+
+    private static string Tag(string prefix, long count) => (prefix, count) switch
+    {
+        ("SELECT ", 1) => "SELECT 1",
+        ("UPDATE ", 1) => "UPDATE 1",
+        ("INSERT 0 ", 1) => "INSERT 0 1",
+        ("DELETE ", 1) => "DELETE 1",
+        _ => prefix + count.ToString(CultureInfo.InvariantCulture),
+    };
+}

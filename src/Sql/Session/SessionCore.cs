@@ -1,0 +1,112 @@
+using System.Globalization;
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql;
+
+/// <summary>Builds the objects that hold the state of one session. <see cref="SessionParts"/> builds those that act on it.</summary>
+internal sealed class SessionCore
+{
+    /// <param name="direct">Null for a client's session.</param>
+    public SessionCore(SqlEngine engine, SessionOptions options, UserEntry user, uint database, DirectAdmission? direct = null)
+    {
+        int processId = engine.Sessions.NextProcessId();
+        (Engine, Direct, Share) = (engine, direct, engine.Sessions.MemoryFor(user, options));
+        Counts = engine.Options.Counters.For(processId);
+        Clock = new StatementClock(Counts, engine.Time);
+        Statements = new KeptStatements(Share, Counts);
+        Deferred = new DeferredKeys(Share);
+        Settings = NewSettings();
+        Notices = new PendingNotices(Settings);
+        Evaluation = new EvaluationContext(Settings.Types)
+        {
+            Time = engine.Time,
+            Random = new Xoroshiro(engine.Random),
+            Chance = engine.Options.Unguessable ?? new Xoroshiro(engine.Random),
+            ColumnWidened = TellWidened,
+            PendingChecks = PendingChecks,
+        };
+        var memory = new StatementMemory(0, Share);
+        Work = new SessionWork(engine, Settings, Evaluation, memory);
+        Login = new SessionLogin(engine, Work, options, user.Id, processId, database);
+        var path = new SessionPath(Settings, database, engine.IsStandby ? 0 : Login.OwnSchema.Oid);
+        Transaction = new SessionTransaction(engine, Settings, Evaluation, path, direct)
+        {
+            Channels = new SessionChannels(engine.Notifications, Share, reason => Login.Terminate?.Invoke(reason)),
+        };
+        Frame = new StatementFrame(Transaction, memory);
+        Settings.Identity = Identity = new SessionIdentity(user.Id, Settings, () => Transaction.Users);
+        Evaluation.SetFeature(OwnerRights = new OwnerRights(Identity, Settings));
+        Evaluation.Sequences = Sequences = new SessionSequences(Transaction, Identity);
+        if (engine.Options.ClusterFacts is { } cluster)
+        {
+            Evaluation.SetFeature(cluster);
+        }
+
+        Evaluation.SetFeature(Deferred);
+    }
+
+    public SqlEngine Engine { get; }
+
+    public DirectAdmission? Direct { get; }
+
+    public MemoryShare Share { get; }
+
+    public SqlStripe Counts { get; }
+
+    public StatementClock Clock { get; }
+
+    public SessionSettings Settings { get; }
+
+    public PendingNotices Notices { get; }
+
+    public EvaluationContext Evaluation { get; }
+
+    public SessionWork Work { get; }
+
+    public SessionLogin Login { get; }
+
+    public SessionTransaction Transaction { get; }
+
+    public StatementFrame Frame { get; }
+
+    public SessionIdentity Identity { get; }
+
+    public OwnerRights OwnerRights { get; }
+
+    public SessionSequences Sequences { get; }
+
+    public KeptStatements Statements { get; }
+
+    public DeferredKeys Deferred { get; }
+
+    public PendingChecks PendingChecks { get; } = new();
+
+    private SessionSettings NewSettings()
+    {
+        var settings = new SessionSettings();
+        settings.SetFixed("read_preference", Engine.Parameter("read_preference").AsText);
+        settings.SetFixed("max_connections", Engine.Parameters.MaxConnections.ToString(CultureInfo.InvariantCulture));
+        settings.CountIn(Share);
+        if (Engine.IsStandby && Direct is null)
+        {
+            settings.SetFixed("in_hot_standby", "on");
+            settings.SetFixed("default_transaction_read_only", "on");
+        }
+
+        return settings;
+    }
+
+    /// <summary>Notes that a statement has widened an integer column (<see cref="NarrowIntegers"/>), and tells the client.</summary>
+    private void TellWidened(TableDef table, int ordinal)
+    {
+        Transaction.MarkDdl();
+        ColumnDef column = table.Columns[ordinal];
+        Notices.Tell(
+            $"column \"{column.Name}\" of table \"{table.Name}\" is {NarrowIntegers.Wide(column.Type).DisplayName} from now on: a "
+                + $"value does not fit {column.Type.DisplayName}");
+    }
+}

@@ -1,0 +1,152 @@
+using Picodata.Sql.Commands;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Routines;
+using Picodata.Sql.SystemViews;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// Wires the parts of one session together, and closes them. Only <see cref="SqlSession"/> and <see cref="DirectSession"/> know this class.
+/// Each part gets what it uses through its constructor. The command families are built when the first command needs them.
+/// </summary>
+internal sealed class SessionParts
+{
+    private readonly SessionCore core;
+    private bool isClosed;
+
+    public SessionParts(SessionCore core)
+    {
+        this.core = core;
+        Commands = new Lazy<SessionCommands>(NewCommands, LazyThreadSafetyMode.None);
+        var threads = new StatementThreads(core.Engine, core.Transaction, core.Frame, core.Work.Thread);
+        Limits = new StatementLimits(core.Settings, core.Transaction, core.Login.Options.IsAdminSocket);
+        Portals = new Portals(core.Transaction, core.Frame, core.Counts);
+        Rights = new StatementRights(core.Engine, core.Login, core.Transaction, core.Settings, core.Identity, core.Work);
+        Spread = new SpreadStatements(core.Engine, core.Transaction, core.Evaluation, core.Work, core.Frame, threads, Limits);
+        Plans = new SessionPlans(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Counts, Rights, Spread);
+        var triggers =
+            new TriggerQueue(core.Transaction, core.Evaluation, core.OwnerRights, core.Share, core.Frame, threads, core.Deferred);
+        Undo = new TransactionUndo(core.Engine, core.Login, core.Transaction, core.Frame, Portals, core.Deferred, triggers, NamedLocks);
+        var clusterRows = new ClusterRowUpdates(core.Engine, core.Login, core.Transaction, core.Work, core.Frame, Undo);
+        Runner = new StatementRunner(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Clock,
+            core.Counts, core.Notices, core.Frame, threads, Rights, Limits, Spread, Plans, triggers, clusterRows, core.Direct);
+        var keyRows = new KeyRows(core.Engine, core.Transaction, core.Evaluation, core.Work, Spread, Plans, Runner, core.Direct);
+        var keys = new ForeignKeyChecks(core.Transaction, core.Evaluation, core.OwnerRights, core.Frame, Runner, core.Deferred, keyRows);
+        Runner.Checks = Constraints = new ConstraintChecks(core.Transaction, core.Evaluation, core.Notices, core.Frame, Spread, Runner,
+            core.PendingChecks, core.Deferred, keys, triggers, Undo);
+        Ddl = new DdlRunner(
+            core.Engine, core.Login, core.Transaction, core.Evaluation, core.OwnerRights, core.Notices, Rights, Spread, Runner);
+        Control = new TransactionControl(
+            core.Engine, core.Login, core.Transaction, core.Settings, core.Notices, core.Frame, Runner, Portals, Constraints, Undo, Ddl);
+        Prepared = new PreparedStatements(
+            core.Transaction, core.Evaluation, core.Work, core.Counts, Spread, Plans, Runner, core.Statements, Control, Commands);
+        SettingCommands = new SettingCommands(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Notices, Control);
+        Activity = new SessionActivity(core.Login, core.Transaction, core.Settings, core.Evaluation, core.Work, NamedLocks);
+        ServeFunctions();
+    }
+
+    public StatementLimits Limits { get; }
+
+    public Portals Portals { get; }
+
+    public StatementRights Rights { get; }
+
+    public SpreadStatements Spread { get; }
+
+    public SessionPlans Plans { get; }
+
+    public TransactionUndo Undo { get; }
+
+    public StatementRunner Runner { get; }
+
+    public TransactionControl Control { get; }
+
+    public PreparedStatements Prepared { get; }
+
+    public SessionActivity Activity { get; }
+
+    public Lazy<SessionCommands> Commands { get; }
+
+    private ConstraintChecks Constraints { get; }
+
+    private DdlRunner Ddl { get; }
+
+    private SettingCommands SettingCommands { get; }
+
+    private NamedLocks NamedLocks { get; } = new();
+
+    public DirectHandover NewHandover() =>
+        new DirectHandover(core.Engine, core.Login, core.Transaction, core.Settings, core.Sequences, core.Work, core.Counts, core.Notices,
+            Plans, Portals, core.Statements, Prepared, Undo);
+
+    /// <summary>Closes a client's session: rolls its transaction back and releases everything that it holds.</summary>
+    public void Close()
+    {
+        if (isClosed)
+        {
+            return;
+        }
+
+        isClosed = true;
+        core.Clock.End();
+        core.Engine.Sessions.Forget(core.Login.ProcessId);
+        Portals.CloseAll(true);
+        Undo.GiveUp();
+        core.Statements.Clear();
+        core.Transaction.Channels.Close();
+        core.Work.Dispose();
+        core.Engine.AdvisoryLocks.ReleaseSession(core.Login.ProcessId);
+        if (Ddl.HasRun)
+        {
+            core.Engine.TemporarySchemas.DropTemporary(core.Login.OwnSchema.Oid);
+        }
+
+        core.Login.MarkClosed();
+    }
+
+    /// <summary>Gives SQL functions their ways into the session.</summary>
+    private void ServeFunctions()
+    {
+        var facts = new SessionFacts(core.Login, core.Transaction, core.Identity, Rights);
+        (core.Evaluation.Session, core.Evaluation.Settings) = (facts, SettingCommands);
+        var host = new RoutineHost(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.OwnerRights, core.Share,
+            core.Notices, core.Frame, Rights, Spread, Plans, Runner, Portals, Undo, Control, Commands, core.Direct);
+        core.Evaluation.SetFeature(new RoutineCalls(host, new StatementMemory(0, core.Share)));
+        var system = new SystemAccess(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Identity, core.Share,
+            Rights, Portals, core.Statements, SettingCommands, Commands);
+        core.Evaluation.SetFeature<ISystemAccess>(system);
+        core.Settings.Types.Names = system;
+    }
+
+    private SessionCommands NewCommands()
+    {
+        var users = new UserCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Identity, core.Notices, Rights, Ddl);
+        var explainer = new ExplainCommand(core.Engine, core.Transaction, core.Notices, Rights, Limits, Plans, Runner, Prepared);
+        var channels = new ChannelCommands(core.Engine, core.Login, core.Transaction, core.Frame);
+        var tables = new TableCommands(core.Transaction, core.Evaluation, core.Notices, Spread, Runner, Constraints, Ddl);
+        var namespaces = new NamespaceCommands(core.Engine, core.Login, core.Transaction, core.Settings, core.Notices, Rights, Runner, Ddl);
+        var system = new SystemCommands(core.Engine, core.Login, core.Transaction, Rights, Runner, Ddl);
+        return new SessionCommands
+        {
+            Ddl = new DdlCommands(Ddl, tables, namespaces, users, system),
+            Copy = new CopyCommand(core.Transaction, core.Settings, core.Evaluation, core.Notices, Rights, Plans, Runner, Constraints),
+            Explain = explainer,
+            Backup = new BackupCommands(core.Engine, core.Transaction, core.Notices, Rights, Runner),
+            Restore = new RestoreCommand(core.Engine, core.Transaction, Rights, Runner, Ddl, users),
+            TwoPhase = new TwoPhaseCommands(
+                core.Engine, core.Login, core.Transaction, core.Evaluation, core.Notices, Rights, Spread, Runner, Control),
+            Blocks = new TransactionalBlocks(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Notices, core.Frame,
+                Rights, Limits, Spread, Plans, Runner, explainer),
+            Calls = new ProcedureCalls(core.Transaction, core.Settings, core.Evaluation, core.Frame, Rights, Spread, Plans, Runner),
+            Cursors = new CursorCommands(core.Transaction, core.Evaluation, core.Frame, Plans, Runner, Portals),
+            Locks = new LockCommand(core.Engine, core.Transaction, core.Evaluation, core.Frame, Rights, Runner, NamedLocks),
+            Discard = new DiscardCommand(
+                core.Engine, core.Login, core.Transaction, core.Settings, core.Sequences, Portals, core.Statements, Ddl, channels),
+            Channels = channels,
+            Prepared = Prepared,
+            Settings = SettingCommands,
+            Constraints = Constraints,
+            Notices = core.Notices,
+        };
+    }
+}

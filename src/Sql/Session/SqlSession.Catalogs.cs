@@ -1,9 +1,0 @@
-using Picodata.Sql.Functions;
-using Picodata.Sql.SystemViews;
-
-namespace Picodata.Sql;
-
-public sealed partial class SqlSession
-{
-    EvaluationContext ISystemAccess.Evaluation => evaluation;
-}

@@ -1,0 +1,33 @@
+namespace Picodata.Sql;
+
+/// <summary>The calls by which other instances act for the session. <see cref="DirectHandover"/> answers them.</summary>
+public sealed partial class SqlSession
+{
+    /// <inheritdoc/>
+    public byte[]? DirectProfile => Handover.DirectProfile;
+
+    private DirectHandover Handover => field ??= parts.NewHandover();
+
+    /// <inheritdoc/>
+    public StatementText? TextOf(string statementName) => Handover.TextOf(statementName);
+
+    /// <inheritdoc/>
+    public LentRanges? LendRanges() => Handover.LendRanges();
+
+    /// <inheritdoc/>
+    public void NoteTaken(uint sequenceOid, int count) => Handover.NoteTaken(sequenceOid, count);
+
+    /// <inheritdoc/>
+    public void WatchStatements(HashSet<string> changed) => Handover.WatchStatements(changed);
+
+    /// <inheritdoc/>
+    public SessionState? StateWith(int knownStatements) => Handover.StateWith(knownStatements);
+
+    /// <inheritdoc/>
+    public void Resume(
+        SessionState state, IEnumerable<(uint SequenceOid, long Value)> taken, IEnumerable<(string Name, DirectText Text)> prepared) =>
+        Handover.Resume(state, taken, prepared);
+
+    /// <inheritdoc/>
+    public ValueTask TakeOverAsync(BlockState block) => Handover.TakeOverAsync(block);
+}

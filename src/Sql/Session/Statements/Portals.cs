@@ -1,0 +1,118 @@
+using Picodata.Core;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql;
+
+/// <summary>The portals and cursors of a session, by name.</summary>
+internal sealed class Portals(SessionTransaction transaction, StatementFrame frame, SqlStripe counts)
+{
+    private readonly Dictionary<string, Portal> byName = new(StringComparer.Ordinal);
+
+    public int Count => byName.Count;
+
+    public IEnumerable<Portal> All => byName.Values;
+
+    /// <summary>True when the statement of a portal is open and may return more rows.</summary>
+    public bool HasRunning => frame.Running is not null;
+
+    public bool Contains(string name) => byName.ContainsKey(name);
+
+    public Portal? TryFind(string name) => byName.GetValueOrDefault(name);
+
+    public Portal Find(string name) => byName.GetValueOrDefault(name)
+        ?? throw new DbException(SqlStates.InvalidCursorName, $"portal \"{name}\" does not exist");
+
+    public Portal FindCursor(string name) =>
+        byName.GetValueOrDefault(name) ?? throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{name}\" does not exist");
+
+    public void Add(Portal portal)
+    {
+        byName[portal.Name] = portal;
+        counts.Count(SqlEvent.PortalOpened);
+    }
+
+    /// <summary>Gives a portal the statement that has started for it. A statement without rows ends at once.</summary>
+    public void Attach(Portal portal, OpenStatement open)
+    {
+        CheckKinds(portal.Columns, open);
+        (portal.Tag, portal.Affected) = (open.Plan.Tag, open.AffectedRows);
+        if (open.Rows is null)
+        {
+            open.Complete();
+            open.Dispose();
+        }
+        else
+        {
+            (portal.Open, frame.Running) = (open, portal);
+        }
+    }
+
+    /// <inheritdoc/>
+    public void Close(string name)
+    {
+        if (byName.Remove(name, out Portal? portal))
+        {
+            counts.Count(SqlEvent.PortalClosed);
+            frame.Close(portal);
+        }
+    }
+
+    public void CloseAll(bool holdToo)
+    {
+        if (byName.Count == 0)
+        {
+            return;
+        }
+
+        foreach (Portal portal in byName.Values)
+        {
+            if (holdToo || !portal.IsHold || portal.Kept is null)
+            {
+                Close(portal.Name);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Closes what was opened from a <see cref="SessionTransaction.Stamp"/> on, and portals that are in the middle of their statement.
+    /// </summary>
+    public void CloseSince(long stamp)
+    {
+        foreach (Portal portal in byName.Values.ToArray())
+        {
+            if (portal.Stamp >= stamp || (frame.Call is null && portal is { State: PortalState.Running, Kept: null }))
+            {
+                Close(portal.Name);
+            }
+        }
+    }
+
+    /// <summary>Marks all portals as done, except cursors WITH HOLD. Those outlive the transaction, with their rows in memory.</summary>
+    public void KeepHoldCursors()
+    {
+        foreach (Portal portal in byName.Values)
+        {
+            if (!portal.IsHold)
+            {
+                portal.State = PortalState.Done;
+            }
+        }
+    }
+
+    /// <summary>True when the current transaction has declared a cursor WITH HOLD.</summary>
+    public bool HasNewHoldCursors() => byName.Values.Any(portal => portal.IsHold && portal.Stamp >= transaction.FirstStamp);
+
+    /// <summary>
+    /// 0A000 when a column was widened between Bind and Execute, so that its sum has another kind than the client was told.
+    /// </summary>
+    private static void CheckKinds(IReadOnlyList<ResultColumn>? told, OpenStatement open)
+    {
+        IReadOnlyList<ResultColumn>? now = open.Plan.Columns;
+        if (!ReferenceEquals(told, now)
+            && !(told ?? []).Select(column => column.Type.Kind).SequenceEqual((now ?? []).Select(column => column.Type.Kind)))
+        {
+            open.Dispose();
+            throw ResultColumn.TypeChanged();
+        }
+    }
+}

@@ -1,0 +1,41 @@
+using Picodata.Core;
+
+namespace Picodata.Sql;
+
+/// <summary>What a transaction has changed besides rows. Its commit must announce these changes to the instance and the cluster.</summary>
+internal sealed class CatalogChanges
+{
+    /// <summary>The catalog as the transaction has loaded it for itself; null when it must be loaded again.</summary>
+    public CatalogState? Own { get; set; }
+
+    /// <summary>The events that the audit log gets at commit.</summary>
+    public List<AuditEvent> Audited { get; } = [];
+
+    /// <summary>The spaces of the tables with ON COMMIT DROP. <see cref="TransactionUndo.Leave"/> clears the list.</summary>
+    public List<uint> DropAtCommit { get; } = [];
+
+    /// <summary>The transaction has changed the catalog.</summary>
+    public bool HasDdl { get; set; }
+
+    /// <summary>The transaction has changed users or rights. No other transaction can, until it ends.</summary>
+    public bool HasUserChanges { get; set; }
+
+    /// <summary>The transaction has changed parameters of ALTER SYSTEM.</summary>
+    public bool HasChangedParameters { get; set; }
+
+    /// <summary>The transaction has named a restore point, which needs a mark on a sharded cluster.</summary>
+    public bool HasRestorePoint { get; set; }
+
+    /// <summary>True when no replicaset may still run direct statements once the commit is visible.</summary>
+    public bool RecallsPermits => HasDdl || HasUserChanges || HasChangedParameters;
+
+    /// <summary>True when a restore of a sharded cluster must be able to reach the state just before the commit.</summary>
+    public bool NeedsMark => HasDdl || HasUserChanges || HasRestorePoint;
+
+    /// <summary>Starts over for the next transaction.</summary>
+    public void Clear()
+    {
+        Audited.Clear();
+        (Own, HasDdl, HasUserChanges, HasChangedParameters, HasRestorePoint) = (null, false, false, false, false);
+    }
+}

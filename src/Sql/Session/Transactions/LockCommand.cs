@@ -1,0 +1,83 @@
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+
+namespace Picodata.Sql;
+
+/// <summary>Runs LOCK TABLE.</summary>
+internal sealed class LockCommand(
+    SqlEngine engine, SessionTransaction transaction, EvaluationContext evaluation, StatementFrame frame, StatementRights rights,
+    StatementRunner runner, NamedLocks namedLocks)
+{
+    /// <summary>Takes no snapshot, so the next query sees everything that was committed before the lock was granted.</summary>
+    public async ValueTask<string> RunAsync(LockTableStatement statement)
+    {
+        if (!transaction.IsInAnyBlock)
+        {
+            transaction.RequireBlock("LOCK TABLE");
+        }
+
+        frame.Settle();
+
+        // A permit for direct statements is not a lock, so it must not make NOWAIT fail.
+        using IDisposable? recalled = statement.NoWait && engine.Options.Shards is { } shards
+            ? await shards.RecallPermitsAsync().ConfigureAwait(false)
+            : null;
+        foreach (ObjectName name in statement.Tables)
+        {
+            while (TryLock(name, statement.Mode) is { } wait)
+            {
+                if (statement.NoWait)
+                {
+                    throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on relation \"{name.Name}\"");
+                }
+
+                await runner.WaitLockAsync(wait);
+            }
+        }
+
+        return "LOCK TABLE";
+    }
+
+    /// <summary>Null when the relation is locked; else what to wait for before the next try.</summary>
+    private Task? TryLock(ObjectName name, string mode)
+    {
+        foreach (RelationAccess access in RelationsToLock(name))
+        {
+            AccessGate gate = rights.GateOf(access);
+            if (mode != "row exclusive" || !gate.May(AccessCommand.Insert, AccessObject.Of(access.Relation)))
+            {
+                gate.Require(mode == "access share" ? AccessCommand.LockForReading : AccessCommand.LockForWriting, access.Relation);
+            }
+
+            if (access.Relation is TableDef table
+                && transaction.Ensure().LockTable(table.SpaceId, NamedLocks.LockModeOf(mode)).Wait is { } wait)
+            {
+                return wait;
+            }
+
+            if (!namedLocks.Contains(access.Relation.Oid, mode))
+            {
+                transaction.Ensure();
+                namedLocks.Add(access.Relation.Oid, mode, transaction.Stamp);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>A table, or a view with all that it reads.</summary>
+    private IEnumerable<RelationAccess> RelationsToLock(ObjectName name)
+    {
+        CatalogSnapshot catalog = transaction.Catalog.Catalog;
+        return catalog.Reached(catalog.GetRelation(name.Schema, name.Name, name.Position)) switch
+        {
+            TableDef table => [new RelationAccess(table, false, false)],
+            ViewDef view => new Binder(catalog.OfTexts, FunctionTable.BuiltIn, evaluation)
+                .Bind(SqlParser.ParseStatement($"select 1 from {CatalogLoader.Quote(view.Schema)}.{CatalogLoader.Quote(view.Name)}"))
+                .Accesses.Where(access => access.Relation is TableDef or ViewDef),
+            _ => throw new DbException(SqlStates.WrongObjectType, $"\"{name.Name}\" is not a table", position: name.Position),
+        };
+    }
+}

@@ -1,0 +1,52 @@
+using Picodata.Core;
+
+namespace Picodata.Sql;
+
+/// <summary>The state of a transaction that its client controls: whether it is a block, whether that has failed, and its modes.</summary>
+/// <param name="onlyReads">True when the session cannot write, whatever its settings say.</param>
+internal sealed class TransactionBlock(SessionSettings settings, bool onlyReads)
+{
+    private DbException? loss;
+    private TransactionCharacteristics? modes;
+    private (int OfSettings, TransactionCharacteristics Modes) defaults = (-1, default);
+
+    /// <summary>True after BEGIN.</summary>
+    public bool IsOpen { get; set; }
+
+    /// <summary>True when the running statement is the only one of its message and of the implicit transaction.</summary>
+    public bool IsAlone { get; set; }
+
+    /// <summary>True when only the end of the block is accepted.</summary>
+    public bool IsFailed { get; set; }
+
+    /// <summary>The session's defaults, until the transaction begins or is given other modes.</summary>
+    public TransactionCharacteristics Modes
+    {
+        get => modes ?? DefaultModes();
+        set => modes = value;
+    }
+
+    /// <summary>True when the transaction has begun or was given modes. It must then be ended.</summary>
+    public bool HasBegun => modes is not null;
+
+    /// <summary>Keeps the error of a block that has failed between two statements, for the client's next one.</summary>
+    public void KeepLoss(DbException reason) => loss = reason;
+
+    /// <summary>Returns the error of <see cref="KeepLoss"/> once, and null afterwards.</summary>
+    public DbException? TakeLoss() => Interlocked.Exchange(ref loss, null);
+
+    /// <summary>Starts over for the next transaction.</summary>
+    public void Clear() => (modes, loss, IsOpen, IsFailed) = (null, null, false, false);
+
+    private TransactionCharacteristics DefaultModes()
+    {
+        if (defaults.OfSettings != settings.Version)
+        {
+            string isolation = settings.Get("default_transaction_isolation");
+            bool isReadOnly = onlyReads || settings.GetBool("default_transaction_read_only");
+            defaults = (settings.Version, new(isolation, isReadOnly, settings.GetBool("default_transaction_deferrable")));
+        }
+
+        return defaults.Modes;
+    }
+}

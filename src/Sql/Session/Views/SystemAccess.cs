@@ -1,0 +1,279 @@
+using System.Globalization;
+using Microsoft.Extensions.Logging;
+using Picodata.Core;
+using Picodata.Sql.Commands;
+using Picodata.Sql.Functions;
+using Picodata.Sql.SystemViews;
+using Picodata.Sql.Types;
+using Picodata.Storage;
+
+namespace Picodata.Sql;
+
+/// <summary>Gives the relations, functions and casts of pg_catalog what they show of the session and the instance.</summary>
+internal sealed class SystemAccess(
+    SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation,
+    SessionIdentity identity, MemoryShare share, StatementRights rights, Portals portals, KeptStatements statements,
+    SettingCommands settingCommands, Lazy<SessionCommands> commands) : ISystemAccess, IObjectNames
+{
+    MemoryShare ISystemAccess.Memory => share;
+
+    CatalogSnapshot ISessionCatalog.Catalog => transaction.Catalog.Catalog;
+
+    UserCatalog ISessionCatalog.Users => transaction.Users;
+
+    EvaluationContext ISessionCatalog.Evaluation => evaluation;
+
+    Datum ISessionCatalog.CursorKey(string cursor, TableDef table, int part)
+    {
+        Portal found = portals.FindCursor(cursor);
+        return CursorKeys.Current(found, table, part, isHeld: found.Stamp < transaction.FirstStamp);
+    }
+
+    Transaction? ISystemAccess.Transaction => transaction.Storage;
+
+    long ISystemAccess.EstimateRows(TableDef table) =>
+        transaction.Storage is null
+            ? -1
+            : transaction.Storage.EstimateRows(table.SpaceId) + (engine.Options.Shards?.EstimateRows(table.SpaceId) ?? 0);
+
+    AdvisoryLocks ISystemAccess.AdvisoryLocks => engine.AdvisoryLocks;
+
+    string ISystemAccess.User => rights.Actor.Name;
+
+    string ISystemAccess.Database => login.Options.Database;
+
+    IReadOnlyCollection<RoleEntry> ISystemAccess.Roles
+    {
+        get
+        {
+            UserCatalog users = transaction.Users;
+            return [.. users.Users.Select(entry => new RoleEntry(
+                entry.Id, entry.Name, !entry.IsRole && users.MayLogin(entry.Id), entry.Id == UserCatalog.Admin,
+                users.Holds(entry.Id, "create", "user", UserCatalog.AllObjects), [.. users.RolesOf(entry.Id)])
+            {
+                CanCreateDatabase = users.Holds(entry.Id, "create", "universe", 0),
+                CanCreateTable = users.Holds(entry.Id, "create", "table", UserCatalog.AllObjects),
+                Verifier = identity.ActorId == UserCatalog.Admin && Passwords.MethodOf(entry.Secret) is not null ? entry.Secret : null,
+                BypassesPolicies = entry.Attributes.BypassesPolicies,
+                Inherits = entry.Attributes.Inherits,
+                ConnectionLimit = entry.Attributes.ConnectionLimit,
+                Settings = [.. entry.Attributes.Settings.Select(setting => $"{setting.Key}={setting.Value}")],
+                ValidUntil = entry.Attributes.ValidUntil,
+            })];
+        }
+    }
+
+    IReadOnlyCollection<SettingEntry> ISystemAccess.Settings => [.. SettingDef.Listed.Select(EntryOf)];
+
+    /// <summary>A statement may hold a password, so only its user, the members of that role and admin see it.</summary>
+    IReadOnlyCollection<SessionEntry> ISystemAccess.Sessions
+    {
+        get
+        {
+            UserCatalog users = transaction.Users;
+            uint actor = identity.ActorId;
+            return [.. engine.Sessions.All.Select(
+                session => users.HasRightsOf(actor, session.Login.UserId)
+                    ? session.Activity.Describe()
+                    : session.Activity.Describe() with { Query = "<insufficient privilege>", RemoteAddress = null, IsHidden = true })];
+        }
+    }
+
+    IReadOnlyCollection<PreparedEntry> ISystemAccess.PreparedStatements =>
+        [.. statements.Values.Where(statement => statement.Name.Length > 0).Select(statement => new PreparedEntry(
+            statement.Name, statement.Text, statement.PreparedAt, statement.ParameterTypes, statement.IsFromSql, statement.Runs))];
+
+    IReadOnlyCollection<CursorEntry> ISystemAccess.Cursors =>
+        [.. portals.All.Where(portal => portal.IsCursor).Select(portal => new CursorEntry(
+            portal.Name, portal.Statement.Text, portal.IsHold, portal.IsBinary,
+            portal.IsScroll ?? CursorMove.IsScrollable(portal.Statement.Planned.Plan?.Bound as BoundQuery), portal.CreatedAt))];
+
+    string? ISystemAccess.Comment(uint classOid, uint objectOid, int column)
+    {
+        const uint relations = 1259;
+        if (classOid is NamespaceRows.SchemaCatalog or NamespaceRows.DatabaseCatalog)
+        {
+            return NamespaceRows.Comment(transaction.Catalog.Catalog, classOid, objectOid);
+        }
+
+        Relation? relation = classOid == relations ? transaction.Catalog.Catalog.FindRelation(objectOid) : null;
+        if (relation is null && UserTypeRows.Comment(transaction.Catalog.Catalog, classOid, objectOid, column) is { } ofType)
+        {
+            return ofType;
+        }
+
+        if (relation is not TableDef table)
+        {
+            return column != 0 ? null
+                : relation is SequenceDef sequence ? sequence.Notes.Comment
+                : relation is not null ? (relation as ViewDef)?.Options.Comment
+                : IndexRows.Comments(transaction.Catalog.Catalog)
+                    .FirstOrDefault(comment => comment.Class == classOid && comment.Oid == objectOid).Text;
+        }
+
+        TableExtras extras = transaction.Catalog.ExtrasOf(table.SpaceId);
+        return column == 0 ? extras.Comment
+            : column <= table.Columns.Count ? extras.ColumnComments.GetValueOrDefault(table.Columns[column - 1].Name)
+            : null;
+    }
+
+    bool ISystemAccess.HasPolicies(TableDef table) => rights.Reader.Count(table, rights.Reader.Actor);
+
+    bool ISystemAccess.HasPrivilege(string role, uint relationOid, string privilege, int[]? columns)
+    {
+        CatalogState catalog = transaction.Catalog;
+        UserCatalog users = transaction.Users;
+        if (users.Find(role) is not { } entry || catalog.Catalog.FindRelation(relationOid) is not { } relation)
+        {
+            return false;
+        }
+
+        if (relation is VirtualTableDef)
+        {
+            return privilege == "SELECT" || entry.Id == UserCatalog.Admin;
+        }
+
+        AccessCommand command = (privilege.ToUpperInvariant(), relation) switch
+        {
+            ("SELECT", _) => AccessCommand.Select,
+            ("USAGE", SequenceDef) => AccessCommand.NextValue,
+            (_, SequenceDef) => AccessCommand.SetValue,
+            ("TRIGGER", _) => AccessCommand.CreateTrigger,
+            ("REFERENCES", _) => AccessCommand.Reference,
+            ("TRUNCATE", _) => AccessCommand.Truncate,
+            ("UPDATE", _) => AccessCommand.Update,
+            ("DELETE", _) => AccessCommand.Delete,
+            _ => AccessCommand.Insert,
+        };
+
+        // A view has the privileges of a table, though some of them allow nothing.
+        var target = AccessObject.Of(relation);
+        return AccessGate.MayColumns(
+            users, entry.Id, command, relation is ViewDef ? target with { Class = AccessClass.Table } : target, columns ?? [0]);
+    }
+
+    bool ISystemAccess.CancelSession(int processId)
+    {
+        if (engine.Sessions.Find(processId) is not { } session)
+        {
+            return false;
+        }
+
+        rights.CheckMayEnd(session.Login);
+        session.Cancel();
+        return true;
+    }
+
+    bool ISystemAccess.TerminateSession(int processId)
+    {
+        if (engine.Sessions.Find(processId) is not { } session)
+        {
+            return false;
+        }
+
+        rights.CheckMayEnd(session.Login);
+        session.Login.End(new DbException(SqlStates.AdminShutdown, "terminating connection due to administrator command"));
+        return true;
+    }
+
+    IReadOnlyCollection<RecoverySpan> ISystemAccess.RecoveryWindow => engine.Options.RecoveryWindow?.Invoke() ?? [];
+
+    BackupProgress? ISystemAccess.BackupProgress => engine.Options.BackupProgress?.Invoke();
+
+    IReadOnlyCollection<BackupEntry> ISystemAccess.Backups => engine.Options.Backups?.Invoke() ?? [];
+
+    void ISystemAccess.WriteLog(string text)
+    {
+        rights.Gate.RequireAdmin(AccessCommand.WriteLog, "Log");
+        if (text.Any(char.IsControl))
+        {
+            throw new DbException(SqlStates.InvalidParameterValue, "a log message must not contain control characters");
+        }
+
+        engine.Log.LogInformation("message from user {User}: {Text}", login.Name, text);
+    }
+
+    bool ISystemAccess.Reload()
+    {
+        rights.Gate.RequireAdmin(AccessCommand.ReloadFiles, "Reload");
+        return engine.Options.Reload?.Invoke() ?? true;
+    }
+
+    long ISystemAccess.TransactionStamp => transaction.Stamp;
+
+    IReadOnlyCollection<LockEntry> ISystemAccess.Locks =>
+    [
+        .. engine.Sessions.All.SelectMany(session => session.Activity.Locks(transaction.Catalog.Catalog)),
+        .. engine.Named.All.SelectMany(
+            prepared => new NamedLocks().Describe(transaction.Catalog.Catalog, prepared.HolderId, prepared.Holder)),
+    ];
+
+    IEnumerable<int> ISystemAccess.BlockersOf(int processId)
+    {
+        IReadOnlyList<Transaction> blockers = engine.Sessions.Find(processId)?.Activity.Storage?.Blockers() ?? [];
+        List<int> advisory = engine.AdvisoryLocks.BlockersOf(processId);
+        if (blockers.Count == 0 && advisory.Count == 0)
+        {
+            return []; // The web UI asks about every active session, and few of them wait.
+        }
+
+        return engine.Sessions.All.Where(session => blockers.Contains(session.Activity.Storage)).Select(session => session.ProcessId)
+            .Concat(engine.Named.All.Where(prepared => blockers.Contains(prepared.Holder)).Select(_ => 0))
+            .Concat(advisory.Select(holder => Math.Max(holder, 0)))
+            .Distinct().Order();
+    }
+
+    IReadOnlyCollection<PreparedTransactionEntry> ISystemAccess.PreparedTransactions
+    {
+        get
+        {
+            if (engine.Options.HoldsGlobalRowsOnly)
+            {
+                // A transaction manager would read an empty list as "nothing is in doubt".
+                throw new DbException(
+                    SqlStates.FeatureNotSupported, "cannot satisfy \"forward = off\": prepared transactions are on another replicaset",
+                    hint: Refusals.StandbyHint);
+            }
+
+            return [.. NamedRecord.All(transaction.Ensure()).Select(record => new PreparedTransactionEntry(
+                record.Xid, record.Name, record.PreparedAt, transaction.Users.Find(record.Owner)?.Name,
+                record.Database == login.DatabaseOid
+                    ? login.Options.Database
+                    : transaction.Catalog.Catalog.Namespaces.FindDatabase(record.Database)?.Name))];
+        }
+    }
+
+    long ISystemAccess.MarkRestorePoint(string name) => commands.Value.Backup.MarkRestorePoint(name);
+
+    IEnumerable<string> ISystemAccess.ListeningChannels => transaction.Channels.Names;
+
+    double ISystemAccess.NotificationQueueUsage => engine.Notifications.Usage;
+
+    void ISystemAccess.Notify(string channel, string payload) => commands.Value.Channels.Notify(channel, payload);
+
+    uint? IObjectNames.FindRelation(string name) => new CatalogNames(transaction.Catalog.Catalog).FindRelation(name);
+
+    string? IObjectNames.RelationName(uint oid) => new CatalogNames(transaction.Catalog.Catalog).RelationName(oid);
+
+    uint? IObjectNames.FindNamespace(string name) => new CatalogNames(transaction.Catalog.Catalog).FindNamespace(name);
+
+    string? IObjectNames.NamespaceName(uint oid) => new CatalogNames(transaction.Catalog.Catalog).NamespaceName(oid);
+
+    private SettingEntry EntryOf(SettingDef setting) => new(setting.Name, ValueOf(setting))
+    {
+        Unit = setting.Unit,
+        Description = setting.Description,
+        Context = setting.IsReadOnly ? "internal" : "user",
+        Type = setting.Kind.ToString().ToLowerInvariant(),
+        Minimum = setting.Kind is SettingKind.Integer or SettingKind.Real ? setting.Min.ToString(CultureInfo.InvariantCulture) : null,
+        Maximum = setting.Kind is SettingKind.Integer or SettingKind.Real ? setting.Max.ToString(CultureInfo.InvariantCulture) : null,
+        Values = setting.Kind == SettingKind.Enum ? setting.Values : null,
+        BootValue = setting.Default,
+        ResetValue = settings.ResetValueOf(setting),
+        Source = settings.SourceOf(setting),
+    };
+
+    /// <summary>pg_settings shows a setting that has a unit as a plain number.</summary>
+    private string ValueOf(SettingDef setting) =>
+        setting.Unit is null ? settingCommands.ShowValue(setting.Name) : settings.Get(setting.Name);
+}
