@@ -127,6 +127,22 @@ public sealed partial class BackupManualTests : IDisposable
         Assert.Empty(commands);
     }
 
+    [Fact]
+    public async Task A_cluster_that_was_stopped_machine_by_machine_is_restored_whole()
+    {
+        await cluster.BeginAsync(2);
+        await cluster.Home.ScalarAsync("BACKUP");
+        await cluster.Home.ScalarAsync("INSERT INTO accounts SELECT g, g FROM generate_series(101, 120) g");
+        await cluster.UntilArchivedAsync();
+        await cluster.Machines[1].StopAsync();
+        await Poll.UntilAsync(
+            async () => await cluster.Home.ScalarAsync("SELECT count(*) FROM _pico_recovery_window WHERE note LIKE '%default_2%'") is > 0L,
+            pauseMs: 200);
+        await cluster.StopAllAsync();
+        await cluster.SayAsync("picodata restore --path /mnt/backup --archive /mnt/archive --instance-dir restored");
+        Assert.Equal(120L, await (await cluster.RunAsync("picodata run --instance-dir restored")).ScalarAsync(Rows));
+    }
+
     [Theory]
     [MemberData(nameof(Replicasets))]
     public async Task A_mistake(int replicasets)

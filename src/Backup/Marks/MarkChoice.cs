@@ -10,6 +10,7 @@ namespace Picodata.Backup;
 /// F5 Every commit before the target that the point lacks is reported. Within <see cref="Spacing"/> of a given target it is a remark,
 ///    because marks lie that far apart. Any other is in <see cref="PointInTime.LeftOut"/>.
 /// F6 Between two marks the target itself is reached if no replicaset commits after it, or if only one commits at all.
+/// F7 Marks that only record a replicaset's absence are not the newest point. Stopping replicasets one after another writes such marks.
 /// </summary>
 /// <param name="home">The position in the home's log that the target means.</param>
 internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail trail, PartLogs logs, CancellationToken cancel)
@@ -31,16 +32,18 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
 
     public PointInTime Choose()
     {
-        ClusterMark mark = LastReached();
+        (ClusterMark mark, ClusterMark complete) = LastReached();
+        mark = IsNewest && mark.Absent.Count > 0 && leftOut.Count == 0 && HasAllChanges(complete, mark) ? complete : mark;
         ClusterMark? next = leftOut.Count == 0 && trail.Beyond is [{ Absent.Count: 0 } first, ..] && Lacking(first) is null ? first : null;
         bool takesNext = Target.IsRestorePoint && mark.Home.Lsn < Target.Position && next?.Time - Until < Spacing;
         PointInTime point = takesNext ? PointAt(next!) : Approach(mark, next);
         return point with { Remarks = [.. home.Remarks, .. logs.Damage, .. remarks], LeftOut = leftOut };
     }
 
-    private ClusterMark LastReached()
+    /// <summary>The last mark that the archives reach, and the last such mark that leaves out no replicaset.</summary>
+    private (ClusterMark Reached, ClusterMark Complete) LastReached()
     {
-        ClusterMark reached = trail.Within[0];
+        ClusterMark reached = trail.Within[0], complete = reached;
         string? lack = null;
         var lastMarked = new Dictionary<string, MarkedPart>();
         foreach (ClusterMark mark in trail.Within.Skip(1).Where(mark => !NeedsAllReplicasets || mark.Absent.Count == 0))
@@ -55,7 +58,7 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
                 .FirstOrDefault(absent => !logs.Reaches(absent) && logs.Reached(absent.Uuid).Lsn < absent.Place.Lsn);
             if ((cutShort ?? Lacking(mark)) is not { } part)
             {
-                (reached, lack) = (mark, null);
+                (reached, complete, lack) = (mark, mark.Absent.Count == 0 ? mark : complete, null);
             }
             else if (logs.Reached(part.Uuid).Lsn <= part.Place.Lsn)
             {
@@ -65,8 +68,14 @@ internal sealed class MarkChoice(IFileSystem files, PointInTime home, MarkTrail 
         }
 
         leftOut.AddRange(lack is null ? [] : [lack]);
-        return reached;
+        return (reached, complete);
     }
+
+    /// <summary>F7. True if a mark names every replicaset of a later one, and no archive has a change after it.</summary>
+    private bool HasAllChanges(ClusterMark mark, ClusterMark later) =>
+        !later.Absent.Concat(later.Parts.Select(part => part.Replicaset)).Except(mark.Parts.Select(part => part.Replicaset)).Any()
+        && LogStretch.Read(files, home.Archive, mark.Home, long.MaxValue, Target.Excludes, cancel).Wanted == 0
+        && mark.Parts.All(part => After(part, next: null).Wanted == 0);
 
     private MarkedPart? Lacking(ClusterMark mark) => mark.Parts.FirstOrDefault(part => !logs.Reaches(part));
 

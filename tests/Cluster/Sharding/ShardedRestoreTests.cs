@@ -274,6 +274,25 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
         Assert.Equal(wanted, RowsAt(proved));
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("home")]
+    [InlineData("west")]
+    public async Task A_replicaset_that_stops_first_is_missed_only_if_a_commit_follows_its_last_mark(string? committer)
+    {
+        await BackUpAsync();
+        await SetAsync(KeyAt("west"), 1);
+        await MarkAsync();
+        await (committer is null ? Task.CompletedTask : SetAsync(KeyAt(committer), 2));
+        await LoseWestAsync();
+        Assert.Equal(["west"], (await MarkAsync()).Absent);
+
+        PointInTime point = await FindAsync(RecoveryTarget.Newest);
+
+        Assert.Equal(committer is null ? 0 : 1, point.LeftOut.Count);
+        Assert.Equal(RowsNow(), RowsAt(point));
+    }
+
     [Fact]
     public async Task A_lost_replicaset_is_read_to_the_end_of_its_own_archive()
     {
