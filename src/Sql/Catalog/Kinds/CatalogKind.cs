@@ -19,8 +19,7 @@ public enum KindScope
 /// K1 Every <see cref="CatalogKey"/> belongs to a kind or to <see cref="CatalogKey.OfNoKind"/>. A restore names a row with another key.
 /// K2 <c>CatalogListing</c> lists the objects of every kind, with what they depend on. A restore lists them again when it has written
 ///    them, and names each object that is missing.
-/// K3 What needs a higher layer is in two tables of <c>Commands</c>: <c>KindRestore</c> and <c>SchemaMembers</c>. Tests require that
-///    they cover every kind.
+/// K3 What needs a higher layer is in the kind's <c>KindRules</c>. Tests require them for every kind with an oid.
 /// </summary>
 public sealed class CatalogKind
 {

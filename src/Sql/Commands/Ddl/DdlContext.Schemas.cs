@@ -205,7 +205,7 @@ internal sealed partial class DdlContext
     public void Reword(string word, Func<TextName, TextName> change)
     {
         string plain = word.Split('"', '\'')[0];
-        foreach (ISchemaMembers members in SchemaMembers.Kinds)
+        foreach (ISchemaMembers members in KindRules.SchemaMembers)
         {
             members.Reword(this, text => text.Contains(plain, StringComparison.OrdinalIgnoreCase) ? TextNames.Exchange(text, change) : text);
             Reload();

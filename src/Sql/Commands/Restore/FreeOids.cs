@@ -4,13 +4,13 @@ namespace Picodata.Sql.Commands;
 internal sealed class FreeOids(DdlContext context)
 {
     private readonly CatalogSnapshot present = context.Catalog;
-    private readonly Dictionary<KindRestore, uint> last = [];
+    private readonly Dictionary<KindRules, uint> last = [];
     private readonly HashSet<(uint Schema, string Name)> claimed = [];
 
     /// <summary>For any object but a table, whose space is staged.</summary>
     public uint Next(CatalogObject one)
     {
-        KindRestore kind = KindRestore.Of(one);
+        KindRules kind = KindRules.Of(one);
         return last[kind] = kind.NextOid(context, one, last.TryGetValue(kind, out uint given) ? given : null);
     }
 

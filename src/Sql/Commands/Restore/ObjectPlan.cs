@@ -160,7 +160,7 @@ internal sealed class ObjectPlan
     private bool TryLink(CatalogObject one)
     {
         uint? oid = namespaces.Find(one.Schema!) is { } schema
-            ? KindRestore.Of(one).Match(present.Catalog, schema, one, places, report)
+            ? KindRules.Of(one).Match(present.Catalog, schema, one, places, report)
             : null;
         if (oid is { } found)
         {

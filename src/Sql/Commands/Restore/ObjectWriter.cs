@@ -1,7 +1,7 @@
 namespace Picodata.Sql.Commands;
 
 /// <summary>
-/// Writes the rows of the catalog for restored objects, each through its <see cref="KindRestore"/>, and reports them.
+/// Writes the rows of the catalog for restored objects, each through its <see cref="KindRules"/>, and reports them.
 /// Parts that tie two objects together are left to <see cref="LinkedParts"/>.
 /// </summary>
 internal sealed class ObjectWriter(DdlContext context, Relocation places, RestoredRights rights, RestoreReport report)
@@ -11,13 +11,13 @@ internal sealed class ObjectWriter(DdlContext context, Relocation places, Restor
         var output = new RestoreOutput(context, places, rights, report);
 
         // names in the files are made from the loaded databases and schemas, and views need their types loaded
-        foreach (IGrouping<RestoreStage, RestoredObject> stage in places.Restored.GroupBy(one => KindRestore.Of(one.Past).Stage)
+        foreach (IGrouping<RestoreStage, RestoredObject> stage in places.Restored.GroupBy(one => KindRules.Of(one.Past).Stage)
             .OrderBy(stage => stage.Key))
         {
             foreach (RestoredObject one in stage)
             {
                 context.Evaluation.ThrowIfCancelled();
-                KindRestore.Of(one.Past).Write(output, one);
+                KindRules.Of(one.Past).Restore(output, one);
             }
 
             context.Reload();
@@ -40,7 +40,7 @@ internal sealed class ObjectWriter(DdlContext context, Relocation places, Restor
             : new(RestoreLine.Object, past.Kind.Name, space);
         report.Add(line with { Name = now.Name });
 
-        if (KindRestore.Of(past).IsAudited)
+        if (KindRules.Of(past).IsAudited)
         {
             context.Audit(past.Kind, "create", "created", now.OwnName);
         }

@@ -114,33 +114,13 @@ internal sealed class UserCommands(
 
     private static List<string> OwnedObjects(DdlContext context, uint id)
     {
-        var lines = new List<string>();
-        Add("tables", context.Catalog.AllRelations.Where(relation => relation.Owner == id && relation is TableDef or ViewDef)
-            .Select(relation => relation.StoredName));
-        Add("sequences", context.Catalog.AllRelations.OfType<SequenceDef>()
-            .Where(sequence => sequence.Owner == id && sequence.OwnerTableOid == 0).Select(sequence => sequence.StoredName));
-        Add("types", context.Catalog.Types.All.Where(type => type.Row.Owner == id).Select(type => type.DisplayName));
-        Add("policies",
-            context.Catalog.AllRelations.OfType<TableDef>()
-                .SelectMany(table => table.RowSecurity.Policies.Where(policy => policy.Roles.Contains(id))
-                .Select(policy => $"{policy.Name} on {table.StoredName}")));
-        Add("functions",
-            context.Catalog.StoredRoutines.Functions.Where(function => function.Owner == id).Select(function => function.Name));
-        Add("procedures", context.Catalog.AllRoutines.Where(routine => routine.Owner == id).Select(routine => routine.Name));
-        Add("schemas", context.Catalog.Namespaces.Schemas.Where(schema => schema.Owner == id).Select(schema => schema.Name));
-        Add("databases", context.Catalog.Namespaces.Databases.Where(database => database.Owner == id).Select(database => database.Name));
-        Add("users",
-            context.State.Users.Users.Where(other => other.Owner == id && !other.IsRole && other.Id != id).Select(other => other.Name));
-        Add("roles", context.State.Users.Users.Where(other => other.Owner == id && other.IsRole).Select(other => other.Name));
-        return lines;
-
-        void Add(string kind, IEnumerable<string> names)
-        {
-            string list = string.Join(", ", names.Order(StringComparer.Ordinal));
-            if (list.Length > 0)
-            {
-                lines.Add($"owner of {kind} {list}");
-            }
-        }
+        IEnumerable<(string Kinds, string Name)> users = context.State.Users.Users
+            .Where(other => other.Owner == id && (other.IsRole || other.Id != id)).OrderBy(other => other.IsRole)
+            .Select(other => (other.IsRole ? "roles" : "users", other.Name));
+        return
+        [
+            .. KindRules.AllOwnedBy(context.Catalog, id).Concat(users).GroupBy(one => one.Kinds, one => one.Name)
+                .Select(names => $"owner of {names.Key} {string.Join(", ", names.Order(StringComparer.Ordinal))}"),
+        ];
     }
 }

@@ -82,10 +82,10 @@ public sealed class SchemaRestoreTests
         await using ObjectBench cluster = await OpenAsync($"{Users}; {Shop}");
         CatalogSnapshot catalog = cluster.Bench.Engine.State.Catalog;
         CatalogObject[] wholes = [.. cluster.Bench.Engine.CatalogObjects.Where(one => one.Kind.Scope == KindScope.Whole)];
-        Assert.All(wholes, one => KindRestore.Of(one));
+        Assert.All(wholes, one => KindRules.Of(one));
 
         uint schema = catalog.FindSchema("app")!.Oid;
-        HashSet<uint> members = [.. SchemaMembers.Kinds.SelectMany(kind => kind.In(catalog, schema)).Select(member => member.Oid)];
+        HashSet<uint> members = [.. KindRules.SchemaMembers.SelectMany(kind => kind.In(catalog, schema)).Select(member => member.Oid)];
         IEnumerable<CatalogKind> dropped = wholes.Where(one => members.Contains(one.Oid)).Select(one => one.Kind);
         Assert.Empty(wholes.Where(one => one.Schema is not null).Select(one => one.Kind).Except(dropped));
     }

@@ -5,7 +5,7 @@ namespace Picodata.Sql.Commands;
 /// <param name="Name">As messages write it (<see cref="CatalogSnapshot.Written(uint, string, Func{uint, bool})"/>).</param>
 internal sealed record SchemaMember(string Kind, uint Oid, string Name);
 
-/// <summary>A kind of objects that live in schemas. Each is listed in <see cref="SchemaMembers.Kinds"/>.</summary>
+/// <summary>A kind of objects that live in schemas. Each is listed in <see cref="KindRules.SchemaMembers"/>.</summary>
 internal interface ISchemaMembers
 {
     /// <summary>Those in a schema, but for parts of others that go with them.</summary>

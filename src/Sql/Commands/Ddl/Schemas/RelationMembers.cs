@@ -6,6 +6,8 @@ namespace Picodata.Sql.Commands;
 /// <summary>Tables, views and sequences in their schemas.</summary>
 internal sealed class RelationMembers : ISchemaMembers
 {
+    public static RelationMembers Instance { get; } = new();
+
     public IEnumerable<SchemaMember> In(CatalogSnapshot catalog, uint schemaOid) =>
         catalog.Relations.Where(relation => relation.SchemaOid == schemaOid && relation is not SequenceDef { OwnerTableOid: not 0 })
             .OrderBy(relation => relation.Oid)

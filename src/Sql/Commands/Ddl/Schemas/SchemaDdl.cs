@@ -100,7 +100,7 @@ internal static class SchemaDdl
             }
 
             SchemaDef schema = Changed(context, name, AccessCommand.Drop);
-            string[] members = [.. SchemaMembers.Kinds.SelectMany(kind => kind.In(context.Catalog, schema.Oid)).Select(member => $"{member.Kind} {member.Name}")];
+            string[] members = [.. KindRules.SchemaMembers.SelectMany(kind => kind.In(context.Catalog, schema.Oid)).Select(member => $"{member.Kind} {member.Name}")];
             if (members.Length > 0 && !statement.IsCascade)
             {
                 throw new DbException(
@@ -122,7 +122,7 @@ internal static class SchemaDdl
     public static void Delete(DdlContext context, SchemaDef schema)
     {
         context.LockCatalog();
-        foreach (ISchemaMembers kind in SchemaMembers.Kinds)
+        foreach (ISchemaMembers kind in KindRules.SchemaMembers)
         {
             // each may take others with it
             while (kind.In(context.Catalog, schema.Oid).FirstOrDefault() is { } member)

@@ -1,8 +1,24 @@
 namespace Picodata.Sql.Commands;
 
-/// <summary>Restores a <see cref="StoredFunction"/> of any kind.</summary>
-internal sealed class FunctionRestore : KindRestore<StoredFunction>
+/// <summary>Every kind of <see cref="StoredFunction"/>.</summary>
+internal sealed class FunctionKindRules : KindRules<StoredFunction>
 {
+    protected override ISchemaMembers Members { get; } = new FunctionMembers();
+
+    public override void List(CatalogSnapshot catalog, CatalogListing listing)
+    {
+        foreach (StoredFunction function in catalog.StoredRoutines.Functions.Where(function => listing.Has(function.SchemaOid)))
+        {
+            CatalogObject member = listing.Member(function.Kind, function.Oid, function.SchemaOid, function.Name, function);
+            listing.Add(member with
+            {
+                Name = $"{member.Name}({string.Join(", ", function.InputOids.Select(oid => catalog.FindType(oid)?.DisplayName))})",
+                Texts = [.. function.Parameters.Select(parameter => parameter.Default)],
+                Uses = [.. function.References.Select(oid => catalog.FindType(oid) is { } type ? CatalogListing.OwnerOf(type) : oid)],
+            });
+        }
+    }
+
     public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) =>
         previous + 1 ?? CatalogOids.Routine(context.Catalog.StoredRoutines.NextFunctionId);
 
@@ -18,7 +34,7 @@ internal sealed class FunctionRestore : KindRestore<StoredFunction>
         return now?.Oid;
     }
 
-    public override void Write(RestoreOutput target, RestoredObject one)
+    public override void Restore(RestoreOutput target, RestoredObject one)
     {
         StoredFunction past = DefinitionOf(one.Past).WithReferences(target.Places.Reference);
         FunctionDdl.Put(target.Context, past with
@@ -31,18 +47,31 @@ internal sealed class FunctionRestore : KindRestore<StoredFunction>
             Settings = [.. past.Settings.Select(old => old.Name == SessionPath.Setting ? (old.Name, target.Bodies.Path(old.Value)) : old)],
         });
     }
+
+    protected override IEnumerable<(string Kinds, string Name)> OwnedBy(CatalogSnapshot catalog, uint user) =>
+        catalog.StoredRoutines.Functions.Where(function => function.Owner == user).Select(function => ("functions", function.Name));
 }
 
-/// <summary>Restores one of Picodata's procedures.</summary>
-internal sealed class ProcedureRestore : KindRestore<RoutineDef>
+/// <summary>Picodata's procedures.</summary>
+internal sealed class ProcedureKindRules : KindRules<RoutineDef>
 {
+    protected override ISchemaMembers Members { get; } = new ProcedureMembers();
+
+    public override void List(CatalogSnapshot catalog, CatalogListing listing)
+    {
+        foreach (RoutineDef routine in catalog.AllRoutines.Where(routine => listing.Has(routine.Schema.Oid)))
+        {
+            listing.Add(listing.Member(CatalogKind.Procedure, routine.Oid, routine.Schema.Oid, routine.Name, routine));
+        }
+    }
+
     public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) =>
         (previous ?? context.Catalog.AllRoutines.Select(routine => routine.Oid).Append(CatalogOids.Routine(0)).Max()) + 1;
 
     public override uint? Match(CatalogSnapshot present, SchemaDef schema, CatalogObject one, Relocation places, RestoreReport report) =>
         present.RoutineIn(schema.Oid, one.OwnName)?.Oid;
 
-    public override void Write(RestoreOutput target, RestoredObject one)
+    public override void Restore(RestoreOutput target, RestoredObject one)
     {
         RoutineDef past = DefinitionOf(one.Past);
         RoutineDdl.Put(target.Context, past with
@@ -54,4 +83,7 @@ internal sealed class ProcedureRestore : KindRestore<RoutineDef>
             Body = target.Bodies.Body(one.Past, past.Body),
         });
     }
+
+    protected override IEnumerable<(string Kinds, string Name)> OwnedBy(CatalogSnapshot catalog, uint user) =>
+        catalog.AllRoutines.Where(routine => routine.Owner == user).Select(routine => ("procedures", routine.Name));
 }

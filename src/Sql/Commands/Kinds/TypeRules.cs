@@ -2,9 +2,36 @@ using Picodata.Storage;
 
 namespace Picodata.Sql.Commands;
 
-/// <summary>Restores an enum, a domain or a composite type.</summary>
-internal sealed class TypeRestore : KindRestore<UserType>
+/// <summary>Enums, domains and composite types.</summary>
+internal sealed class TypeKindRules : KindRules<UserType>
 {
+    protected override ISchemaMembers Members { get; } = new TypeMembers();
+
+    protected override int DropRank => 1;
+
+    public override void List(CatalogSnapshot catalog, CatalogListing listing)
+    {
+        foreach (UserType type in catalog.Types.All.Where(type => listing.Has(type.Row.SchemaOid)))
+        {
+            TypeRow row = type.Row;
+            CatalogObject whole = listing.Add(listing.Member(row.CatalogKind, type.Type.Oid, row.SchemaOid, row.Name, type) with
+            {
+                Uses = [.. type.Parts.Select(CatalogListing.OwnerOf)],
+            });
+            if (row.DefaultText is not null)
+            {
+                listing.AddPart(whole, CatalogKind.Default, "value", row, [row.DefaultText]);
+            }
+
+            foreach (DomainCheck check in row.Checks)
+            {
+                listing.AddPart(whole, CatalogKind.Check, check.Check.Name, check, [check.Check.Text]);
+            }
+
+            listing.AddColumns(whole, (type as CompositeType)?.Fields ?? []);
+        }
+    }
+
     /// <summary>Labels and checks take the ids after that of their type.</summary>
     public override uint NextOid(DdlContext context, CatalogObject one, uint? previous)
     {
@@ -18,7 +45,7 @@ internal sealed class TypeRestore : KindRestore<UserType>
             : null;
 
     /// <summary>Labels keep their keys and attributes their positions: stored values depend on them.</summary>
-    public override void Write(RestoreOutput target, RestoredObject one)
+    public override void Restore(RestoreOutput target, RestoredObject one)
     {
         (Relocation places, TypeRow past) = (target.Places, DefinitionOf(one.Past).Row);
         uint id = (one.Oid - TypeRow.OidOf(0)) / (TypeRow.OidOf(1) - TypeRow.OidOf(0)), next = id;
@@ -36,4 +63,7 @@ internal sealed class TypeRestore : KindRestore<UserType>
         };
         target.Context.Writer.Insert(SystemSpaces.Schema, row.ToRow());
     }
+
+    protected override IEnumerable<(string Kinds, string Name)> OwnedBy(CatalogSnapshot catalog, uint user) =>
+        catalog.Types.All.Where(type => type.Row.Owner == user).Select(type => ("types", type.DisplayName));
 }

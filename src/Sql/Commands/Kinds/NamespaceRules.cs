@@ -1,0 +1,72 @@
+namespace Picodata.Sql.Commands;
+
+/// <summary>Databases. <see cref="NamespacePlan"/> decides whether a restore fills an existing one.</summary>
+internal sealed class DatabaseKindRules : KindRules<DatabaseDef>
+{
+    public override RestoreStage Stage => RestoreStage.Databases;
+
+    protected override ISchemaMembers? Members => null;
+
+    protected override int DropRank => 3;
+
+    public override void List(CatalogSnapshot catalog, CatalogListing listing)
+    {
+        foreach (DatabaseDef database in catalog.Namespaces.Databases)
+        {
+            string name = CatalogLoader.Quote(database.Name);
+            listing.Add(new(CatalogKind.Database, name) { Oid = database.Oid, OwnName = database.Name, Definition = database });
+        }
+    }
+
+    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) =>
+        (previous ?? context.Catalog.Namespaces.Databases.Select(database => database.Oid).Append(CatalogOids.Database(0)).Max()) + 1;
+
+    public override void Restore(RestoreOutput target, RestoredObject one)
+    {
+        (DdlContext context, DatabaseDef past) = (target.Context, DefinitionOf(one.Past));
+        DatabaseDef first = context.Catalog.Namespaces.FindDatabase(DatabaseDef.FirstOid)!;
+        DatabaseDef database = past with { Oid = one.Oid, Name = one.Name, Owner = target.Rights.Owner(past.Owner), HasOthers = false };
+        if (one.Oid == first.Oid)
+        {
+            context.PutDatabase(database with { HasOthers = first.HasOthers, AllowsConnections = true });
+            return;
+        }
+
+        context.PutDatabase(first with { HasOthers = true });
+        context.PutDatabase(database);
+    }
+
+    protected override IEnumerable<(string Kinds, string Name)> OwnedBy(CatalogSnapshot catalog, uint user) =>
+        catalog.Namespaces.Databases.Where(database => database.Owner == user).Select(database => ("databases", database.Name));
+}
+
+/// <summary>Schemas. <see cref="NamespacePlan"/> decides whether a restore fills an existing one.</summary>
+internal sealed class SchemaKindRules : KindRules<SchemaDef>
+{
+    public override RestoreStage Stage => RestoreStage.Schemas;
+
+    protected override ISchemaMembers? Members => null;
+
+    protected override int DropRank => 2;
+
+    public override void List(CatalogSnapshot catalog, CatalogListing listing)
+    {
+        foreach (SchemaDef schema in catalog.Namespaces.Schemas.Where(schema => !schema.IsSystem && !schema.IsTemporary))
+        {
+            string name = CatalogListing.NameOf(catalog.Namespaces, schema);
+            listing.Add(new(CatalogKind.Schema, name) { Oid = schema.Oid, OwnName = schema.Name, Definition = schema });
+        }
+    }
+
+    public override uint NextOid(DdlContext context, CatalogObject one, uint? previous) => previous + 1 ?? SchemaDdl.NextOid(context);
+
+    public override void Restore(RestoreOutput target, RestoredObject one)
+    {
+        SchemaDef past = DefinitionOf(one.Past);
+        uint owner = target.Rights.Owner(past.Owner);
+        target.Context.PutSchema(past with { Oid = one.Oid, Name = one.Name, Owner = owner, Database = target.Places.Database });
+    }
+
+    protected override IEnumerable<(string Kinds, string Name)> OwnedBy(CatalogSnapshot catalog, uint user) =>
+        catalog.Namespaces.Schemas.Where(schema => schema.Owner == user).Select(schema => ("schemas", schema.Name));
+}
