@@ -18,14 +18,13 @@ internal sealed class SessionParts
     {
         this.core = core;
         Commands = new Lazy<SessionCommands>(NewCommands, LazyThreadSafetyMode.None);
-        var threads = new StatementThreads(core.Engine, core.Transaction, core.Frame, core.Work.Thread);
+        var threads = new StatementThreads(core.Engine, core.Transaction, core.Evaluation, core.Frame, core.Work.Thread);
         Limits = new StatementLimits(core.Settings, core.Transaction, core.Login.Options.IsAdminSocket);
         Portals = new Portals(core.Transaction, core.Frame, core.Counts);
         Rights = new StatementRights(core.Engine, core.Login, core.Transaction, core.Settings, core.Identity, core.Work);
         Spread = new SpreadStatements(core.Engine, core.Transaction, core.Evaluation, core.Work, core.Frame, threads, Limits);
         Plans = new SessionPlans(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Counts, Rights, Spread);
-        var triggers =
-            new TriggerQueue(core.Transaction, core.Evaluation, core.OwnerRights, core.Share, core.Frame, threads, core.Deferred);
+        var triggers = new TriggerQueue(core.Transaction, core.OwnerRights, core.Share, core.Frame, threads, core.Deferred);
         Undo = new TransactionUndo(core.Engine, core.Login, core.Transaction, core.Frame, Portals, core.Deferred, triggers, NamedLocks);
         var clusterRows = new ClusterRowUpdates(core.Engine, core.Login, core.Transaction, core.Work, core.Frame, Undo);
         Runner = new StatementRunner(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Clock,

@@ -141,11 +141,7 @@ public sealed partial class SqlSession
         try
         {
             login.Recognize();
-            if (own.State != PortalState.New || portals.HasRunning)
-            {
-                await runner.Reach;
-            }
-
+            await runner.EnterAsync(own);
             await ExecuteAsync(own, maxRows <= 0 ? int.MaxValue : maxRows, output).ConfigureAwait(false);
             notices.SendTo(output);
             await transaction.WaitShownAsync(CancellationToken.None).ConfigureAwait(false);
@@ -175,10 +171,9 @@ public sealed partial class SqlSession
         {
             if (statement is CopyStatement copy)
             {
-                await runner.Reach;
                 portal.State = PortalState.Done;
                 transaction.IsAlone = false;
-                string tag = await Commands.Copy.RunAsync(copy, output).ConfigureAwait(false);
+                string tag = await (await CommandsFor(copy)).Copy.RunAsync(copy, output).ConfigureAwait(false);
                 notices.SendTo(output);
                 output.CommandComplete(tag);
                 return;
@@ -200,26 +195,21 @@ public sealed partial class SqlSession
         portal.State = PortalState.Running;
         if (planned.Statement is DeclareCursorStatement declare)
         {
-            await runner.Reach;
             transaction.IsAlone = true;
-            portal.Tag = await Commands.Cursors.DeclareAsync(
+            portal.Tag = await (await CommandsFor(declare)).Cursors.DeclareAsync(
                 declare, portal.Statement.Text, [.. portal.Statement.ParameterTypes], portal.Parameters).ConfigureAwait(false);
             return;
         }
 
         if (!StatementKinds.IsData(planned.Statement))
         {
-            if (planned.Statement is not TransactionStatement)
-            {
-                await runner.Reach;
-            }
-
             transaction.IsAlone = transaction.Storage is null && !transaction.InBlock;
             control.IsLast = true;
             UtilityResult result = portal.Statement.Block is not null
-                ? await Commands.Blocks.RunAsync(portal.Statement, portal.Parameters).ConfigureAwait(false)
+                ? await (await CommandsFor(planned.Statement)).Blocks.RunAsync(portal.Statement, portal.Parameters).ConfigureAwait(false)
                 : planned.Arguments is not null
-                    ? await Commands.Calls.CallStoredAsync(planned, portal.Parameters, portal.Statement).ConfigureAwait(false)
+                    ? await (await CommandsFor(planned.Statement)).Calls.CallStoredAsync(planned, portal.Parameters, portal.Statement)
+                        .ConfigureAwait(false)
                     : await RunUtilityAsync(planned.Statement, portal.Statement.Text, portal.Parameters).ConfigureAwait(false);
             portal.Tag = result.Tag;
             portal.Kept = result.Columns is null ? null : result.Rows;
@@ -239,7 +229,6 @@ public sealed partial class SqlSession
                 clock.Resume();
                 if (transaction.HasBegun || settings.Mark > 0 || portals.Count > 0)
                 {
-                    await control.BeforeCommitAsync().ConfigureAwait(false);
                     await control.CommitAsync().ConfigureAwait(false);
                 }
             }
@@ -252,6 +241,7 @@ public sealed partial class SqlSession
         }
         finally
         {
+            work.Thread.End();
             clock.End();
             TellClient(output);
         }

@@ -8,9 +8,6 @@ namespace Picodata.Sql;
 /// <summary>The simple protocol: one string, which is one implicit transaction unless it has transaction commands.</summary>
 public sealed partial class SqlSession
 {
-    /// <summary>Longer texts are not even looked at on a thread that serves many sessions.</summary>
-    private const int BriefText = 8192;
-
     /// <inheritdoc/>
     public async ValueTask SimpleQueryAsync(string sql, ISessionOutput output, CancellationToken cancel)
     {
@@ -19,11 +16,7 @@ public sealed partial class SqlSession
         try
         {
             login.Recognize();
-            if (sql.Length > BriefText || portals.HasRunning)
-            {
-                await runner.Reach;
-            }
-
+            await runner.EnterAsync(sql);
             sql = plans.InStandardForm(sql);
             prepared.Remove("");
             portals.Close("");
@@ -61,8 +54,7 @@ public sealed partial class SqlSession
         PlannedStatement? planned = plans.KeptPlan();
         if (planned is null)
         {
-            await runner.Reach;
-            planned = plans.NormalizedPlan();
+            planned = await runner.ComputeAsync(plans.NormalizedPlan);
         }
         else
         {
@@ -87,11 +79,6 @@ public sealed partial class SqlSession
         work.IsParsing = true;
         IReadOnlyList<Statement> script = SqlParser.ParseScript(sql);
         work.IsParsing = false;
-        if (script is not [TransactionStatement])
-        {
-            await runner.Reach;
-        }
-
         for (int i = 0; i < script.Count; i++)
         {
             Statement statement = script[i];
@@ -126,11 +113,11 @@ public sealed partial class SqlSession
 
         if (statement is CopyStatement copy)
         {
-            return await Commands.Copy.RunAsync(copy, output).ConfigureAwait(false);
+            return await (await CommandsFor(copy)).Copy.RunAsync(copy, output).ConfigureAwait(false);
         }
 
         UtilityResult result = statement is RestoreStatement restore
-            ? await Commands.Restore.RunAsync(restore, output).ConfigureAwait(false)
+            ? await (await CommandsFor(restore)).Restore.RunAsync(restore, output).ConfigureAwait(false)
             : await RunUtilityAsync(statement, sql, []).ConfigureAwait(false);
         WriteRows(result, output);
         return result.Tag;

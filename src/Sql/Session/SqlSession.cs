@@ -79,8 +79,6 @@ public sealed partial class SqlSession : ISqlSession
 
     internal SessionActivity Activity => parts.Activity;
 
-    private SessionCommands Commands => parts.Commands.Value;
-
     /// <inheritdoc/>
     public void Enter() => work.Enter();
 
@@ -126,11 +124,13 @@ public sealed partial class SqlSession : ISqlSession
         (ReadPreference.Of(((Portal)portal).Statement.Planned.Statement, ((Portal)portal).Parameters)
             ?? settings.Get("read_preference")) == "leader";
 
+    private OnThread<SessionCommands> CommandsFor(Statement statement) => runner.EnterAsync(statement, parts.Commands.Value);
+
     /// <summary>Runs a statement that has no plan.</summary>
     private async ValueTask<UtilityResult> RunUtilityAsync(Statement statement, string sql, Datum[] parameters) =>
         statement is TransactionStatement command && !TwoPhaseCommands.Runs(command)
             ? UtilityResult.Of(await control.RunAsync(command).ConfigureAwait(false))
-            : await CommandTable.RunAsync(Commands, statement, sql, parameters).ConfigureAwait(false);
+            : await CommandTable.RunAsync(await CommandsFor(statement), statement, sql, parameters).ConfigureAwait(false);
 
     /// <summary>
     /// As <see cref="AfterError"/>, for calls that may have shown rows or read some for a message: N1 holds for errors too. When that wait

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Xunit;
 
 namespace Picodata.Unit.Structure;
@@ -17,6 +18,16 @@ public sealed class LayerTests : IDisposable
     {
         List<UpwardUse> uses = new UpwardUses(new SourceProject(TidyTests.Root, project), Layers.Of[project]).Find();
         Assert.True(uses.Count == 0, string.Join('\n', uses.Select(use => $"{use.Path}:{use.Line} uses {use.Type} of {use.DeclaredIn}")));
+    }
+
+    [Fact]
+    public void Only_the_runner_chooses_the_thread_of_a_statement()
+    {
+        string sql = Path.Combine(TidyTests.Root, "src", "Sql");
+        IEnumerable<string> choosing = Directory.EnumerateFiles(sql, "*.cs", SearchOption.AllDirectories)
+            .Where(file => Regex.IsMatch(File.ReadAllText(file), @"\bStatementThread\b|(?<!PoolThread)\.Reach(Rows)?\b"))
+            .Select(file => Path.GetRelativePath(sql, Path.GetDirectoryName(file)!));
+        Assert.Equal(["Execution/Threads", "Session/Running"], choosing.Distinct().Order());
     }
 
     [Fact]

@@ -18,15 +18,6 @@ internal interface IStatementRunner
     /// <summary>The memory of the running statement.</summary>
     StatementMemory Memory { get; }
 
-    /// <summary>Moves the caller to a thread on which it may take long.</summary>
-    StatementThread Reach { get; }
-
-    /// <summary>Moves the caller to a thread on which functions and triggers may block.</summary>
-    StatementThread ReachCalls { get; }
-
-    /// <summary>Moves the caller to a thread that may block for other replicasets while no statement is open.</summary>
-    StatementThread ReachOwners { get; }
-
     /// <summary>Begins a statement that has no plan. The caller ends it through the transaction.</summary>
     Transaction BeginStatement();
 
@@ -47,6 +38,12 @@ internal interface IStatementRunner
     /// <summary>Begins a statement that holds a table's lock, at the home and on the replicasets that have its buckets.</summary>
     /// <param name="find">Looks the table up in the current catalog.</param>
     Resumed<ExecutionContext> BeginOnTableAsync(Func<TableDef> find, TableLockMode mode);
+
+    /// <summary>Waits for a step that may complete on the thread of a socket or of the log.</summary>
+    Resumed<bool> WaitAsync(ValueTask wait);
+
+    /// <summary>Repeats an attempt that may take long, until it returns no lock to wait for.</summary>
+    ValueTask RepeatAsync(Func<Task?> attempt);
 
     /// <summary>Waits until a lock may be free; 55P03 after lock_timeout, 57014 when cancelled, 40P01 on a deadlock.</summary>
     Resumed<bool> WaitLockAsync(Task wait);

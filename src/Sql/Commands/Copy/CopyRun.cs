@@ -150,12 +150,5 @@ internal sealed class CopyRun(IStatementRunner runner, ICommandTransaction trans
         }
     }
 
-    private async ValueTask CompleteAsync(BulkInsert batch)
-    {
-        await runner.Reach;
-        while (Complete(batch) is { } wait)
-        {
-            await runner.WaitLockAsync(wait);
-        }
-    }
+    private ValueTask CompleteAsync(BulkInsert batch) => runner.RepeatAsync(() => Complete(batch));
 }

@@ -57,8 +57,7 @@ internal sealed class TableCommands(
             int told = notices.Count;
             await ddl.RunAsync(truncate, "", context => tables = KeyDependents.ToTruncate(context, truncate)).ConfigureAwait(false);
             notices.Truncate(told);
-            await runner.ReachCalls;
-            tables.ForEach(table => TableTriggers.Of(table)?.Begin(TriggerKind.Truncate, [], pending));
+            await checks.FireBeforeTruncateAsync(tables, pending).ConfigureAwait(false);
         }
 
         await ddl.RunAsync(truncate, "", context => DropDdl.Truncate(context, truncate)).ConfigureAwait(false);

@@ -42,10 +42,8 @@ internal sealed class TwoPhaseCommands(
 
         try
         {
-            await runner.Reach;
             instance.RequirePrimary("PREPARE TRANSACTION");
-            await control.FinishDeferredAsync().ConfigureAwait(false);
-            await runner.Reach;
+            await runner.WaitAsync(control.FinishDeferredAsync());
             await PrepareAsAsync(name).ConfigureAwait(false);
         }
         catch (Exception error) when (error is DbException or OperationCanceledException)
@@ -135,8 +133,7 @@ internal sealed class TwoPhaseCommands(
         var bytes = new MsgPackWriter();
         if (transaction.Elsewhere is { } elsewhere)
         {
-            await elsewhere.GiveUpWritesAsync(page => Append(page.Span), runner.Token).ConfigureAwait(false);
-            await runner.Reach;
+            await runner.WaitAsync(new(elsewhere.GiveUpWritesAsync(page => Append(page.Span), runner.Token)));
         }
 
         using (IndexCursor writes = current.OpenWrites())
@@ -197,7 +194,6 @@ internal sealed class TwoPhaseCommands(
         string command = commits ? "COMMIT PREPARED" : "ROLLBACK PREPARED";
         transaction.RequireAlone(command);
         instance.RequirePrimary(command);
-        await runner.ReachOwners;
         NamedTransaction named = instance.Named.Find(name);
         CheckMayEnd(named, commits);
         instance.Named.Take(named);

@@ -5,9 +5,6 @@ namespace Picodata.Sql.Execution;
 /// <summary>Chooses the thread on which the open statement of a session continues.</summary>
 internal interface IStatementThreads
 {
-    /// <summary>For work that may take long.</summary>
-    StatementThread Reach { get; }
-
     /// <summary>For pulling rows. A brief local statement stays on its thread.</summary>
     StatementThread ReachRows { get; }
 }

@@ -34,6 +34,9 @@ internal sealed class ConstraintChecks(
         await keys.KeepKeysAsync(batches).ConfigureAwait(false);
     }
 
+    public ValueTask FireBeforeTruncateAsync(List<TableDef> tables, PendingTriggers pending) =>
+        triggers.FireBeforeTruncateAsync(tables, pending);
+
     public ValueTask FireAfterAsync(PendingTriggers pending) => triggers.FireAfterAsync(pending);
 
     /// <summary>Runs the triggers and checks that were deferred to the end of the transaction.</summary>
@@ -99,14 +102,8 @@ internal sealed class ConstraintChecks(
     }
 
     /// <summary>Runs the pending checks within the open statement.</summary>
-    private async ValueTask CheckPendingAsync(bool isCommit)
-    {
-        await runner.Reach;
-        while (pendingChecks.Check(transaction.Catalog.Catalog, evaluation, isCommit) is { } wait)
-        {
-            await runner.WaitLockAsync(wait);
-        }
-    }
+    private ValueTask CheckPendingAsync(bool isCommit) =>
+        runner.RepeatAsync(() => pendingChecks.Check(transaction.Catalog.Catalog, evaluation, isCommit));
 
     /// <summary>Checks the new rows in a statement of its own.</summary>
     private async ValueTask CheckNewRowsAsync()

@@ -81,10 +81,9 @@ internal sealed class ForeignKeyChecks(
     /// <summary>Runs all deferred checks at COMMIT. After SET CONSTRAINTS, runs those that are no longer deferred.</summary>
     public async ValueTask CheckDeferredKeysAsync(bool isCommit)
     {
-        await runner.Reach;
         try
         {
-            foreach (KeyBatch batch in deferred.Take(isCommit, transaction.Stamp))
+            foreach (KeyBatch batch in await runner.ComputeAsync(() => deferred.Take(isCommit, transaction.Stamp)))
             {
                 await (batch.Kind == KeyEvent.Referred ? CheckParentsAsync(batch, mayHaveChanged: true) : CheckChildrenAsync(batch))
                     .ConfigureAwait(false);

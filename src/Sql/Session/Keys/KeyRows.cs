@@ -18,17 +18,15 @@ internal sealed class KeyRows(
     /// <param name="areOfChild">The values have the child's types.</param>
     public async ValueTask<List<Datum[]>?> WithoutParentAsync(KeyLink link, List<Datum[]> all, bool areOfChild)
     {
-        if (all.Count > BriefKeys)
+        bool areMany = all.Count > BriefKeys;
+        if (areMany && spread.IsSpread(link.Parent) && !transaction.Storage!.KeepsView)
         {
-            await runner.Reach;
-            all = spread.IsSpread(link.Parent) && !transaction.Storage!.KeepsView
-                ? await LockManyParentsAsync(link, all, areOfChild).ConfigureAwait(false)
-                : all;
+            all = await LockManyParentsAsync(link, all, areOfChild).ConfigureAwait(false);
         }
 
         WaitingTables.RequireRows(link.Parent);
         await KeepPlacesAsync(link.Parent).ConfigureAwait(false);
-        ExecutionContext context = await runner.BeginByKeyAsync(link.Parent);
+        ExecutionContext context = await runner.BeginByKeyAsync(link.Parent, areMany);
         List<Datum[]>? missing = null;
         foreach (Datum[] values in all)
         {
@@ -86,7 +84,7 @@ internal sealed class KeyRows(
     /// </summary>
     private async ValueTask<List<Datum[]>> LockManyParentsAsync(KeyLink link, List<Datum[]> all, bool areOfChild)
     {
-        List<Datum[]> wanted = areOfChild ? all.ConvertAll(values => link.ToParent(values, evaluation)) : all;
+        List<Datum[]> wanted = await runner.ComputeAsync(() => areOfChild ? all.ConvertAll(key => link.ToParent(key, evaluation)) : all);
         var proved = new HashSet<Datum[]>(RowEquality.Instance);
         foreach (KeyCall query in link.Parents.Find(wanted.FindAll(values => !RowEquality.HasNull(values))))
         {
@@ -146,9 +144,8 @@ internal sealed class KeyRows(
             transaction.WaitsForOwners = true;
         }
 
-        await runner.Reach;
         Datum[]? values;
-        using (RowSource rows = plan.Plan.Execute(context).Rows!)
+        using (RowSource rows = await runner.ComputeAsync(() => plan.Plan.Execute(context).Rows!))
         {
             values = await FirstLockedAsync(link, rows, own, gone).ConfigureAwait(false);
         }

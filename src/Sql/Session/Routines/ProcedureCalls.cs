@@ -13,8 +13,6 @@ internal sealed class ProcedureCalls(
     SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation, StatementFrame frame,
     StatementRights rights, SpreadStatements spread, SessionPlans plans, StatementRunner runner)
 {
-    private RoutineCalls Routines => evaluation.Feature<RoutineCalls>();
-
     /// <summary>
     /// True when the call means one of Picodata's procedures. That one wins a shared name, unless it takes a different number of
     /// arguments.
@@ -87,8 +85,7 @@ internal sealed class ProcedureCalls(
             throw ResultColumn.TypeChanged();
         }
 
-        await runner.ReachCalls;
-        Datum outputs = Routines.Call(called, given.Rows[0][0].AsRecord);
+        Datum outputs = (await runner.Routines).Call(called, given.Rows[0][0].AsRecord);
         List<Datum[]> rows = columns is null ? [] : [outputs.IsNull ? new Datum[columns.Length] : outputs.AsRecord];
         return new UtilityResult("CALL", columns, rows) { OutputArguments = called.OutputArguments };
     }
@@ -98,8 +95,7 @@ internal sealed class ProcedureCalls(
         frame.Settle();
         transaction.Ensure();
         await spread.FixMomentAsync().ConfigureAwait(false);
-        await runner.ReachCalls;
-        Routines.RunBlock(block.Body);
+        (await runner.Routines).RunBlock(block.Body);
         return UtilityResult.Of("DO");
     }
 

@@ -7,9 +7,9 @@ using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
 
 namespace Picodata.Sql;
 
-/// <summary>Fires the AFTER triggers of a statement, and keeps deferred constraint triggers until they are due.</summary>
+/// <summary>Fires the triggers that run outside of a plan, and keeps deferred constraint triggers until they are due.</summary>
 internal sealed class TriggerQueue(
-    SessionTransaction transaction, EvaluationContext evaluation, OwnerRights ownerRights, MemoryShare share, StatementFrame frame,
+    SessionTransaction transaction, OwnerRights ownerRights, MemoryShare share, StatementFrame frame,
     StatementThreads threads, DeferredKeys deferred)
 {
     /// <summary>
@@ -22,12 +22,16 @@ internal sealed class TriggerQueue(
 
     private StatementMemory DeferredMemory => field ??= new StatementMemory(0, share);
 
-    private RoutineCalls Routines => evaluation.Feature<RoutineCalls>();
+    public async ValueTask FireBeforeTruncateAsync(List<TableDef> tables, PendingTriggers pending)
+    {
+        await threads.Routines;
+        tables.ForEach(table => TableTriggers.Of(table)?.Begin(TriggerKind.Truncate, [], pending));
+    }
 
     /// <summary>Fires the triggers after a statement's own writes, or queues those that are deferred. A statement may be open.</summary>
     public async ValueTask FireAfterAsync(PendingTriggers pending)
     {
-        await threads.ReachCalls;
+        RoutineCalls routines = await threads.Routines;
         foreach (TriggerEvent cause in pending.OfRows.Concat(pending.OfStatement))
         {
             if (IsDeferred(cause.Call.Trigger))
@@ -37,7 +41,7 @@ internal sealed class TriggerQueue(
             }
             else
             {
-                Routines.Fire(cause);
+                routines.Fire(cause);
             }
         }
     }
@@ -58,7 +62,7 @@ internal sealed class TriggerQueue(
     /// </summary>
     public async ValueTask FireDeferredAsync(bool isCommit)
     {
-        await threads.ReachCalls;
+        RoutineCalls routines = await threads.Routines;
         for (int i = 0; i < deferredTriggers.Count; i++)
         {
             (TriggerEvent cause, long stamp, long? firedAt) = deferredTriggers[i];
@@ -71,7 +75,7 @@ internal sealed class TriggerQueue(
                     using OwnerRights.Scope rights = cause.Owner is { } owner
                         ? ownerRights.Assume(owner, transaction.Catalog, isMaintenance: false)
                         : default;
-                    Routines.Fire(cause);
+                    routines.Fire(cause);
                 }
             }
         }

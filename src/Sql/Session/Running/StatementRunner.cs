@@ -3,7 +3,9 @@ using Picodata.Core;
 using Picodata.Sql.Commands;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
 using Picodata.Sql.Plans;
+using Picodata.Sql.Routines;
 using Picodata.Sql.SystemViews;
 using Picodata.Storage;
 using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
@@ -35,11 +37,19 @@ internal sealed class StatementRunner(
 
     public StatementMemory Memory => frame.Memory;
 
-    public StatementThread Reach => threads.Reach;
+    /// <inheritdoc cref="StatementThreads.Routines"/>
+    public OnThread<RoutineCalls> Routines => threads.Routines;
 
-    public StatementThread ReachCalls => threads.ReachCalls;
+    /// <summary>Begins a Query message.</summary>
+    public StatementThread EnterAsync(string sql) => threads.For(sql);
 
-    public StatementThread ReachOwners => threads.ReachOwners;
+    /// <summary>Begins an Execute message.</summary>
+    public StatementThread EnterAsync(Portal portal) => threads.For(portal);
+
+    public StatementThread EnterCommitAsync() => threads.ForCommit;
+
+    /// <summary>Gives the commands on the thread that a statement without a plan needs.</summary>
+    public OnThread<SessionCommands> EnterAsync(Statement command, SessionCommands commands) => new(threads.For(command), commands);
 
     public Transaction BeginStatement() => frame.BeginStatement();
 
@@ -200,11 +210,34 @@ internal sealed class StatementRunner(
         new(OpenOnTableAsync(find, mode), threads);
 
     /// <summary>Begins a statement that reads the newest versions of single rows. The caller has locked the table against DDL.</summary>
-    public Resumed<ExecutionContext> BeginByKeyAsync(TableDef table) => new(OpenByKeyAsync(table), threads);
+    public Resumed<ExecutionContext> BeginByKeyAsync(TableDef table, bool areMany = false) => new(OpenByKeyAsync(table, areMany), threads);
 
-    public Resumed<bool> WaitLockAsync(Task wait) => new(AsLongAsync(work.WaitLockAsync(wait)), threads);
+    public Resumed<bool> WaitAsync(ValueTask wait) => new(AsLongAsync(wait), threads);
 
-    public Resumed<bool> FlushAsync(ICommandOutput output) => new(AsLongAsync(SendAsync(output)), threads);
+    public Resumed<bool> WaitLockAsync(Task wait) => WaitAsync(work.WaitLockAsync(wait));
+
+    public Resumed<bool> FlushAsync(ICommandOutput output) => WaitAsync(SendAsync(output));
+
+    /// <summary>Runs a step that may take long. The call counts as long from then on.</summary>
+    public Resumed<T> ComputeAsync<T>(Func<T> step)
+    {
+        return new(MovedAsync(), threads);
+
+        async ValueTask<T> MovedAsync()
+        {
+            await threads.Reach;
+            return step();
+        }
+    }
+
+    public async ValueTask RepeatAsync(Func<Task?> attempt)
+    {
+        await threads.Reach;
+        while (attempt() is { } wait)
+        {
+            await WaitLockAsync(wait);
+        }
+    }
 
     public Resumed<ReadOnlyMemory<byte>> ReadAsync(ICommandOutput output) => new(ReceiveAsync(output), threads);
 
@@ -226,6 +259,11 @@ internal sealed class StatementRunner(
     private async ValueTask<OpenStatement> RunWritesAsync(PlannedStatement planned, Datum[] parameters, OpenStatement open)
     {
         StackGuard.Check();
+        if (planned.Plan is null)
+        {
+            await threads.Reach;
+        }
+
         ExecutionContext context = open.Context;
         while (true)
         {
@@ -239,7 +277,7 @@ internal sealed class StatementRunner(
             direct?.Admit(planned, plan, parameters, evaluation);
             if (!plan.IsBrief)
             {
-                await Reach;
+                await threads.Reach;
             }
 
             if (!planned.IsOfKey)
@@ -413,7 +451,7 @@ internal sealed class StatementRunner(
     {
         while (true)
         {
-            await Reach;
+            await threads.Reach;
             Transaction current = BeginStatement();
             await spread.FixMomentAsync().ConfigureAwait(false);
             TableDef table = find();
@@ -441,8 +479,13 @@ internal sealed class StatementRunner(
         }
     }
 
-    private async ValueTask<ExecutionContext> OpenByKeyAsync(TableDef table)
+    private async ValueTask<ExecutionContext> OpenByKeyAsync(TableDef table, bool areMany)
     {
+        if (areMany)
+        {
+            await threads.Reach;
+        }
+
         while (true)
         {
             ExecutionContext context = SideContext(BeginStatement());
@@ -461,7 +504,7 @@ internal sealed class StatementRunner(
     private async ValueTask<bool> AsLongAsync(ValueTask wait)
     {
         await wait.ConfigureAwait(false);
-        await Reach;
+        await threads.Reach;
         return true;
     }
 
@@ -475,7 +518,7 @@ internal sealed class StatementRunner(
     private async ValueTask<ReadOnlyMemory<byte>> ReceiveAsync(ICommandOutput output)
     {
         ReadOnlyMemory<byte> piece = await output.ReadCopyDataAsync(work.Token).ConfigureAwait(false);
-        await Reach;
+        await threads.Reach;
         return piece;
     }
 

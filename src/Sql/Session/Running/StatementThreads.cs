@@ -1,4 +1,7 @@
 using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Parsing;
+using Picodata.Sql.Routines;
 
 namespace Picodata.Sql;
 
@@ -9,10 +12,20 @@ namespace Picodata.Sql;
 /// 2. A statement that may take long moves to the pool, if the pool has a seat for it.
 /// 3. A statement without a seat, or one that may block for other instances or in a function, gets a thread of its own.
 /// 4. All statements inside of a function run on the thread of the call.
+///
+/// Only this folder chooses a thread. Other code gets rows, commands and routines by awaiting them, which moves it.
 /// </summary>
-internal sealed class StatementThreads(SqlEngine engine, SessionTransaction transaction, StatementFrame frame, CallThread call)
+internal sealed class StatementThreads(
+    SqlEngine engine, SessionTransaction transaction, EvaluationContext evaluation, StatementFrame frame, CallThread call)
     : IStatementThreads
 {
+    /// <summary>Longer texts are not even looked at on a thread that serves many sessions.</summary>
+    private const int BriefText = 8192;
+
+    /// <summary>Rows in a commit that is applied in some tens of microseconds.</summary>
+    private const int BriefCommit = 64;
+
+    /// <summary>For work that may take long.</summary>
     public StatementThread Reach =>
         new(frame.Call?.Thread ?? (transaction.WaitsForOwners || !call.HasSeat ? engine.WaitingThreads : null), mayStay: false,
             call.Long());
@@ -20,9 +33,24 @@ internal sealed class StatementThreads(SqlEngine engine, SessionTransaction tran
     public StatementThread ReachRows =>
         new(frame.Call?.Thread ?? (transaction.WaitsForOwners || call.LacksSeat ? engine.WaitingThreads : null), mayStay: true, call);
 
-    /// <inheritdoc cref="IStatementRunner.ReachCalls"/>
-    public StatementThread ReachCalls => new(frame.Call?.Thread ?? engine.WaitingThreads, mayStay: true);
+    /// <summary>Calls functions, procedures and triggers, which may block.</summary>
+    public OnThread<RoutineCalls> Routines =>
+        new(new(frame.Call?.Thread ?? engine.WaitingThreads, mayStay: true), evaluation.Feature<RoutineCalls>());
 
-    /// <inheritdoc cref="IStatementRunner.ReachOwners"/>
-    public StatementThread ReachOwners => new(engine.Options.Shards is { HasSpread: true } ? engine.WaitingThreads : null, mayStay: false);
+    /// <summary>A commit is long if it is large, involves other replicasets, or must first keep a portal's result.</summary>
+    public StatementThread ForCommit =>
+        LongIf(transaction.Elsewhere is not null || transaction.Storage is { WriteCount: > BriefCommit });
+
+    public StatementThread For(string sql) => LongIf(sql.Length > BriefText);
+
+    public StatementThread For(Portal portal) => LongIf(portal.State != PortalState.New);
+
+    /// <summary>The end of a prepared transaction blocks for other replicasets while no statement is open.</summary>
+    public StatementThread For(Statement command) =>
+        command is TransactionStatement { Verb: TransactionVerb.CommitPrepared or TransactionVerb.RollbackPrepared }
+            ? new(engine.Options.Shards is { HasSpread: true } ? engine.WaitingThreads : null, mayStay: false)
+            : Reach;
+
+    /// <summary>Any step may have to compute the remaining rows of a running portal first.</summary>
+    private StatementThread LongIf(bool isLong) => isLong || frame.Running is not null ? Reach : new(null, mayStay: true);
 }

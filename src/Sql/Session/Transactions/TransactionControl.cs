@@ -11,9 +11,6 @@ internal sealed class TransactionControl(
     StatementFrame frame, StatementRunner runner, Portals portals, ConstraintChecks constraints, TransactionUndo undo, DdlRunner ddl)
     : ITransactionEnd
 {
-    /// <summary>Rows in a commit that is applied in some tens of microseconds.</summary>
-    private const int BriefCommit = 64;
-
     /// <summary>True when only the answer follows the running statement in its message.</summary>
     public bool IsLast { get; set; }
 
@@ -80,11 +77,7 @@ internal sealed class TransactionControl(
     /// <summary>Commits on all replicasets. The client may be told only after <see cref="SessionTransaction.WaitDurableAsync"/>.</summary>
     public async ValueTask CommitAsync()
     {
-        if (transaction.Elsewhere is not null)
-        {
-            await runner.Reach;
-        }
-
+        await runner.EnterCommitAsync();
         await constraints.FinishDeferredAsync().ConfigureAwait(false);
         if (transaction.DropAtCommit.Count > 0)
         {
@@ -120,15 +113,6 @@ internal sealed class TransactionControl(
         if (hasUserChanges)
         {
             engine.Sessions.DismissSessions(except: login);
-        }
-    }
-
-    /// <summary>Moves a large commit, or one that must keep a result, to the pool.</summary>
-    public async ValueTask BeforeCommitAsync()
-    {
-        if (frame.Running is not null || transaction.Storage is { WriteCount: > BriefCommit })
-        {
-            await runner.Reach;
         }
     }
 
@@ -245,7 +229,6 @@ internal sealed class TransactionControl(
         }
         else
         {
-            await BeforeCommitAsync().ConfigureAwait(false);
             await CommitAsync().ConfigureAwait(false);
             await (IsLast ? transaction.WaitDurableLastAsync() : transaction.WaitDurableAsync()).ConfigureAwait(false);
         }
