@@ -64,13 +64,10 @@ public sealed class BadNeighboursTests : IDisposable
         }
     }
 
-    private static async Task UntilAsync(InstanceProcess instance, long running)
-    {
-        for (var watch = Stopwatch.StartNew(); await instance.ScalarAsync($"SELECT count(*) FROM pg_stat_activity WHERE usename = '{User}' AND state = 'active'") is not long count || count != running;)
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), $"not {running} statements run");
-        }
-    }
+    private static Task UntilAsync(InstanceProcess instance, long running) => Poll.UntilAsync(
+        async () => running.Equals(
+            await instance.ScalarAsync($"SELECT count(*) FROM pg_stat_activity WHERE usename = '{User}' AND state = 'active'")),
+        $"{running} statements run", seconds: 30);
 
     /// <param name="mostMilliseconds">For all but one percent of the good client's statements. The everyday run shares its machine with other tests.</param>
     /// <param name="mostGrowth">Part of the instance's memory that may be left over. In a few seconds the runtime does not give back all.</param>

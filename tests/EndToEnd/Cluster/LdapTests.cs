@@ -98,27 +98,8 @@ public sealed class LdapTests : IDisposable
     }
 
     /// <summary>The SQLSTATE of the refusal, or an empty string.</summary>
-    private static async Task<string> LogInAsync(InstanceProcess at, string user, string password = Slapd.Password, string options = "")
-    {
-        var settings = new NpgsqlConnectionStringBuilder(at.ConnectionString)
-        {
-            Username = user,
-            Password = password,
-            Options = options,
-            Timeout = 120,
-            SslMode = SslMode.Disable,
-        };
-        await using var connection = new NpgsqlConnection(settings.ToString());
-        try
-        {
-            await connection.OpenAsync();
-            return "";
-        }
-        catch (PostgresException refused)
-        {
-            return refused.SqlState;
-        }
-    }
+    private static Task<string> LogInAsync(InstanceProcess at, string user, string password = Slapd.Password, string options = "") =>
+        Logins.TryAsync(at, user, password, options);
 
     private Task StartSlapdAsync(string host)
     {

@@ -1,4 +1,4 @@
-using Npgsql;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Cluster;
@@ -35,27 +35,7 @@ public sealed class LoginCountTests : IDisposable
         }
     }
 
-    private static async Task UntilLoggedInAsync(InstanceProcess instance)
-    {
-        for (var watch = System.Diagnostics.Stopwatch.StartNew(); await LogInAsync(instance, "T0psecret!") is { Length: > 0 } state;)
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), state);
-        }
-    }
+    private static Task UntilLoggedInAsync(InstanceProcess at) => Poll.UntilNothingMissingAsync(() => LogInAsync(at, "T0psecret!"));
 
-    /// <summary>At this very instance; the SQLSTATE of a refusal.</summary>
-    private static async Task<string> LogInAsync(InstanceProcess instance, string password)
-    {
-        var settings = new NpgsqlConnectionStringBuilder(instance.ConnectionString) { Username = "alice", Password = password, Options = "-c forward=off" };
-        await using var connection = new NpgsqlConnection(settings.ToString());
-        try
-        {
-            await connection.OpenAsync();
-            return "";
-        }
-        catch (PostgresException refused)
-        {
-            return refused.SqlState;
-        }
-    }
+    private static Task<string> LogInAsync(InstanceProcess at, string password) => Logins.TryAsync(at, "alice", password, "-c forward=off");
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Picodata.Peers;
 using Xunit;
 
 namespace Picodata.EndToEnd.Interop;
@@ -77,11 +78,7 @@ public sealed class TarantoolReadsOursTests : IDisposable
         await PgbenchAsync(instance, "-i", "-s", "1", "-q");
         Task<(int, string, string)> load = RunPgbenchAsync(instance, "-c", "4", "-j", "2", "-T", "30");
         await instance.ScalarAsync("CHECKPOINT");
-        var watch = Stopwatch.StartNew();
-        while (Convert.ToInt64(await instance.ScalarAsync("SELECT count(*) FROM pgbench_history")) < 200)
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(30), "pgbench does not get on");
-        }
+        await Poll.UntilAsync(async () => await instance.ScalarAsync("SELECT count(*) FROM pgbench_history") is >= 200L, seconds: 30);
 
         instance.Kill();
         await load;

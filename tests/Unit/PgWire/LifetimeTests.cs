@@ -114,11 +114,7 @@ public sealed class LifetimeTests
         await using WireClient other = await LogInAsync(service);
         byte[] message = new Frames().Query("rows 1".PadRight(2_500_000)).ToArray();
         await half.SendAsync(new Frames().Raw(message.AsSpan(0, 2_000_000)));
-        for (var watch = System.Diagnostics.Stopwatch.StartNew(); _engine.Memory.Used < 1_900_000;)
-        {
-            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(20), $"{_engine.Memory.Used}");
-            await Task.Yield();
-        }
+        await Poll.UntilAsync(() => _engine.Memory.Used >= 1_900_000);
 
         // no room for another: it hears so, and goes on behind its message
         Assert.Equal("EZ", WireClient.Types(await other.AskAsync(new Frames().Raw(message))));

@@ -13,7 +13,7 @@ internal static class PollingLoops
     /// <summary>Returns the numbers of the lines where such waits begin.</summary>
     public static IEnumerable<int> In(string source)
     {
-        if (!((string[])["Task.Delay", "Task.Yield", "Thread.Sleep", "SpinUntil"]).Any(source.Contains))
+        if (!((string[])["Task.Delay", "Task.Yield", "Thread.Sleep", "SpinUntil", ".Elapsed"]).Any(source.Contains))
         {
             return [];
         }
@@ -26,6 +26,8 @@ internal static class PollingLoops
     private static bool IsWait(SyntaxNode node) => node switch
     {
         InvocationExpressionSyntax call => call.Expression.ToString().EndsWith("SpinWait.SpinUntil", StringComparison.Ordinal),
+        WhileStatementSyntax loop when AssertsDeadline(loop.Statement) => true,
+        ForStatementSyntax loop when AssertsDeadline(loop.Statement) => true,
         WhileStatementSyntax loop =>
             OnlyWaits(loop.Statement) && (Sleeps(loop) || (Calls(loop, "Task.Yield") && !loop.Condition.ToString().Contains(".Elapsed"))),
         DoStatementSyntax loop => OnlyWaits(loop.Statement) && (Sleeps(loop) || Calls(loop, "Task.Yield")),
@@ -42,6 +44,8 @@ internal static class PollingLoops
             Sleeps(step) || Calls(step, "Task.Yield") || step.ToString().StartsWith("Assert.", StringComparison.Ordinal),
         _ => statement is ReturnStatementSyntax or BreakStatementSyntax or ThrowStatementSyntax or EmptyStatementSyntax,
     };
+
+    private static bool AssertsDeadline(StatementSyntax body) => OnlyWaits(body) && body.ToString().Contains(".Elapsed");
 
     private static bool Sleeps(SyntaxNode node) => Calls(node, "Task.Delay") || Calls(node, "Thread.Sleep");
 

@@ -47,6 +47,7 @@ public sealed class TidyRuleTests : IDisposable
     [InlineData(true, "while (await CountAsync() == 0) { Assert.False(gone); await Task.Yield(); }")]
     [InlineData(true, "for (var watch = Start(); !done(); await Task.Delay(1)) { Assert.True(watch.Elapsed < limit); }")]
     [InlineData(true, "while (true) { if (done()) { return; } Thread.Sleep(1); }")]
+    [InlineData(true, "for (var watch = Start(); await FailsAsync();) { Assert.True(watch.Elapsed < limit); }")]
     [InlineData(true, "SpinWait.SpinUntil(done);")]
     [InlineData(false, "while (!over) { await InsertAsync(); await Task.Delay(1); }")]
     [InlineData(false, "for (; turns > 0; turns--) await Task.Yield();")]
