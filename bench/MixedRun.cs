@@ -1,4 +1,5 @@
 using System.Globalization;
+using Picodata.EndToEnd;
 
 namespace Picodata.Bench;
 
@@ -40,6 +41,23 @@ internal sealed class MixedRun(string root, int seconds, int rows)
         {
             Print(name, Measure(ours, work), without);
         }
+    }
+
+    /// <summary>Both members of a replicaset read their files and compare their rows, with a second between the rounds.</summary>
+    public async Task RunScrubbingAsync()
+    {
+        await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(
+            Path.Combine(root, "scrub"), 2, ClusterProcesses.Apart(3), "--memtx-memory", "4G", "--log-level", "warn");
+        await cluster.UntilWholeAsync(2);
+        using var ours = new InstancePeer(cluster[await cluster.PrimaryAsync()]);
+        ours.PgBench("-i", "-q", "-s", Math.Max(1, rows / 100_000).ToString(CultureInfo.InvariantCulture));
+        await cluster.UntilWholeAsync(2);
+        Measure(ours, null);
+        double[][] without = Measure(ours, null);
+        Print("nothing", without, null);
+        ours.Query("ALTER SYSTEM SET scrub_interval = 1");
+        Measure(ours, null);
+        Print("scrubbing", Measure(ours, null), without);
     }
 
     private static void Print(string work, double[][] times, double[][]? without)

@@ -30,6 +30,7 @@ string? part = args.SkipWhile(argument => argument != "--part").ElementAtOrDefau
     ("keys", root => new KeysRun(root, seconds, Number("--rows", 1_000_000)).Run()),
     ("latency", root => new CheckpointLatency(root, seconds).Run()),
     ("mixed", root => new MixedRun(root, seconds, rows).Run()),
+    ("scrub", root => new MixedRun(root, seconds, Number("--rows", 1_000_000)).RunScrubbingAsync().GetAwaiter().GetResult()),
     ("memory", root => new MemoryRun(root, Number("--rows", 3_000_000)).RunAsync().GetAwaiter().GetResult()),
     ("restart", root => new RestartRun(root, rows).Run()),
     ("start", root => new StartRun(root).Run()),

@@ -180,6 +180,32 @@ groups:
           summary: '{{ $labels.instance }} cannot read its backup directory'
           description: '`SELECT * FROM _pico_backup` gives the reason. Check the mount, the permissions and the credentials.'
 
+      - alert: PicodataDamage
+        expr: pico_scrub_damaged == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Damage in the {{ $labels.subject }} is not repaired'
+          description: '`picodata status` names it. After damage to backups or the archive, run BACKUP at once.'
+
+      - alert: PicodataScrubFailing
+        expr: pico_scrub_failed == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The {{ $labels.subject }} cannot be checked for damage'
+          description: '`picodata status` gives the reason.'
+
+      - alert: PicodataRepaired
+        expr: pico_scrub_repairs_total > 0 unless pico_scrub_repairs_total == pico_scrub_repairs_total offset 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Damage was found and repaired'
+          description: '`picodata status` says where. Check the disk and the memory of that machine.'
+
       - alert: PicodataArchiveBehind
         expr: pico_archive_lag_seconds > 60
         for: 2m

@@ -205,7 +205,7 @@ public sealed class ArchiveIndex
     private long TermAt(long lsn) => terms.Where(term => term.Value <= lsn).Select(term => term.Key).DefaultIfEmpty(0).Max();
 
     /// <summary>Names of a run's logs, oldest first.</summary>
-    private static IReadOnlyList<(string Name, long StartLsn)> LogsOf(IFileSystem files, string run, string prefix) =>
+    internal static IReadOnlyList<(string Name, long StartLsn)> LogsOf(IFileSystem files, string run, string prefix) =>
     [
         .. files.List(run).Where(entry => !entry.IsDirectory && entry.Name.StartsWith(prefix, StringComparison.Ordinal) && LogFileName.TryParse(entry.Name[prefix.Length..], out LogFileKind kind, out _, out bool isCanonical) && isCanonical && kind == LogFileKind.Xlog)
             .Select(entry => (entry.Name, long.Parse(entry.Name.AsSpan(prefix.Length, 20), System.Globalization.CultureInfo.InvariantCulture))),

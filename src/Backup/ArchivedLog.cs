@@ -72,7 +72,7 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
         : string.Create(CultureInfo.InvariantCulture, $"{found.File}: {found.Kind} at offset {found.Offset}: {found.Found} instead of {found.Expected}");
 
     /// <summary>As <see cref="LogFileReader.ReadHeader"/>, for thousands of files.</summary>
-    private static LogHeader ReadHeader(IFileSystem files, string path)
+    internal static LogHeader ReadHeader(IFileSystem files, string path)
     {
         using IFile file = files.OpenRead(path);
         Span<byte> start = stackalloc byte[LogHeader.MaxLength];

@@ -161,17 +161,20 @@ public sealed class BackupCheck
 
     private void CheckBytes(BackupLink link, BackedFile file, long before, long total)
     {
-        string path = Path.Combine(link.Directory, file.Name);
+        if (FindDamage(files, link.Directory, file, done => progress(before + done, total), cancel) is { } finding)
+            Add(link, finding);
+    }
+
+    /// <summary>How a file differs from its entry in the manifest; null when it does not.</summary>
+    internal static string? FindDamage(IFileSystem files, string backup, BackedFile file, Action<long> progress, CancellationToken cancel)
+    {
+        string path = Path.Combine(backup, file.Name);
         if (!files.FileExists(path))
-        {
-            Add(link, $"{file.Name}: it is missing");
-            return;
-        }
-        (long length, string found) = Sum(files, path, done => progress(before + done, total), cancel);
-        if (length != file.Length)
-            Add(link, $"{file.Name}: {length} bytes instead of {file.Length}");
-        else if (found != file.Sha256)
-            Add(link, $"{file.Name}: its contents have changed since it was written (SHA-256 {found} instead of {file.Sha256})");
+            return $"{file.Name}: it is missing";
+        (long length, string found) = Sum(files, path, progress, cancel);
+        return length != file.Length ? $"{file.Name}: {length} bytes instead of {file.Length}"
+            : found != file.Sha256 ? $"{file.Name}: its contents have changed since it was written (SHA-256 {found} instead of {file.Sha256})"
+            : null;
     }
 
     /// <summary>Length and SHA-256 of what is in a file.</summary>

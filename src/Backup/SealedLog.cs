@@ -80,6 +80,15 @@ internal sealed class SealedLog : PiecedFile
         }
     }
 
+    /// <summary>Checks the sums of all frames, which needs no key. Returns the first damage, or null.</summary>
+    public string? FindDamage()
+    {
+        lock (Reading)
+        {
+            return CheckSums(out _).Count == 0 ? problem ?? "it has no complete frame" : problem;
+        }
+    }
+
     /// <summary>Throws <see cref="CorruptionException"/> unless the text header is signed as the keys ask for, for this place.</summary>
     public void RequireSignedHeader()
     {
@@ -154,9 +163,23 @@ internal sealed class SealedLog : PiecedFile
     {
         if (starts.Count > 0)
             return starts;
+        List<byte[]> sums = CheckSums(out byte[] first);
+        int count = sums.Count;
+        while (keys.Signers.Count > 0 && count > 0 && !IsSigned(frames[count - 1], sums[count - 1]))
+            count--;
+        if (count < sums.Count)
+            problem = $"the frame at offset {frames[count].Offset} is not signed by the required key";
+        Place(count, first);
+        return starts;
+    }
+
+    /// <summary>The sums of the frames before the first damaged one.</summary>
+    private List<byte[]> CheckSums(out byte[] first)
+    {
         FindFrames();
         var sums = new List<byte[]>();
-        byte[] before = SealedLogFrame.Origin(Path, header), first = [];
+        byte[] before = SealedLogFrame.Origin(Path, header);
+        first = [];
         foreach (SealedLogFrame frame in frames)
         {
             byte[] sum = Sum(frame, before, out byte[] bytes);
@@ -169,13 +192,7 @@ internal sealed class SealedLog : PiecedFile
             first = sums.Count == 0 ? bytes : first;
             sums.Add(sum);
         }
-        int count = sums.Count;
-        while (keys.Signers.Count > 0 && count > 0 && !IsSigned(frames[count - 1], sums[count - 1]))
-            count--;
-        if (count < sums.Count)
-            problem = $"the frame at offset {frames[count].Offset} is not signed by the required key";
-        Place(count, first);
-        return starts;
+        return sums;
     }
 
     /// <param name="first">The first frame, which tells how the others are encrypted.</param>

@@ -228,6 +228,28 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
         }
     }
 
+    /// <summary>Gives up the rows of a replica, so that they are copied again. False unless it follows the primary of that term.</summary>
+    /// <param name="distrust">Records the decision on disk, so that a restart does not use these rows either.</param>
+    public async Task<bool> DiscardRowsAsync(long term, string reason, Action distrust, CancellationToken cancel)
+    {
+        await transition.WaitAsync(cancel).ConfigureAwait(false);
+        try
+        {
+            if (Role != ReplicationRole.Following || reign?.Term != term)
+            {
+                return false;
+            }
+
+            distrust();
+            NeedCopy(new CopyNeed(CopyReason.Diverged, reason));
+            return true;
+        }
+        finally
+        {
+            transition.Release();
+        }
+    }
+
     public void LeaseBegan() => primary?.Tick();
 
     public async ValueTask DisposeAsync()

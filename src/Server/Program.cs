@@ -23,6 +23,7 @@ internal static class Commands
         root.Subcommands.Add(RunCommand.Create());
         root.Subcommands.Add(AdminCommand.Create());
         root.Subcommands.Add(StatusCommand.Create());
+        root.Subcommands.Add(ScrubCommand.Create());
         TopologyCommands.Create().ToList().ForEach(root.Subcommands.Add);
         root.Subcommands.Add(ExpelCommand.Create());
         root.Subcommands.Add(RecoverCommand.Create());

@@ -125,6 +125,7 @@ public sealed partial class Database
                 try
                 {
                     number = Engine.CommitShipped(transactions.Rows, undo => pipeline.AppendShipped(transactions.Bytes.Span, transactions.LastLsn, undo));
+                    Comparison.Notice(transactions.Rows);
                 }
                 catch (RowApplyException refused)
                 {

@@ -3,6 +3,7 @@ using Picodata.Core;
 using Picodata.Storage.Files;
 using Picodata.Storage.Log;
 using Picodata.Storage.Recovery;
+using Picodata.Storage.Scrubbing;
 
 namespace Picodata.Storage;
 
@@ -26,6 +27,7 @@ public sealed partial class Database : IAsyncDisposable
     private readonly CommitPipeline pipeline;
     private readonly Checkpointer checkpointer;
     private readonly FileRemoval removal;
+    private readonly BackgroundWork background = new();
     private readonly Lock reconfiguring = new();
     private volatile StorageOptions options;
     private volatile IAnswerGate? answers;
@@ -52,7 +54,13 @@ public sealed partial class Database : IAsyncDisposable
         checkpointer = new Checkpointer(engine, pipeline, environment, () => this.options, headers, removal, state.Snapshot?.Clock, state.LogBytes);
         engine.Start(pipeline, state.Clock.Signature);
         removal.PinForBackup(LogComponent, () => ReadNumber(BackupLogKey));
+        Scrub = new FileScrub(this, pipeline, removal, environment, background);
+        Comparison = new RowComparison(this, background);
     }
+
+    public FileScrub Scrub { get; }
+
+    public RowComparison Comparison { get; }
 
     /// <summary>UUID of this instance, as in the files' headers and <c>_cluster</c>.</summary>
     public Guid InstanceUuid { get; }
@@ -137,6 +145,7 @@ public sealed partial class Database : IAsyncDisposable
     {
         if (Interlocked.Exchange(ref disposed, 1) != 0)
             return;
+        await background.StopAsync().ConfigureAwait(false);
         await checkpointer.DisposeAsync().ConfigureAwait(false);
         FlushSequences();
         await pipeline.CloseAsync().ConfigureAwait(false);

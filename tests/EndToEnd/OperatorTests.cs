@@ -197,7 +197,7 @@ public sealed class OperatorTests : IDisposable
     {
         (int exitCode, string output, string errors) = await Peer.RunAsync(InstanceProcess.Program, ["demo", "--seconds", "2", "--writers", "4"]);
         Assert.True(exitCode == 0, output + errors);
-        Assert.Equal(8, output.Split("kept").Length - 1);
+        Assert.Equal(9, output.Split("kept").Length - 1);
         Assert.DoesNotContain("BROKEN", output);
     }
 

@@ -25,7 +25,9 @@ namespace Picodata.Cluster;
 /// </summary>
 public sealed class AppliedCatalog(Database database, ILogger log) : IAppliedImages
 {
-    private const string StateSpace = "_raft_state", SharedTable = "_pico_property", TablePrefix = "_pico_", AppliedKey = "applied", RowPrefix = "row/";
+    public const string StateSpace = "_raft_state";
+
+    private const string SharedTable = "_pico_property", TablePrefix = "_pico_", AppliedKey = "applied", RowPrefix = "row/";
     private const int Version = 1;
 
     private readonly HashSet<string> refused = new(StringComparer.Ordinal);

@@ -30,6 +30,11 @@ public interface IFileSystem
     /// <summary>True when some process has the file open, this one included. False where the file system cannot tell.</summary>
     bool IsOpen(string path) => false;
 
+    /// <summary>Makes the next reads of a file come from its device. Does nothing where that is impossible.</summary>
+    void DropCache(string path)
+    {
+    }
+
     /// <summary>False when there is no such file; where that cannot be told, as without the right to look, an <see cref="IOException"/>.</summary>
     bool FileExists(string path);
 

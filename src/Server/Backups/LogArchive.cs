@@ -24,6 +24,10 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
     /// <inheritdoc cref="LogArchiver.ArchivedLsn"/>
     public long? ArchivedLsn => archiver is null ? null : archiver.ArchivedLsn ?? 0;
 
+    /// <summary>The archive that this instance writes as a primary, and the UUID of its log there; otherwise null.</summary>
+    public (string Root, Guid Log)? Written =>
+        archiver is { } target && rows.Data is { Node.Role: ReplicationRole.Primary } path ? (target.Root, LogOf(path)) : null;
+
     private Task archiving = Task.CompletedTask;
 
     public void Begin()
@@ -50,6 +54,8 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
         archiver = target;
         return Task.Run(() => ArchiveAsync(target, archiveEnds.Token));
     }
+
+    private Guid LogOf(DataPath path) => member.IsHome ? member.Identity.ClusterUuid : path.Database.ReplicasetUuid;
 
     /// <summary>The keys of backups are those of the archive.</summary>
     private ArchiveSeal? ReadArchiveSeal()
@@ -116,7 +122,7 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
     {
         path.Database.PinLogForArchive(() => path.Node.Role == ReplicationRole.Primary ? target.ArchivedLsn ?? 0 : null);
         _ = member.IsHome ? Task.Run(() => AdviseBackup(path.Database), cancel) : null;
-        Guid log = member.IsHome ? member.Identity.ClusterUuid : path.Database.ReplicasetUuid;
+        Guid log = LogOf(path);
         try
         {
             await path.Node.ReadCommittedAsync((committed, ended) => target.RunAsync(path.Database, committed, log, ended), cancel);

@@ -55,6 +55,8 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
     /// <summary>How old the oldest commit is, at most, that is not archived; zero when all are.</summary>
     public TimeSpan Exposure => Volatile.Read(ref owesSince) is > 0 and var since ? time.GetElapsedTime(since) : TimeSpan.Zero;
 
+    public string Root => root;
+
     public long Gaps { get; private set; }
 
     public long Failures { get; private set; }

@@ -12,9 +12,10 @@ internal static class StatusCommand
         var peer = new PeerOptions(command, "--service-password-file", "PICODATA_SERVICE_PASSWORD_FILE", 20);
         command.SetAction(async (parsed, cancel) =>
         {
-            ReadOnlyMemory<byte> answer = await peer.CallAsync(parsed, StatusDesk.Procedure, static _ => [0x90], cancel);
-            var reader = new MsgPackReader(answer.Span);
-            Console.Out.Write(reader.ReadString());
+            PeerReach reach = peer.Reach(parsed);
+            ReadOnlyMemory<byte> answer = await reach.CallFirstAsync(StatusDesk.Procedure, [0x90], cancel);
+            Console.Out.Write(new MsgPackReader(answer.Span).ReadString());
+            Console.Out.Write(await ScrubCommand.DescribeAsync(reach, cancel));
             return 0;
         });
         return command;

@@ -27,6 +27,8 @@ internal sealed class InstanceContext
     /// <summary>Every way in for users passes it. Integrity control closes it.</summary>
     public required LoginGate Gate { get; init; }
 
+    public required ScrubResults Scrubs { get; init; }
+
     public required TimeProvider Time { get; init; }
 
     public required Chance Chance { get; init; }

@@ -21,7 +21,8 @@ internal sealed partial class Demo(string root, TimeSpan phase, int writers, IAn
         console.MarkupLineInterpolated($"One instance in [blue]{directory}[/], {writers} writers that move money between 1000 accounts.");
         await KillAsync(directory, cancel);
         (string Path, IReadOnlyCollection<long> Transfers) backup;
-        using (DemoInstance restarted = await RestartAsync(directory, cancel))
+        using (DemoInstance damaged = await RestartAsync(directory, cancel))
+        using (DemoInstance restarted = await new RepairAct(stage, load).RunAsync(damaged, ["--archive-dir", Archive], cancel))
         {
             await CopyAsync(restarted, cancel);
             backup = await BackUpAsync(restarted, cancel);
@@ -50,7 +51,7 @@ internal sealed partial class Demo(string root, TimeSpan phase, int writers, IAn
     private async Task<DemoInstance> RestartAsync(string directory, CancellationToken cancel)
     {
         var watch = Stopwatch.StartNew();
-        DemoInstance instance = await stage.StepAsync("restart it", () => DemoInstance.StartAsync(directory, cancel, "--archive-dir", Archive));
+        DemoInstance instance = await stage.StepAsync("restart it", () => DemoInstance.StartAsync(directory, cancel));
         IReadOnlyList<string> problems = await TransferLoad.CheckAsync(instance, load.AcknowledgedNow(), cancel);
         stage.Judge(
             "P1: what was acknowledged survives kill -9",

@@ -24,6 +24,9 @@ internal static partial class Posix
     [LibraryImport("libc")]
     public static partial uint geteuid();
 
+    [LibraryImport("libc")]
+    public static partial int posix_fadvise(int descriptor, long offset, long length, int advice);
+
     [LibraryImport("libc", StringMarshalling = StringMarshalling.Utf8)]
     public static partial int access(string path, int rights);
 

@@ -43,6 +43,17 @@ public sealed class RealFileSystem : IFileSystem
         return unnamed ?? new RenamedFile(this, path, workingPath);
     }
 
+    public void DropCache(string path)
+    {
+        const int DontNeed = 4;
+        int descriptor = Posix.open(path, Posix.ReadOnly | Posix.CloseOnExec, 0);
+        if (descriptor >= 0)
+        {
+            _ = Posix.posix_fadvise(descriptor, 0, 0, DontNeed);
+            _ = Posix.close(descriptor);
+        }
+    }
+
     public bool IsOpen(string path)
     {
         int descriptor = Posix.open(path, Posix.ReadOnly | Posix.CloseOnExec, 0);

@@ -29,7 +29,7 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
             await RewindDesk.RewindAsync(here, await here.Files.OpenDatabaseAsync(null, null, stop), rewind, stop);
         }
 
-        return here.Files.HasData && !here.Files.HasPendingUuid ? await here.Files.OpenDatabaseAsync(null, null, stop) : null;
+        return here.Files.HasPendingUuid ? null : await new DamagedStart(here, member, peers).OpenAsync(stop);
     }
 
     /// <summary>Name, data, catalog and heartbeats are there when it ends; gives the reason for the activation.</summary>

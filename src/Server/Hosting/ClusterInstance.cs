@@ -82,6 +82,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
             Network = new PeerNetwork(new PeerProof(cookie, tls), () => member!.Identity) { Counters = metrics.Peers },
             Audit = audit,
             Gate = new LoginGate(InstanceAudit.Admin, (user, address) => audit.Tell(IntegrityVerdict.Refusal(user, address))),
+            Scrubs = new ScrubResults(loggers.CreateLogger("Scrub"), audit, TimeProvider.System),
             Time = TimeProvider.System,
             Chance = new Chance(new Random()),
             Reloading = new Reloading(log),
@@ -204,6 +205,9 @@ internal sealed class ClusterInstance : IAsyncDisposable
         Begin("shredding", cancel => shredding.FollowAsync(() => sessions.HasRows ? sql.Parameter("shredding")?.AsBool : null, cancel));
         Begin("points in time", backups.Marks.WatchAsync);
         backups.Archive.Begin();
+        var scrubbing = new InstanceScrubbing(here, member, rows, sql, backups.Archive);
+        scrubbing.Serve();
+        Begin("scrubbing", scrubbing.RunAsync);
     }
 
     /// <summary>Has statements traced until the result is disposed of; null when the configuration names no collector. Behind <see cref="StartAsync"/>.</summary>

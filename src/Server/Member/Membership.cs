@@ -76,12 +76,14 @@ internal sealed class Membership(InstanceContext here, Func<HeartbeatReport> rep
     /// <summary>Member of the replicaset where sessions write.</summary>
     public bool IsHome => Model.DataReplicaset is { } name && name == self?.ReplicasetName;
 
+    public bool AllKnow(Sql.ClusterFeature feature, ClusterModel? model = null) => Sql.MemberVersions.Know(
+        (model ?? Model).Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion), feature);
+
     /// <summary>True when every member runs 0.3.0 or later. Commits ask this, so a catalog that has passed is remembered.</summary>
     public bool AllKnowClusterRestores()
     {
         ClusterModel model = Model;
-        if (model != upgraded && Sql.MemberVersions.Know(
-            model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion), Sql.ClusterFeature.ClusterRestores))
+        if (model != upgraded && AllKnow(Sql.ClusterFeature.ClusterRestores, model))
         {
             upgraded = model;
         }

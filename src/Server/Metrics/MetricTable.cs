@@ -138,6 +138,13 @@ internal static class MetricTable
             Gauge("pico_archive_gaps_total", None, "Parts of the log that could not be archived since the start: run BACKUP after each gap"),
             Gauge("pico_archive_failures_total", None, "Failed attempts to write to the archive since the start"),
         ]),
+        ("Scrubbing",
+        [
+            Gauge("pico_scrub_whole_age_seconds", None, "Time since files, replicas, backups or archive were last found whole", "subject"),
+            Gauge("pico_scrub_damaged", None, "1 while damage is known and not repaired; `picodata status` names it", "subject"),
+            Gauge("pico_scrub_failed", None, "1 when the last check could not be completed", "subject"),
+            Count("pico_scrub_repairs_total", None, "Repairs that this instance has made or ordered since its start"),
+        ]),
         ("Between instances",
         [
             Count("pico_rpc_request_total", Instance, "Calls that this instance has made to others", "proc_name"),

@@ -1,6 +1,5 @@
-using System.Text.Json;
 using Picodata.Core;
-using Picodata.Storage.Files;
+using static Picodata.Server.JsonMessage;
 
 namespace Picodata.Server;
 
@@ -13,17 +12,8 @@ internal static class PeerJson
     /// <summary>Throws <see cref="PeerException"/> when the instance is not reached, is silent for <paramref name="limit"/>, or does not know the procedure.</summary>
     public static async Task<TAnswer> CallAsync<TQuestion, TAnswer>(IPeerNetwork network, string address, string procedure, TQuestion question, TimeSpan limit, CancellationToken cancel)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancel);
-        either.CancelAfter(limit);
-        try
-        {
-            Reply<TAnswer> reply = Decode<Reply<TAnswer>>(await network.CallAsync(address, procedure, Encode(question), either.Token));
-            return reply.Refusal is { } refusal ? throw new HttpRefusal(reply.Status, refusal.Error, refusal.ErrorMessage) : reply.Value!;
-        }
-        catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
-        {
-            throw new PeerException(PeerFailure.Unknown, $"{address} does not answer");
-        }
+        Reply<TAnswer> reply = await JsonMessage.CallAsync<TQuestion, Reply<TAnswer>>(network, address, procedure, question, limit, cancel);
+        return reply.Refusal is { } refusal ? throw new HttpRefusal(reply.Status, refusal.Error, refusal.ErrorMessage) : reply.Value!;
     }
 
     public static async ValueTask<ReadOnlyMemory<byte>> AnswerAsync<TQuestion, TAnswer>(ReadOnlyMemory<byte> arguments, Func<TQuestion, Task<TAnswer>> answer)
@@ -36,21 +26,6 @@ internal static class PeerJson
         {
             return Encode(new Reply<TAnswer>(default, refusal.Status, refusal.Answer));
         }
-    }
-
-    private static ReadOnlyMemory<byte> Encode<T>(T value)
-    {
-        var writer = new MsgPackWriter();
-        writer.WriteArrayHead(1);
-        writer.WriteString(JsonSerializer.Serialize(value, JsonSerializerOptions.Web));
-        return writer.WrittenMemory;
-    }
-
-    private static T Decode<T>(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new MsgPackReader(bytes.Span);
-        reader.ReadArrayHead();
-        return JsonSerializer.Deserialize<T>(reader.ReadString(), JsonSerializerOptions.Web)!;
     }
 
     private sealed record Reply<T>(T? Value, int Status, ErrorAnswer? Refusal);

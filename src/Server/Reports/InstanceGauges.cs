@@ -34,6 +34,7 @@ internal sealed class InstanceGauges(InstanceContext here, Membership member, In
         scrape.Set("pico_client_memory_limit_bytes", here.ClientMemory.Limit);
         scrape.Set("pico_work_memory_bytes", here.Files.Memory.Work.Used);
         scrape.Set("pico_work_memory_limit_bytes", here.Files.Memory.Work.Limit);
+        here.Scrubs.Measure(scrape);
         if (member.SelfIfKnown is { } self)
         {
             scrape.Instance = (self.Name, self.Tier, self.ReplicasetName);

@@ -61,7 +61,7 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
             Random = Random.Shared,
             Log = words,
             OwnerPatience = FailoverPatience + (member.Timings.RoundTrip * 20),
-            AreMembersCurrent = () => MemberVersions.Know(member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.PicodataVersion), ClusterFeature.WorkAtOwners),
+            AreMembersCurrent = () => member.AllKnow(ClusterFeature.WorkAtOwners),
             KnowsParts = member.AllKnowClusterRestores,
             AbsentAfter = FailoverPatience + (member.Timings.RoundTrip * 20),
             ArchivedLsn = ArchivedLsn,

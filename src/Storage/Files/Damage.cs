@@ -82,6 +82,9 @@ public static class DamageKinds
     /// <summary>The directory holds files of two histories of one instance.</summary>
     public const string TwoHistories = "TWO_HISTORIES";
 
+    /// <summary>The disk answers a read with an error.</summary>
+    public const string ReadError = "READ_ERROR";
+
     /// <summary>A request cannot be carried out.</summary>
     public const string ApplyError = "APPLY_ERROR";
 

@@ -32,6 +32,9 @@ internal sealed class FileRemoval(StorageEnvironment environment, Func<StorageOp
     /// <summary>Files removed since the start.</summary>
     public long Removed { get; private set; }
 
+    /// <summary>While set, only a full disk removes files. A repair keeps the damaged ones this way.</summary>
+    public bool IsPaused { get; set; }
+
     /// <summary>E4.</summary>
     /// <param name="logComponent">Component of the vector clock that LSNs count in.</param>
     /// <param name="after">The LSN behind which rows are needed; null: none are.</param>
@@ -75,7 +78,7 @@ internal sealed class FileRemoval(StorageEnvironment environment, Func<StorageOp
             bool any = false;
             try
             {
-                List<Candidate> candidates = Candidates(now);
+                List<Candidate> candidates = IsPaused && !diskIsFull ? [] : Candidates(now);
                 HashSet<string> pinned = diskIsFull ? [] : Pinned(candidates, now);
                 bool isCopied = !diskIsFull && candidates.Count > 0 && IsBeingCopied(now);
                 foreach (Candidate candidate in candidates.Where(candidate => !pinned.Contains(candidate.Name)))

@@ -20,7 +20,9 @@ public sealed class ReceivedSnapshot : IDisposable
     /// <summary>The working name of a copy, where it needs one.</summary>
     internal const string Part = "copy.part";
 
-    private const string Received = ".received", Superseded = ".superseded";
+    internal const string Superseded = ".superseded";
+
+    private const string Received = ".received";
 
     private readonly StorageEnvironment environment;
     private readonly string directory;

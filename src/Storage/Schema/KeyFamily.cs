@@ -61,6 +61,9 @@ public sealed class KeyFamily
 
     public static KeyFamily BackupLog { get; } = new("pico:backup_log", KeySubject.Positions, isBookkeeping: true);
 
+    /// <summary>The position at which the members of a replicaset last compared their rows.</summary>
+    public static KeyFamily Comparison { get; } = new("pico:compare", KeySubject.Positions, isBookkeeping: true);
+
     /// <summary>The position in the home's log up to which a replicaset has the global rows.</summary>
     public static KeyFamily HomePosition { get; } = new("pico:home", KeySubject.Positions);
 

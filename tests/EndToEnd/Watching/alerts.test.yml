@@ -172,6 +172,30 @@ tests:
       - {eval_time: 9m, expr: ALERTS, exp_samples: []}
       - {eval_time: 25m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="PicodataBackupDirectoryUnreadable"}', value: 1}]}
 
+  - name: PicodataDamage
+    interval: 1m
+    input_series:
+      - {series: 'pico_scrub_damaged{instance="i1",job="picodata",subject="backups"}', values: '0x9 1x80'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 15m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="PicodataDamage"}', value: 1}]}
+
+  - name: PicodataScrubFailing
+    interval: 1m
+    input_series:
+      - {series: 'pico_scrub_failed{instance="i1",job="picodata",subject="files"}', values: '0x9 1x80'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 70m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="PicodataScrubFailing"}', value: 1}]}
+
+  - name: PicodataRepaired
+    interval: 1m
+    input_series:
+      - {series: 'pico_scrub_repairs_total{instance="i1",job="picodata"}', values: '0x9 1x80'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 10m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="PicodataRepaired"}', value: 1}]}
+
   - name: PicodataArchiveBehind
     interval: 1m
     input_series:

@@ -28,7 +28,8 @@ internal sealed record BucketShare(long Here, long Coming, long Leaving);
 /// <param name="Figures">Null when it does not tell them.</param>
 internal sealed record InstancePicture(
     string Name, Guid Uuid, long RaftId, IReadOnlyDictionary<string, string> FailureDomain, string Version, string CurrentState, string TargetState, bool Answers, bool IsUp,
-    MemberRole Role, bool IsVoter, long? Lsn, ReplicaLag? Lag, InstanceFigures? Figures, string? Trouble, string BinaryAddress, string PgAddress, string HttpAddress);
+    MemberRole Role, bool IsVoter, long? Lsn, ReplicaLag? Lag, InstanceFigures? Figures, string? Trouble, string BinaryAddress, string PgAddress, string HttpAddress,
+    ScrubLook[] Scrubs);
 
 /// <summary>A <see cref="Cluster.LossVerdict"/>.</summary>
 /// <param name="Label">Null for one instance, whose name is the value.</param>

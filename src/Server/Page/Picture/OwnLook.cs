@@ -20,7 +20,11 @@ internal sealed record LeaderLook(string[] Hears, string[] Voters);
 /// <summary>What an instance tells of itself for the picture.</summary>
 /// <param name="MayAnswer">As a primary it has a lease, or needs none.</param>
 /// <param name="Leads">Null unless it is the Raft leader.</param>
-internal sealed record MemberLook(Guid Uuid, ReplicationRole Role, long Lsn, bool MayAnswer, bool TakesWrites, bool HasVote, string? Trouble, ReplicaLag[] Replicas, InstanceFigures? Figures, LeaderLook? Leads);
+internal sealed record MemberLook(Guid Uuid, ReplicationRole Role, long Lsn, bool MayAnswer, bool TakesWrites, bool HasVote, string? Trouble, ReplicaLag[] Replicas, InstanceFigures? Figures, LeaderLook? Leads,
+    ScrubLook[]? Scrubs = null);
+
+/// <summary>A <see cref="ScrubResult"/> without its paths and table names, which not every user may see.</summary>
+internal sealed record ScrubLook(string Subject, DateTimeOffset? WholeAt, bool IsDamaged);
 
 /// <summary>What an instance was started with.</summary>
 internal sealed record MemberSettings(string InstanceDir, string BackupDir, string AdminSocket, string ShareDir, string? Audit, LogSettings Log, MemtxSettings Memtx);
@@ -51,7 +55,8 @@ internal sealed class OwnLook(InstanceContext here, Membership member, InstanceR
         HeartbeatReport report = rows.Report(0);
         return new MemberLook(
             report.Uuid, report.Role, report.Position.Lsn, node is not null && member.Lease.Allows(node.Answers, node.PrimaryTerm), report.UnwritableFor == TimeSpan.Zero, member.Catalog.IsVoter,
-            report.Trouble, replicas, path is null ? null : Measure(path.Database), member.Catalog.IsLeader ? Lead() : null);
+            report.Trouble, replicas, path is null ? null : Measure(path.Database), member.Catalog.IsLeader ? Lead() : null,
+            [.. here.Scrubs.All.Select(result => new ScrubLook(result.Subject, result.WholeAt, result.Damage is not null))]);
     }
 
     public MemberSettings Settings()

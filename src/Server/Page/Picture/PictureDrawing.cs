@@ -96,6 +96,7 @@ internal sealed class PictureDrawing
         ReplicaLag? lag = reign is null ? null : LookOf(reign.Primary)?.Replicas.FirstOrDefault(replica => replica.Name == row.Name);
         return new InstancePicture(
             row.Name, row.Uuid, row.RaftId, row.FailureDomain.Labels, row.PicodataVersion, row.CurrentState.Variant.ToString(), row.TargetState.Variant.ToString(), answering.Contains(row.Name), IsUp(row),
-            role, IsVoter(row), look?.Lsn, lag, look?.Figures, look?.Trouble, model.AddressOf(row) ?? "", model.AddressOf(row, "pgproto") ?? "", model.AddressOf(row, "http") ?? "");
+            role, IsVoter(row), look?.Lsn, lag, look?.Figures, look?.Trouble, model.AddressOf(row) ?? "", model.AddressOf(row, "pgproto") ?? "", model.AddressOf(row, "http") ?? "",
+            look?.Scrubs ?? []);
     }
 }

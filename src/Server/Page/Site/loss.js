@@ -3,7 +3,7 @@
 import { consequencesOf, hasMajority, holds, instancesOf, isSame, kindsOfLoss, levelOf, nameOf } from './cluster.js';
 import { act, h, redraw } from './dom.js';
 import { facts, sign } from './parts.js';
-import { count, size, t } from './words.js';
+import { count, moment, size, t } from './words.js';
 
 /** @type {Part | null} */
 let hovered = null;
@@ -85,6 +85,8 @@ function details(instance) {
     [t.version, instance.version],
     instance.lsn !== null && ['LSN', count(instance.lsn)],
     typeof instance.figures?.diskUsed === 'number' && [t.files, size(instance.figures.diskUsed)],
+    ...instance.scrubs.map(({ subject, wholeAt, isDamaged }) => /** @type {[string, string]} */ (
+      [t.scrubbed[subject], isDamaged ? t.scrubDamaged : wholeAt ? t.wholeAt(moment(wholeAt)) : t.notScrubbed])),
     ['iproto', instance.binaryAddress],
     instance.pgAddress !== '' && ['PostgreSQL', instance.pgAddress],
     instance.httpAddress !== '' && ['HTTP', instance.httpAddress],

@@ -90,12 +90,14 @@ export function verdictOf(picture) {
   const silent = silentParts(picture);
   const offline = all.filter(one => one.answers && !one.isUp).map(one => one.name);
   const full = all.filter(one => one.figures && one.figures.memoryUsed > 0.9 * one.figures.memoryLimit).map(one => one.name);
+  const damaged = all.filter(one => one.scrubs.some(scrub => scrub.isDamaged)).map(one => one.name);
   const troubles = [
     !isQuorate && t.noMajority(picture.seenBy, picture.votersUp, picture.voters),
     ...replicasetLines(picture),
     isQuorate && picture.leader === null && t.electing,
     offline.length > 0 && `${t.offline(list(offline))}.`,
     full.length > 0 && t.nearlyFull(list(full)),
+    damaged.length > 0 && t.foundDamage(list(damaged)),
     ...all.filter(one => one.trouble).slice(0, 3).map(one => `${one.name}: ${one.trouble}`),
     ...picture.advice.slice(0, 3),
   ].filter(line => line !== false);

@@ -102,6 +102,15 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("backup_keep", SystemParameterType.Unsigned, "0") { Help = "Number of backups that the schedule keeps; 0: all" },
         new("backup_include_program", SystemParameterType.Bool, "false") { Help = "Scheduled backups and instance directories include a copy of the program" },
         new("backup_test_restore", SystemParameterType.Bool, "true") { Help = "Check each scheduled backup with a test restore" },
+        new("backup_scrub_interval", SystemParameterType.Unsigned, "604800")
+        {
+            Max = int.MaxValue, Help = "Seconds between checks of all backups and the archive; 0: only on request",
+        },
+        new("scrub_interval", SystemParameterType.Unsigned, "86400")
+        {
+            Max = int.MaxValue, Help = "Seconds between checks of each instance's files, and comparisons of replicas; 0: only on request",
+        },
+        new("scrub_rate", SystemParameterType.Unsigned, "33554432") { Help = "Bytes a second that each check of files reads; 0: no limit" },
         new("shredding", SystemParameterType.Bool, "false") { IsReadOnly = true, Help = "Files are overwritten before they are removed" },
         new("replication_mode", SystemParameterType.Text, "sync") { IsReadOnly = true, IsOfTier = true, Help = "The tier's value from the configuration" },
         new("wal_mode", SystemParameterType.Text, "fsync") { IsReadOnly = true, IsOfTier = true, Help = "The tier's value from the configuration" },
