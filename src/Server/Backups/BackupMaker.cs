@@ -42,9 +42,8 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         here.Log.LogInformation("backup started in {Root}", where);
         try
         {
-            // only admin may
             (string, string)[] about = [("directory", where), ("instance_name", member.Self.Name), ("incremental", wish.IsIncremental ? "asked for" : "no")];
-            return await AuditedWork.RunAsync(here.Audit, "backup", InstanceAudit.Admin, about, async () => await MakeOnlyAsync(coordinator, wish, cancel), made => [("backup", made.Name)]);
+            return await AuditedWork.RunAsync(here.Audit, "backup", wish.User, about, async () => await MakeOnlyAsync(coordinator, wish, cancel), made => [("backup", made.Name)]);
         }
         catch (Exception failed) when (failed is DbException or OperationCanceledException or PeerException)
         {

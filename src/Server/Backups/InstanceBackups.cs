@@ -1,3 +1,5 @@
+using Picodata.Backup;
+using Picodata.Core;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Sql.Commands;
@@ -62,7 +64,8 @@ internal sealed class InstanceBackups
     /// <param name="coordinator">Null where no backups are made.</param>
     public SqlEngineOptions Offer(SqlEngineOptions options, Coordinator? coordinator) => options with
     {
-        MakeBackup = coordinator is null ? null : (wish, limit) => MakeAsync(coordinator, wish, limit),
+        MakeBackup = coordinator is null ? null
+            : (wish, limit) => wish.Verified is { } name ? VerifyAsync(name, wish.User, limit) : MakeAsync(coordinator, wish, limit),
         BackupProgress = maker.TellProgress,
         Backups = Shelf.List,
         CheckParameter = BackupSchedule.Check,
@@ -83,5 +86,25 @@ internal sealed class InstanceBackups
         BackupAnswer made = await maker.MakeAsync(coordinator, wish, cancel);
         gauges.Outdate();
         return made;
+    }
+
+    private async ValueTask<BackupAnswer> VerifyAsync(string name, string user, CancellationToken cancel)
+    {
+        string root = here.Config.BackupDir, directory = Path.Combine(root, name);
+        try
+        {
+            if (!BackupName.IsName(name) || !await Task.Run(() => here.Reachable.DirectoryExists(directory), cancel).WaitAsync(cancel))
+            {
+                throw new DbException(SqlStates.UndefinedObject, $"there is no backup \"{name}\"", hint: "_pico_backup lists the backups");
+            }
+
+            await AuditedWork.RunAsync(
+                here.Audit, "backup_verify", user, [("backup", directory)], () => Trial.VerifyInTurnAsync(directory, cancel));
+            return new BackupAnswer(name, root, ["the backup is intact"]);
+        }
+        catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
+        {
+            throw new DbException(SqlStates.IoError, $"backup {name} did not pass its verification", failed.Message, cause: failed);
+        }
     }
 }

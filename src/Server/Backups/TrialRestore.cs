@@ -10,12 +10,18 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
     /// <summary>The schedule and the page have the same directory for their trials.</summary>
     private readonly SemaphoreSlim turn = new(1, 1);
 
-    public async Task RunAsync(string directory, CancellationToken cancel)
+    public Task RunAsync(string directory, CancellationToken cancel) => InTurnAsync(() => RestoreAsync(directory, cancel), cancel);
+
+    /// <summary>For sessions, which must not start any number of processes.</summary>
+    public Task VerifyInTurnAsync(string directory, CancellationToken cancel) =>
+        InTurnAsync(() => VerifyAsync(directory, null, cancel), cancel);
+
+    private async Task InTurnAsync(Func<Task> work, CancellationToken cancel)
     {
         await turn.WaitAsync(cancel);
         try
         {
-            await RestoreAsync(directory, cancel);
+            await work();
         }
         finally
         {

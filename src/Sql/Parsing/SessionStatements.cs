@@ -76,7 +76,11 @@ public sealed record VacuumStatement(bool IsVacuum, bool IsAnalyze, bool IsVerbo
 public sealed record CheckpointStatement : Statement;
 
 /// <summary>BACKUP; root null: the configured directory.</summary>
-public sealed record BackupStatement(string? Root, bool IsIncremental) : Statement;
+public sealed record BackupStatement(string? Root, bool IsIncremental) : Statement
+{
+    /// <summary>The name after BACKUP VERIFY; null when a backup is made.</summary>
+    public string? Verified { get; init; }
+}
 
 /// <summary>CALL.</summary>
 public sealed record CallStatement(ObjectName Name, IReadOnlyList<Expr> Arguments) : Statement

@@ -236,6 +236,11 @@ public sealed partial class SqlParser
     {
         int position = Position;
         _at++;
+        if (AcceptWord("verify"))
+        {
+            return new BackupStatement(null, false) { Verified = StringValue(), Position = position };
+        }
+
         string? root = Accept(Keyword.To) ? StringValue() : null;
         return new BackupStatement(root, AcceptWord("incremental")) { Position = position };
     }

@@ -90,22 +90,12 @@ public sealed partial class SqlParser
             return options with { CanCreateDatabases = IsPositive() };
         }
 
-        if (AcceptWord("inherit") || AcceptWord("noinherit"))
-        {
-            return options with { Inherits = IsPositive() };
-        }
-
-        if (AcceptWord("bypassrls") || AcceptWord("nobypassrls"))
-        {
-            return options with { BypassesPolicies = IsPositive() };
-        }
-
-        if (AcceptWords("connection", "limit"))
-        {
-            return options with { ConnectionLimit = SignedInteger() };
-        }
-
-        return AcceptWords("valid", "until") ? options with { ValidUntil = StringValue() } : null;
+        return AcceptWord("inherit") || AcceptWord("noinherit") ? options with { Inherits = IsPositive() }
+            : AcceptWord("bypassrls") || AcceptWord("nobypassrls") ? options with { BypassesPolicies = IsPositive() }
+            : AcceptWord("backup") || AcceptWord("nobackup") ? options with { CanBackUp = IsPositive() }
+            : AcceptWords("connection", "limit") ? options with { ConnectionLimit = SignedInteger() }
+            : AcceptWords("valid", "until") ? options with { ValidUntil = StringValue() }
+            : null;
 
         // of the word that was just read
         bool IsPositive() => char.ToLowerInvariant(_sql[_tokens[_at - 1].Start]) != 'n';

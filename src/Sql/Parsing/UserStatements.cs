@@ -26,6 +26,8 @@ public sealed record UserOptions
 
     public bool? CanCreateDatabases { get; init; }
 
+    public bool? CanBackUp { get; init; }
+
     public bool? Inherits { get; init; }
 
     public bool? BypassesPolicies { get; init; }

@@ -165,6 +165,13 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     {
         UserCatalog users = State.Users;
         UserEntry? user = users.Find(options.User);
+        if (user is not null && !options.IsAdminSocket && Sessions.HasOldPassword(user))
+        {
+            throw new DbException(
+                SqlStates.InvalidAuthorizationSpecification, $"the password of user \"{user.Name}\" has expired",
+                hint: "an administrator sets a new one with ALTER USER ... PASSWORD");
+        }
+
         if (user is null || user.IsRole || (!options.IsAdminSocket && !Sessions.MayLogin(users, user)))
         {
             throw new DbException(SqlStates.InvalidAuthorizationSpecification, $"user \"{options.User}\" does not have login privilege");

@@ -54,6 +54,10 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature LdapUsers { get; } = new("USING ldap", Releases.V030);
 
+    public static ClusterFeature BackupRoles { get; } = new("the attribute BACKUP", Releases.V030);
+
+    public static ClusterFeature PasswordAging { get; } = new("a lifetime or history of passwords", Releases.V030);
+
     public static ClusterFeature UserAttributes { get; } = new("an attribute of a user", Releases.V020);
 
     public static ClusterFeature GrantOptions { get; } = new("WITH GRANT OPTION", Releases.V020);

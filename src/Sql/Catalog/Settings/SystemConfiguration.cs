@@ -69,7 +69,11 @@ internal sealed class SystemConfiguration
         Bool("auth_password_enforce_uppercase"),
         Bool("auth_password_enforce_lowercase"),
         Bool("auth_password_enforce_digits"),
-        Bool("auth_password_enforce_specialchars"));
+        Bool("auth_password_enforce_specialchars"))
+    {
+        LifetimeDays = (int)Integer("auth_password_lifetime_days"),
+        HistoryLength = (int)Integer("auth_password_history_length"),
+    };
 
     /// <summary>The tiers that a statement is about.</summary>
     public static string[] TiersOf(AlterSystemStatement statement, IReadOnlyList<TableTier> tiers) =>

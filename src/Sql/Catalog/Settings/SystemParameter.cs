@@ -55,6 +55,14 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("auth_password_enforce_lowercase", SystemParameterType.Bool, "true") { Help = "A new password needs a lowercase letter" },
         new("auth_password_enforce_digits", SystemParameterType.Bool, "true") { Help = "A new password needs a digit" },
         new("auth_password_enforce_specialchars", SystemParameterType.Bool, "false") { Help = "A new password needs a special character" },
+        new("auth_password_lifetime_days", SystemParameterType.Unsigned, "0")
+        {
+            Max = 36500, Help = "Days after which a new password expires; 0: never",
+        },
+        new("auth_password_history_length", SystemParameterType.Unsigned, "0")
+        {
+            Max = 100, Help = "A new password must differ from this many of the user's last passwords, counting the current one",
+        },
         new("auth_login_attempt_max", SystemParameterType.Unsigned, "4") { Help = "Wrong passwords in a row that lock a user out; 0: never" },
         new("max_connections", SystemParameterType.Unsigned, "1000") { Min = 1, Max = MostConnections, Help = "Maximum number of sessions in the cluster; admin may open 16 more" },
         new("pg_statement_max", SystemParameterType.Unsigned, "100000") { WithoutEffect = NotCounted },

@@ -97,7 +97,7 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
     /// <summary>Refuses unless the user may make objects of a class.</summary>
     public void RequireCreate(AccessClass target, string name) => Require(AccessCommand.Create, new AccessObject(target, UserCatalog.AllObjects, name, UserCatalog.Admin));
 
-    /// <summary>Refuses everybody but admin.</summary>
+    /// <summary>Refuses an administrator's command to a user whom its rule does not allow it.</summary>
     /// <param name="what">Such as <c>System</c>, <c>Backup</c>, <c>Plugin system</c>, <c>Audit policy</c>.</param>
     public void RequireAdmin(AccessCommand command, string what)
     {
@@ -128,6 +128,7 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
         return right switch
         {
             AccessRight.Admin => false,
+            AccessRight.Backup => users.Holds(userId, Word(right), target.Type, 0),
             AccessRight.Own => Owns(users, userId, target),
             AccessRight.Self => userId == target.Id || Owns(users, userId, target) || Holds(users, userId, "alter", target),
             AccessRight.Refer => Owns(users, userId, target) || Holds(users, userId, "references", target),
@@ -167,6 +168,7 @@ internal sealed partial class AccessGate(UserCatalog users, UserEntry actor)
         AccessRight.Use => "usage",
         AccessRight.Refer => "references",
         AccessRight.Own => "own",
+        AccessRight.Backup => "backup",
         _ => "admin",
     };
 

@@ -10,7 +10,7 @@ internal enum AccessCommand
     NextValue, CurrentValue, SetValue,
     Create, Replace, Alter, AlterOwn, Rename, Comment, ChangeOwner, Drop, CreateIndex, RenameIndex, DropIndex, ChangePolicies, CreateTrigger, ChangeTriggers, Reference,
     Call, Grant,
-    CreateDatabase, ConfigureCluster, Checkpoint, Backup, Restore, AuditPolicy, RestorePoint, WriteLog, ReloadFiles, GrantOnAll,
+    CreateDatabase, ConfigureCluster, Checkpoint, Backup, BackupTo, Restore, AuditPolicy, RestorePoint, WriteLog, ReloadFiles, GrantOnAll,
 }
 
 /// <summary>What it is done to. The words are those of <c>_pico_privilege</c>, but for views and sequences, which count as tables there.</summary>
@@ -42,6 +42,9 @@ internal enum AccessRight
 
     /// <summary>Nobody can grant it: the owner has it, and admin.</summary>
     Own,
+
+    /// <summary>The attribute BACKUP, which members of a role inherit.</summary>
+    Backup,
 
     /// <summary>Admin alone has it.</summary>
     Admin,
@@ -153,10 +156,11 @@ internal static class AccessRules
         new(AccessCommand.GrantOnAll, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.ConfigureCluster, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.Checkpoint, AccessClass.Universe, AccessRight.Admin),
-        new(AccessCommand.Backup, AccessClass.Universe, AccessRight.Admin),
+        new(AccessCommand.Backup, AccessClass.Universe, AccessRight.Backup),
+        new(AccessCommand.BackupTo, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.Restore, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.AuditPolicy, AccessClass.Universe, AccessRight.Admin),
-        new(AccessCommand.RestorePoint, AccessClass.Universe, AccessRight.Admin),
+        new(AccessCommand.RestorePoint, AccessClass.Universe, AccessRight.Backup),
         new(AccessCommand.WriteLog, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.ReloadFiles, AccessClass.Universe, AccessRight.Admin),
     ];
@@ -209,7 +213,7 @@ internal static class AccessRules
         [typeof(AlterSystemStatement)] = [AccessCommand.ConfigureCluster],
         [typeof(AuditPolicyStatement)] = [AccessCommand.AuditPolicy],
         [typeof(CheckpointStatement)] = [AccessCommand.Checkpoint],
-        [typeof(BackupStatement)] = [AccessCommand.Backup],
+        [typeof(BackupStatement)] = [AccessCommand.Backup, AccessCommand.BackupTo],
         [typeof(RestoreStatement)] = [AccessCommand.Restore, AccessCommand.Create],
 
         // made of others

@@ -9,6 +9,12 @@ namespace Picodata.Sql;
 internal sealed record PasswordPolicy(int LengthMin, bool NeedsUppercase, bool NeedsLowercase, bool NeedsDigit, bool NeedsSpecial)
 {
     public static readonly PasswordPolicy Default = new(8, true, true, true, false);
+
+    /// <summary>0: passwords do not expire.</summary>
+    public int LifetimeDays { get; init; }
+
+    /// <summary>How many of the last passwords cannot be set again.</summary>
+    public int HistoryLength { get; init; }
 }
 
 /// <summary>

@@ -5,6 +5,7 @@ namespace Picodata.Sql;
 /// <summary>
 /// PostgreSQL's attributes of a user or role that <c>_pico_user</c> has no column for. Kept in <c>_schema</c> as <c>["sql:user:&lt;id&gt;", map]</c>, where there
 /// is anything to say: <c>until</c>, <c>connections</c>, <c>bypassrls</c>, <c>noinherit</c>, <c>replication</c>, <c>settings</c> {name: value}.
+/// Two more fields may follow the map: when the password expires, and the last verifiers. They have no column, so no query shows them.
 /// </summary>
 internal sealed record RoleAttributes
 {
@@ -28,19 +29,33 @@ internal sealed record RoleAttributes
     /// <summary>ALTER USER ... SET: what its sessions begin with.</summary>
     public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>In the unit of <see cref="ValidUntil"/>; null for never.</summary>
+    public long? PasswordExpires { get; init; }
+
+    /// <summary>Verifiers of the last passwords, newest first.</summary>
+    public IReadOnlyList<string> PasswordHistory { get; init; } = [];
+
+    public bool HasPasswordAging => PasswordExpires is not null || PasswordHistory.Count > 0;
+
     /// <summary>Nothing has to be kept.</summary>
-    public bool IsNone => ValidUntil is null && ConnectionLimit < 0 && !BypassesPolicies && Inherits && !Replicates && Settings.Count == 0;
+    public bool IsNone => ValidUntil is null && ConnectionLimit < 0 && !BypassesPolicies && Inherits && !Replicates && Settings.Count == 0
+        && !HasPasswordAging;
 
     public static string Key(uint userId) => CatalogKey.User.With(userId);
 
     public ReadOnlyMemory<byte> ToRow(uint userId)
     {
-        RowBuilder row = new RowBuilder(2).Text(Key(userId)).Map(6).Text("replication").Bool(Replicates).Text("until");
+        RowBuilder row = new RowBuilder(HasPasswordAging ? 4 : 2).Text(Key(userId)).Map(6).Text("replication").Bool(Replicates).Text("until");
         _ = ValidUntil is { } end ? row.Number(end) : row.Nil();
         row.Text("connections").Number(ConnectionLimit).Text("bypassrls").Bool(BypassesPolicies).Text("noinherit").Bool(!Inherits).Text("settings").Map(Settings.Count);
         foreach ((string name, string value) in Settings)
         {
             row.Text(name).Text(value);
+        }
+
+        if (HasPasswordAging)
+        {
+            (PasswordExpires is { } expires ? row.Number(expires) : row.Nil()).Text(string.Join(' ', PasswordHistory));
         }
 
         return row.Row();
@@ -50,7 +65,7 @@ internal sealed record RoleAttributes
     public static RoleAttributes Read(ReadOnlySpan<byte> tuple)
     {
         var row = new MsgPackReader(tuple);
-        row.ReadArrayHead();
+        int fields = row.ReadArrayHead();
         row.Skip();
         RoleAttributes read = None;
         int count = row.ReadMapHead();
@@ -82,7 +97,11 @@ internal sealed record RoleAttributes
             }
         }
 
-        return read;
+        return fields < 4 ? read : read with
+        {
+            PasswordExpires = row.TryReadNil() ? null : row.ReadInt64(),
+            PasswordHistory = row.ReadString().Split(' ', StringSplitOptions.RemoveEmptyEntries),
+        };
     }
 
     private static Dictionary<string, string> ReadSettings(ref MsgPackReader row)

@@ -19,6 +19,12 @@ internal sealed class BackupCommands(
     public async ValueTask<UtilityResult> BackupAsync(BackupStatement backup)
     {
         rights.Gate.RequireAdmin(AccessCommand.Backup, "Backup");
+        if (backup.Root is not null)
+        {
+            // A user who chooses the place could read the rows there.
+            rights.Gate.RequireAdmin(AccessCommand.BackupTo, "BACKUP TO");
+        }
+
         if (transaction.InBlock)
         {
             throw new DbException(SqlStates.ActiveSqlTransaction, "BACKUP cannot run inside a transaction block");
@@ -45,8 +51,13 @@ internal sealed class BackupCommands(
         using var either = CancellationTokenSource.CreateLinkedTokenSource(runner.Token, limit.Token);
         try
         {
-            BackupAnswer made = await make(new BackupWish(backup.Root, backup.IsIncremental, withProgram) { IsPartial = isPartial },
-                either.Token).ConfigureAwait(false);
+            var wish = new BackupWish(backup.Root, backup.IsIncremental, withProgram)
+            {
+                IsPartial = isPartial,
+                Verified = backup.Verified,
+                User = rights.Actor.Name,
+            };
+            BackupAnswer made = await make(wish, either.Token).ConfigureAwait(false);
             foreach (string remark in made.Remarks)
             {
                 notices.Tell(remark);
@@ -100,6 +111,11 @@ internal sealed class BackupCommands(
 
     private static (TimeSpan? Limit, bool WithProgram, bool IsPartial) OptionsOf(BackupStatement backup)
     {
+        if (backup is { Verified: not null, OptionClause.Count: > 0 })
+        {
+            throw Refusals.Unsupported("an option of BACKUP VERIFY", "statement_timeout limits its time");
+        }
+
         TimeSpan? limit = null;
         bool withProgram = false, isPartial = false;
         foreach (StatementOption option in backup.OptionClause)

@@ -8,6 +8,12 @@ public sealed record BackupWish(string? Root, bool IsIncremental, bool WithProgr
 {
     /// <summary>Replicasets that cannot be reached are left out.</summary>
     public bool IsPartial { get; init; }
+
+    /// <summary>The name of an existing backup that is verified instead.</summary>
+    public string? Verified { get; init; }
+
+    /// <summary>The user who asks, for the audit log.</summary>
+    public string User { get; init; } = "admin";
 }
 
 /// <summary>Makes backups for <c>BACKUP</c>.</summary>

@@ -7,9 +7,9 @@ namespace Picodata.Sql.Commands;
 /// <summary>What CREATE and ALTER USER say of a user besides its name and password: checked, and put into what is kept of it.</summary>
 internal static class RoleOptions
 {
-    /// <summary>Writes the attributes that the options change.</summary>
+    /// <summary>Writes the attributes that the options change, and returns the user with them.</summary>
     /// <param name="user">As it is, or as it is just being made.</param>
-    public static void Apply(UserStatementContext context, UserEntry user, UserOptions options)
+    public static UserEntry Apply(UserStatementContext context, UserEntry user, UserOptions options)
     {
         CheckSuperuser(user, options);
         if (options.Ignored.Contains("replication"))
@@ -46,6 +46,13 @@ internal static class RoleOptions
         {
             AllowDatabases(context, user, mayCreate);
         }
+
+        if (options.CanBackUp is { } mayBackUp)
+        {
+            AllowBackups(context, user, mayBackUp);
+        }
+
+        return user with { Attributes = changed };
     }
 
     /// <summary>ALTER USER ... SET and RESET: what the user's sessions begin with.</summary>
@@ -90,6 +97,18 @@ internal static class RoleOptions
         }
 
         UserStatements.Change(context, !may, new PrivilegeEntry(context.ActorId, user.Id, "create", "universe", 0), user, null);
+    }
+
+    private static void AllowBackups(UserStatementContext context, UserEntry user, bool may)
+    {
+        if (context.ActorId != UserCatalog.Admin)
+        {
+            throw new DbException(SqlStates.InsufficientPrivilege, "only admin may change the attribute BACKUP");
+        }
+
+        MemberVersions.Require(context.Transaction, ClusterFeature.BackupRoles);
+        var privilege = new PrivilegeEntry(context.ActorId, user.Id, AccessGate.Word(AccessRight.Backup), "universe", 0);
+        UserStatements.Change(context, !may, privilege, user, null);
     }
 
     private static void Put(UserStatementContext context, UserEntry user, RoleAttributes changed)

@@ -73,6 +73,7 @@ internal sealed class UserCommands(
             Salt = instance.NewSalt,
             HasLdap = instance.HasLdap,
             ParseMoment = text => TypeCodec.For(SqlType.TimestampTz).ParseText(text, settings.Types).AsInt,
+            Now = context.Evaluation.ClockTimestamp(),
             LoginId = login.UserId,
             SessionUser = identity.Authorized.Name,
             FindObject = (kind, name) =>

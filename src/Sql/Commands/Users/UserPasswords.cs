@@ -44,6 +44,7 @@ internal static class UserPasswords
         UserEntry changed = isRemoved
             ? user with { Method = user.UsesLdap ? "md5" : user.Method, Secret = "" }
             : Apply(context, user, options);
+        PasswordAging.Apply(context, user, options.Password);
         UserRows.Put(context.Transaction, changed, context.SchemaVersion);
         context.Audit(
             "change_password", AuditSeverity.High, $"password of user `{user.Name}` was changed",

@@ -30,6 +30,9 @@ internal sealed record UserStatementContext(Transaction Transaction, UserCatalog
     /// <summary>Reads a moment as the session writes them: microseconds since 2000-01-01 UTC, the largest number for infinity.</summary>
     public required Func<string, long> ParseMoment { get; init; }
 
+    /// <summary>Microseconds since 2000-01-01 UTC.</summary>
+    public long Now { get; init; }
+
     /// <summary>Who has logged in.</summary>
     public required uint LoginId { get; init; }
 
@@ -149,7 +152,7 @@ internal static class UserStatements
 
         string kind = isRole ? "role" : "user";
         context.Audit("create_" + kind, AuditSeverity.High, $"created {kind} `{create.Name}`", isRole ? [("role", create.Name)] : [("user", create.Name), ("auth_type", user.Method!)]);
-        RoleOptions.Apply(context, user, create.Options);
+        PasswordAging.Apply(context, RoleOptions.Apply(context, user, create.Options) with { Secret = "" }, create.Options.Password);
         foreach (UserEntry role in create.Options.InRoles.Select(name => RoleToGrant(context, name)))
         {
             Put(context, id, "execute", "role", role.Id);
@@ -174,7 +177,7 @@ internal static class UserStatements
             user = MakeUser(context, user);
         }
 
-        RoleOptions.Apply(context, user, alter.Options);
+        user = RoleOptions.Apply(context, user, alter.Options);
         if (alter.NewName is { } name)
         {
             Rename(context, user, name);

@@ -104,6 +104,7 @@ internal sealed class Authenticator(SqlEngine engine, byte[] secret)
         }
 
         string verdict = judged == LoginVerdict.Locked ? "Maximum number of login attempts exceeded; user blocked"
+            : isProved && entry is not null && engine.Sessions.HasOldPassword(entry) ? "Password has expired"
             : isProved && !succeeded ? "User does not have login privilege"
             : entry is { Secret.Length: 0, UsesLdap: false } ? "User has no password"
             : "user is not blocked";

@@ -45,7 +45,10 @@ internal sealed class SessionRegistry(CommittedCatalog committed, MemoryShare cl
     public MemoryShare MemoryFor(UserEntry user, SessionOptions options) =>
         options.IsAdminSocket || clientMemory == MemoryShare.Free ? MemoryShare.Free : MemoryFor(user.Id);
 
-    public bool MayLogin(UserCatalog users, UserEntry user) => users.MayLogin(user.Id) && !IsExpired(user);
+    public bool MayLogin(UserCatalog users, UserEntry user) => users.MayLogin(user.Id) && !IsExpired(user) && !HasOldPassword(user);
+
+    /// <summary>Open sessions go on, so that the user can still set a new one.</summary>
+    public bool HasOldPassword(UserEntry user) => user.Attributes.PasswordExpires <= Now;
 
     /// <summary>
     /// Checks the user's CONNECTION LIMIT after the new session is registered. Of two that arrive together, one or both are refused.
