@@ -180,6 +180,14 @@ groups:
           summary: '{{ $labels.instance }} cannot read its backup directory'
           description: '`SELECT * FROM _pico_backup` gives the reason. Check the mount, the permissions and the credentials.'
 
+      - alert: PicodataRepositoryBehind
+        expr: pico_repository_lag_seconds > 600
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.archive }} lacks the commits of the last {{ $value | humanizeDuration }}'
+          description: 'The log shows why writes to this repository fail. If the failure lasts, its archive gets a gap.'
+
       - alert: PicodataDamage
         expr: pico_scrub_damaged == 1
         for: 5m

@@ -11,7 +11,7 @@ namespace Picodata.Backup;
 internal sealed class ArchiveCursor(IFileSystem files, ArchiveIndex index, LogPlace place) : IDisposable
 {
     /// <summary>The newest block of a log may be torn, or about to be written: then the log ends before it.</summary>
-    public static readonly LogReadOptions Options = new() { Damage = DamagePolicy.Stop, AcceptTornTail = true };
+    public static readonly LogReadOptions Options = new() { Damage = DamagePolicy.Skip, AcceptTornTail = true };
 
     private const int RenewalsInARow = 10;
 
@@ -70,7 +70,9 @@ internal sealed class ArchiveCursor(IFileSystem files, ArchiveIndex index, LogPl
 
     private bool TryOpen()
     {
-        log = index.After(Place);
+        log = index.After(Place) ?? index.AfterDamage(Place);
+
+        // Damage before the place does not matter. After it, the next LSN does not follow, and the log is left.
         reader = log is null ? null : LogFileReader.Open(files, log.Path, Options);
         return log is not null;
     }

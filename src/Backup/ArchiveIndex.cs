@@ -173,8 +173,17 @@ public sealed class ArchiveIndex
     /// <summary>What follows here in a log cannot be used: it ends here.</summary>
     internal void EndAt(ArchivedLog log, long lsn, string reason)
     {
+        log.UndamagedEnd ??= EndOf(log).Lsn;
         log.End = (lsn, EndOf(log).Time);
         Report(new Finding(reason, log.Term, lsn));
+    }
+
+    /// <summary>As <see cref="After"/>, but tries damaged logs again if other logs have led past their damage.</summary>
+    internal ArchivedLog? AfterDamage(LogPlace place)
+    {
+        foreach (ArchivedLog log in logs.Where(log => log.UndamagedEnd > place.Lsn && EndOf(log).Lsn < place.Lsn))
+            log.End = (log.UndamagedEnd!.Value, EndOf(log).Time);
+        return After(place);
     }
 
     /// <summary>What cannot be read, and may have held rows behind a place that no other log holds.</summary>
@@ -280,7 +289,7 @@ public sealed class ArchiveIndex
     /// <summary>Its last row, whether it counts or not, and when that was made (about, when another log follows).</summary>
     internal (long Lsn, DateTimeOffset Time) EndOf(ArchivedLog log) => log.End ??= log.NextStart is { } next ? (next, log.NextTime ?? log.Time) : ReadEnd(log);
 
-    private (long Lsn, DateTimeOffset Time) ReadEnd(ArchivedLog log)
+    private (long Lsn, DateTimeOffset Time) ReadEnd(ArchivedLog log, bool onlyTail = true)
     {
         (long lsn, DateTimeOffset time) = (log.StartLsn, log.Time);
         if (log.IsSealed)
@@ -289,13 +298,21 @@ public sealed class ArchiveIndex
             return sealedLog.FindEnd() ?? (lsn, time);
         }
         using LogFileReader reader = LogFileReader.Open(files, log.Path, ArchiveCursor.Options);
-        reader.SkipToTail();
+        if (onlyTail)
+            reader.SkipToTail();
+        long offset = 0;
         while (reader.TryReadTransaction(out LogTransaction transaction))
         {
             RowHeader last = transaction.Rows[^1].Header;
-            (lsn, time) = (last.Lsn, ArchivedTransaction.TimeOf(last));
+            (lsn, time, offset) = (last.Lsn, ArchivedTransaction.TimeOf(last), transaction.Offset);
         }
-        foreach (LogProblem problem in reader.Problems.Where(problem => problem.IsError))
+
+        // After a damaged length, the tail may have been looked for in the wrong place.
+        if (onlyTail && reader.IsDamaged)
+            return ReadEnd(log, onlyTail: false);
+
+        // Damage before the last transaction is found by whoever needs those rows.
+        foreach (LogProblem problem in reader.Problems.Where(problem => problem.IsError && problem.Offset >= offset))
             Report(new Finding(log.Describe(problem), log.Term, lsn));
         return (lsn, time);
     }

@@ -7,43 +7,44 @@ namespace Picodata.Backup;
 /// Removes old backups of a cluster, and of its archive what none of the others needs.
 ///
 /// Y1 The newest backups stay, at least one, with all that they are built on, and all of the log from the oldest of them on: every moment since then can be
-///    restored afterwards as before.
+///    restored afterwards as before. Older ones stay without their log if they are pinned, or if the <see cref="RetentionRule"/> says so.
 /// Y2 Nothing is removed before that oldest one was verified.
 /// Y3 The newest run of an archive keeps its last log: somebody may be writing it. In a bucket those are two runs, whose parts stay, too.
 /// Y4 Nothing of another cluster is touched, whatever its name: neither of one that shares the directories, nor of the one that this one goes on from. And a backup stays as long as another cluster goes on from it that has none of its own.
 /// </summary>
 public sealed class ArchiveRetention(IFileSystem files, Action<string> removed, CancellationToken cancel)
 {
+    /// <summary>Ages count from here at most.</summary>
+    public DateTimeOffset Now { get; init; } = DateTimeOffset.MaxValue;
+
     /// <param name="shelf">Directory of the backups.</param>
-    /// <param name="keep">How many stay.</param>
     /// <param name="cluster">Whose; null: there must be one cluster only, else <see cref="BackupException"/> names them.</param>
-    public void Run(string shelf, int keep, IReadOnlyList<string> archives, Guid? cluster = null)
+    public void Run(string shelf, RetentionRule rule, IReadOnlyList<string> archives, Guid? cluster = null)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(keep, 1);
         IReadOnlyList<ShelvedBackup> shelved = BackupShelf.List(files, shelf);
         if (!shelved.Any(backup => backup.Manifest is not null && (cluster is null || backup.Manifest.ClusterUuid == cluster)))
             return;
         var clusters = ShelfClusters.Read(files, shelf, shelved, archives);
         BackedCluster own = clusters.Choose(new ClusterWish($"{cluster ?? clusters.Choose(ClusterWish.Any).Uuid:D}"));
         ShelvedBackup[] backups = [.. own.Backups.OrderByDescending(backup => backup.Manifest!.Lsn).ThenByDescending(backup => backup.Name, StringComparer.Ordinal)];
-        ShelvedBackup oldest = backups.Where(backup => !backup.Manifest!.IsPartial).Take(keep).LastOrDefault() ?? backups[^1];
-        keep = Array.IndexOf(backups, oldest) + 1; // partial ones do not count
+        (BackupManifest oldest, HashSet<string> kept) =
+            rule.Choose(backups.Select(backup => backup.Manifest! with { Name = backup.Name }), BackupPin.In(files, shelf), Now);
         BackupCheck check = BackupCheck.Run(files, Path.Combine(shelf, oldest.Name), static (_, _) => { }, cancel);
         if (check.Damage.Count > 0)
             throw new BackupException($"{oldest.Name}, the oldest backup to keep, is damaged: nothing older was removed\n  {string.Join("\n  ", check.Damage)}");
         HashSet<string> needed =
         [
-            .. backups.Take(keep).Concat(BeginningsOfOthers(clusters, own, archives)).SelectMany(backup => BackupChain.Read(files, Path.Combine(shelf, backup.Name)).Links).Select(link => Path.GetFileName(link.Directory)),
+            .. backups.Where(backup => kept.Contains(backup.Name)).Concat(BeginningsOfOthers(clusters, own, archives)).SelectMany(backup => BackupChain.Read(files, Path.Combine(shelf, backup.Name)).Links).Select(link => Path.GetFileName(link.Directory)),
         ];
-        foreach (ShelvedBackup old in backups.Skip(keep).Where(old => !needed.Contains(old.Name)))
+        foreach (ShelvedBackup old in backups.Where(old => !needed.Contains(old.Name)))
         {
             BackupShelf.Delete(files, Path.Combine(shelf, old.Name));
             removed(Path.Combine(shelf, old.Name));
         }
         foreach (string archive in archives.Select(archive => ArchiveRun.DirectoryOf(archive, own.Uuid)).Where(files.DirectoryExists))
-            RemoveLogs(archive, ArchiveIndex.Read(files, archives, own.Uuid), oldest.Manifest!.Lsn);
+            RemoveLogs(archive, ArchiveIndex.Read(files, archives, own.Uuid), oldest.Lsn);
         foreach (string root in archives.Select(archive => ArchiveRun.RootOfParts(archive, own.Uuid)).Where(files.DirectoryExists))
-            RemoveLogsOfParts(root, archives, oldest.Manifest!);
+            RemoveLogsOfParts(root, archives, oldest);
     }
 
     /// <summary>A replicaset without a part in the oldest backup keeps its whole log if it joined later, and nothing if it had left by then.</summary>

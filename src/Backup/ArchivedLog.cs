@@ -38,6 +38,9 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
     /// <summary>Its last row's LSN, and when that was made; null until somebody has asked.</summary>
     internal (long Lsn, DateTimeOffset Time)? End { get; set; }
 
+    /// <summary>Where it ended before damage was found in it; null while none is known.</summary>
+    internal long? UndamagedEnd { get; set; }
+
     /// <summary>The header's lines that Tarantool does not know.</summary>
     internal IReadOnlyList<string> Lines =>
     [

@@ -171,7 +171,16 @@ public sealed class BackupCheck
         string path = Path.Combine(backup, file.Name);
         if (!files.FileExists(path))
             return $"{file.Name}: it is missing";
-        (long length, string found) = Sum(files, path, progress, cancel);
+        long length;
+        string found;
+        try
+        {
+            (length, found) = Sum(files, path, progress, cancel);
+        }
+        catch (BadSectorException unreadable)
+        {
+            return $"{file.Name}: {unreadable.Message}";
+        }
         return length != file.Length ? $"{file.Name}: {length} bytes instead of {file.Length}"
             : found != file.Sha256 ? $"{file.Name}: its contents have changed since it was written (SHA-256 {found} instead of {file.Sha256})"
             : null;

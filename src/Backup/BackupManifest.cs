@@ -119,7 +119,8 @@ public sealed record BackupManifest
     public bool IsPartial => MissingReplicasets.Count > 0;
 
     /// <summary>The home's snapshot has the rows of other replicasets too, so no log continues it.</summary>
-    internal bool IsMerged => OtherReplicasets.Count > 0 && Parts.Count == 0;
+    [JsonIgnore]
+    public bool IsMerged => OtherReplicasets.Count > 0 && Parts.Count == 0;
 
     /// <summary>Its positions, as a mark has them.</summary>
     internal ClusterMark Cut => new(

@@ -30,6 +30,13 @@ public static class BackupShelf
             : [.. names.Select(name => Describe(files, root, name, passesOver))];
     }
 
+    /// <summary>Throws <see cref="BackupException"/> unless there are backups in the directory.</summary>
+    public static void Require(IFileSystem files, string root)
+    {
+        if (!Names(files, root).Any())
+            throw new BackupException($"{root} holds no backups: specify the directory in which they stand, and check that it is mounted");
+    }
+
     /// <summary>The newest backup of a cluster, as far as its own manifest tells; null when there is none.</summary>
     public static BackupLink? Newest(IFileSystem files, string root, Guid cluster) =>
         List(files, root).LastOrDefault(backup => backup.Manifest?.ClusterUuid == cluster) is { Manifest: { } manifest } found ? new BackupLink(Path.Combine(root, found.Name), manifest) : null;
@@ -66,9 +73,12 @@ public static class BackupShelf
         directory = Path.TrimEndingDirectorySeparator(directory);
         if (!files.DirectoryExists(directory) || !BackupName.IsName(Path.GetFileName(directory)) || files.List(directory).Any(entry => entry.IsDirectory))
             throw new BackupException($"{directory} is not a backup: nothing was removed");
+        if (BackupPin.In(files, BackupPath.Parent(directory)).Contains(Path.GetFileName(directory)))
+            throw new BackupException($"{directory} was not removed, because it is pinned: run `picodata backup unpin` first");
         IReadOnlyList<string> later = BuiltOn(files, BackupPath.Parent(directory), [Path.GetFileName(directory)]);
         if (later.Count > 0)
             throw new BackupException($"{directory} was not removed, because incremental backups depend on it; delete these first, or together with it: {string.Join(", ", later)}");
+        FileTree.Remove(files, directory + RepairData.FolderEnding);
         Remove(files, directory);
     }
 

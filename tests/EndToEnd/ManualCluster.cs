@@ -41,7 +41,8 @@ internal sealed class ManualCluster : IDisposable
     /// <summary>
     /// Starts replicasets from configuration files, and spreads a hundred accounts over them. The home lives in <c>data</c>.
     /// </summary>
-    public async Task BeginAsync(int replicasets)
+    /// <param name="setting">One more line for the section <c>instance</c>.</param>
+    public async Task BeginAsync(int replicasets, string setting = "")
     {
         for (int number = 1; number <= replicasets; number++)
         {
@@ -56,6 +57,7 @@ internal sealed class ManualCluster : IDisposable
                   instance_dir: {{planned.Directory}}
                   backup_dir: {{Names["/mnt/backup"]}}
                   archive_dir: {{Names["/mnt/archive"]}}
+                  {{setting}}
                   peer: ["{{Names["i1:3301"]}}"]
                   iproto: { listen: "{{planned.IprotoAddress}}", advertise: "{{planned.IprotoAddress}}" }
                 """);

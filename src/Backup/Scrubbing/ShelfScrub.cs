@@ -36,7 +36,8 @@ public sealed class ShelfScrub(IFileSystem files, CancellationToken cancel)
         try
         {
             string? damage = backup.Manifest.Files.Select(file => BackupCheck.FindDamage(files, directory, file, static _ => { }, cancel))
-                .FirstOrDefault(found => found is not null) ?? BackupChain.Read(files, directory).Problem;
+                .FirstOrDefault(found => found is not null) ?? BackupChain.Read(files, directory).Problem
+                ?? CheckRepairData(directory + RepairData.FolderEnding);
             return damage is null || IsPruned() ? null : damage;
         }
         catch (Exception gone) when (gone is IOException or InvalidDataException && IsPruned())
@@ -44,4 +45,9 @@ public sealed class ShelfScrub(IFileSystem files, CancellationToken cancel)
             return null;
         }
     }
+
+    private string? CheckRepairData(string folder) => !files.DirectoryExists(folder) ? null : files.List(folder)
+        .Select(entry => Path.Combine(folder, entry.Name)).Where(path => Path.GetExtension(path) == ".sums")
+        .Where(path => RepairData.Read(files, path)?.IsIntact(files, cancel) != true)
+        .Select(path => $"{path}: its contents have changed since it was written").FirstOrDefault();
 }

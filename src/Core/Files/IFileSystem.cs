@@ -106,6 +106,9 @@ public readonly record struct FileEntry(string Name, long Length, bool IsDirecto
 /// <summary>No space left for a write or a reservation (ENOSPC, EDQUOT).</summary>
 public sealed class DiskFullException(string message, Exception? cause = null) : IOException(message, cause);
 
+/// <summary>The device cannot read a part of a file (EIO).</summary>
+public sealed class BadSectorException(string message) : IOException(message);
+
 /// <summary>Another process works in the directory.</summary>
 public sealed class DirectoryLockedException(string directory)
     : IOException($"{directory} is locked by another process: an instance is already running there; stop it first, or choose another --instance-dir")

@@ -231,7 +231,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
     private BackupManifest WriteBackup(BackupOrder order, ArchiveOrigin? origin, DatabaseImage image, List<string> remarks, CancellationToken cancel)
     {
         using ECDsa? signer = BackupKeyFiles.Read(here.Config.BackupSigningKey, BackupKeys.ReadSigner);
-        IFileSystem reachable = here.Config.Buckets.Files(cancel);
+        IFileSystem reachable = here.ReachableAt(Parameter("backup_rate")?.AsInt ?? 0, cancel);
         var writer = new BackupWriter(reachable, here.Chance.NextUuid) { Signer = signer, Recipients = BackupKeyFiles.Read(here.Config.BackupEncryptionKey, BackupKeys.ReadRecipients) ?? [], Pace = rows.Data!.Database.PaceWork(cancel) };
         LookAtProtection(reachable, writer, order.Root, remarks);
         if (origin is null)

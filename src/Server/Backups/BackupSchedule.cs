@@ -1,12 +1,12 @@
 using Microsoft.Extensions.Logging;
+using Picodata.Backup;
 using Picodata.Core;
 
 namespace Picodata.Server;
 
 /// <summary>What <c>ALTER SYSTEM</c> says of scheduled backups.</summary>
 /// <param name="Slots">When to make one, in UTC; null: never.</param>
-/// <param name="Keep">How many stay; 0: all.</param>
-internal sealed record BackupPolicy(BackupSlots? Slots, long Keep, bool TestsRestore)
+internal sealed record BackupPolicy(BackupSlots? Slots, RetentionRule Keep, bool TestsRestore)
 {
     /// <summary>There must be one backup at least, although there is no schedule: the cluster goes on from another one, and nothing leads to what is archived of it.</summary>
     public bool WantsFirst { get; init; }
@@ -24,8 +24,8 @@ internal interface IScheduledBackups
     /// <summary>Reads it again from the disk, and restores it on trial where that is wanted.</summary>
     Task ProveAsync(string directory, bool restores, CancellationToken cancel);
 
-    /// <summary>Removes all but the newest ones.</summary>
-    Task PruneAsync(long keep, CancellationToken cancel);
+    /// <summary>Removes those that the rule does not keep.</summary>
+    Task PruneAsync(RetentionRule keep, CancellationToken cancel);
 
     /// <summary>For the audit log.</summary>
     void Tell(AuditEvent what);
@@ -134,7 +134,7 @@ internal sealed class BackupSchedule(IScheduledBackups work, TimeProvider time, 
         await work.ProveAsync(directory, policy.TestsRestore, cancel);
         newest = begun.UtcTicks;
         Volatile.Write(ref due, 0);
-        if (policy.Keep > 0)
+        if (!policy.Keep.KeepsAll)
         {
             await work.PruneAsync(policy.Keep, cancel);
         }

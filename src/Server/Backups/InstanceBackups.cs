@@ -21,7 +21,7 @@ internal sealed class InstanceBackups
         configurations = new BackupConfigurations(here, member);
         maker = new BackupMaker(here, member, rows, configurations) { Parameter = name => sql.IsOpen ? sql.Parameter(name) : null };
         Shelf = new BackupShelfView(here);
-        Trial = new TrialRestore(here, member, rows);
+        Trial = new TrialRestore(here, member, rows) { ArchivedLsn = () => Archive!.ArchivedLsn };
         gauges = new BackupGauges(here, member, rows);
         Missing = new MissingBackup(here, member, rows);
         Schedule = new ScheduledBackups(here, member, sql, sessions, Trial) { Maker = maker, Missing = Missing };
@@ -33,6 +33,9 @@ internal sealed class InstanceBackups
             new HomeNote(here, member, MarkReport.Procedure, _ => Task.FromResult(Marks.Describe())),
         ];
     }
+
+    /// <summary>Raised after each backup.</summary>
+    public event Action? Made;
 
     public ScheduledBackups Schedule { get; }
 
@@ -85,6 +88,7 @@ internal sealed class InstanceBackups
     {
         BackupAnswer made = await maker.MakeAsync(coordinator, wish, cancel);
         gauges.Outdate();
+        Made?.Invoke();
         return made;
     }
 

@@ -14,19 +14,23 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
 
     private readonly CancellationTokenSource archiveEnds = new();
 
-    private volatile LogArchiver? archiver;
+    /// <summary>The archiver of <c>archive_dir</c>, and then one for each further repository. None waits for another.</summary>
+    private volatile LogArchiver[] archivers = [];
+
+    private LogArchiver? First => archivers.FirstOrDefault();
 
     public SharedArchive Shared { get; } = new(here, member);
 
     /// <summary>All zero where the log is not archived.</summary>
-    public ArchiveFigures Figures => archiver?.Figures ?? new(0, null, null, 0, null);
+    public ArchiveFigures Figures => First?.Figures ?? new(0, null, null, 0, null);
 
     /// <inheritdoc cref="LogArchiver.ArchivedLsn"/>
-    public long? ArchivedLsn => archiver is null ? null : archiver.ArchivedLsn ?? 0;
+    public long? ArchivedLsn => First is null ? null : First.ArchivedLsn ?? 0;
 
-    /// <summary>The archive that this instance writes as a primary, and the UUID of its log there; otherwise null.</summary>
-    public (string Root, Guid Log)? Written =>
-        archiver is { } target && rows.Data is { Node.Role: ReplicationRole.Primary } path ? (target.Root, LogOf(path)) : null;
+    /// <summary>The archives that this instance writes as a primary, and the UUID of its log there; otherwise null.</summary>
+    public (string[] Roots, Guid Log)? Written => archivers.Length > 0 && rows.Data is { Node.Role: ReplicationRole.Primary } path
+        ? ([.. archivers.Select(target => target.Root)], LogOf(path))
+        : null;
 
     private Task archiving = Task.CompletedTask;
 
@@ -49,10 +53,14 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
 
     private Task Start(string directory)
     {
+        archivers = [.. here.Config.Repositories.Select(repository => repository.ArchiveDir).Prepend(directory).Select(ArchiverOf)];
+        return Task.WhenAll(archivers.Select(target => Task.Run(() => ArchiveAsync(target, archiveEnds.Token))));
+    }
+
+    private LogArchiver ArchiverOf(string directory)
+    {
         string root = member.IsHome ? directory : ArchiveRun.RootOfParts(directory, member.Identity.ClusterUuid);
-        var target = new LogArchiver(BackupPath.IsInBucket(root) ? here.Reachable : here.Files.Disk, root, here.Time, here.Loggers.CreateLogger("Archive")) { Seal = ReadArchiveSeal };
-        archiver = target;
-        return Task.Run(() => ArchiveAsync(target, archiveEnds.Token));
+        return new LogArchiver(BackupPath.IsInBucket(root) ? here.Reachable : here.Files.Disk, root, here.Time, here.Loggers.CreateLogger("Archive")) { Seal = ReadArchiveSeal };
     }
 
     private Guid LogOf(DataPath path) => member.IsHome ? member.Identity.ClusterUuid : path.Database.ReplicasetUuid;
@@ -101,7 +109,7 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
     }
 
     /// <summary>Also when the archiver does not know yet how far the archive reaches.</summary>
-    private bool OwesArchive() => archiver is { } target && rows.Data is { Node: { Role: ReplicationRole.Primary } node } && (target.ArchivedLsn ?? -1) < node.CommitLsn;
+    private bool OwesArchive() => rows.Data is { Node: { Role: ReplicationRole.Primary } node } && archivers.Any(target => (target.ArchivedLsn ?? -1) < node.CommitLsn);
 
     private async Task ArchiveAsync(LogArchiver target, CancellationToken cancel)
     {
@@ -120,8 +128,8 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
     /// <summary>Until the term ends.</summary>
     private async Task ArchiveAsync(LogArchiver target, DataPath path, CancellationToken cancel)
     {
-        path.Database.PinLogForArchive(() => path.Node.Role == ReplicationRole.Primary ? target.ArchivedLsn ?? 0 : null);
-        _ = member.IsHome ? Task.Run(() => AdviseBackup(path.Database), cancel) : null;
+        path.Database.PinLogForArchive(() => path.Node.Role == ReplicationRole.Primary ? archivers.Min(one => one.ArchivedLsn ?? 0) : null);
+        _ = member.IsHome && target == First ? Task.Run(() => AdviseBackup(path.Database), cancel) : null;
         Guid log = LogOf(path);
         try
         {
@@ -140,12 +148,16 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
 
     public void Measure(Scrape scrape)
     {
-        if (archiver is { } target && rows.Data is { Node.Role: ReplicationRole.Primary })
+        if (First is { } target && rows.Data is { Node.Role: ReplicationRole.Primary })
         {
             scrape.Set("pico_archive_lsn", target.ArchivedLsn ?? 0);
             scrape.Set("pico_archive_lag_seconds", Math.Max(target.Exposure.TotalSeconds, marks.Exposure.TotalSeconds));
-            scrape.Set("pico_archive_gaps_total", target.Gaps);
+            scrape.Set("pico_archive_gaps_total", archivers.Sum(one => one.Gaps));
             scrape.Set("pico_archive_failures_total", target.Failures);
+            foreach (LogArchiver further in archivers.Skip(1))
+            {
+                scrape.Set("pico_repository_lag_seconds", further.Exposure.TotalSeconds, further.Root);
+            }
         }
     }
 
@@ -183,11 +195,11 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
         }
         else if (member.IsHome && rows.Data is { Node: { Role: ReplicationRole.Primary } node })
         {
-            long? archived = archiver?.ArchivedLsn;
+            long? archived = First?.ArchivedLsn;
             if (archived is null || archived < node.CommitLsn)
             {
                 DateTimeOffset now = here.Time.GetUtcNow();
-                TimeSpan exposure = archiver?.Exposure ?? TimeSpan.Zero;
+                TimeSpan exposure = First?.Exposure ?? TimeSpan.Zero;
                 spans.Add(new RecoverySpan("pending", archived + 1, node.CommitLsn, now - exposure, now, null, $"not archived yet, for {exposure.TotalSeconds:F1} s"));
             }
         }

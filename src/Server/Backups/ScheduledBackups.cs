@@ -1,4 +1,3 @@
-using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Picodata.Backup;
 using Picodata.Core;
@@ -29,7 +28,8 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
                 if (member.IsHome && sql.IsOpen && sql.Parameter("backup_schedule") is { } text)
                 {
                     BackupSlots? slots = BackupSlots.Parse(text.AsText);
-                    long keep = slots is null ? 0 : sql.Parameter("backup_keep")?.AsInt ?? 0;
+                    RetentionRule keep = slots is null ? new(0)
+                        : new(Count("backup_keep"), Count("backup_keep_days"), Count("backup_keep_weeks"), Count("backup_keep_months"));
                     isOneOfALine ??= Missing.Former.Count > 0;
                     await schedule.LookAsync(new BackupPolicy(slots, keep, slots is not null && sql.Parameter("backup_test_restore")?.AsBool != false) { WantsFirst = here.Config.ArchiveDir is not null && isOneOfALine == true }, cancel);
                 }
@@ -94,12 +94,11 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
             here.Audit, restores ? "restore_on_trial" : "backup_verify", InstanceAudit.Admin, [("backup", directory)], () => restores ? trial.RunAsync(directory, cancel) : trial.VerifyAsync(directory, null, cancel));
     }
 
-    Task IScheduledBackups.PruneAsync(long keep, CancellationToken cancel)
-    {
-        string count = keep.ToString(CultureInfo.InvariantCulture);
-        string[] arguments = ["backup", "prune", here.Config.BackupDir, "--keep", count, "--cluster", $"{member.Identity.ClusterUuid:D}", .. here.Config.ArchiveDir is { } archive ? (string[])["--archive", archive] : []];
-        return AuditedWork.RunAsync(here.Audit, "backup_prune", InstanceAudit.Admin, [("directory", here.Config.BackupDir), ("keep", count)], () => trial.RunToolAsync(arguments, cancel));
-    }
+    Task IScheduledBackups.PruneAsync(RetentionRule keep, CancellationToken cancel) =>
+        new Pruning(here, member, trial).RunAsync(here.Config.BackupDir, here.Config.ArchiveDir, keep, cancel);
+
+    private int Count(string parameter) =>
+        int.CreateSaturating(sql.Parameter(parameter)?.AsInt ?? throw new IOException("this instance is no longer primary"));
 
     void IScheduledBackups.Tell(AuditEvent what) => here.Audit.Tell(what);
 

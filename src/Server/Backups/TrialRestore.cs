@@ -1,14 +1,21 @@
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
 using Picodata.Backup;
+using Picodata.Core;
 
 namespace Picodata.Server;
 
 /// <summary>Restores a backup on trial, by a process of its own: what that needs of memory and processor it loses first.</summary>
 internal sealed class TrialRestore(InstanceContext here, Membership member, InstanceRows rows)
 {
+    /// <summary>A working archive gets a commit within this time.</summary>
+    private static readonly TimeSpan Shipping = TimeSpan.FromSeconds(2);
+
     /// <summary>The schedule and the page have the same directory for their trials.</summary>
     private readonly SemaphoreSlim turn = new(1, 1);
+
+    /// <summary>Returns the LSN up to which this instance has archived its log, or null.</summary>
+    public required Func<long?> ArchivedLsn { get; init; }
 
     public Task RunAsync(string directory, CancellationToken cancel) => InTurnAsync(() => RestoreAsync(directory, cancel), cancel);
 
@@ -67,7 +74,7 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
         try
         {
             long begun = here.Time.GetTimestamp();
-            await RunToolAsync(["restore", "--path", directory, "--instance-dir", trial], cancel);
+            await RestoreWithArchiveAsync(directory, trial, cancel);
             var proof = new BackupProof(here.Time.GetUtcNow(), Math.Round(here.Time.GetElapsedTime(begun).TotalSeconds, 1), member.Self.Name);
             proof.Write(here.Reachable, directory);
             here.Log.LogInformation("backup {Backup} passed a test restore in {Seconds} s, and all rows were compared", directory, proof.Seconds);
@@ -81,6 +88,58 @@ internal sealed class TrialRestore(InstanceContext here, Membership member, Inst
         finally
         {
             RemoveTrial(trial);
+        }
+    }
+
+    /// <summary>Replays the archive after the backup, as far as it reaches. A faulty archive does not count against the backup.</summary>
+    private async Task RestoreWithArchiveAsync(string directory, string trial, CancellationToken cancel)
+    {
+        string[] restore = ["restore", "--path", directory, "--instance-dir", trial];
+        if (here.Config.ArchiveDir is not { } archive || await ReplayTargetAsync(directory, cancel) is not { } lsn)
+        {
+            await RunToolAsync(restore, cancel);
+            return;
+        }
+
+        try
+        {
+            await RunToolAsync([.. restore, "--archive", archive, "--to-lsn", $"{lsn}"], cancel);
+            here.Log.LogInformation("the test restore of {Backup} has replayed the archive up to LSN {Lsn}", directory, lsn);
+        }
+        catch (IOException failed)
+        {
+            RemoveTrial(trial);
+            await RunToolAsync(restore, cancel);
+            here.Log.LogError("{Backup} can be restored, but the replay of the archive FAILED: {Reason}", directory, failed.Message);
+            here.Audit.Tell(new AuditEvent("archive_replay_failed", AuditSeverity.High, InstanceAudit.Admin, "a test of the archive FAILED")
+            {
+                Fields = [("backup", directory), ("error", failed.Message)],
+            });
+        }
+    }
+
+    /// <summary>Null if the archive has nothing after the backup, or if the backup is one that no log of this cluster continues.</summary>
+    private async Task<long?> ReplayTargetAsync(string directory, CancellationToken cancel)
+    {
+        long committed = rows.Data?.Node.CommitLsn ?? 0;
+        await here.UntilAsync(() => !(ArchivedLsn() < committed), Shipping, cancel);
+        long? archived = ArchivedLsn();
+        try
+        {
+            BackupManifest backup = BackupManifest.Read(here.Reachable, directory);
+            if (backup.ClusterUuid != member.Identity.ClusterUuid || backup.IsMerged || !(archived > backup.Lsn))
+            {
+                return null;
+            }
+
+            // The other replicasets archive at their own pace.
+            await Task.Delay(backup.Parts.Count > 0 ? Shipping : TimeSpan.Zero, here.Time, cancel);
+            return archived;
+        }
+        catch (InvalidDataException)
+        {
+            // The restore reports the damage.
+            return null;
         }
     }
 

@@ -19,7 +19,11 @@ internal static class BackupCommand
         command.Subcommands.Add(Verify());
         command.Subcommands.Add(Cat());
         command.Subcommands.Add(Delete());
-        command.Subcommands.Add(Prune());
+        command.Subcommands.Add(RetentionCommands.Prune());
+        command.Subcommands.Add(RetentionCommands.Pin(isPinned: true));
+        command.Subcommands.Add(RetentionCommands.Pin(isPinned: false));
+        command.Subcommands.Add(RepositoryCommands.Copy());
+        command.Subcommands.Add(RepositoryCommands.Repair());
         command.Subcommands.Add(BackupKeyCommand.Create());
         command.Subcommands.Add(ArchiveCommands.Window());
         command.Subcommands.Add(ArchiveCommands.Log());
@@ -80,60 +84,6 @@ internal static class BackupCommand
             return 0;
         });
         return command;
-    }
-
-    private static Command Prune()
-    {
-        var command = new Command("prune", "Delete old backups of one cluster, and the archived logs that only they need; first verifies the oldest backup that is kept");
-        var root = new Argument<string>("DIR") { Description = "The backup_dir: a directory, or s3://BUCKET/PREFIX" };
-        var keep = new Option<int>("--keep") { HelpName = "N", Required = true, Description = "Number of newest backups to keep; every point in time since the oldest of them can still be restored" };
-        var archive = new Option<string[]>("--archive") { HelpName = "DIR", Description = "The archive_dir; repeat it if instances have separate archives" };
-        keep.Validators.Add(result =>
-        {
-            if (result.GetValue(keep) < 1)
-            {
-                result.AddError("--keep must be at least 1: prune never deletes the last backup; use `picodata backup delete` for that");
-            }
-        });
-        command.Arguments.Add(root);
-        command.Options.Add(keep);
-        command.Options.Add(archive);
-        command.Options.Add(ClusterOption.One);
-        AuditOption.AddTo(command);
-        command.SetAction((parsed, cancel) =>
-        {
-            string shelf = BackupPath.Full(parsed.GetValue(root)!);
-            string[] archives = [.. (parsed.GetValue(archive) ?? []).Select(BackupPath.Full)];
-            (string, string)[] about = [("directory", shelf), ("keep", parsed.GetValue(keep).ToString(CultureInfo.InvariantCulture)), ("archive", string.Join(", ", archives))];
-            return AuditOption.RunAsync(parsed, "backup_prune", about, () =>
-            {
-                using var stop = new StopSignal(cancel);
-                Prune(BucketOptions.Files(parsed, stop.Token), shelf, parsed.GetValue(keep), archives, parsed.GetValue(ClusterOption.One), stop.Token);
-                return Task.FromResult(0);
-            });
-        });
-        return command;
-    }
-
-    private static void Prune(IFileSystem files, string shelf, int keep, string[] archives, string? said, CancellationToken cancel)
-    {
-        if (!files.DirectoryExists(shelf))
-        {
-            throw new BackupException(BackupSource.WhyNothing(files, shelf));
-        }
-
-        var clusters = ShelfClusters.Read(files, shelf, archives);
-        if (clusters.All.Count == 0)
-        {
-            return;
-        }
-
-        BackedCluster own = clusters.Choose(new ClusterWish(said));
-        new ArchiveRetention(files, path => Console.Out.WriteLine($"removed {path}"), cancel).Run(shelf, keep, archives, own.Uuid);
-        foreach (BackedCluster former in clusters.LineOf(own).Skip(1).Where(former => former.Backups.Count > 0))
-        {
-            Console.Out.WriteLine($"kept {former.Backups.Count} of cluster {former.Uuid:D}, from which this cluster was created: prune them with --cluster {former.Uuid:D}, or delete them");
-        }
     }
 
     private static Command Make()
@@ -219,9 +169,10 @@ internal static class BackupCommand
 
             Guid? cluster = parsed.GetValue(ClusterOption.One) is { } said ? ShelfClusters.Read(files, shelf, []).Choose(new ClusterWish(said)).Uuid : null;
             bool areSeveral = all.Select(backup => backup.Manifest?.ClusterUuid).Distinct().Count(uuid => uuid is not null) > 1;
+            HashSet<string> pinned = BackupPin.In(files, shelf);
             foreach (ShelvedBackup backup in all.Where(backup => cluster is null || backup.Manifest?.ClusterUuid == cluster))
             {
-                Console.Out.WriteLine(backup.Manifest is { } manifest ? Line(manifest, areSeveral) : $"{backup.Name}  {backup.Problem}");
+                Console.Out.WriteLine(backup.Manifest is { } manifest ? Line(manifest, areSeveral) + (pinned.Contains(backup.Name) ? ", pinned" : "") : $"{backup.Name}  {backup.Problem}");
             }
 
             return 0;

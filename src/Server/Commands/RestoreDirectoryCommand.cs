@@ -33,7 +33,7 @@ internal static class RestoreDirectoryCommand
         }
 
         string[] archives = [.. (parsed.GetValue(Archive) ?? []).Select(BackupPath.Full)];
-        IFileSystem files = BucketOptions.Files(parsed, stop.Token);
+        IFileSystem files = RepositoryCommands.FilesFor(parsed, parsed.GetValue(Source), stop.Token);
         RestoreWish wish = ReadWish(parsed, archives, config);
         CheckOptions(parsed, files, wish);
 

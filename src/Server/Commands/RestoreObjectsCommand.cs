@@ -13,7 +13,7 @@ namespace Picodata.Server;
 /// </summary>
 internal sealed class RestoreObjectsCommand(ParseResult parsed, PeerReach reach, RecoveryProgress progress, CancellationToken stop)
 {
-    private readonly IFileSystem files = BucketOptions.Files(parsed, stop);
+    private readonly IFileSystem files = RepositoryCommands.FilesFor(parsed, parsed.GetValue(Source), stop);
     private readonly BackupKeys keys = BackupKeyOptions.Read(parsed);
     private readonly string path = BackupPath.Full(parsed.GetValue(Source)!);
     private readonly string[] archives = [.. (parsed.GetValue(Archive) ?? []).Select(BackupPath.Full)];

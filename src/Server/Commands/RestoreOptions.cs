@@ -153,7 +153,8 @@ internal static class RestoreOptions
     public static readonly Option[] OfObjects = [Table, Schema, DatabaseName, As, Undrop];
 
     /// <summary>In the order of the help text.</summary>
-    public static readonly Option[] All = [Source, .. OfDirectories, Archive, .. OfMoments, Less, Plan, .. OfObjects, Rows];
+    public static readonly Option[] All =
+        [Source, RepositoryCommands.Also, .. OfDirectories, Archive, .. OfMoments, Less, Plan, .. OfObjects, Rows];
 
     /// <summary>The first of these options that the command line has; null when it has none.</summary>
     public static Option? FirstGiven(ParseResult parsed, Option[] options) =>

@@ -19,7 +19,7 @@ internal static class RestoreRowsCommand
         using var stop = new StopSignal(cancel);
         using var progress = new RecoveryProgress(Console.Error, !Console.IsErrorRedirected);
         using PgClient cluster = await ClusterSession.OpenAsync(peer.Reach(parsed), stop.Token);
-        IFileSystem files = BucketOptions.Files(parsed, stop.Token);
+        IFileSystem files = RepositoryCommands.FilesFor(parsed, parsed.GetValue(RestoreOptions.Source), stop.Token);
         string backup = BackupPath.Full(parsed.GetValue(RestoreOptions.Source)!);
         BackupSource.Require(files, backup);
         try

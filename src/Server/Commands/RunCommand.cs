@@ -72,6 +72,7 @@ internal static class RunCommand
     public static string HelpName(ConfigKind kind) => kind switch
     {
         ConfigKind.Address => "HOST:PORT",
+        ConfigKind.TextList => "PLACE,...",
         ConfigKind.AddressList => "HOST:PORT,...",
         ConfigKind.Byte or ConfigKind.Unsigned => "N",
         ConfigKind.FailureDomain => "KEY=VALUE,...",

@@ -68,7 +68,7 @@ internal static class ScrubCommand
     {
         (string Label, string? Text)[] facts =
         [
-            ("DAMAGED:", result.Damage), ("NOT CHECKED:", result.Failure), ("repaired at", result.LastRepair),
+            ("DAMAGED:", result.Damage), ("FAILED:", result.Failure), ("repaired at", result.LastRepair),
             ("last found whole at", result.WholeAt is { } at ? $"{at:u}" : null),
         ];
         return facts.Where(fact => fact.Text is not null).Select(fact => $"{result.Subject,-8}  {fact.Label} {fact.Text}");

@@ -54,7 +54,7 @@ internal static class SettleCommand
         var command = new Command(
             "settle", "Resolve a lost replicaset: end its transactions, and fill its buckets from a backup or give up their rows");
         command.Arguments.Add(Replicaset);
-        foreach (Option option in new Option[] { Backup, Archive, Less, GiveUp, Rollback, Plan, Execute })
+        foreach (Option option in new Option[] { Backup, RepositoryCommands.Also, Archive, Less, GiveUp, Rollback, Plan, Execute })
         {
             command.Options.Add(option);
         }
@@ -102,7 +102,7 @@ internal static class SettleCommand
     /// <summary>Only backups of the cluster that had the replicaset will do.</summary>
     private static LostPart Open(ParseResult parsed, SettleState state, RecoveryProgress progress, CancellationToken cancel)
     {
-        IFileSystem files = BucketOptions.Files(parsed, cancel);
+        IFileSystem files = RepositoryCommands.FilesFor(parsed, parsed.GetValue(Backup), cancel);
         string path = BackupPath.Full(parsed.GetValue(Backup)!);
         string[] archives = [.. (parsed.GetValue(Archive) ?? []).Select(BackupPath.Full)];
         Guid[] known = BackupSource.KindOf(files, path) switch

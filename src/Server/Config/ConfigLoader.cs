@@ -227,7 +227,8 @@ internal sealed class ConfigLoader
     {
         YamlScalarNode { Style: ScalarStyle.Plain } when IsNull(node) => null,
         YamlScalarNode scalar => scalar.Value,
-        YamlSequenceNode list when list.Children.Count < 2 || parameter.Kind is ConfigKind.AddressList or ConfigKind.FailureDomain =>
+        YamlSequenceNode list when list.Children.Count < 2 || parameter.Kind is ConfigKind.AddressList or ConfigKind.TextList
+            or ConfigKind.FailureDomain =>
             string.Join(',', list.Children.Select(child => child.ToString())),
         YamlMappingNode mapping when parameter.Kind == ConfigKind.FailureDomain =>
             string.Join(',', mapping.Children.Select(child => $"{child.Key}={child.Value}")),

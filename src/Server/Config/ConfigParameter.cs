@@ -1,7 +1,7 @@
 namespace Picodata.Server;
 
 /// <summary>How the text of a parameter is read and checked.</summary>
-internal enum ConfigKind { Text, Path, Address, AddressList, Size, Byte, Unsigned, Number, Bool, FailureDomain, LogLevel, LogFormat, ReplicationMode, WalMode }
+internal enum ConfigKind { Text, Path, Address, AddressList, TextList, Size, Byte, Unsigned, Number, Bool, FailureDomain, LogLevel, LogFormat, ReplicationMode, WalMode }
 
 /// <summary>Where a value came from, weakest first, as Picodata has it.</summary>
 internal enum ConfigSource { Default, Inherited, ConfigFile, EnvironmentItems, Environment, Flag, FlagItems }
@@ -67,6 +67,11 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
         new("instance.backup_dir", ConfigKind.Path, null)
         {
             Flags = ["--backup-dir"], Environment = ["PICODATA_BACKUP_DIR"], Help = "Where backups are stored: a directory, or s3://BUCKET/PREFIX (default: backup in the working directory)",
+        },
+        new(BackupRepository.Parameter, ConfigKind.TextList, null)
+        {
+            Flags = ["--backup-repositories"], Environment = ["PICODATA_BACKUP_REPOSITORIES"],
+            Help = "Further places for backups and the archive, each with its retention, such as /mnt/second?keep=7&months=12",
         },
         new("instance.archive_dir", ConfigKind.Path, null)
         {

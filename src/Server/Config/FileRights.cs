@@ -55,7 +55,7 @@ internal static class FileRights
 
         mended += Directory.EnumerateFiles(directory).Count(file => Narrow(file, refused)) + Folders.Sum(folder => NarrowAll(Path.Combine(directory, folder), refused));
         Tell(mended, directory, log);
-        foreach (string elsewhere in new[] { config.BackupDir, config.ArchiveDir }.OfType<string>().Where(place => Path.IsPathRooted(place) && !place.StartsWith(directory + "/", StringComparison.Ordinal)))
+        foreach (string elsewhere in config.BackupPlaces.Where(place => Path.IsPathRooted(place) && !place.StartsWith(directory + "/", StringComparison.Ordinal)))
         {
             // an archive may hold very many files on a slow disk: the start does not wait
             _ = Task.Run(() => Tell(Below(elsewhere).Sum(path => NarrowAll(path, refused)), elsewhere, log));

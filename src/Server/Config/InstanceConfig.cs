@@ -84,6 +84,16 @@ internal sealed class InstanceConfig
     /// <summary>A directory, or an address in an object storage; null: the log is not archived.</summary>
     public string? ArchiveDir => Text("instance.archive_dir") is { Length: > 0 } directory ? BackupPath.Full(directory) : null;
 
+    public IReadOnlyList<BackupRepository> Repositories =>
+        BackupRepository.ParseAll(Text(BackupRepository.Parameter) ?? "", new[] { BackupDir, ArchiveDir }.OfType<string>());
+
+    /// <summary><see cref="BackupDir"/>, and then the directory of backups in each further repository.</summary>
+    public string[] BackupDirs => [Path.TrimEndingDirectorySeparator(BackupDir), .. Repositories.Select(one => one.BackupDir)];
+
+    /// <summary>All directories and addresses with backups or archives.</summary>
+    public IEnumerable<string> BackupPlaces =>
+        BackupDirs.Append(ArchiveDir).Concat(Repositories.Select(one => one.ArchiveDir)).OfType<string>();
+
     public BucketSettings Buckets => BucketSettings.From(Text);
 
     /// <summary>The same for a process of this program.</summary>
@@ -296,7 +306,7 @@ internal sealed class InstanceConfig
             }
         }
 
-        _ = (IprotoTls, HttpTls, BackupDir, ArchiveDir, Buckets, TracesEndpoint, TraceRatio, IntegrityInterval, Ldap);
+        _ = (IprotoTls, HttpTls, Repositories, Buckets, TracesEndpoint, TraceRatio, IntegrityInterval, Ldap);
         CheckListeners();
     }
 

@@ -54,6 +54,11 @@ internal sealed class InstanceContext
     /// <summary>Completes with the reason when the process must end: expelled, or superseded.</summary>
     public Task<string> MustEnd => end.Task;
 
+    /// <summary>As <see cref="Reachable"/>, for background work.</summary>
+    /// <param name="bytesPerSecond">0: no limit.</param>
+    public IFileSystem ReachableAt(long bytesPerSecond, CancellationToken cancel) =>
+        new RateLimitedFiles(Config.Buckets.Files(cancel), new ByteRate(bytesPerSecond, Time, cancel));
+
     /// <summary>The instance cannot go on. Only the first reason counts.</summary>
     public void End(string reason) => end.TrySetResult(reason);
 

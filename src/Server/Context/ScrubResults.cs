@@ -4,7 +4,7 @@ using Picodata.Core;
 namespace Picodata.Server;
 
 /// <summary>What an instance last found when it scrubbed one subject.</summary>
-/// <param name="Subject"><c>files</c>, <c>replicas</c>, <c>backups</c> or <c>archive</c>.</param>
+/// <param name="Subject"><c>files</c>, <c>replicas</c>, <c>backups</c>, <c>archive</c> or <c>copies</c>.</param>
 /// <param name="WholeAt">When the subject was last found whole.</param>
 /// <param name="Damage">Damage that is not repaired.</param>
 /// <param name="Failure">Why the last check could not be completed.</param>
@@ -12,7 +12,7 @@ namespace Picodata.Server;
 internal sealed record ScrubResult(
     string Subject, DateTimeOffset? WholeAt = null, string? Damage = null, string? Failure = null, string? LastRepair = null)
 {
-    public const string Files = "files", Replicas = "replicas", Backups = "backups", Archive = "archive";
+    public const string Files = "files", Replicas = "replicas", Backups = "backups", Archive = "archive", Copies = "copies";
 }
 
 /// <summary>Keeps the results of scrubbing for monitoring, and writes damage and repairs to the logs. Thread-safe.</summary>

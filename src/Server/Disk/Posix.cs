@@ -172,10 +172,12 @@ internal static partial class Posix
 
     public static IOException Error(string call, string path, int errno)
     {
+        const int DeviceError = 5;
         string message = $"{call} {path}: {Marshal.GetPInvokeErrorMessage(errno)}";
         return errno switch
         {
             NoSpace or QuotaExceeded => new DiskFullException(message),
+            DeviceError when call == "pread" => new BadSectorException(message),
             NoEntry => new FileNotFoundException(message, path),
             _ => new IOException(message, errno),
         };

@@ -205,7 +205,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         Begin("shredding", cancel => shredding.FollowAsync(() => sessions.HasRows ? sql.Parameter("shredding")?.AsBool : null, cancel));
         Begin("points in time", backups.Marks.WatchAsync);
         backups.Archive.Begin();
-        var scrubbing = new InstanceScrubbing(here, member, rows, sql, backups.Archive);
+        var scrubbing = new InstanceScrubbing(here, member, rows, sql, backups);
         scrubbing.Serve();
         Begin("scrubbing", scrubbing.RunAsync);
     }

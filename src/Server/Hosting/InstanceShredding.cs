@@ -20,7 +20,7 @@ internal sealed class InstanceShredding(InstanceContext here)
     private string Directory => here.Config.InstanceDir;
 
     private IEnumerable<string> OtherDirectories =>
-        new[] { here.Config.BackupDir, here.Config.ArchiveDir }.OfType<string>().Where(place => !BackupPath.IsInBucket(place));
+        here.Config.BackupPlaces.Where(place => !BackupPath.IsInBucket(place));
 
     /// <summary>Call it before recovery, which removes unfinished files.</summary>
     public void Begin()

@@ -154,7 +154,8 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     {
         try
         {
-            new PartWriter(here.Config.Buckets.Files(cancel), database, image, order, send).Write(here.Chance.NextUuid, cancel);
+            IFileSystem files = here.ReachableAt(sql.Parameter("backup_rate")?.AsInt ?? 0, cancel);
+            new PartWriter(files, database, image, order, send).Write(here.Chance.NextUuid, cancel);
         }
         catch (Exception failed) when (failed is IOException or UnauthorizedAccessException)
         {

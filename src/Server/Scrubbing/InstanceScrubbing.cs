@@ -20,25 +20,29 @@ internal sealed class InstanceScrubbing
 
     private const string OwnProcedure = ".proc_scrub";
 
-    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1), CopyEvery = TimeSpan.FromHours(1);
 
     private readonly InstanceContext here;
     private readonly Membership member;
     private readonly ReplicasCheck replicas;
     private readonly ScrubJob[] jobs;
 
-    public InstanceScrubbing(InstanceContext here, Membership member, InstanceRows rows, SqlInRole sql, LogArchive archive)
+    public InstanceScrubbing(InstanceContext here, Membership member, InstanceRows rows, SqlInRole sql, InstanceBackups backups)
     {
         (this.here, this.member, replicas) = (here, member, new ReplicasCheck(here, member, rows));
         long Rate() => sql.Parameter("scrub_rate")?.AsInt ?? throw new IOException("the instance has not opened its rows");
         ScrubJob Job(IScrubCheck check, string interval) =>
             new(check, () => TimeSpan.FromSeconds(sql.Parameter(interval)?.AsInt ?? 0), here.Scrubs, here.Time);
+        var copies = new ScrubJob(
+            new CopiesCheck(here, member, sql, new Pruning(here, member, backups.Trial)), () => CopyEvery, here.Scrubs, here.Time);
+        backups.Made += copies.Request;
         jobs =
         [
             Job(new OwnFilesCheck(here, rows, Rate), "scrub_interval"),
             Job(replicas, "scrub_interval"),
             Job(new BackupsCheck(here, member, sql, Rate), "backup_scrub_interval"),
-            Job(new ArchiveCheck(here, member, archive, Rate), "backup_scrub_interval"),
+            Job(new ArchiveCheck(here, member, backups.Archive, Rate), "backup_scrub_interval"),
+            copies,
         ];
     }
 

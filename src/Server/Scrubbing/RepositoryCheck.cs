@@ -17,8 +17,12 @@ internal abstract class RepositoryCheck(InstanceContext here, Membership member,
 
     public abstract bool Applies { get; }
 
-    /// <summary>The directory that is checked, and the UUID that names the stored result in it.</summary>
-    protected abstract (string Root, Guid Owner) Place { get; }
+    protected InstanceContext Here => here;
+
+    protected Membership Member => member;
+
+    /// <summary>The directories that are checked, and the UUID that names the stored result in the first.</summary>
+    protected abstract (string[] Roots, Guid Owner) Place { get; }
 
     /// <summary>A mounted disk may hang. A stop then leaves the thread behind.</summary>
     public async Task<DateTimeOffset?> RunAsync(DateTimeOffset recentEnough, CancellationToken cancel) => await Task.Factory
@@ -42,9 +46,9 @@ internal abstract class RepositoryCheck(InstanceContext here, Membership member,
 
     private DateTimeOffset? Run(DateTimeOffset recentEnough, CancellationToken cancel)
     {
-        var files = new RateLimitedFiles(here.Config.Buckets.Files(cancel), new ByteRate(rate(), here.Time, cancel));
-        string stored = Path.Combine(Place.Root, $"{Place.Owner:D}");
-        if (!files.DirectoryExists(Place.Root))
+        IFileSystem files = here.ReachableAt(rate(), cancel);
+        string stored = Path.Combine(Place.Roots[0], $"{Place.Owner:D}");
+        if (!Place.Roots.Any(files.DirectoryExists))
         {
             here.Scrubs.Forget(Subject);
             return null;
@@ -75,39 +79,4 @@ internal abstract class RepositoryCheck(InstanceContext here, Membership member,
 
         return proof.At;
     }
-}
-
-/// <summary>The home's primary scrubs the cluster's backups. No incremental backup continues one that it finds damaged.</summary>
-internal sealed class BackupsCheck(InstanceContext here, Membership member, SqlInRole sql, Func<long> rate)
-    : RepositoryCheck(here, member, rate)
-{
-    private readonly Membership member = member;
-    private readonly string root = here.Config.BackupDir;
-
-    public override string Subject => ScrubResult.Backups;
-
-    public override bool Applies => member.IsHome && sql.IsOpen;
-
-    protected override (string Root, Guid Owner) Place => (root, member.Identity.ClusterUuid);
-
-    protected override List<string> FindDamage(IFileSystem files, BackupProof proof, CancellationToken cancel)
-    {
-        List<(string Directory, string Damage)> damaged = new ShelfScrub(files, cancel).FindDamage(Place.Root, Place.Owner);
-        damaged.ForEach(backup => Store(proof with { Damage = backup.Damage }, backup.Directory, BackupProof.Verified));
-        return damaged.ConvertAll(backup => $"{backup.Directory}: {backup.Damage}");
-    }
-}
-
-/// <summary>Each primary scrubs the archive of its own replicaset.</summary>
-internal sealed class ArchiveCheck(InstanceContext here, Membership member, LogArchive archive, Func<long> rate)
-    : RepositoryCheck(here, member, rate)
-{
-    public override string Subject => ScrubResult.Archive;
-
-    public override bool Applies => archive.Written is not null;
-
-    protected override (string Root, Guid Owner) Place => archive.Written ?? throw new IOException("this instance is no longer primary");
-
-    protected override List<string> FindDamage(IFileSystem files, BackupProof proof, CancellationToken cancel) =>
-        new ArchiveScrub(files).FindDamage(Path.Combine(Place.Root, $"{Place.Owner:D}"));
 }

@@ -320,7 +320,7 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
         await Backups.ShipAsync();
         var removed = new List<string>();
 
-        new ArchiveRetention(Backups.Disk, removed.Add, Never).Run(BankBackups.Shelf, 1, [BankBackups.Archive]);
+        new ArchiveRetention(Backups.Disk, removed.Add, Never).Run(BankBackups.Shelf, new(1), [BankBackups.Archive]);
 
         Assert.Contains(removed, path => path.Contains($"{bank.Places["west"].Database.ReplicasetUuid:D}/", StringComparison.Ordinal));
         Assert.Equal(RowsNow(), RowsAt(Backups.Search().Find(RecoveryTarget.Newest).RequireAll("")));

@@ -172,6 +172,14 @@ tests:
       - {eval_time: 9m, expr: ALERTS, exp_samples: []}
       - {eval_time: 25m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="PicodataBackupDirectoryUnreadable"}', value: 1}]}
 
+  - name: PicodataRepositoryBehind
+    interval: 1m
+    input_series:
+      - {series: 'pico_repository_lag_seconds{instance="i1",job="picodata",archive="/mnt/second/archive"}', values: '1x9 700x80'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 10m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="PicodataRepositoryBehind"}', value: 1}]}
+
   - name: PicodataDamage
     interval: 1m
     input_series:

@@ -56,7 +56,7 @@ public sealed class BucketArchiveTests(ITestOutputHelper output)
 
         history.BackUp();
         int before = Logs;
-        new ArchiveRetention(history.Through!, _ => { }, CancellationToken.None).Run(ArchivedHistory.Shelf, 1, [Root]);
+        new ArchiveRetention(history.Through!, _ => { }, CancellationToken.None).Run(ArchivedHistory.Shelf, new(1), [Root]);
         Assert.InRange(Logs, 1, before - 1);
         history.Reign();
         history.Put((1, 1));
@@ -122,7 +122,7 @@ public sealed class BucketArchiveTests(ITestOutputHelper output)
         history.BackUp();
         history.Reign();
         Write(history, call + 2);
-        new ArchiveRetention(history.Through!, _ => { }, CancellationToken.None).Run(ArchivedHistory.Shelf, 1, [Root]);
+        new ArchiveRetention(history.Through!, _ => { }, CancellationToken.None).Run(ArchivedHistory.Shelf, new(1), [Root]);
         Assert.True(bucket.Uploads.Count <= 1, $"{when}: parts of {string.Join(", ", bucket.Uploads)} are left");
         await history.CheckAsync(RecoveryTarget.Newest, history.Moments[^1]);
         return (isStruck, failure is not null);

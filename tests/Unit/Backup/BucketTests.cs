@@ -36,7 +36,7 @@ public sealed class BucketTests(ITestOutputHelper output)
         IFileSystem files = history.Through!;
         Assert.Equal([old, full, last], BackupShelf.List(files, Place).Select(backup => backup.Name));
         Assert.Contains(last, Assert.Throws<BackupException>(() => BackupShelf.Delete(files, $"{Place}/{full}")).Message, StringComparison.Ordinal);
-        new ArchiveRetention(files, _ => { }, CancellationToken.None).Run(Place, 1, []);
+        new ArchiveRetention(files, _ => { }, CancellationToken.None).Run(Place, new(1), []);
         Assert.Equal([full, last], BackupShelf.List(files, Place).Select(backup => backup.Name));
         new BackupProof(default, 1, "i").Write(files, $"{Place}/{last}");
         Assert.NotNull(BackupProof.Read(files, $"{Place}/{last}"));

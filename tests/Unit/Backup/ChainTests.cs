@@ -134,7 +134,7 @@ public sealed class ChainTests
         history.Create();
         BackupManifest old = history.BackUp(), older = history.Continue(), full = history.BackUp(), middle = history.Continue(), last = history.Continue();
         Assert.Contains($"{middle.Name}, {last.Name}", Assert.Throws<BackupException>(() => Delete(full)).Message, StringComparison.Ordinal);
-        new ArchiveRetention(history.Disk, _ => { }, CancellationToken.None).Run(ArchivedHistory.Shelf, 1, []);
+        new ArchiveRetention(history.Disk, _ => { }, CancellationToken.None).Run(ArchivedHistory.Shelf, new(1), []);
         Assert.Equal([full.Name, middle.Name, last.Name], BackupShelf.List(history.Disk, ArchivedHistory.Shelf).Select(backup => backup.Name));
         Assert.Empty(history.Verify(last.Name).Damage);
         Delete(last);

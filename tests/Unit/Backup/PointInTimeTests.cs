@@ -301,11 +301,11 @@ public sealed class PointInTimeTests
         string oldest = Path.Combine(ArchivedHistory.Shelf, backups[2].Name, backups[2].Files[0].Name);
         byte[] whole = history.Disk.Fetch(oldest);
         history.Disk.Place(oldest, whole[..^30]);
-        Assert.Throws<BackupException>(() => retention.Run(ArchivedHistory.Shelf, 2, [history.Archive]));
+        Assert.Throws<BackupException>(() => retention.Run(ArchivedHistory.Shelf, new(2), [history.Archive]));
         Assert.Equal(4, BackupShelf.List(history.Disk, ArchivedHistory.Shelf).Count);
         history.Disk.Place(oldest, whole);
         int logs = ArchiveIndex.Read(history.Disk, [history.Archive], ArchivedHistory.Cluster).Logs.Count;
-        retention.Run(ArchivedHistory.Shelf, 2, [history.Archive]);
+        retention.Run(ArchivedHistory.Shelf, new(2), [history.Archive]);
         Assert.Equal(backups[2..].Select(backup => backup.Name), BackupShelf.List(history.Disk, ArchivedHistory.Shelf).Select(backup => backup.Name));
         Assert.InRange(ArchiveIndex.Read(history.Disk, [history.Archive], ArchivedHistory.Cluster).Logs.Count, 2, logs - 4);
         foreach (Moment moment in history.Moments.Where(moment => moment.LastLsn >= backups[2].Lsn))
@@ -313,7 +313,7 @@ public sealed class PointInTimeTests
         history.Reign();
         Fill(history, 1);
         history.Ship();
-        retention.Run(ArchivedHistory.Shelf, 1, [history.Archive]);
+        retention.Run(ArchivedHistory.Shelf, new(1), [history.Archive]);
         await history.CheckAsync(RecoveryTarget.Newest, history.Moments[^1]);
     }
 

@@ -56,11 +56,11 @@ public sealed class SharedShelfTests
         }
         string[] before = [.. FilesOf(bank)];
         var retention = new ArchiveRetention(bank.Disk, static _ => { }, Never);
-        Assert.Contains("several clusters", Assert.Throws<BackupException>(() => retention.Run(ArchivedHistory.Shelf, 1, [bank.Archive])).Message, StringComparison.Ordinal);
-        retention.Run(ArchivedHistory.Shelf, 1, [bank.Archive], Other);
+        Assert.Contains("several clusters", Assert.Throws<BackupException>(() => retention.Run(ArchivedHistory.Shelf, new(1), [bank.Archive])).Message, StringComparison.Ordinal);
+        retention.Run(ArchivedHistory.Shelf, new(1), [bank.Archive], Other);
         Assert.Equal(before, FilesOf(bank));
         Assert.Single(BackupShelf.List(bank.Disk, ArchivedHistory.Shelf), backup => backup.Manifest!.ClusterUuid == Other);
-        retention.Run(ArchivedHistory.Shelf, 1, [bank.Archive], Third);
+        retention.Run(ArchivedHistory.Shelf, new(1), [bank.Archive], Third);
         Assert.Equal(before, FilesOf(bank));
     }
 
@@ -116,7 +116,7 @@ public sealed class SharedShelfTests
 
         // the backup that leads there stays, though its own cluster has newer ones
         history.BackUp();
-        new ArchiveRetention(next.Disk, static _ => { }, Never).Run(ArchivedHistory.Shelf, 1, [next.Archive], ArchivedHistory.Cluster);
+        new ArchiveRetention(next.Disk, static _ => { }, Never).Run(ArchivedHistory.Shelf, new(1), [next.Archive], ArchivedHistory.Cluster);
         Assert.Equal(next.Moments[^1].Rows, await RowsAsync(next, new ClusterWish($"{Other}")));
     }
 

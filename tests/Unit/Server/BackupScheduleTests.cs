@@ -76,8 +76,8 @@ public sealed class BackupScheduleTests : IScheduledBackups
     public async Task Without_a_schedule_there_is_one_backup_where_the_archive_needs_it()
     {
         BackupSchedule schedule = Begin();
-        Assert.Empty(await PassAsync(schedule, TimeSpan.FromHours(25), new BackupPolicy(null, 0, true)));
-        Assert.Equal(["make 02 01:00", "prove"], await PassAsync(schedule, TimeSpan.FromHours(50), new BackupPolicy(null, 0, false) { WantsFirst = true }));
+        Assert.Empty(await PassAsync(schedule, TimeSpan.FromHours(25), new BackupPolicy(null, new(0), true)));
+        Assert.Equal(["make 02 01:00", "prove"], await PassAsync(schedule, TimeSpan.FromHours(50), new BackupPolicy(null, new(0), false) { WantsFirst = true }));
     }
 
     [Theory]
@@ -128,9 +128,9 @@ public sealed class BackupScheduleTests : IScheduledBackups
         return cannotBeProved ? throw new IOException("a row is missing") : Task.CompletedTask;
     }
 
-    Task IScheduledBackups.PruneAsync(long keep, CancellationToken cancel)
+    Task IScheduledBackups.PruneAsync(Picodata.Backup.RetentionRule keep, CancellationToken cancel)
     {
-        done.Add($"prune {keep}");
+        done.Add($"prune {keep.Count}");
         return Task.CompletedTask;
     }
 
@@ -142,7 +142,7 @@ public sealed class BackupScheduleTests : IScheduledBackups
     private async Task<string[]> PassAsync(BackupSchedule schedule, TimeSpan span, BackupPolicy? policy = null)
     {
         done.Clear();
-        policy = policy ?? new BackupPolicy(BackupSlots.Parse("0 2 * * *"), 7, true);
+        policy = policy ?? new BackupPolicy(BackupSlots.Parse("0 2 * * *"), new(7), true);
         for (DateTimeOffset end = time.GetUtcNow() + span; time.GetUtcNow() < end; time.Advance(TimeSpan.FromMinutes(1)))
         {
             await schedule.LookAsync(policy, CancellationToken.None);

@@ -91,7 +91,7 @@ export const english = {
   memory: 'Memory',
   rows: 'Rows',
   disk: 'Disk',
-  scrubbed: { files: 'Check of files', replicas: 'Check of replicas', backups: 'Check of backups', archive: 'Check of the archive' },
+  scrubbed: { files: 'Check of files', replicas: 'Check of replicas', backups: 'Check of backups', archive: 'Check of the archive', copies: 'Copies of backups' },
   wholeAt: /** @type {Of} */ (time => `whole at ${time}`),
   scrubDamaged: 'damaged',
   notScrubbed: 'not completed yet',

@@ -89,7 +89,7 @@ export const russian = {
   memory: 'Память',
   rows: 'Строки',
   disk: 'Диск',
-  scrubbed: { files: 'Проверка файлов', replicas: 'Проверка реплик', backups: 'Проверка резервных копий', archive: 'Проверка архива' },
+  scrubbed: { files: 'Проверка файлов', replicas: 'Проверка реплик', backups: 'Проверка резервных копий', archive: 'Проверка архива', copies: 'Копии в других хранилищах' },
   wholeAt: time => `без повреждений на ${time}`,
   scrubDamaged: 'есть повреждения',
   notScrubbed: 'ещё не завершена',

@@ -21,7 +21,7 @@
  * @property {{ rows: number, seconds: number, isConnected: boolean } | null} lag
  * @property {{ memoryUsed: number, memoryLimit: number, rows: number, diskUsed: number | null, diskFree: number | null } | null} figures
  * @property {string | null} trouble
- * @property {{ subject: 'files' | 'replicas' | 'backups' | 'archive', wholeAt: string | null, isDamaged: boolean }[]} scrubs
+ * @property {{ subject: 'files' | 'replicas' | 'backups' | 'archive' | 'copies', wholeAt: string | null, isDamaged: boolean }[]} scrubs
  * @property {string} binaryAddress
  * @property {string} pgAddress
  * @property {string} httpAddress

@@ -107,7 +107,12 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("iproto_net_msg_max", SystemParameterType.Unsigned, "768") { IsOfTier = true, Min = 2, Max = int.MaxValue, WithoutEffect = "the iproto port serves the instances of the cluster only" },
         new("backup_schedule", SystemParameterType.Text, "") { Help = "Backup schedule in cron format, in UTC; empty: no scheduled backups" },
         new("backup_full_every", SystemParameterType.Unsigned, "1") { Min = 1, Help = "Every n-th scheduled backup is full, the others are incremental" },
-        new("backup_keep", SystemParameterType.Unsigned, "0") { Help = "Number of backups that the schedule keeps; 0: all" },
+        new("backup_keep", SystemParameterType.Unsigned, "0") { Help = "Number of backups that the schedule keeps; 0: all, unless an age is set" },
+        new("backup_keep_days", SystemParameterType.Unsigned, "0") { Help = "The schedule keeps every point in time of this many days" },
+        new("backup_keep_weeks", SystemParameterType.Unsigned, "0") { Help = "The schedule keeps the first backup of this many weeks" },
+        new("backup_keep_months", SystemParameterType.Unsigned, "0") { Help = "The schedule keeps the first backup of this many months" },
+        new("backup_parity", SystemParameterType.Bool, "false") { Help = "Backups get about 6 % of parity, which repairs bad sectors" },
+        new("backup_rate", SystemParameterType.Unsigned, "0") { Help = "Bytes a second for making and copying backups; 0: no limit" },
         new("backup_include_program", SystemParameterType.Bool, "false") { Help = "Scheduled backups and instance directories include a copy of the program" },
         new("backup_test_restore", SystemParameterType.Bool, "true") { Help = "Check each scheduled backup with a test restore" },
         new("backup_scrub_interval", SystemParameterType.Unsigned, "604800")

@@ -5,7 +5,7 @@ namespace Picodata.Sql;
 /// <summary>
 /// PostgreSQL's attributes of a user or role that <c>_pico_user</c> has no column for. Kept in <c>_schema</c> as <c>["sql:user:&lt;id&gt;", map]</c>, where there
 /// is anything to say: <c>until</c>, <c>connections</c>, <c>bypassrls</c>, <c>noinherit</c>, <c>replication</c>, <c>settings</c> {name: value}.
-/// Two more fields may follow the map: when the password expires, and the last verifiers. They have no column, so no query shows them.
+/// Two more fields may follow the map: when the password expires, and the last verifiers. No column shows them.
 /// </summary>
 internal sealed record RoleAttributes
 {
@@ -45,7 +45,8 @@ internal sealed record RoleAttributes
 
     public ReadOnlyMemory<byte> ToRow(uint userId)
     {
-        RowBuilder row = new RowBuilder(HasPasswordAging ? 4 : 2).Text(Key(userId)).Map(6).Text("replication").Bool(Replicates).Text("until");
+        RowBuilder row = new RowBuilder(HasPasswordAging ? 4 : 2).Text(Key(userId)).Map(6)
+            .Text("replication").Bool(Replicates).Text("until");
         _ = ValidUntil is { } end ? row.Number(end) : row.Nil();
         row.Text("connections").Number(ConnectionLimit).Text("bypassrls").Bool(BypassesPolicies).Text("noinherit").Bool(!Inherits).Text("settings").Map(Settings.Count);
         foreach ((string name, string value) in Settings)

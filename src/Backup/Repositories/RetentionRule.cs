@@ -1,0 +1,45 @@
+namespace Picodata.Backup;
+
+/// <summary>Which backups of a cluster stay. A backup stays if any part keeps it, or if all parts are zero.</summary>
+/// <param name="Count">This many of the newest, with the archive since the oldest of them.</param>
+/// <param name="Days">All that is needed to restore any point in time of the last days.</param>
+/// <param name="Weeks">The first backup of each of the last calendar weeks, which begin on Monday (UTC), without its archive.</param>
+/// <param name="Months">The same for calendar months.</param>
+public sealed record RetentionRule(int Count, int Days = 0, int Weeks = 0, int Months = 0)
+{
+    public bool KeepsAll => Count == 0 && Days == 0 && Weeks == 0 && Months == 0;
+
+    /// <summary>
+    /// Returns the oldest backup whose archive stays, and the names of all that stay, with their parents. Ages count from the newest
+    /// backup if that is before <paramref name="now"/>. So neither a stopped schedule nor one wrong clock removes backups.
+    /// </summary>
+    /// <param name="backups">At least one. Partial ones count for no part of the rule.</param>
+    /// <param name="pinned">Names of backups that stay in any case.</param>
+    public (BackupManifest Oldest, HashSet<string> Kept) Choose(
+        IEnumerable<BackupManifest> backups, IEnumerable<string> pinned, DateTimeOffset now)
+    {
+        BackupManifest[] all = [.. backups.OrderByDescending(one => one.Lsn).ThenByDescending(one => one.Name, StringComparer.Ordinal)];
+        BackupManifest[] whole = [.. all.Where(one => !one.IsPartial)];
+        now = all[0].Moment < now ? all[0].Moment : now;
+        int recent = Days == 0 ? 1 : Array.FindLastIndex(whole, one => (now - one.Moment).TotalDays < Days) + 2;
+        BackupManifest oldest = (KeepsAll ? null : whole.Take(Math.Max(Count, recent)).LastOrDefault()) ?? all[^1];
+        IEnumerable<BackupManifest> chosen =
+            all.Take(Array.IndexOf(all, oldest) + 1).Concat(Firsts(Weeks, WeekOf)).Concat(Firsts(Months, MonthOf));
+        HashSet<string> kept = [.. chosen.Select(one => one.Name), .. pinned];
+        foreach (BackupManifest child in all.Where(one => one.Parent is not null && kept.Contains(one.Name)))
+        {
+            kept.Add(child.Parent!.Name);
+        }
+
+        return (oldest, kept);
+
+        IEnumerable<BackupManifest> Firsts(int periods, Func<DateTimeOffset, long> periodOf) => whole
+            .GroupBy(one => periodOf(one.Moment)).Where(period => periods > 0 && periodOf(now) - period.Key < periods)
+            .Select(period => period.Last());
+    }
+
+    /// <summary>The calendar begins on a Monday.</summary>
+    private static long WeekOf(DateTimeOffset time) => time.UtcTicks / (TimeSpan.TicksPerDay * 7);
+
+    private static long MonthOf(DateTimeOffset time) => (time.UtcDateTime.Year * 12L) + time.UtcDateTime.Month;
+}
