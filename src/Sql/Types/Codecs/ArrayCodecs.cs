@@ -486,7 +486,17 @@ internal sealed class RecordCodec() : TypeCodec(SqlType.Record)
 
         // each level of nesting doubles the quotes
         RunningStatement.RequireRoom(sizeof(char) * (text.Length + field.Length + (long)field.AsSpan().CountAny('"', '\\')));
-        text.Append('"').Append(field.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\"\"", StringComparison.Ordinal)).Append('"');
+        text.Append('"');
+
+        // string.Replace would keep four bytes for each match in a pool, which no limit counts.
+        ReadOnlySpan<char> rest = field;
+        while (rest.IndexOfAny('"', '\\') is >= 0 and var at)
+        {
+            text.Append(rest[..(at + 1)]).Append(rest[at]);
+            rest = rest[(at + 1)..];
+        }
+
+        text.Append(rest).Append('"');
     }
 
     public override void WriteBinary(in Datum value, IBufferWriter<byte> output, TypeContext context)
