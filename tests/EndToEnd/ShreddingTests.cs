@@ -19,12 +19,6 @@ public sealed class ShreddingTests : IDisposable
         string data = directory.Sub("data"), backups = directory.Sub("backups");
         AuditFile audit = new(directory.Sub("audit")), ofCommand = new(directory.Sub("audit2"));
         using InstanceProcess first = await InstanceProcess.StartAsync(data, "--shredding", "--audit", audit.Path, "--backup-dir", backups);
-        using (InstanceProcess joined = await InstanceProcess.StartAsync(directory.Sub("other"), "--peer", first.IprotoAddress))
-        {
-            await Poll.UntilAsync(() => File.Exists(Path.Combine(joined.Directory, Marker)));
-            await joined.StopAsync();
-        }
-
         await first.ScalarAsync("CREATE TABLE t (id int PRIMARY KEY, v text)");
         await first.ScalarAsync("BACKUP");
         await first.ScalarAsync("ALTER SYSTEM SET copy_grace = 0");
@@ -57,6 +51,14 @@ public sealed class ShreddingTests : IDisposable
         string[] words = Assert.Single(ManualPage.Read("docs/operate/shredding.md").Under("Which files")).Split(' ');
         Assert.Contains(".xlog", await Peer.PicodataAsync(0, words[1], directory.Sub(words[2])), StringComparison.Ordinal);
         Assert.False(Directory.Exists(directory.Sub(words[2])));
+    }
+
+    [Fact]
+    public async Task An_instance_that_joins_a_shredding_cluster_needs_no_flag()
+    {
+        using InstanceProcess first = await InstanceProcess.StartAsync(directory.Sub("i1"), "--shredding");
+        using InstanceProcess joined = await InstanceProcess.StartAsync(directory.Sub("i2"), "--peer", first.IprotoAddress);
+        await Poll.UntilAsync(() => File.Exists(Path.Combine(joined.Directory, Marker)));
     }
 
     [Fact]

@@ -211,6 +211,12 @@ public sealed class RepairTests : IDisposable
         }
 
         await InSyncAsync(members[0], count);
+        if (count == 2)
+        {
+            // The second instance gets its vote a moment after it is in sync.
+            await UntilSaysAsync(members[0], "instance default_1_2: no: the cluster would lose its majority of voters", "status");
+        }
+
         await members[0].ScalarAsync($"ALTER SYSTEM SET min_in_sync = {count}");
         await PatientlyAsync(members[0], "CREATE TABLE IF NOT EXISTS t (id INT PRIMARY KEY, v TEXT)");
         await PatientlyAsync(members[0], $"INSERT INTO t VALUES (1, '{Needle}') ON CONFLICT DO NOTHING");
