@@ -234,6 +234,7 @@ public sealed class ArchiveIndex
             try
             {
                 ArchivedLog log = ReadHeader(Path.Combine(directory, names[i].Name), mustBeSigned);
+                log.RequireStart(names[i].StartLsn);
                 logs.Add(log with { IsArchived = run.IsArchived, NextStart = i + 1 < names.Count ? names[i + 1].StartLsn : null, NextTime = next });
                 next = log.Time;
             }

@@ -67,6 +67,13 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
         throw new CorruptionException(DamageKinds.MetaBadLine, path, 0, "the header lines Term and Time of an archived log", "none", "the file does not belong in an archive");
     }
 
+    /// <summary>A header has no checksum, so its LSN is compared with the one in the file's name.</summary>
+    internal void RequireStart(long named)
+    {
+        if (StartLsn != named)
+            throw new CorruptionException(DamageKinds.MetaBadLine, Path, 0, $"LSN {named}, as in the file's name", $"LSN {StartLsn}", "use another copy");
+    }
+
     /// <summary>What is wrong in it, for a person; there is nothing to do but to use another copy.</summary>
     internal string Describe(LogProblem problem) => string.Create(CultureInfo.InvariantCulture, $"{Path}: {problem.Kind} at offset {problem.Offset}: {problem.Found} instead of {problem.Expected}");
 

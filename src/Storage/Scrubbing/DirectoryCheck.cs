@@ -33,6 +33,11 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, Guid i
 
     private static bool IsDataFile(string name) => LogFileName.TryParse(name, out _, out _, out _);
 
+    /// <summary>The previous log's length is never written without its vclock. Without that vclock, a hole would go unseen.</summary>
+    private static CorruptionException? LostLink(HeadedFile log) => log is { Header.PrevVClock: null, Origin.PreviousLength: not null }
+        ? new CorruptionException(DamageKinds.MetaBadLine, log.Path, -1, "the header line PrevVClock", "none", "")
+        : null;
+
     private FileDamage? Check(string name, bool isOpen)
     {
         string path = Path.Combine(directory, name);
@@ -73,6 +78,7 @@ internal sealed class DirectoryCheck(IFileSystem files, string directory, Guid i
             int first = LogChain.FirstNeeded(logs, snapshot.Clock);
             return LogChain.MissingEnd(snapshot, logs, found.Marks, hasServed: true)
                 ?? (first < 0 ? LogChain.LateBeginning(snapshot, logs[0]) : null)
+                ?? logs.Skip(first + 1).Select(LostLink).FirstOrDefault(lost => lost is not null)
                 ?? logs.Zip(logs.Skip(1)).Skip(first)
                     .SelectMany(pair => LogChain.Breaks(pair.First, pair.Second.Clock, pair.Second, pair.Second.Clock)).FirstOrDefault();
         }

@@ -21,6 +21,9 @@ public sealed class RepositoryTests
     [Trait("speed", "long")]
     public Task So_they_are_under_ten_thousand_seeds() => DamageAsync(Soak.Count(10_000));
 
+    [Fact]
+    public Task A_wrong_LSN_in_the_header_of_one_copy_does_not_stop_the_restore() => DamageAsync(1, firstSeed: 695);
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -155,13 +158,13 @@ public sealed class RepositoryTests
     }
 
     /// <summary>Every fourth seed damages one file in both places. A restore is then right, or says what it lacks.</summary>
-    private static async Task DamageAsync(int seeds)
+    private static async Task DamageAsync(int seeds, int firstSeed = 1)
     {
         await using ArchivedHistory history = await FillAsync();
         history.NoteIdle();
         ModelledDisk whole = history.Disk;
         Assert.Empty(Copy(whole, Shelf, Second).Concat(new ArchiveCopy(whole, _ => { }, Never).Run(history.Archive, SecondArchive)));
-        for (int seed = 1; seed <= seeds; seed++)
+        for (int seed = firstSeed; seed < firstSeed + seeds; seed++)
         {
             var chance = new Random(seed);
             ModelledDisk disk = history.Disk = Clone(whole);

@@ -23,6 +23,9 @@ public sealed class FileScrubTests
     public Task So_it_is_under_ten_thousand_seeds() => DamageAsync(1, Soak.Count(10_000));
 
     [Fact]
+    public Task A_hole_is_found_although_the_next_header_has_lost_its_link() => DamageAsync(4906, 1);
+
+    [Fact]
     public async Task A_damaged_log_is_kept_and_the_remaining_log_begins_after_it()
     {
         var disk = new ModelledDisk();
