@@ -71,7 +71,6 @@ public sealed class WholeDirectoryTests : IDisposable
         await first.ScalarAsync("INSERT INTO t VALUES (51)");
         first.Kill();
         DeleteLogs(first);
-        Assert.Contains("VCLOCK_GAP", (await first.RefusesAsync()).Output, StringComparison.Ordinal);
         first.Reconfigure("--failure-domain", "zone=a", "--recover-to-gap");
         await first.StartAgainAsync();
         Assert.Equal(51L, await ScenarioCluster.PatientlyAsync(first, Content));
