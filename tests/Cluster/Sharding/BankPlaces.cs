@@ -88,12 +88,17 @@ internal sealed class ReplicatedPlace(TestReplicaset set, HomeWay way) : IBankPl
     {
         TestMember gone = primary.Member;
         await primary.CrashAsync(random.Next(2) == 0 ? Survival.Nothing : Survival.Everything, random.Next());
+
+        // A slow replica may have left the in-sync set. Then only the former primary can lead again.
+        bool hasSuccessor = set.Authority.Current.InSync.Any(name => name != gone.Name);
+        await (hasSuccessor ? Task.CompletedTask : gone.OpenAsync());
         primary = new OwnerPrimary(set, await set.FailOverAsync(), way);
-        await gone.OpenAsync();
+        await (hasSuccessor ? gone.OpenAsync() : Task.CompletedTask);
+        TestMember replica = set.All.Single(member => member != primary.Member);
         await set.PublishAsync();
-        await Poll.UntilAsync(() => set.Authority.Current.InSync.Count == 2 || gone.Node!.CopyNeeded.IsCompleted, set.Describe(), seconds: 20);
-        if (gone.Node!.CopyNeeded.IsCompleted)
-            await gone.ReplaceByCopyAsync();
+        await Poll.UntilAsync(() => set.Authority.Current.InSync.Count == 2 || replica.Node!.CopyNeeded.IsCompleted, set.Describe(), seconds: 20);
+        if (replica.Node!.CopyNeeded.IsCompleted)
+            await replica.ReplaceByCopyAsync();
         await set.WaitInSyncAsync(2);
     }
 

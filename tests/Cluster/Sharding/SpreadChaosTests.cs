@@ -25,7 +25,7 @@ public sealed class SpreadChaosTests
     [Trait("speed", "long")]
     public async Task So_they_do_in_long_runs(int seed, bool isReplicated)
     {
-        for (int i = 0; i < 20; i++)
+        for (int i = 0; i < Soak.Count(20); i++)
             await SpreadChaos.RunAsync(seed + i, 20, isReplicated);
     }
 
