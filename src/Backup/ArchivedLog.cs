@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 using Picodata.Core;
 using Picodata.Storage.Files;
 
@@ -12,7 +13,7 @@ namespace Picodata.Backup;
 /// <param name="Point">Name of the restore point that its first transaction is, or null.</param>
 public sealed record ArchivedLog(string Path, long StartLsn, long Term, long TermStart, DateTimeOffset Time, string? Point)
 {
-    private const string TermKey = "Term: ", TimeKey = "Time: ", PointKey = "Restore-Point: ", ContinuesKey = "Continues: ";
+    private const string TermKey = "Term: ", TimeKey = "Time: ", PointKey = "Restore-Point: ", ContinuesKey = "Continues: ", SumKey = "Checksum: ";
 
     /// <summary>Class of what counts only for those who ask for no signature.</summary>
     internal const string NotSigned = "NOT_SIGNED";
@@ -42,7 +43,9 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
     internal long? UndamagedEnd { get; set; }
 
     /// <summary>The header's lines that Tarantool does not know.</summary>
-    internal IReadOnlyList<string> Lines =>
+    internal IReadOnlyList<string> Lines => [SumKey + SumOf(Facts), .. Facts];
+
+    private IReadOnlyList<string> Facts =>
     [
         string.Create(CultureInfo.InvariantCulture, $"{TermKey}{Term} from {TermStart}"),
         TimeKey + Time.UtcDateTime.ToString("O", CultureInfo.InvariantCulture),
@@ -55,6 +58,8 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
     internal static ArchivedLog Read(IFileSystem files, string path)
     {
         LogHeader header = ReadHeader(files, path);
+        if (Value(header, SumKey) is { } noted && SumOf(header.OtherLines.SkipWhile(line => line != SumKey + noted).Skip(1)) is var sum && sum != noted)
+            throw new CorruptionException(DamageKinds.MetaBadLine, path, 0, $"header lines with the checksum {noted}", $"the checksum {sum}", "use another copy");
         string[] term = Value(header, TermKey)?.Split(' ') ?? [];
         if (term.Length == 3 && long.TryParse(term[0], CultureInfo.InvariantCulture, out long number) && long.TryParse(term[2], CultureInfo.InvariantCulture, out long start)
             && DateTimeOffset.TryParse(Value(header, TimeKey), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out DateTimeOffset time))
@@ -67,7 +72,7 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
         throw new CorruptionException(DamageKinds.MetaBadLine, path, 0, "the header lines Term and Time of an archived log", "none", "the file does not belong in an archive");
     }
 
-    /// <summary>A header has no checksum, so its LSN is compared with the one in the file's name.</summary>
+    /// <summary>The checksum does not cover the LSN, so that is compared with the one in the file's name.</summary>
     internal void RequireStart(long named)
     {
         if (StartLsn != named)
@@ -89,6 +94,9 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
         int length = file.Read(0, start);
         return LogHeader.TryParse(start[..length], LogFileKind.Xlog, out LogHeader header, out _, out LogProblem? problem) ? header : throw problem!.ToException(path, LogFileKind.Xlog);
     }
+
+    private static string SumOf(IEnumerable<string> lines) =>
+        Crc32C.Compute(Encoding.UTF8.GetBytes(string.Join('\n', lines))).ToString("x8", CultureInfo.InvariantCulture);
 
     private static string? Value(LogHeader header, string key) =>
         header.OtherLines.FirstOrDefault(line => line.StartsWith(key, StringComparison.Ordinal))?[key.Length..];

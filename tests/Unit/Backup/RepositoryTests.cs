@@ -22,7 +22,20 @@ public sealed class RepositoryTests
     public Task So_they_are_under_ten_thousand_seeds() => DamageAsync(Soak.Count(10_000));
 
     [Fact]
-    public Task A_wrong_LSN_in_the_header_of_one_copy_does_not_stop_the_restore() => DamageAsync(1, firstSeed: 695);
+    public async Task No_flipped_bit_in_the_header_of_one_copy_stops_the_restore()
+    {
+        await using ArchivedHistory history = await FillAsync();
+        ModelledDisk disk = history.Disk;
+        Assert.Empty(new ArchiveCopy(disk, _ => { }, Never).Run(history.Archive, SecondArchive));
+        string log = Tree(disk, history.Archive).Last(path => path.EndsWith(".xlog"));
+        for (int bit = 0, end = (disk.Fetch(log).AsSpan().IndexOf("\n\n"u8) + 2) * 8; bit < end; bit++)
+        {
+            FileRot.Flip(disk, log, bit / 8, bit % 8);
+            var search = new PointInTimeSearch(disk, Shelf, [history.Archive, SecondArchive], (_, _, _) => { }, Never) { Verifies = false };
+            Assert.Equal(history.Moments[^1].LastLsn, search.Find(RecoveryTarget.Newest).RequireAll($"bit {bit}").Place.Lsn);
+            FileRot.Flip(disk, log, bit / 8, bit % 8);
+        }
+    }
 
     [Theory]
     [InlineData(false)]
@@ -158,13 +171,13 @@ public sealed class RepositoryTests
     }
 
     /// <summary>Every fourth seed damages one file in both places. A restore is then right, or says what it lacks.</summary>
-    private static async Task DamageAsync(int seeds, int firstSeed = 1)
+    private static async Task DamageAsync(int seeds)
     {
         await using ArchivedHistory history = await FillAsync();
         history.NoteIdle();
         ModelledDisk whole = history.Disk;
         Assert.Empty(Copy(whole, Shelf, Second).Concat(new ArchiveCopy(whole, _ => { }, Never).Run(history.Archive, SecondArchive)));
-        for (int seed = firstSeed; seed < firstSeed + seeds; seed++)
+        for (int seed = 1; seed <= seeds; seed++)
         {
             var chance = new Random(seed);
             ModelledDisk disk = history.Disk = Clone(whole);
