@@ -180,6 +180,14 @@ groups:
           summary: '{{ $labels.instance }} cannot read its backup directory'
           description: '`SELECT * FROM _pico_backup` gives the reason. Check the mount, the permissions and the credentials.'
 
+      - alert: PicodataStandbyBehind
+        expr: pico_standby_lag_seconds - pico_standby_delay_seconds > 600
+        labels:
+          severity: warning
+        annotations:
+          summary: 'The standby cluster is {{ $value | humanizeDuration }} further behind than its delay'
+          description: '`picodata status` shows whether it is paused or stalled. If it is neither, check that the archive still grows.'
+
       - alert: PicodataRepositoryBehind
         expr: pico_repository_lag_seconds > 600
         labels:

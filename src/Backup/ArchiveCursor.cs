@@ -19,6 +19,9 @@ internal sealed class ArchiveCursor(IFileSystem files, ArchiveIndex index, LogPl
     private LogFileReader? reader;
     private int renewals;
 
+    /// <summary>The block of the last transaction. A log that has grown is read on from there.</summary>
+    private (string? Path, long Offset) lastBlock;
+
     /// <summary>Where the last transaction ends that was given.</summary>
     public LogPlace Place { get; private set; } = place;
 
@@ -45,6 +48,14 @@ internal sealed class ArchiveCursor(IFileSystem files, ArchiveIndex index, LogPl
         }
     }
 
+    /// <summary>Looks at the archive again, so that the next transactions include those that were archived meanwhile.</summary>
+    public void Renew(long keptAfter)
+    {
+        reader?.Dispose();
+        (log, reader) = (null, null);
+        index.RenewAfter(keptAfter);
+    }
+
     public void Dispose() => reader?.Dispose();
 
     private bool Find(out LogTransaction transaction)
@@ -60,6 +71,7 @@ internal sealed class ArchiveCursor(IFileSystem files, ArchiveIndex index, LogPl
                     break;
                 Place = new LogPlace(log!.Term, log.TermStart, last.Lsn);
                 Time = ArchivedTransaction.TimeOf(last);
+                lastBlock = (log.Path, transaction.Offset);
                 return true;
             }
             Leave();
@@ -74,6 +86,7 @@ internal sealed class ArchiveCursor(IFileSystem files, ArchiveIndex index, LogPl
 
         // Damage before the place does not matter. After it, the next LSN does not follow, and the log is left.
         reader = log is null ? null : LogFileReader.Open(files, log.Path, Options);
+        reader?.SkipTo(lastBlock.Path == log!.Path ? lastBlock.Offset : 0);
         return log is not null;
     }
 

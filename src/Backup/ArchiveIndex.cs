@@ -20,10 +20,13 @@ public sealed class ArchiveIndex
     private readonly IFileSystem files;
     private readonly Func<IEnumerable<Run>> runs;
     private readonly IReadOnlyList<ReignRow>? history;
-    private readonly long from;
+    private long from;
 
     /// <summary>By paths: headers do not change.</summary>
     private readonly ConcurrentDictionary<string, ArchivedLog> headers = new(StringComparer.Ordinal);
+
+    /// <summary>By paths: the last transaction of a log when its end was last read.</summary>
+    private readonly Dictionary<string, (long Lsn, DateTimeOffset Time, long Offset)> tails = new(StringComparer.Ordinal);
     private readonly List<ArchivedLog> logs = [];
     private readonly List<Finding> damage = [];
     private readonly SortedDictionary<long, long> terms = [];
@@ -85,8 +88,8 @@ public sealed class ArchiveIndex
         Read(files, roots, cluster, history, [.. (runs ?? []).Select(run => new Run(run, false, false))], from);
 
     /// <summary>The same for the log of a replicaset other than the home. <see cref="Cluster"/> is then the replicaset's UUID.</summary>
-    public static ArchiveIndex ReadPart(IFileSystem files, IReadOnlyList<string> roots, Guid cluster, Guid replicaset, IEnumerable<string>? runs = null) => Read(
-        files, [.. roots.Select(root => ArchiveRun.RootOfParts(root, cluster))], replicaset, null, [.. (runs ?? []).Select(run => new Run(run, false, false, BackedPart.PrefixOf(replicaset)))], 0);
+    public static ArchiveIndex ReadPart(IFileSystem files, IReadOnlyList<string> roots, Guid cluster, Guid replicaset, IEnumerable<string>? runs = null, long from = 0) => Read(
+        files, [.. roots.Select(root => ArchiveRun.RootOfParts(root, cluster))], replicaset, null, [.. (runs ?? []).Select(run => new Run(run, false, false, BackedPart.PrefixOf(replicaset)))], from);
 
     /// <summary>The marks that the archived runs have noted, and that count, in the order of the log.</summary>
     internal IReadOnlyList<ClusterMark> NotedMarks() =>
@@ -107,6 +110,23 @@ public sealed class ArchiveIndex
         long term = ArchiveRun.TermOf(Path.GetFileName(run));
         return Math.Min(ArchiveRun.ReadIdle(files, run)?.Lsn ?? 0, terms.Where(later => later.Key > term).Select(later => later.Value - 1).DefaultIfEmpty(long.MaxValue).Min());
     }
+
+    /// <summary>For a reader that follows the archive: finds new rows, forgets those up to an LSN, and tries damaged logs again.</summary>
+    internal void RenewAfter(long lsn)
+    {
+        HashSet<string> kept = damage.Count > 0 ? [] : [.. logs.Select(log => log.Path)];
+        foreach (string path in headers.Keys.Where(path => !kept.Contains(path)))
+        {
+            headers.TryRemove(path, out _);
+            tails.Remove(path);
+        }
+        from = lsn;
+        damage.Clear();
+        Renew();
+    }
+
+    /// <summary>The log that begins with the newest restore point of a name; null if there is none.</summary>
+    internal ArchivedLog? RestorePoint(string name) => logs.Where(log => log.Point == name && LastOf(log) > log.StartLsn).MaxBy(log => log.StartLsn);
 
     /// <summary>X3.</summary>
     internal void Renew()
@@ -293,14 +313,18 @@ public sealed class ArchiveIndex
     private (long Lsn, DateTimeOffset Time) ReadEnd(ArchivedLog log, bool onlyTail = true)
     {
         (long lsn, DateTimeOffset time) = (log.StartLsn, log.Time);
+        if (tails.TryGetValue(log.Path, out (long Lsn, DateTimeOffset Time, long Offset) known) && BackupPath.IsInBucket(log.Path))
+            return (known.Lsn, known.Time); // objects do not grow
         if (log.IsSealed)
         {
             using var sealedLog = (SealedLog)SealedLog.Over(files.OpenRead(log.Path), BackupKeys.None);
-            return sealedLog.FindEnd() ?? (lsn, time);
+            (lsn, time) = sealedLog.FindEnd() ?? (lsn, time);
+            tails[log.Path] = (lsn, time, 0);
+            return (lsn, time);
         }
         using LogFileReader reader = LogFileReader.Open(files, log.Path, ArchiveCursor.Options);
         if (onlyTail)
-            reader.SkipToTail();
+            reader.SkipToTail(known.Offset);
         long offset = 0;
         while (reader.TryReadTransaction(out LogTransaction transaction))
         {
@@ -309,12 +333,13 @@ public sealed class ArchiveIndex
         }
 
         // After a damaged length, the tail may have been looked for in the wrong place.
-        if (onlyTail && reader.IsDamaged)
+        if (onlyTail && (reader.IsDamaged || lsn < known.Lsn))
             return ReadEnd(log, onlyTail: false);
 
         // Damage before the last transaction is found by whoever needs those rows.
         foreach (LogProblem problem in reader.Problems.Where(problem => problem.IsError && problem.Offset >= offset))
             Report(new Finding(log.Describe(problem), log.Term, lsn));
+        tails[log.Path] = (lsn, time, offset);
         return (lsn, time);
     }
 }

@@ -58,6 +58,9 @@ public sealed class ArchiveRun : IArchiveWriter
     /// <summary>Buffers for one transaction of a million rows are not kept for the next small ones.</summary>
     private const int LargestKept = 16 << 20;
 
+    /// <summary>A sealed log ends after so many appends, because a standby checks all its frames each time that it has grown.</summary>
+    private const int MostSealedAppends = 2048;
+
     /// <summary>File of a run that tells until when nothing was committed behind its last row: LSN and time.</summary>
     internal const string IdleName = "idle";
 
@@ -72,6 +75,7 @@ public sealed class ArchiveRun : IArchiveWriter
     private IFile? file;
     private string? unnamed;
     private long position;
+    private int appends;
     private long added;
     private long nextTerm;
     private DateTimeOffset addedTime;
@@ -147,7 +151,7 @@ public sealed class ArchiveRun : IArchiveWriter
             (added, addedTime, start) = (next.LastLsn, next.Time, next.End);
         }
         Flush();
-        if (position >= fileBytes)
+        if (position >= fileBytes || (file is SealedLogWriter && ++appends >= MostSealedAppends))
             FinishFile();
     }
 
@@ -249,7 +253,7 @@ public sealed class ArchiveRun : IArchiveWriter
         if (seal is not null)
             file = new SealedLogWriter(file, seal) { Newest = (added, time) };
         file.Write(0, text);
-        position = text.Length;
+        (position, appends) = (text.Length, 0);
         previous = clock;
     }
 

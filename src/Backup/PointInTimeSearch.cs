@@ -191,7 +191,7 @@ public sealed class PointInTimeSearch(IFileSystem files, string path, IReadOnlyL
 
     private static RecoveryTarget Named(ArchiveIndex archive, string name)
     {
-        ArchivedLog? point = archive.Logs.Where(log => log.Point == name && archive.LastOf(log) > log.StartLsn).MaxBy(log => log.StartLsn);
+        ArchivedLog? point = archive.RestorePoint(name);
         string[] known = [.. archive.Logs.Where(log => log.Point is not null).OrderByDescending(log => log.StartLsn).Select(log => $"\"{log.Point}\" ({RecoveryTarget.Format(log.Time)})").Distinct().Take(10)];
         return point is not null
             ? RecoveryTarget.AtLsn(point.StartLsn + 1) with { IsRestorePoint = true }

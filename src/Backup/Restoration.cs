@@ -19,6 +19,9 @@ public sealed record RestoreOrder(string Backup, string Directory)
 
     /// <summary>Learns the tables whose rows stay in the backup for now; null: all rows are wanted.</summary>
     public LaterTables? Later { get; init; }
+
+    /// <summary>The directory starts a standby cluster, at the cut of a backup that is given as a point in time.</summary>
+    public bool IsStandby { get; init; }
 }
 
 /// <summary>
@@ -84,6 +87,8 @@ public sealed partial class Restoration(StorageEnvironment environment, Func<Gui
         IReadOnlyList<BackedTable> tables;
         using (ReplayedRows rows = BackupRows.Load(Replays(cancel), chain, point))
         {
+            if (order.IsStandby)
+                StandbyRows.Begin(rows, point.Manifest);
             Files.CreateDirectory(order.Directory);
             RequireRoom(order.Directory, chain.Bytes);
             tables = LayDown(order with { Cluster = point.Cluster }, rows, point.Place.Lsn, cancel);

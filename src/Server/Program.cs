@@ -33,6 +33,7 @@ internal static class Commands
         root.Subcommands.Add(AuditCommand.Create());
         root.Subcommands.Add(BackupCommand.Create());
         root.Subcommands.Add(RestoreCommand.Create());
+        root.Subcommands.Add(StandbyCommand.Create());
         root.Subcommands.Add(IntegrityCommand.Create());
         root.Subcommands.Add(ShredCommand.Create());
         root.Subcommands.Add(DemoCommand.Create());

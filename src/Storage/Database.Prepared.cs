@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Picodata.Core;
 
 namespace Picodata.Storage;
@@ -60,7 +59,7 @@ public sealed partial class Database
                 end.Add(new RecoveredRow(RecoveredOperation.Replace, SystemSpaces.Schema, trace));
             try
             {
-                return Engine.CommitForeign(CollectionsMarshal.AsSpan(end));
+                return Engine.CommitForeign(end);
             }
             catch (Exception unfit) when (unfit is RowApplyException or InvalidOperationException)
             {

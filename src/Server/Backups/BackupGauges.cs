@@ -28,7 +28,7 @@ internal sealed class BackupGauges(InstanceContext here, Membership member, Inst
     /// <summary>Shows something on the home's primary only, which makes the backups.</summary>
     public void Measure(Scrape scrape)
     {
-        if (rows.Data is not { Node.Role: ReplicationRole.Primary } || member.CatalogIfOpen is null || !member.IsHome)
+        if (rows.Data is not { Node.Role: ReplicationRole.Primary, IsStandby: false } || member.CatalogIfOpen is null || !member.IsHome)
         {
             (isOutdated, known) = (true, null);
             return;

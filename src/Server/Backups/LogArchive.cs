@@ -28,9 +28,12 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
     public long? ArchivedLsn => First is null ? null : First.ArchivedLsn ?? 0;
 
     /// <summary>The archives that this instance writes as a primary, and the UUID of its log there; otherwise null.</summary>
-    public (string[] Roots, Guid Log)? Written => archivers.Length > 0 && rows.Data is { Node.Role: ReplicationRole.Primary } path
+    public (string[] Roots, Guid Log)? Written => archivers.Length > 0 && Archived is { } path
         ? ([.. archivers.Select(target => target.Root)], LogOf(path))
         : null;
+
+    /// <summary>The rows whose log this instance archives. The archive of a standby begins at its promotion.</summary>
+    private DataPath? Archived => rows.Data is { Node.Role: ReplicationRole.Primary } path && !path.IsStandby ? path : null;
 
     private Task archiving = Task.CompletedTask;
 
@@ -109,14 +112,14 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
     }
 
     /// <summary>Also when the archiver does not know yet how far the archive reaches.</summary>
-    private bool OwesArchive() => rows.Data is { Node: { Role: ReplicationRole.Primary } node } && archivers.Any(target => (target.ArchivedLsn ?? -1) < node.CommitLsn);
+    private bool OwesArchive() => Archived is { Node: var node } && archivers.Any(target => (target.ArchivedLsn ?? -1) < node.CommitLsn);
 
     private async Task ArchiveAsync(LogArchiver target, CancellationToken cancel)
     {
         while (!cancel.IsCancellationRequested)
         {
             Task next = here.Changes.Next;
-            if (rows.Data is { Node.Role: ReplicationRole.Primary } path)
+            if (Archived is { } path)
             {
                 await ArchiveAsync(target, path, cancel);
             }
@@ -148,7 +151,7 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
 
     public void Measure(Scrape scrape)
     {
-        if (First is { } target && rows.Data is { Node.Role: ReplicationRole.Primary })
+        if (First is { } target && Archived is not null)
         {
             scrape.Set("pico_archive_lsn", target.ArchivedLsn ?? 0);
             scrape.Set("pico_archive_lag_seconds", Math.Max(target.Exposure.TotalSeconds, marks.Exposure.TotalSeconds));
@@ -193,7 +196,7 @@ internal sealed class LogArchive(InstanceContext here, Membership member, Instan
         {
             spans.Add(unmarked);
         }
-        else if (member.IsHome && rows.Data is { Node: { Role: ReplicationRole.Primary } node })
+        else if (member.IsHome && Archived is { Node: var node })
         {
             long? archived = First?.ArchivedLsn;
             if (archived is null || archived < node.CommitLsn)

@@ -21,7 +21,7 @@ internal sealed class MissingBackup(InstanceContext here, Membership member, Ins
     /// <summary>A line for people, or an empty text; also when the disk with the backups does not answer soon.</summary>
     public async Task<string> DescribeAsync(CancellationToken cancel)
     {
-        if (!member.IsHome || rows.Data is not { Node.Role: ReplicationRole.Primary } || Former is not [var former, ..])
+        if (!member.IsHome || rows.Data is not { Node.Role: ReplicationRole.Primary, IsStandby: false } || Former is not [var former, ..])
         {
             return "";
         }

@@ -25,7 +25,7 @@ internal sealed class ScheduledBackups(InstanceContext here, Membership member, 
         {
             try
             {
-                if (member.IsHome && sql.IsOpen && sql.Parameter("backup_schedule") is { } text)
+                if (sql.Writes && sql.Parameter("backup_schedule") is { } text)
                 {
                     BackupSlots? slots = BackupSlots.Parse(text.AsText);
                     RetentionRule keep = slots is null ? new(0)

@@ -65,6 +65,7 @@ internal static class RestoreDirectoryCommand
         new(BackupPath.Full(parsed.GetValue(Source)!), archives, Moment(parsed, archives.Length > 0), BackupKeyOptions.Read(parsed))
         {
             Joins = parsed.GetValue(Join) ? true : parsed.GetValue(First) ? false : null,
+            IsStandby = parsed.GetValue(Standby),
             LeavesRows = parsed.GetValue(RowsLater),
             Directories = [.. (parsed.GetValue(WithDirectory) ?? []).Select(Path.GetFullPath)],
             Cluster = parsed.GetValue(ClusterOption.One),
@@ -75,6 +76,14 @@ internal static class RestoreDirectoryCommand
     /// <summary>Refuses options that exclude each other, or that the source does not support.</summary>
     private static void CheckOptions(ParseResult parsed, IFileSystem files, RestoreWish wish)
     {
+        if (wish.IsStandby && (FirstGiven(parsed, [.. OfMoments, Archive, RowsLater, WithDirectory]) is not null
+            || BackupSource.KindOf(files, wish.Source) == BackupSourceKind.Copy))
+        {
+            throw new ConfigException(
+                "--standby takes a backup alone: no copy of a directory, point in time, --archive, --rows-later or --with-directory. "
+                + "Give the archive to `picodata run --standby-archive`");
+        }
+
         if (wish.Directories.Count > 0 && FirstGiven(parsed, [.. OfMoments, Plan, RowsLater, Join]) is { } other)
         {
             throw new ConfigException(
@@ -99,6 +108,7 @@ internal static class RestoreDirectoryCommand
     private static void TellNextSteps(ParseResult parsed, string directory, DirectoryOutcome done)
     {
         string start = $"picodata run {(parsed.GetValue(ConfigFile) is { } file ? $"--config {file}" : $"--instance-dir {directory}")}";
+        start += parsed.GetValue(Standby) && parsed.GetValue(ConfigFile) is null ? " --standby-archive ARCHIVE" : "";
         string next = done.Joins
             ? $"Start that instance first, then this one: {start}"
             : $"To start a new cluster with it: {start}\nFurther instances join it from empty directories, with --peer";

@@ -60,6 +60,11 @@ internal static class RestoreOptions
             + "load those with --rows after all replicasets have joined",
     };
 
+    public static readonly Option<bool> Standby = new("--standby")
+    {
+        Description = "Make the restored cluster a read-only standby, which follows instance.standby.archive until it is promoted",
+    };
+
     public static readonly Option<string[]> WithDirectory = new("--with-directory")
     {
         HelpName = "DIR",
@@ -144,7 +149,8 @@ internal static class RestoreOptions
     };
 
     /// <summary>Those of a restore into a directory.</summary>
-    public static readonly Option[] OfDirectories = [InstanceDir, ConfigFile, Replace, Undo, Join, First, RowsLater, WithDirectory];
+    public static readonly Option[] OfDirectories =
+        [InstanceDir, ConfigFile, Replace, Undo, Join, First, RowsLater, WithDirectory, Standby];
 
     /// <summary>Those that name a point in time.</summary>
     public static readonly Option[] OfMoments = [ToTime, ToLsn, ToName, BeforeTransaction];

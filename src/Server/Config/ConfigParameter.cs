@@ -88,6 +88,26 @@ internal sealed record ConfigParameter(string Path, ConfigKind Kind, string? Def
             Flags = ["--backup-encryption-key"], Environment = ["PICODATA_BACKUP_ENCRYPTION_KEY"],
             Help = "One or more public keys (PEM, RSA) that encrypt backups; only a matching private key decrypts them (default: none)",
         },
+        new("instance.standby.archive", ConfigKind.TextList, null)
+        {
+            Flags = ["--standby-archive"], Environment = ["PICODATA_STANDBY_ARCHIVE"],
+            Help = "Log archives that a standby cluster follows: directories or s3://BUCKET/PREFIX (default: none)",
+        },
+        new("instance.standby.delay", ConfigKind.Unsigned, "0")
+        {
+            Flags = ["--standby-delay"], Environment = ["PICODATA_STANDBY_DELAY"],
+            Help = "Seconds that a standby cluster stays behind its source",
+        },
+        new("instance.standby.key", ConfigKind.Path, null)
+        {
+            Flags = ["--standby-key"], Environment = ["PICODATA_STANDBY_KEY"],
+            Help = "Private key (PEM) that decrypts the source's archive (default: none)",
+        },
+        new("instance.standby.signed_by", ConfigKind.Path, null)
+        {
+            Flags = ["--standby-signed-by"], Environment = ["PICODATA_STANDBY_SIGNED_BY"],
+            Help = "Public key (PEM) whose signature the source's archive must have (default: none)",
+        },
         new("instance.s3.endpoint", ConfigKind.Text, null)
         {
             Flags = ["--s3-endpoint"], Environment = ["PICODATA_S3_ENDPOINT"], Help = "Object storage endpoint for s3:// addresses, https://HOST[:PORT] (default: AWS_ENDPOINT_URL, or Amazon's)",

@@ -189,6 +189,8 @@ internal sealed class InstanceConfig
     /// <summary>Null unless LDAP is enabled.</summary>
     public LdapSettings? Ldap => LdapSettings.From(Text);
 
+    public StandbySettings Standby => StandbySettings.From(Text);
+
     public string IprotoAdvertise => Text("instance.iproto.advertise") ?? values["instance.iproto.listen"].Text;
 
     public string HttpAdvertise => Text("instance.http.advertise") ?? values["instance.http.listen"].Text;
@@ -306,7 +308,7 @@ internal sealed class InstanceConfig
             }
         }
 
-        _ = (IprotoTls, HttpTls, Repositories, Buckets, TracesEndpoint, TraceRatio, IntegrityInterval, Ldap);
+        _ = (IprotoTls, HttpTls, Repositories, Buckets, TracesEndpoint, TraceRatio, IntegrityInterval, Ldap, Standby);
         CheckListeners();
     }
 

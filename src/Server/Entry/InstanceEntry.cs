@@ -231,7 +231,11 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         InstanceRows.WriteAs(tier.Options, database);
         // the system tables, and the users with the first password, before anything is replicated
         await (await here.Files.OpenEngineAsync(
-            database, cluster, name, replicasetName, stop, options => options with { EnablesShredding = here.Config.Shredding }))
+            database, cluster, name, replicasetName, stop, options => options with
+            {
+                EnablesShredding = here.Config.Shredding,
+                FollowsArchive = Backup.StandbyPosition.Of(database) is not null,
+            }))
             .DisposeAsync();
         directory.Boot(cluster, database.InstanceUuid);
         member.Introduce(member.Identity with { ClusterUuid = cluster, InstanceUuid = database.InstanceUuid, InstanceName = name });

@@ -122,8 +122,10 @@ internal sealed class ClusterInstance : IAsyncDisposable
         var peers = new PeerLooks(here);
         var obstacles = new HomeNote(here, member, MoveObstacles.Procedure, _ => Task.FromResult(MoveObstacles.Describe(sql)));
         obstacles.Serve();
-        status = new StatusDesk(here, member, peers) { Note = async cancel => await obstacles.AskAsync(cancel) + await backups.AskNotesAsync(cancel) + sql.DescribeOldPasswords() };
-        Gauges = new InstanceGauges(here, member, rows, status, backups);
+        var standby = new StandbyDesk(here, member, sql);
+        standby.Serve();
+        status = new StatusDesk(here, member, peers) { Note = async cancel => await standby.Note.AskAsync(cancel) + await obstacles.AskAsync(cancel) + await backups.AskNotesAsync(cancel) + sql.DescribeOldPasswords() };
+        Gauges = new InstanceGauges(here, member, rows, status, backups, standby);
         Page = new ClusterPage(here, member, rows, new InstanceSql(sql, Sessions, logins), backups, new InstanceKnowledge(status, facts));
         recovery = new RecoveryDesk(here, member, rows, news);
         discovery = new PeerDiscovery(here, member);

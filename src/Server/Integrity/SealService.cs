@@ -99,6 +99,11 @@ internal sealed class SealService(InstanceContext here, Membership member, SqlIn
     /// <summary>Refuses a seal that would shut the users out at once.</summary>
     private Task Replace(SealedDefinitions definitions, DefinitionState state, byte[] bytes, CancellationToken cancel)
     {
+        if (!sql.Writes)
+        {
+            throw Refused("a standby cluster has the seal of its source: run the command there");
+        }
+
         string? key = requiredKey();
         AuditEvent what = new("integrity_unsealed", AuditSeverity.High, InstanceAudit.Admin, "the seal of the definitions was removed");
         if (bytes.Length > 0)

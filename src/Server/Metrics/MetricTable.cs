@@ -139,6 +139,12 @@ internal static class MetricTable
             Gauge("pico_archive_gaps_total", None, "Parts of the log that could not be archived since the start: run BACKUP after each gap"),
             Gauge("pico_archive_failures_total", None, "Failed attempts to write to the archive since the start"),
         ]),
+        ("Standby cluster",
+        [
+            Gauge("pico_standby_lsn", None, "The source's LSN that the standby has reached; only on its home's primary"),
+            Gauge("pico_standby_lag_seconds", None, "Upper bound on the age of the oldest commit of the source that the standby lacks"),
+            Gauge("pico_standby_delay_seconds", None, "The value of instance.standby.delay"),
+        ]),
         ("Scrubbing",
         [
             Gauge("pico_scrub_whole_age_seconds", None, "Time since files, replicas, backups or archive were last found whole", "subject"),

@@ -5,7 +5,8 @@ using Picodata.Replication;
 namespace Picodata.Server;
 
 /// <summary>What an instance tells of itself to monitoring: metrics, probes, and the log when it lacks a partner.</summary>
-internal sealed class InstanceGauges(InstanceContext here, Membership member, InstanceRows rows, StatusDesk status, InstanceBackups backups)
+internal sealed class InstanceGauges(
+    InstanceContext here, Membership member, InstanceRows rows, StatusDesk status, InstanceBackups backups, StandbyDesk standby)
 {
     /// <summary>Advice may name many instances; a label is kept for as long as the monitoring keeps anything.</summary>
     private const int LongestLabel = 300;
@@ -35,6 +36,7 @@ internal sealed class InstanceGauges(InstanceContext here, Membership member, In
         scrape.Set("pico_work_memory_bytes", here.Files.Memory.Work.Used);
         scrape.Set("pico_work_memory_limit_bytes", here.Files.Memory.Work.Limit);
         here.Scrubs.Measure(scrape);
+        standby.Measure(scrape);
         if (member.SelfIfKnown is { } self)
         {
             scrape.Instance = (self.Name, self.Tier, self.ReplicasetName);

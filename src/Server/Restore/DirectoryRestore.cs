@@ -21,6 +21,9 @@ internal sealed record RestoreWish(string Source, IReadOnlyList<string> Archives
     /// <summary>The rows of sharded tables come later (<see cref="LaterRows"/>).</summary>
     public bool LeavesRows { get; init; }
 
+    /// <summary>The restored cluster follows the archive of the backup's cluster.</summary>
+    public bool IsStandby { get; init; }
+
     /// <summary>Name or UUID of the cluster whose backups are meant; null: it is found out.</summary>
     public string? Cluster { get; init; }
 
@@ -92,7 +95,7 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
         DirectoryOutcome done = wish.Directories.Count > 0
             ? await new LostHomeRestore(files, wish, Restoration(), progress).RunAsync(Search(verifies: true), place.Path, directory, stop)
             : kind == BackupSourceKind.Copy ? await RestoreCopyAsync(place)
-            : kind == BackupSourceKind.Shelf || wish.Moment is not null || ReadManifest() is { IsPartial: true } ? await RestoreMomentAsync(place)
+            : kind == BackupSourceKind.Shelf || wish.Moment is not null || wish.IsStandby || ReadManifest() is { IsPartial: true } ? await RestoreMomentAsync(place)
             : await RestoreBackupAsync(place);
         if (kind == BackupSourceKind.Copy && !done.Joins)
         {
@@ -137,8 +140,8 @@ internal sealed class DirectoryRestore(IFileSystem files, RestoreWish wish, stri
             point.RequireAll(RestoreReport.AskForLess);
         }
 
-        var order = new RestoreOrder(point.Backup, place.Path) { IsVerified = true };
-        DirectoryOutcome done = point.IsCutOfBackup
+        var order = new RestoreOrder(point.Backup, place.Path) { IsVerified = true, IsStandby = wish.IsStandby };
+        DirectoryOutcome done = point.IsCutOfBackup && !wish.IsStandby
             ? await RestoreAsync(order, point.Backup)
             : Tell(point, await Restoration().RunAsync(order, point, stop));
         return done with { Remarks = [.. point.Remarks.Except(point.LeftOut)], LeftOut = point.LeftOut };

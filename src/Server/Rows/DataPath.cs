@@ -1,3 +1,4 @@
+using Picodata.Backup;
 using Picodata.Cluster;
 using Picodata.Core;
 using Picodata.Replication;
@@ -6,7 +7,13 @@ using Picodata.Storage;
 namespace Picodata.Server;
 
 /// <summary>An open database and the data path over it; replaced together when the rows are copied anew.</summary>
-internal sealed record DataPath(Database Database, ReplicationNode Node);
+internal sealed record DataPath(Database Database, ReplicationNode Node)
+{
+    private readonly bool wasStandby = StandbyPosition.Of(Database) is not null;
+
+    /// <summary>True in the home of a standby cluster, until its promotion.</summary>
+    public bool IsStandby => wasStandby && StandbyPosition.Of(Database) is not null;
+}
 
 /// <summary>
 /// The primary's lease as the gate of all answers (invariant C4): closed, nothing is shown and nothing acknowledged. Sessions that only read on a replica need none: they show what

@@ -36,6 +36,9 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
     /// <summary>Sessions of a primary run here.</summary>
     public bool IsOpen => engine is not null && !onlyReads;
 
+    /// <summary>Sessions that write run here: this is the home's primary, and the cluster is not a standby.</summary>
+    public bool Writes => Beside is Coordination;
+
     /// <summary>Sessions of a replica run here, and no others.</summary>
     public bool IsStandby => engine is not null && onlyReads;
 

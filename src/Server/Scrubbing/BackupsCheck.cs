@@ -12,7 +12,7 @@ internal sealed class BackupsCheck(InstanceContext here, Membership member, SqlI
 {
     public override string Subject => ScrubResult.Backups;
 
-    public override bool Applies => Member.IsHome && sql.IsOpen;
+    public override bool Applies => sql.Writes;
 
     protected override (string[] Roots, Guid Owner) Place => (Here.Config.BackupDirs, Member.Identity.ClusterUuid);
 

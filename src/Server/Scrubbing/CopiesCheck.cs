@@ -16,7 +16,7 @@ internal sealed class CopiesCheck(InstanceContext here, Membership member, SqlIn
 
     public string Subject => ScrubResult.Copies;
 
-    public bool Applies => member.IsHome && sql.IsOpen && (repositories.Count > 0 || HasParity);
+    public bool Applies => sql.Writes && (repositories.Count > 0 || HasParity);
 
     private bool HasParity => sql.Parameter("backup_parity")?.AsBool == true;
 

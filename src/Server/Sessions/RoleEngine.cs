@@ -1,3 +1,4 @@
+using Picodata.Backup;
 using Picodata.Cluster;
 using Picodata.Replication;
 using Picodata.Sharding;
@@ -15,11 +16,15 @@ internal sealed class RoleEngine(
     {
         bool isHome = member.IsHome;
         DataPath path = rows.Data!;
-        IAsyncDisposable? beside = onlyReads ? null : isHome ? spread.Coordinate(path) : spread.ServeBranches(path);
+        IAsyncDisposable? beside = onlyReads ? null
+            : !isHome ? spread.ServeBranches(path)
+            : StandbyPosition.Of(path.Database) is { } position ? new StandbyFollower(here, path.Database, position)
+            : spread.Coordinate(path);
         try
         {
-            SqlEngine engine = await OpenAsync(path, isHome, onlyReads, (beside as Coordination)?.Coordinator, cancel);
+            SqlEngine engine = await OpenAsync(path, isHome, onlyReads, beside, cancel);
             (beside as Coordination)?.Begin(engine);
+            (beside as StandbyFollower)?.Begin(engine);
             return new EngineInRole(engine, beside);
         }
         catch when (beside is not null)
@@ -29,9 +34,10 @@ internal sealed class RoleEngine(
         }
     }
 
-    private Task<SqlEngine> OpenAsync(DataPath path, bool isHome, bool onlyReads, Coordinator? coordinator, CancellationToken cancel)
+    private Task<SqlEngine> OpenAsync(DataPath path, bool isHome, bool onlyReads, IAsyncDisposable? beside, CancellationToken cancel)
     {
         ReplicationNode node = path.Node;
+        Coordinator? coordinator = (beside as Coordination)?.Coordinator;
         return here.Files.OpenEngineAsync(path.Database, member.Identity.ClusterUuid, member.Self.Name, member.Self.ReplicasetName, cancel, options => settle(options with
         {
             Tier = member.Self.Tier,
@@ -39,11 +45,12 @@ internal sealed class RoleEngine(
             ClusterRows = new ClusterRows(member.Catalog, here.Chance, limit => rows.Images.BringHomeAsync(() => member.Catalog.Image, limit), () => isHome && node.Role == ReplicationRole.Primary, here.Time, here.Ending),
             WaitCurrent = (isHome, onlyReads) switch
             {
-                (true, false) => null,
+                (true, false) => beside is StandbyFollower ? _ => ValueTask.CompletedTask : null,
                 (true, true) => node.WaitCurrentAsync,
                 (false, false) => global.Follower().WaitCurrentAsync,
                 _ => cancel => global.WaitOnReplicaAsync(node, cancel),
             },
+            FollowsArchive = beside is StandbyFollower,
             HoldsGlobalRowsOnly = !isHome,
             Shards = coordinator,
             ExchangePeers = spread.ExchangePeers(),

@@ -41,7 +41,14 @@ internal static class Refusals
         if (instance.IsStandby)
         {
             throw new DbException(
-                SqlStates.ReadOnlySqlTransaction, $"cannot execute {command} with \"forward = off\" on this instance", hint: StandbyHint);
+                SqlStates.ReadOnlySqlTransaction, $"cannot execute {command} {instance.ReadOnlyPlace()}", hint: instance.ReadOnlyHint());
         }
     }
+
+    /// <summary>For messages: where a session runs that can only read.</summary>
+    public static string ReadOnlyPlace(this IInstance instance) =>
+        instance.FollowsArchive ? "on a standby cluster" : "with \"forward = off\" on this instance";
+
+    public static string ReadOnlyHint(this IInstance instance) =>
+        instance.FollowsArchive ? "connect to the source of this standby cluster, or run `picodata standby promote`" : StandbyHint;
 }

@@ -17,6 +17,8 @@ public sealed partial class SqlEngine : IInstance
 
     bool IInstance.IsStandby => IsStandby;
 
+    bool IInstance.FollowsArchive => Options.FollowsArchive;
+
     IShards? IInstance.Shards => Options.Shards;
 
     IReadOnlyList<TableTier> IInstance.Tiers => Tiers;

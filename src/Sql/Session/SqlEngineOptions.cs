@@ -78,6 +78,9 @@ public sealed record SqlEngineOptions
     /// </summary>
     public Func<CancellationToken, ValueTask>? WaitCurrent { get; init; }
 
+    /// <summary>The cluster is a standby: its rows and definitions change only as those of its source do.</summary>
+    public bool FollowsArchive { get; init; }
+
     /// <summary>True on a replicaset that has no rows of sharded tables.</summary>
     public bool HoldsGlobalRowsOnly { get; init; }
 

@@ -30,11 +30,11 @@ internal sealed class StandbySession(SqlSession session, Func<CancellationToken,
     /// <summary>0A000 for relations whose rows are elsewhere, or some of them.</summary>
     /// <param name="isHome">On the home replicaset, where only spread tables have rows elsewhere.</param>
     /// <param name="isSpread">Tells of a table whether it has a map, in the statement's view.</param>
-    public static void RequireHere(Relation relation, bool isHome, Func<uint, bool> isSpread)
+    public static void RequireHere(IInstance instance, Relation relation, bool isHome, Func<uint, bool> isSpread)
     {
         if (relation is TableDef { IsUnlogged: true })
         {
-            throw new DbException(SqlStates.FeatureNotSupported, $"rows of UNLOGGED table \"{relation.Name}\" exist only on the primary", hint: Refusals.StandbyHint);
+            throw new DbException(SqlStates.FeatureNotSupported, $"rows of UNLOGGED table \"{relation.Name}\" exist only on the primary", hint: instance.ReadOnlyHint());
         }
 
         bool isHere = relation switch

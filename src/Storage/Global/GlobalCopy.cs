@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Picodata.Core;
 using Picodata.Storage.Files;
 
@@ -138,7 +137,7 @@ public sealed class GlobalCopy
             {
                 EnsureHeld();
                 ForgetPrepared();
-                engine.CommitForeign(CollectionsMarshal.AsSpan(transaction));
+                engine.CommitForeign(transaction);
             }
         }
         catch (RowApplyException unfit)

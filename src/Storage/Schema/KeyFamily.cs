@@ -75,6 +75,9 @@ public sealed class KeyFamily
 
     public static KeyFamily FormerClusters { get; } = new("pico:continues", KeySubject.LocalState, isBookkeeping: true);
 
+    /// <summary>A standby cluster's position in the logs of its source, and the source's bucket maps there.</summary>
+    public static KeyFamily Standby { get; } = new("pico:standby:", KeySubject.LocalState, isBookkeeping: true);
+
     /// <summary>The first row of a transaction that PREPARE TRANSACTION has named.</summary>
     public static KeyFamily NamedTransaction { get; } = new("pico:xact:", KeySubject.LocalState);
 

@@ -99,7 +99,7 @@ internal sealed unsafe partial class Engine
     /// Under the gate: applies rows of another replicaset's log as a commit of this one's own, with its own LSNs. Nobody else writes these rows, so there are no locks;
     /// all of it or nothing, with a <see cref="RowApplyException"/>.
     /// </summary>
-    internal long CommitForeign(ReadOnlySpan<RecoveredRow> rows)
+    internal long CommitForeign(IEnumerable<RecoveredRow> rows)
     {
         log!.EnsureWritable();
         if (SharedRefusal is { } refuse)
@@ -110,7 +110,7 @@ internal sealed unsafe partial class Engine
         BeginApplying();
         try
         {
-            foreach (ref readonly RecoveredRow row in rows)
+            foreach (RecoveredRow row in rows)
             {
                 if (catalog.Find(row.SpaceId) is not { Def.Engine: "blackhole" })
                 {

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Picodata.Core;
 using Picodata.Storage.Files;
 
@@ -147,7 +146,7 @@ public sealed unsafe partial class Transaction
 
             // the rows stand for those of users, and do not get the room that is kept for system tables
             engine.CheckRoomFor(SystemSpaces.FirstUserSpace, rows.Sum(row => (long)RowArena.BlockSize(row.Tuple.Length)));
-            return engine.CommitForeign(CollectionsMarshal.AsSpan(rows));
+            return engine.CommitForeign(rows);
         }
     }
 

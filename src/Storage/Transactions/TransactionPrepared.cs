@@ -58,7 +58,7 @@ public sealed unsafe partial class Transaction
                 record.ForEach(row => engine.CheckRoom(SystemSpaces.FirstUserSpace, row.Tuple.Length));
             }
 
-            return engine.CommitForeign(System.Runtime.InteropServices.CollectionsMarshal.AsSpan(record));
+            return engine.CommitForeign(record);
         }
     }
 

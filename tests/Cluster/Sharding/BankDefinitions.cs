@@ -8,7 +8,7 @@ internal sealed class BankDefinitions
 {
     private readonly Lock gate = new();
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private (long Version, List<(uint, ReadOnlyMemory<byte>)> Rows) published = (0, []);
+    private (long Version, long Lsn, List<(uint, ReadOnlyMemory<byte>)> Rows) published = (0, 0, []);
     private long version;
 
     /// <summary>What a branch asks its place to have.</summary>
@@ -36,7 +36,7 @@ internal sealed class BankDefinitions
 
         lock (gate)
         {
-            published = (next, rows);
+            published = (next, image.Lsn, rows);
             changed.SetResult();
             changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
@@ -69,9 +69,9 @@ internal sealed class BankDefinitions
                 return changed.Task;
             }
 
-            if ((place.GlobalPosition()?.Lsn ?? 0) < wanted)
+            if ((place.GlobalPosition()?.Lsn ?? 0) < published.Lsn)
             {
-                place.ContinueGlobalCopy().Apply(published.Rows, new GlobalPosition(0, published.Version));
+                place.ContinueGlobalCopy().Apply(published.Rows, new GlobalPosition(0, published.Lsn));
             }
 
             return null;

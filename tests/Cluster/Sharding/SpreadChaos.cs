@@ -26,7 +26,8 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         bank.Calls.Passes = _ => Task.FromResult(Random.Shared.Next(CallsForOneLost) != 0);
         var lists = new SpreadLists(bank);
         var schema = new SpreadSchema(bank, lists.History.Now);
-        var cuts = new SpreadCuts(bank, lists, schema);
+        await using var standby = new BankStandby(bank.Backups);
+        var cuts = new SpreadCuts(bank, lists, schema, standby);
         var chaos = new SpreadChaos(bank, lists, cuts, schema, seed);
         for (int round = 0; round < rounds; round++)
             await chaos.RunAsync(round);

@@ -12,7 +12,7 @@ namespace Picodata.ClusterUnit.Sharding;
 /// Makes backups and marks of a <see cref="SpreadBank"/> while its clients work. When these have stopped, each of them is restored. It must
 /// hold a state that the bank was in, with everything that was acknowledged before. For the lists it counts as one more view.
 /// </summary>
-internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists, SpreadSchema schema)
+internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists, SpreadSchema schema, BankStandby standby)
 {
     private const int MostPause = 6, MostCuts = 3;
 
@@ -86,8 +86,19 @@ internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists, SpreadSchem
             CheckTimeBetween(acknowledged[^taken.Count].Time, acknowledged[^1].Time, chance, when);
         }
 
+        await CheckStandbyAsync($"{when}, the standby", chance);
         Restored += taken.Count(cut => cut.Backup is not null);
         taken.Clear();
+    }
+
+    private async Task CheckStandbyAsync(string told, Random chance)
+    {
+        await standby.FollowAsync(told, restarts: chance.Next(2) == 0);
+        if (!Backups.HasGap && taken.FindLast(cut => cut.Mark is not null) is { } last)
+        {
+            Assert.True(standby.Replay.Position.Place.Lsn >= last.Mark!.Home.Lsn, $"{told} is behind: {standby.Replay.Obstacle()}");
+            bank.CheckRows(BankBackups.Pairs(standby.Read(SpreadBank.Tables[0].SpaceId)), last.Acknowledged, told);
+        }
     }
 
     private Func<uint, List<byte[]>>? RestoreMark(ClusterMark mark, string told)

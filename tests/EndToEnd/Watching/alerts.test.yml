@@ -180,6 +180,15 @@ tests:
       - {eval_time: 9m, expr: ALERTS, exp_samples: []}
       - {eval_time: 10m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="PicodataRepositoryBehind"}', value: 1}]}
 
+  - name: PicodataStandbyBehind
+    interval: 1m
+    input_series:
+      - {series: 'pico_standby_lag_seconds{instance="i1",job="picodata"}', values: '3601x9 4300x80'}
+      - {series: 'pico_standby_delay_seconds{instance="i1",job="picodata"}', values: '3600x90'}
+    promql_expr_test:
+      - {eval_time: 9m, expr: ALERTS, exp_samples: []}
+      - {eval_time: 10m, expr: 'count by (alertname) (ALERTS{alertstate="firing"})', exp_samples: [{labels: '{alertname="PicodataStandbyBehind"}', value: 1}]}
+
   - name: PicodataDamage
     interval: 1m
     input_series:

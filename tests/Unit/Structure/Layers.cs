@@ -15,8 +15,8 @@ internal static class Layers
         ["Server"] =
         [
             "Disk", "Platform", "Buckets", "Config", "Clients", "Metrics", "Tracing", "Peers", "Client", "Logging", "Audit", "Context",
-            "Member", "Rows", "Entry", "Sessions", "Backups", "Restore", "Settling", "Integrity", "Scrubbing", "Reports", "Page", "Hosting",
-            "Admin", "Topology", "Demo", "Commands", "",
+            "Member", "Rows", "Standby", "Entry", "Sessions", "Backups", "Restore", "Settling", "Integrity", "Scrubbing", "Reports",
+            "Page", "Hosting", "Admin", "Topology", "Demo", "Commands", "",
         ],
     };
 }

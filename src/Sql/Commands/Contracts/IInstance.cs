@@ -18,6 +18,9 @@ internal interface IInstance
     /// <summary>True where sessions can only read.</summary>
     bool IsStandby { get; }
 
+    /// <summary>True if that is because the whole cluster is a standby.</summary>
+    bool FollowsArchive { get; }
+
     /// <summary>Null where all rows are on this instance.</summary>
     IShards? Shards { get; }
 

@@ -44,7 +44,8 @@ internal sealed class TemporarySchemas(
     /// </summary>
     public void DropTemporary(uint schemaOid)
     {
-        if (options.WaitCurrent is not null || closing.IsCancellationRequested || committed.State.Catalog.FindSchema(schemaOid) is null)
+        if (options.WaitCurrent is not null || options.FollowsArchive || closing.IsCancellationRequested
+            || committed.State.Catalog.FindSchema(schemaOid) is null)
         {
             return;
         }

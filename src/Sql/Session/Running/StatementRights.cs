@@ -52,7 +52,7 @@ internal sealed class StatementRights(
             RelationAccess access = accesses[i];
             if (engine.IsStandby && !transaction.IsDirect)
             {
-                StandbySession.RequireHere(access.Relation, !engine.Options.HoldsGlobalRowsOnly,
+                StandbySession.RequireHere(engine, access.Relation, !engine.Options.HoldsGlobalRowsOnly,
                     id => transaction.Storage!.TryGet(SystemSpaces.Schema, 0, SpreadStatements.MapKey(id).Span, out _));
             }
 

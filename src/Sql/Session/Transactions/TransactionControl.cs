@@ -125,8 +125,8 @@ internal sealed class TransactionControl(
         if (!next.IsReadOnly && engine.IsStandby)
         {
             throw new DbException(
-                SqlStates.FeatureNotSupported, "cannot set transaction read-write mode with \"forward = off\" on this instance",
-                hint: Refusals.StandbyHint);
+                SqlStates.FeatureNotSupported, $"cannot set transaction read-write mode {engine.ReadOnlyPlace()}",
+                hint: engine.ReadOnlyHint());
         }
 
         string? late = transaction.Storage is null ? null
@@ -141,7 +141,7 @@ internal sealed class TransactionControl(
 
         if (modes.Isolation == "serializable" && engine.IsStandby)
         {
-            notices.Tell("SERIALIZABLE behaves like REPEATABLE READ with \"forward = off\" on this instance");
+            notices.Tell($"SERIALIZABLE behaves like REPEATABLE READ {engine.ReadOnlyPlace()}");
         }
 
         transaction.Modes = next;

@@ -145,13 +145,14 @@ public sealed class LogFileReader : IDisposable
     }
 
     /// <summary>Before anything is read: passes over all blocks but the last two, by their lengths alone. For who only wants to know how a log ends.</summary>
-    public void SkipToTail()
+    /// <param name="known">The offset of a block at which to begin, if one is known.</param>
+    public void SkipToTail(long known = 0)
     {
         const int Ahead = 1 << 16;
         byte[] read = new byte[Ahead];
-        long before = HeaderLength, last = HeaderLength, start = 0;
+        long before = known > HeaderLength && known < Length ? known : HeaderLength, last = before, start = 0;
         int length = 0;
-        for (long at = HeaderLength; at < Length;)
+        for (long at = before; at < Length;)
         {
             if (at + BlockFormat.FixheaderSize > start + length)
             {
@@ -168,9 +169,15 @@ public sealed class LogFileReader : IDisposable
             at += BlockFormat.FixheaderSize + (long)payload;
         }
 
-        if (before > HeaderLength)
+        SkipTo(before);
+    }
+
+    /// <summary>Before anything is read: goes on at a block that an earlier reader of this log has seen.</summary>
+    public void SkipTo(long offset)
+    {
+        if (offset > HeaderLength && offset < Length)
         {
-            pipeline.Restart(before);
+            pipeline.Restart(offset);
         }
     }
 

@@ -1,0 +1,82 @@
+using Picodata.Core;
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Backup;
+
+/// <summary>
+/// The archived log of one replicaset after a standby's position. It keeps the transactions that were read and not yet taken.
+/// Used by one thread at a time.
+/// </summary>
+internal sealed class FollowedLog(IFileSystem files, string replicaset, ArchiveIndex archive, LogPlace start, CancellationToken cancel)
+    : IDisposable
+{
+    private readonly ArchiveCursor cursor = new(files, archive, start);
+    private readonly List<SourceTransaction> ahead = [];
+
+    public ArchiveIndex Archive => archive;
+
+    /// <summary>The position of the last transaction that was taken.</summary>
+    public LogPlace Place { get; private set; } = start;
+
+    /// <summary>The transactions after <see cref="Place"/>. They are read when the caller comes to them.</summary>
+    public IEnumerable<SourceTransaction> Ahead()
+    {
+        for (int i = 0; i < ahead.Count || TryRead(); i++)
+        {
+            yield return ahead[i];
+        }
+    }
+
+    public bool Reaches(LogPlace place) =>
+        place.Lsn == Place.Lsn || Ahead().FirstOrDefault(transaction => transaction.Place.Lsn >= place.Lsn)?.Place == place;
+
+    /// <param name="place">A position that the log <see cref="Reaches"/>.</param>
+    public IReadOnlyList<SourceTransaction> Take(LogPlace place)
+    {
+        SourceTransaction[] taken = [.. ahead.TakeWhile(transaction => transaction.Place.Lsn <= place.Lsn)];
+        ahead.RemoveRange(0, taken.Length);
+        Place = place;
+        return taken;
+    }
+
+    /// <summary>Finds what was archived since the last call.</summary>
+    public void Renew()
+    {
+        cursor.Renew(Place.Lsn);
+        if (!archive.Keeps(cursor.Place))
+        {
+            throw new BackupException(Discarded);
+        }
+    }
+
+    /// <summary>Why the log cannot be read any further. Null if it can, or if nothing more has been archived.</summary>
+    public string? Obstacle()
+    {
+        LogPlace end = cursor.Place;
+        return !archive.Keeps(end) ? Discarded
+            : archive.After(end) is not null ? null
+            : archive.DamageBehind(end).FirstOrDefault() is { } damage ? $"{damage}; supply an intact copy of the archive"
+            : archive.Logs.Count == 0 ? $"no archive has a log of replicaset {replicaset}; check `instance.standby.archive`"
+            : archive.End > end.Lsn ? $"the archive of replicaset {replicaset} has a gap after LSN {end.Lsn}; "
+                + "supply the missing logs, or restore the standby from a newer backup"
+            : null;
+    }
+
+    public void Dispose() => cursor.Dispose();
+
+    private string Discarded =>
+        $"replicaset {replicaset} has discarded the commit with LSN {cursor.Place.Lsn}; restore the standby from a newer backup";
+
+    private bool TryRead()
+    {
+        cancel.ThrowIfCancellationRequested();
+        if (!cursor.MoveNext(out LogTransaction transaction))
+        {
+            return false;
+        }
+
+        ahead.Add(SourceTransaction.Copy(transaction, cursor.Place, cursor.Time!.Value));
+        return true;
+    }
+}
