@@ -37,6 +37,7 @@ string? part = args.SkipWhile(argument => argument != "--part").ElementAtOrDefau
     ("idle", root => new IdleRun(root, seconds).Run()),
     ("backup", root => new BackupRun(root, rows, seconds).Run()),
     ("archive", root => new ArchiveExposure(root, seconds).Run()),
+    ("promote", root => new StandbyClusterRun(root, seconds).RunAsync().GetAwaiter().GetResult()),
     ("marks", root => new ShardedBackupRun(root, seconds, Number("--rows", 500_000), against).Run()),
     ("growth", root => new GrowthRun(root).Run()),
     ("failover", root => new FailoverRun(root, kills).Run()),
