@@ -30,11 +30,15 @@ public sealed class RepositoryManualTests : IDisposable
         await cluster.SayAsync($"picodata backup delete /mnt/backup/{old}");
         await cluster.Home.ScalarAsync("UPDATE accounts SET balance = 7");
         await cluster.UntilArchivedAsync();
+        string home = Directory.GetDirectories(cluster.Directory.Sub("archive")).Order().First();
+        File.WriteAllText(Directory.GetFiles(home, "*.xlog", SearchOption.AllDirectories).Order().First(), "damaged");
+        await Poll.UntilAsync(async () =>
+            await cluster.TryAsync("picodata scrub --peer i1:3301") is (0, var said) && said.Contains("archive   repaired at"));
         await cluster.StopAllAsync();
 
         Flip($"backup/{name}", 300);
         Flip($"second/backup/{name}", ^300);
-        Directory.Delete(Directory.GetDirectories(cluster.Directory.Sub("archive")).Order().First(), recursive: true);
+        Directory.Delete(home, recursive: true);
         Directory.Delete(Directory.GetDirectories(cluster.Directory.Sub("second/archive")).Order().Last(), recursive: true);
         await cluster.SayAsync("picodata restore --path /mnt/backup --instance-dir new", expected: 1);
         await cluster.SayAsync("picodata restore --path /mnt/second/backup --instance-dir new", expected: 1);

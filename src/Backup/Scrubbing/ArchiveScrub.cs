@@ -3,12 +3,16 @@ using Picodata.Storage.Files;
 
 namespace Picodata.Backup;
 
+/// <summary>Damage in a run, between the start of one listed log and the start of the next.</summary>
+/// <param name="End">Null for the last log of the run.</param>
+public sealed record ArchiveFinding(string Text, string Run, long Start, long? End);
+
 /// <summary>Checks the checksums of archived logs, without keys. The archive may be written and pruned meanwhile.</summary>
 public sealed class ArchiveScrub(IFileSystem files)
 {
     /// <summary>Returns one finding for each damaged log, and for each log that is missing between two others of its run.</summary>
     /// <param name="directory">The directory with the runs of one replicaset.</param>
-    public List<string> FindDamage(string directory) => !files.DirectoryExists(directory) ? []
+    public List<ArchiveFinding> FindDamage(string directory) => !files.DirectoryExists(directory) ? []
         : [.. files.List(directory).Where(entry => entry.IsDirectory).SelectMany(run => CheckRun(Path.Combine(directory, run.Name)))];
 
     /// <summary>Returns the damage of one log, or null.</summary>
@@ -31,25 +35,24 @@ public sealed class ArchiveScrub(IFileSystem files)
         }
     }
 
-    private List<string> CheckRun(string run)
+    private List<ArchiveFinding> CheckRun(string run)
     {
-        var damage = new List<string>();
+        var damage = new List<ArchiveFinding>();
         IReadOnlyList<(string Name, long StartLsn)> logs = files.DirectoryExists(run) ? ArchiveIndex.LogsOf(files, run, "") : [];
         for (int i = 0; i < logs.Count; i++)
         {
             string path = Path.Combine(run, logs[i].Name);
             try
             {
-                long? missing = i + 1 < logs.Count ? MissingBefore(Path.Combine(run, logs[i + 1].Name), logs[i].StartLsn) : null;
-                if (CheckLog(path, logs[i].StartLsn, missing is null && i + 1 < logs.Count ? logs[i + 1].StartLsn : null) is { } found)
+                long? end = i + 1 < logs.Count ? logs[i + 1].StartLsn : null;
+                bool isFollowed = end is null || PredecessorOf(Path.Combine(run, logs[i + 1].Name)) == logs[i].StartLsn;
+                string? found = CheckLog(path, logs[i].StartLsn, isFollowed ? end : null);
+                if (found is null && !isFollowed && LastLsnOf(path) is var last && last < end)
                 {
-                    damage.Add(found);
+                    found = $"{Path.Combine(run, LogFileName.Of(LogFileKind.Xlog, last))}: it is missing";
                 }
 
-                if (missing is { } start)
-                {
-                    damage.Add($"{Path.Combine(run, LogFileName.Of(LogFileKind.Xlog, start))}: it is missing");
-                }
+                damage.AddRange(found is null ? [] : [new ArchiveFinding(found, run, logs[i].StartLsn, end)]);
             }
             catch (IOException) when (!files.FileExists(path))
             {
@@ -60,12 +63,30 @@ public sealed class ArchiveScrub(IFileSystem files)
         return damage;
     }
 
-    /// <summary>The start of the log that a header names as its predecessor, if that is later than the listed predecessor's.</summary>
-    private long? MissingBefore(string path, long listed)
+    private long LastLsnOf(string path)
+    {
+        using IFile file = SealedLog.Over(files.OpenRead(path), BackupKeys.None);
+        if (file is SealedLog frames)
+        {
+            return frames.FindEnd()?.Lsn ?? 0;
+        }
+
+        using LogFileReader reader = LogFileReader.Open(files, path, ArchiveCursor.Options);
+        long last = reader.Header.VClock.Signature;
+        for (reader.SkipToTail(); reader.TryReadBlock(out LogBlock block);)
+        {
+            last = block.Rows[^1].Header.Lsn;
+        }
+
+        return last;
+    }
+
+    /// <summary>The start of the log that a header names as its predecessor. If it is another one, the LSNs decide.</summary>
+    private long? PredecessorOf(string path)
     {
         try
         {
-            return ArchivedLog.ReadHeader(files, path).PrevVClock?.Signature is { } named && named > listed ? named : null;
+            return ArchivedLog.ReadHeader(files, path).PrevVClock?.Signature;
         }
         catch (CorruptionException)
         {

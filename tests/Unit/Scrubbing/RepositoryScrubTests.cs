@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using Picodata.Backup;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Unit.Backup;
 using Xunit;
 
@@ -27,8 +28,18 @@ public sealed class RepositoryScrubTests
         disk.Place(logs[1], disk.Fetch(logs[1])[..^100]);
         disk.Delete(logs[3]);
 
-        Assert.Equal([logs[0], logs[1], logs[3]], new ArchiveScrub(disk).FindDamage(Logs).Select(finding => finding.Split(':')[0]));
+        List<ArchiveFinding> found = new ArchiveScrub(disk).FindDamage(Logs);
+        Assert.Equal([logs[0], logs[1], logs[3]], found.Select(finding => finding.Text.Split(':')[0]));
+        Assert.DoesNotContain(found, new ArchiveRepair(disk, ["/archive"], history.Uuid, CancellationToken.None).TryRepair);
+        Assert.Equal(found, new ArchiveScrub(disk).FindDamage(Logs));
     }
+
+    [Fact]
+    public Task An_archive_is_repaired_from_one_with_other_logs() => RepairAsync(seeds: 100);
+
+    [Fact]
+    [Trait("speed", "long")]
+    public Task So_it_is_under_ten_thousand_seeds() => RepairAsync(Soak.Count(10_000));
 
     [Theory]
     [InlineData(false)]
@@ -50,6 +61,40 @@ public sealed class RepositoryScrubTests
                 history.Disk.Place(path, whole);
             }
         }
+    }
+
+    /// <summary>Every other seed loses the power during the first repair. In the end the repaired archive must do alone.</summary>
+    private static async Task RepairAsync(int seeds)
+    {
+        await using ArchivedHistory history = await FillAsync(isEncrypted: false);
+        history.Name("named");
+        history.Put((1, 0));
+        history.Ship();
+        history.EndRun(cleanly: true);
+        history.Archive = "/second";
+        history.Ship(bytes: 200, fileBytes: 1100);
+        (ModelledDisk whole, history.Archive) = (history.Disk, "/archive");
+        string[] logs = [.. ArchiveIndex.Read(whole, ["/archive"], history.Uuid).Logs.Select(log => log.Path)];
+        for (int seed = 1; seed <= seeds; seed++)
+        {
+            var chance = new Random(seed);
+            var disk = new ModelledDisk();
+            Array.ForEach([ArchivedHistory.Shelf, "/archive", "/second"], root => ArchivedHistory.CopyFiles(whole, disk, root));
+            string done = string.Join(", ", chance.GetItems(logs[1..^1], 3).Distinct().Select(log => FileRot.Strike(disk, log, chance)));
+            if (seed % 2 == 0)
+            {
+                disk.PowerLossAt = disk.Operations + chance.Next(1, 16);
+                Assert.True(Record.Exception(() => Repair(disk)) is null or PowerLossException, $"seed {seed}: {done}");
+                disk = disk.AfterPowerLoss(Survival.Random, seed);
+            }
+
+            Assert.True(Repair(history.Disk = disk) && new ArchiveScrub(disk).FindDamage(Logs).Count == 0, $"seed {seed}: {done}");
+            Assert.Equal(history.Moments[^1].LastLsn, history.Find(RecoveryTarget.Newest).RequireAll($"seed {seed}: {done}").Place.Lsn);
+            await history.CheckAsync(RecoveryTarget.At("named"), history.Moments[^2]);
+        }
+
+        bool Repair(ModelledDisk disk) => new ArchiveScrub(disk).FindDamage(Logs)
+            .All(new ArchiveRepair(disk, ["/archive", "/second"], history.Uuid, CancellationToken.None).TryRepair);
     }
 
     private static async Task<ArchivedHistory> FillAsync(bool isEncrypted)
