@@ -14,7 +14,6 @@ public static class RunningStatement
     public sealed class Ending
     {
         private volatile bool isWanted;
-        private long room;
 
         /// <summary>Null: the statement never lets others go first.</summary>
         public TimeSlice? Slice { get; init; }
@@ -26,21 +25,17 @@ public static class RunningStatement
             set => isWanted = value;
         }
 
-        /// <summary>Bytes that a statement may hold; 0: any number.</summary>
-        public long Room
-        {
-            get => Volatile.Read(ref room);
-            set => Volatile.Write(ref room, value);
-        }
+        /// <summary>Counts the large values that the statement computes.</summary>
+        public required ValueMemory Values { get; init; }
     }
 
-    /// <summary>Throws 53200 before a value is made that would take more than half of the statement's memory.</summary>
-    /// <param name="bytes">Of the value. Small ones are not looked at.</param>
+    /// <summary>Reserves memory for a value before it is allocated, or throws 53200 (<see cref="ValueMemory"/>).</summary>
+    /// <param name="bytes">The size of the whole value. Small values are not counted.</param>
     public static void RequireRoom(long bytes)
     {
-        if (bytes > SmallValue && current.Value is { Room: > 0 and var room } && bytes > room / 2)
+        if (bytes > SmallValue)
         {
-            throw new DbException(SqlStates.OutOfMemory, $"a value of {bytes} bytes is more than half of the statement's limit of {room} bytes of memory", hint: "raise the limit: ALTER SYSTEM SET sql_statement_memory_max");
+            current.Value?.Values.Reserve(bytes);
         }
     }
 

@@ -30,7 +30,7 @@ internal sealed class SessionCore
             PendingChecks = PendingChecks,
         };
         var memory = new StatementMemory(0, Share);
-        Work = new SessionWork(engine, Settings, Evaluation, memory);
+        Work = new SessionWork(engine, Settings, Evaluation, memory, new ValueMemory(Share));
         Login = new SessionLogin(engine, Work, options, user.Id, processId, database);
         var path = new SessionPath(Settings, database, engine.IsStandby ? 0 : Login.OwnSchema.Oid);
         Transaction = new SessionTransaction(engine, Settings, Evaluation, path, direct)

@@ -18,12 +18,14 @@ internal enum CancelReason
 /// <summary>
 /// The running call of a session, and what ends it early: cancel requests, time limits, a lost connection. A cancel that arrives between calls does nothing. <see cref="Cancel"/> comes from any thread.
 /// </summary>
-internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, StatementMemory memory) : IDisposable
+internal sealed class SessionWork(
+    SqlEngine engine, SessionSettings settings, EvaluationContext evaluation, StatementMemory memory, ValueMemory values) : IDisposable
 {
     private static readonly TimeSpan TellPreparedAfter = TimeSpan.FromSeconds(5);
 
     private readonly Lock gate = new();
-    private readonly RunningStatement.Ending ending = new() { Slice = new TimeSlice(engine.Time, engine.Seats.OutnumberCores) };
+    private readonly RunningStatement.Ending ending =
+        new() { Slice = new TimeSlice(engine.Time, engine.Seats.OutnumberCores), Values = values };
     private CancellationTokenSource source = new();
     private CancelReason reason;
     private ITimer? limit;
@@ -117,7 +119,8 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
             LastQuery = text;
         }
 
-        memory.Limit = ending.Room = engine.Parameters.StatementMemoryLimit;
+        memory.Limit = engine.Parameters.StatementMemoryLimit;
+        values.Begin(memory.Limit);
         if (statement.OfSettings != settings.Version)
         {
             statement = (settings.Version, settings.GetTime("statement_timeout"));
@@ -142,9 +145,22 @@ internal sealed class SessionWork(SqlEngine engine, SessionSettings settings, Ev
         }
     }
 
+    /// <summary>Counts large values outside of a call: the commit at a Sync message runs deferred triggers.</summary>
+    public void BeginSync()
+    {
+        Enter();
+        values.Begin(memory.Limit);
+    }
+
+    public void EndSync() => values.End();
+
+    /// <summary>One statement of a script has ended, and the call continues.</summary>
+    public void EndStatement() => values.Release();
+
     public void End()
     {
         memory.Settle();
+        values.End();
         Thread.End();
         limit?.Dispose();
         limit = null;

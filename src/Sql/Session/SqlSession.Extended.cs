@@ -222,6 +222,7 @@ public sealed partial class SqlSession
     /// <inheritdoc/>
     public async ValueTask SyncAsync(ISessionOutput output, CancellationToken cancel)
     {
+        work.BeginSync();
         try
         {
             if (!transaction.InBlock)
@@ -241,6 +242,7 @@ public sealed partial class SqlSession
         }
         finally
         {
+            work.EndSync();
             work.Thread.End();
             clock.End();
             TellClient(output);

@@ -92,6 +92,7 @@ public sealed partial class SqlSession
             transaction.IsAlone = script.Count == 1;
             control.IsLast = i == script.Count - 1;
             string tag = await RunStatementAsync(statement, sql, output).ConfigureAwait(false);
+            work.EndStatement();
             if (control.IsLast)
             {
                 await control.EndImplicitAsync().ConfigureAwait(false);
