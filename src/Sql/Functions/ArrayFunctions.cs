@@ -225,7 +225,7 @@ internal static class ArrayFunctions
 
                 text.Append(any ? arguments[1].AsText : "").Append(item.IsNull ? forNull : printer(item, context));
                 any = true;
-                TextFunctions.Require(text.Length);
+                LargeText.Require(text.Length);
             }
 
             return Datum.Text(text.ToString());
@@ -239,10 +239,13 @@ internal static class ArrayFunctions
             return Datum.Null;
         }
 
-        IEnumerable<string> parts = text.AsText.Length == 0 ? []
-            : separator.IsNull ? text.AsText.EnumerateRunes().Select(rune => rune.ToString())
-            : separator.AsText.Length == 0 ? [text.AsText]
-            : text.AsText.Split(separator.AsText);
+        // Each element takes a Datum and the header of a string.
+        string whole = text.AsText;
+        long count = separator.IsNull ? whole.Length : LargeText.Count(whole, separator.AsText) + 1;
+        RunningStatement.RequireRoom((count * 48) + ((long)sizeof(char) * whole.Length));
+        IEnumerable<string> parts = whole.Length == 0 ? []
+            : separator.IsNull ? whole.EnumerateRunes().Select(rune => rune.ToString())
+            : LargeText.Split(whole, separator.AsText).Select(part => whole[part]);
         return Datum.Array(DatumArray.Of(SqlType.Text, [.. parts.Select((part, i) =>
         {
             RunningStatement.ThrowIfCancelled(i);

@@ -11,7 +11,7 @@ internal static class Identifiers
         bool plain = name.Length > 0 && (char.IsAsciiLetterLower(name[0]) || name[0] == '_')
             && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '_' or '$')
             && (Keywords.Find(name) is var keyword && (keyword == Keyword.None || keyword > Keyword.LastColumnName));
-        return plain ? name : "\"" + name.Replace("\"", "\"\"") + "\"";
+        return plain ? name : "\"" + LargeText.Replace(name, "\"", "\"\"") + "\"";
     }
 
     /// <summary>The name with its schema.</summary>

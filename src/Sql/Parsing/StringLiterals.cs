@@ -25,7 +25,7 @@ internal static class StringLiterals
             }
 
             ReadOnlySpan<char> inner = raw[1..^1];
-            return inner.Contains('"') ? inner.ToString().Replace("\"\"", "\"") : inner.ToString();
+            return inner.Contains('"') ? LargeText.Replace(inner.ToString(), "\"\"", "\"") : inner.ToString();
         }
 
         return IsFolded(raw) ? raw.ToString() : raw.ToString().ToLowerInvariant();
@@ -46,7 +46,7 @@ internal static class StringLiterals
                 return raw[quote..^quote].ToString();
             default:
                 ReadOnlySpan<char> inner = raw[(raw.IndexOf('\'') + 1)..^1];
-                return inner.Contains('\'') ? inner.ToString().Replace("''", "'") : inner.ToString();
+                return inner.Contains('\'') ? LargeText.Replace(inner.ToString(), "''", "'") : inner.ToString();
         }
     }
 

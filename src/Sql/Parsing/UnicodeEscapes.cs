@@ -18,7 +18,7 @@ internal static class UnicodeEscapes
             end = sql.IndexOf(quote, end + 2);
         }
 
-        string text = sql[(token.Start + 3)..end].Replace(new string(quote, 2), quote.ToString());
+        string text = LargeText.Replace(sql[(token.Start + 3)..end], new string(quote, 2), quote.ToString());
         try
         {
             return Decode(text, end + 1 < token.End ? sql[token.End - 2] : '\\', isFunction: false);

@@ -145,9 +145,9 @@ internal sealed class TextState(string? fixedSeparator) : AggregateState
         }
 
         text.Append(separator).Append(arguments[0].AsText);
-        if (text.Length > TextFunctions.MaxLength)
+        if (text.Length > LargeText.MaxLength)
         {
-            throw TextFunctions.TooLong();
+            throw LargeText.TooLong();
         }
     }
 

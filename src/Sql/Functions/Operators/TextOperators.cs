@@ -35,7 +35,7 @@ internal static class TextOperators
 
     private static string Concat(string a, string b)
     {
-        TextFunctions.Require((long)a.Length + b.Length);
+        LargeText.Require((long)a.Length + b.Length);
         return a + b;
     }
 

@@ -15,7 +15,7 @@ internal static partial class QualifiedName
         {
             RunningStatement.ThrowIfCancelled(parts.Count);
             string name = part.Groups[1].Value;
-            parts.Add(Datum.Text(name[0] == '"' ? name[1..^1].Replace("\"\"", "\"") : name.ToLowerInvariant()));
+            parts.Add(Datum.Text(name[0] == '"' ? LargeText.Replace(name[1..^1], "\"\"", "\"") : name.ToLowerInvariant()));
             if (part.Groups[2].Success)
             {
                 continue;

@@ -52,14 +52,14 @@ public static class QuotingFunctions
     {
         bool isPlain = name.Length > 0 && (char.IsAsciiLetterLower(name[0]) || name[0] == '_')
             && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '_') && !QuotedWords.Contains(name);
-        return isPlain ? name : "\"" + name.Replace("\"", "\"\"", StringComparison.Ordinal) + "\"";
+        return isPlain ? name : "\"" + LargeText.Replace(name, "\"", "\"\"") + "\"";
     }
 
     /// <summary>The text as a SQL string literal.</summary>
     public static string Literal(string text)
     {
-        string doubled = text.Replace("'", "''", StringComparison.Ordinal);
-        return doubled.Contains('\\') ? $"E'{doubled.Replace("\\", "\\\\", StringComparison.Ordinal)}'" : $"'{doubled}'";
+        string doubled = LargeText.Replace(text, "'", "''");
+        return doubled.Contains('\\') ? $"E'{LargeText.Replace(doubled, "\\", "\\\\")}'" : $"'{doubled}'";
     }
 
     private static ScalarBody Format(IReadOnlyList<SqlType> types)
@@ -95,7 +95,7 @@ public static class QuotingFunctions
             while (at < format.Length)
             {
                 RunningStatement.ThrowIfCancelled(at);
-                TextFunctions.Require(result.Length);
+                LargeText.Require(result.Length);
                 char c = format[at++];
                 if (c != '%')
                 {

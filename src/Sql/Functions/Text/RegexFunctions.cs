@@ -137,7 +137,7 @@ internal static class RegexFunctions
             if (escaped is '&' or (>= '1' and <= '9'))
             {
                 result.Append(text.AsSpan(match.ElementAtOrDefault(escaped == '&' ? 0 : escaped - '0') ?? default));
-                TextFunctions.Require(result.Length);
+                LargeText.Require(result.Length);
                 i++;
             }
             else
@@ -147,6 +147,6 @@ internal static class RegexFunctions
             }
         }
 
-        TextFunctions.Require(result.Length);
+        LargeText.Require(result.Length);
     }
 }

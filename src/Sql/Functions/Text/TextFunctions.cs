@@ -7,22 +7,6 @@ namespace Picodata.Sql.Functions;
 /// <summary>Functions on characters. Positions and lengths count characters (code points) from 1.</summary>
 internal static class TextFunctions
 {
-    /// <summary>UTF-16 units of a text at most.</summary>
-    internal const int MaxLength = 256 * 1024 * 1024;
-
-    /// <summary>Throws before a text of so many units is made that is too long for anybody, or for this statement.</summary>
-    internal static void Require(long units)
-    {
-        if (units > MaxLength)
-        {
-            throw TooLong();
-        }
-
-        RunningStatement.RequireRoom(units * sizeof(char));
-    }
-
-    internal static DbException TooLong() => new(SqlStates.ProgramLimitExceeded, "requested length too large");
-
     internal static void Add(FunctionBuilder builder)
     {
         SqlType text = SqlType.Text;
@@ -80,7 +64,7 @@ internal static class TextFunctions
         builder.Scalar("lpad", [text, int8, text], text, (a, _) => Datum.Text(Pad(a[0].AsText, a[1].AsInt, a[2].AsText, true)));
         builder.Scalar("rpad", [text, int8, text], text, (a, _) => Datum.Text(Pad(a[0].AsText, a[1].AsInt, a[2].AsText, false)));
         builder.Binary("repeat", text, int8, text, (a, b) => Datum.Text(Repeat(a.AsText, b.AsInt)));
-        builder.Scalar("replace", [text, text, text], text, (a, _) => Datum.Text(Replace(a[0].AsText, a[1].AsText, a[2].AsText)));
+        builder.Scalar("replace", [text, text, text], text, (a, _) => Datum.Text(LargeText.Replace(a[0].AsText, a[1].AsText, a[2].AsText)));
         builder.Scalar("translate", [text, text, text], text, (a, _) => Datum.Text(Translate(a[0].AsText, a[1].AsText, a[2].AsText)));
         builder.Unary("chr", int8, text, a => Datum.Text(Chr(a.AsInt)));
         builder.Unary("ascii", text, SqlType.Int4, a => Datum.Int(a.AsText.Length == 0 ? 0 : char.ConvertToUtf32(a.AsText, 0)));
@@ -163,9 +147,8 @@ internal static class TextFunctions
             throw new DbException(SqlStates.InvalidParameterValue, "field position must not be zero");
         }
 
-        string[] parts = separator.Length == 0 ? [text] : text.Split(separator);
-        long index = field > 0 ? field - 1 : parts.Length + field;
-        return index >= 0 && index < parts.Length ? parts[index] : "";
+        long index = field > 0 ? field - 1 : LargeText.Count(text, separator) + 1 + field;
+        return index >= 0 && index <= text.Length ? text[LargeText.Split(text, separator).ElementAtOrDefault((int)index)] : "";
     }
 
     internal static string Trim(string text, string set, bool left, bool right)
@@ -218,7 +201,7 @@ internal static class TextFunctions
 
     private static string Pad(string text, long length, string fill, bool isLeft)
     {
-        Require(length);
+        LargeText.Require(length);
         int have = CountCharacters(text);
         if (length <= have || fill.Length == 0)
         {
@@ -238,12 +221,12 @@ internal static class TextFunctions
             return "";
         }
 
-        if (count > MaxLength / text.Length)
+        if (count > LargeText.MaxLength / text.Length)
         {
-            throw TooLong();
+            throw LargeText.TooLong();
         }
 
-        Require(text.Length * count);
+        LargeText.Require(text.Length * count);
         return string.Create(text.Length * (int)count, text, static (target, source) =>
         {
             // what is there already is doubled: long copies are quick
@@ -253,18 +236,6 @@ internal static class TextFunctions
                 target[..Math.Min(done, target.Length - done)].CopyTo(target[done..]);
             }
         });
-    }
-
-    private static string Replace(string text, string from, string to)
-    {
-        if (from.Length == 0)
-        {
-            return text;
-        }
-
-        long count = to.Length > from.Length ? text.AsSpan().Count(from) : 0;
-        Require(text.Length + (count * (to.Length - from.Length)));
-        return text.Replace(from, to, StringComparison.Ordinal);
     }
 
     private static string Translate(string text, string from, string to)
@@ -339,7 +310,7 @@ internal static class TextFunctions
                 if (!arguments[i].IsNull)
                 {
                     text.Append(any ? between : "").Append(printers[i](arguments[i], context));
-                    Require(text.Length);
+                    LargeText.Require(text.Length);
                     any = true;
                 }
             }

@@ -90,7 +90,7 @@ internal sealed class UnicodeForms
 
         int at = codes.Count;
         RunningStatement.ThrowIfCancelled(at);
-        TextFunctions.Require(at);
+        LargeText.Require(at);
         while (combiningClass > 0 && at > 0 && ClassOf(codes[at - 1]) > combiningClass)
         {
             RunningStatement.ThrowIfCancelled(--at);

@@ -68,6 +68,7 @@ internal class ArrayCodec(SqlType type, TypeCodec element) : TypeCodec(type)
         }
 
         string element = Element.ToText(value, context);
+        LargeText.Require((long)text.Length + element.Length + element.AsSpan().CountAny('"', '\\'));
         if (element.Length > 0 && element.AsSpan().IndexOfAny(" \t\n\r\v\f{}\",\\") < 0 && !element.Equals("null", StringComparison.OrdinalIgnoreCase))
         {
             text.Append(element);
@@ -478,14 +479,14 @@ internal sealed class RecordCodec() : TypeCodec(SqlType.Record)
 
     private static void AppendField(StringBuilder text, string field)
     {
+        // Each level of nesting doubles the quotes.
+        LargeText.Require((long)text.Length + field.Length + field.AsSpan().CountAny('"', '\\'));
         if (field.Length > 0 && field.AsSpan().IndexOfAny(" \t\n\r\v\f()\",\\") < 0)
         {
             text.Append(field);
             return;
         }
 
-        // each level of nesting doubles the quotes
-        RunningStatement.RequireRoom(sizeof(char) * (text.Length + field.Length + (long)field.AsSpan().CountAny('"', '\\')));
         text.Append('"');
 
         // string.Replace would keep four bytes for each match in a pool, which no limit counts.

@@ -39,8 +39,15 @@ public static class JsonText
     public static void AppendQuoted(StringBuilder target, string text)
     {
         target.Append('"');
-        foreach (char c in text)
+        for (int i = 0; i < text.Length; i++)
         {
+            // Escapes can make the text six times as long, so the check is repeated.
+            if (i % 4096 == 0)
+            {
+                LargeText.Require((long)target.Length + text.Length - i);
+            }
+
+            char c = text[i];
             switch (c)
             {
                 case '"':

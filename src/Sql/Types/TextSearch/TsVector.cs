@@ -29,7 +29,7 @@ internal sealed record Lexeme(string Text, Occurrence[] Occurrences)
         return bytes <= MostBytes ? bytes : throw new DbException(SqlStates.ProgramLimitExceeded, $"word is too long ({bytes} bytes, max {MostBytes} bytes)");
     }
 
-    public static string Quote(string text) => $"'{text.Replace(@"\", @"\\").Replace("'", "''")}'";
+    public static string Quote(string text) => $"'{LargeText.Replace(LargeText.Replace(text, @"\", @"\\"), "'", "''")}'";
 
     public override string ToString() => Occurrences.Length == 0
         ? Quote(Text)

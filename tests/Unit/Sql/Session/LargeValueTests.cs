@@ -75,6 +75,13 @@ public sealed class LargeValueTests
 
     [Theory]
     [InlineData("r := row(1); for i in 1..60 loop r := row(r::text, r); end loop")]
+    [InlineData("perform length(row(x, x, x, x, x)::text)")]
+    [InlineData("perform length(array[x, x, x, x, x]::text)")]
+    [InlineData("perform to_json(repeat(chr(1), length(x))) is null")]
+    [InlineData("perform length(quote_literal(repeat('''', 2 * length(x))))")]
+    [InlineData("perform length(quote_ident(repeat(chr(34), 2 * length(x))))")]
+    [InlineData("perform cardinality(string_to_array(x, 'x'))")]
+    [InlineData("perform cardinality(string_to_array(x, null))")]
     public async Task A_value_cannot_outgrow_the_share_of_its_session(string body)
     {
         await using SqlBench bench = await OpenAsync();

@@ -1,0 +1,31 @@
+using Picodata.Core;
+using Xunit;
+
+namespace Picodata.Unit.Scalars;
+
+public sealed class LargeTextTests
+{
+    [Fact]
+    public void Results_equal_those_of_the_string_methods()
+    {
+        var random = new Random(1);
+        string Text(int most) => random.GetString("ab", random.Next(most + 1));
+        for (int i = 0; i < 2000; i++)
+        {
+            (string text, string from, string to) = (Text(10), Text(3), Text(3));
+            Assert.Equal(from.Length == 0 ? text : text.Replace(from, to, StringComparison.Ordinal), LargeText.Replace(text, from, to));
+            Assert.Equal(text.Split(from), LargeText.Split(text, from).Select(part => text[part]));
+            Assert.Equal(text.Split(from).Length - 1, LargeText.Count(text, from));
+        }
+    }
+
+    [Fact]
+    public void Matches_take_no_memory()
+    {
+        string text = new(',', 1_000_000);
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        (string replaced, int parts) = (LargeText.Replace(text, ",", ""), LargeText.Split(text, ",").Count());
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
+        Assert.Equal(("", 1_000_001), (replaced, parts));
+    }
+}
