@@ -69,7 +69,8 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         catch (Exception failure)
         {
             service.Logger.LogError(failure, "connection {Id} failed", connection.ConnectionId);
-            await SayFarewellAsync(opening, new DbException(SqlStates.InternalError, "internal error")).ConfigureAwait(false);
+            DbException error = ResourceErrors.From(failure) ?? new DbException(SqlStates.InternalError, "internal error");
+            await SayFarewellAsync(opening, error).ConfigureAwait(false);
         }
         finally
         {

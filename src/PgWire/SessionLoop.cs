@@ -460,10 +460,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                 return known;
             case OperationCanceledException:
                 return new DbException(SqlStates.QueryCanceled, "canceling statement due to user request");
-            case InsufficientExecutionStackException:
-                return new DbException(SqlStates.StatementTooComplex, "stack depth limit exceeded");
-            case OutOfMemoryException:
-                return new DbException(SqlStates.OutOfMemory, "out of memory: the process has reached its limit", hint: "commit in smaller transactions, read less at once, or give the instance more memory");
+            case var _ when ResourceErrors.From(error) is { } exhausted:
+                return exhausted;
             default:
                 logger.LogError(error, "internal error in session {ProcessId}", session.ProcessId);
                 return new DbException(SqlStates.InternalError, "internal error", hint: "see the server log for details");

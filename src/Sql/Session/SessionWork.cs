@@ -213,10 +213,8 @@ internal sealed class SessionWork(
                 return new DbException(SqlStates.QueryCanceled, reason == CancelReason.StatementTimeout
                     ? "canceling statement due to statement timeout"
                     : "canceling statement due to user request");
-            case InsufficientExecutionStackException:
-                return new DbException(SqlStates.StatementTooComplex, "stack depth limit exceeded", cause: error);
-            case OutOfMemoryException:
-                return new DbException(SqlStates.OutOfMemory, "out of memory: the process has reached its limit", hint: "commit in smaller transactions, read less at once, or give the instance more memory", cause: error);
+            case var _ when ResourceErrors.From(error) is { } exhausted:
+                return exhausted;
             default:
                 return error is DbException { Position: > 0 } located && sql is not null && TextPosition.InCharacters(sql, located.Position) is int position && position != located.Position
                     ? Moved(located, position)

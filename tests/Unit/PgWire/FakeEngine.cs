@@ -130,6 +130,11 @@ internal sealed class FakeSession(int processId, SessionOptions options) : ISqlS
 
     public void SetStartupParameter(string name, string value)
     {
+        if (name == "exhaust")
+        {
+            throw new InsufficientMemoryException();
+        }
+
         if (name == "nonsense")
         {
             throw new DbException(SqlStates.UndefinedObject, $"unrecognized configuration parameter \"{name}\"");
@@ -267,6 +272,8 @@ internal sealed class FakeSession(int processId, SessionOptions options) : ISqlS
                     throw new DbException(words[1], "told to fail", "a detail", "a hint", 6) { TableName = "t", ConstraintName = "c", Where = "here" };
                 case "crash":
                     throw new InvalidOperationException("something that must not reach the client");
+                case "exhaust":
+                    throw new InsufficientMemoryException();
                 case "badrow":
                     output.Row([Datum.Int(1)]);
                     output.Row([Datum.Int(1), Datum.Int(2)]);

@@ -129,6 +129,14 @@ public sealed class LifetimeTests
     }
 
     [Fact]
+    public async Task An_exhausted_heap_fails_the_statement_and_keeps_the_connection()
+    {
+        await using WireClient client = await LogInAsync(WireClient.Service(_engine, Trusting));
+        Assert.Equal("53200", (await client.AskAsync(new Frames().Query("exhaust")))[0].SqlState);
+        Assert.Equal("TDCZ", WireClient.Types(await client.AskAsync(new Frames().Query("rows 1"))));
+    }
+
+    [Fact]
     public async Task A_lost_client_ends_its_statement()
     {
         PgConnectionService service = WireClient.Service(_engine, Trusting);

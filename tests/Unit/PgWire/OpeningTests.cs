@@ -108,6 +108,7 @@ public sealed class OpeningTests
     public static TheoryData<string, byte[]> BadStartups => new()
     {
         { "28000", new Frames().Startup("").ToArray() },
+        { "53200", new Frames().Startup("u", ("exhaust", "1")).ToArray() },
         { "42704", new Frames().Startup("u", ("nonsense", "1")).ToArray() },
         { "0A000", new Frames().Startup("u", ("replication", "database")).ToArray() },
         { "42601", new Frames().Startup("u", ("options", "-x")).ToArray() },
