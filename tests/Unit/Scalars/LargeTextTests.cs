@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Types;
 using Xunit;
 
 namespace Picodata.Unit.Scalars;
@@ -20,12 +21,22 @@ public sealed class LargeTextTests
     }
 
     [Fact]
+    public Task Long_text_operations_notice_a_cancel() => Task.Run(() =>
+    {
+        string text = new string(',', 10_000) + "x";
+        RunningStatement.Serve(new RunningStatement.Ending { IsWanted = true, Values = new ValueMemory(MemoryShare.Free) });
+        Func<object>[] operations =
+            [() => LargeText.Replace(text, ",", ""), () => LargeText.Split(text, ",").Count(), () => JsonText.Quote(text)];
+        Assert.All(operations, operation => Assert.Equal(SqlStates.QueryCanceled, Assert.Throws<DbException>(operation).SqlState));
+    });
+
+    [Fact]
     public void Matches_take_no_memory()
     {
-        string text = new(',', 1_000_000);
+        string text = new string(',', 1_000_000) + "x";
         long before = GC.GetAllocatedBytesForCurrentThread();
         (string replaced, int parts) = (LargeText.Replace(text, ",", ""), LargeText.Split(text, ",").Count());
         Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 100_000);
-        Assert.Equal(("", 1_000_001), (replaced, parts));
+        Assert.Equal(("x", 1_000_001), (replaced, parts));
     }
 }

@@ -491,8 +491,9 @@ internal sealed class RecordCodec() : TypeCodec(SqlType.Record)
 
         // string.Replace would keep four bytes for each match in a pool, which no limit counts.
         ReadOnlySpan<char> rest = field;
-        while (rest.IndexOfAny('"', '\\') is >= 0 and var at)
+        for (int step = 1; rest.IndexOfAny('"', '\\') is >= 0 and var at; step++)
         {
+            RunningStatement.ThrowIfCancelled(step);
             text.Append(rest[..(at + 1)]).Append(rest[at]);
             rest = rest[(at + 1)..];
         }

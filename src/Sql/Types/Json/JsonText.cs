@@ -47,6 +47,7 @@ public static class JsonText
                 LargeText.Require((long)target.Length + text.Length - i);
             }
 
+            RunningStatement.ThrowIfCancelled(i + 1);
             char c = text[i];
             switch (c)
             {
