@@ -71,6 +71,12 @@ internal sealed class ObjectLoad(
         {
             await session.QueryAsync(
                 "SET statement_timeout = 0; SET idle_session_timeout = 0; SET default_transaction_isolation = 'read committed'", cancel);
+            if (database is null)
+            {
+                // The database's owner can set a path on which a stored function hides a built-in one. It would run as admin.
+                await session.QueryAsync("SET search_path = pg_catalog", cancel);
+            }
+
             return session;
         }
         catch
