@@ -85,7 +85,7 @@ internal static class BackupRows
         {
             if (context.Only?.Takes(spaceId, tuple) != false)
             {
-                rows.Add(spaceId, tuple);
+                context.Add(rows, spaceId, tuple);
             }
         }
     }
@@ -130,7 +130,7 @@ internal static class BackupRows
             context.Cancel.ThrowIfCancellationRequested();
             if (!isUnmarked || !target.HasKeyOf(image.SpaceId, image.Tuple))
             {
-                target.Add(image.SpaceId, image.Tuple);
+                context.Add(target, image.SpaceId, image.Tuple);
             }
         }
     }

@@ -21,6 +21,9 @@ public sealed record BackupOrder(string Root, BackupManifest About, Guid Owner, 
     /// <summary>The other replicasets, each of which writes its own rows.</summary>
     public IReadOnlyList<PartSource> Parts { get; init; } = [];
 
+    /// <summary>No incremental backup will continue it, so the logs stay kept from the backup before it.</summary>
+    public bool IsCopyOnly { get; init; }
+
     /// <summary>Who makes it: a copy of a directory keeps the UUID of its instance, and becomes another cluster.</summary>
     internal byte[] MarkText => Encoding.ASCII.GetBytes($"{Owner:D}\n{About.ClusterUuid:D}");
 }

@@ -15,6 +15,16 @@ internal sealed record ReplayContext(IFileSystem Files, Action<string, long, lon
     /// <summary>Receives the ids of the transactions that are decided in the replayed logs; null if nobody needs them.</summary>
     public HashSet<Guid>? Decided { get; init; }
 
+    /// <summary>The bytes that the result may take, and also the rows of one replicaset beside it; null for no limit.</summary>
+    public long? MemoryLimit { get; init; }
+
+    /// <summary>Adds a row; 53200 beyond <see cref="MemoryLimit"/>.</summary>
+    public void Add(ReplayedRows rows, uint spaceId, ReadOnlySpan<byte> tuple)
+    {
+        rows.Add(spaceId, tuple);
+        RequireRoom(rows);
+    }
+
     public bool Wants(uint spaceId) => Only?.Has(spaceId) != false;
 
     public Action<long, long> Report(string step) => (done, total) => Progress(step, done, total);
@@ -31,6 +41,7 @@ internal sealed record ReplayContext(IFileSystem Files, Action<string, long, lon
         {
             Cancel.ThrowIfCancellationRequested();
             rows.Apply(transaction, includes);
+            RequireRoom(rows);
             Progress("replaying", (cursor.Place.Lsn - start.Lsn) * 100 / (last - start.Lsn), 100);
         }
 
@@ -52,6 +63,16 @@ internal sealed record ReplayContext(IFileSystem Files, Action<string, long, lon
         if (differences.Length > 0)
         {
             throw new RowsDifferException(what, differences);
+        }
+    }
+
+    private void RequireRoom(ReplayedRows rows)
+    {
+        if (MemoryLimit is { } limit && rows.UsedMemory > limit)
+        {
+            throw new DbException(
+                SqlStates.OutOfMemory, $"the rows to restore need more than the {Math.Max(0, limit) >> 20} MiB that the instance can spare",
+                hint: "the administrator can restore them with `picodata restore`, which uses its own memory");
         }
     }
 

@@ -35,7 +35,7 @@ internal sealed class PartCollector : IDisposable
         ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         results = Task.WhenAll(sources.Select(source => CollectAsync(source, new PartOrder(
             directory, backup.MarkText, backup.About.Moment, source.TableIds, parent?.PartOf(source.Position.Uuid)?.Place, seal?.DataKey,
-            parent is not null))));
+            parent is not null, backup.IsCopyOnly))));
     }
 
     /// <summary>Waits for all parts, and adds them to a manifest that has the home's files.</summary>

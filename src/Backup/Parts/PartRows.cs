@@ -76,7 +76,7 @@ internal sealed class PartRows : IDisposable
     {
         if (context.Wants(spaceId))
         {
-            Rows.Add(spaceId, tuple);
+            context.Add(Rows, spaceId, tuple);
         }
     }
 }

@@ -9,9 +9,10 @@ namespace Picodata.Backup;
 /// <param name="Since">The position of the replicaset's part in the parent backup; null for a snapshot.</param>
 /// <param name="DataKey">Null or empty if the backup is not encrypted.</param>
 /// <param name="IsIncremental">The next backup is likely to need the log after this one.</param>
+/// <param name="IsCopyOnly">See <see cref="BackupOrder.IsCopyOnly"/>.</param>
 internal sealed record PartOrder(
     string Directory, byte[] Mark, DateTimeOffset Moment, IReadOnlyList<uint> TableIds, LogPlace? Since, byte[]? DataKey,
-    bool IsIncremental);
+    bool IsIncremental, bool IsCopyOnly);
 
 /// <summary>What a replicaset has written. Sent as JSON.</summary>
 /// <param name="WhyFull">Why the part is a snapshot although the order named a parent.</param>

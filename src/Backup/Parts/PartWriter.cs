@@ -57,7 +57,11 @@ public sealed class PartWriter
             files.SyncDirectory(order.Directory);
         }
 
-        KeepLog();
+        if (!order.IsCopyOnly)
+        {
+            KeepLog();
+        }
+
         var result = new PartResult(written, counted, whyFull);
         send([(byte)PartMessage.Done, .. JsonSerializer.SerializeToUtf8Bytes(result, PartJson.Default.PartResult)]);
     }

@@ -15,9 +15,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
 {
     private const string OmissionPrefix = "the backup does not hold ";
 
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
-
-    private int isMakingBackup;
+    private readonly BackupTurn turn = new(here.Time);
 
     private volatile BackupWork? backupWork;
     private volatile bool isUnasked;
@@ -43,6 +41,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         try
         {
             (string, string)[] about = [("directory", where), ("instance_name", member.Self.Name), ("incremental", wish.IsIncremental ? "asked for" : "no")];
+            about = wish.Owner is { } owner ? [.. about, ("database", owner.Database)] : about;
             return await AuditedWork.RunAsync(here.Audit, "backup", wish.User, about, async () => await MakeOnlyAsync(coordinator, wish, cancel), made => [("backup", made.Name)]);
         }
         catch (Exception failed) when (failed is DbException or OperationCanceledException or PeerException)
@@ -56,14 +55,13 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
     private async ValueTask<BackupAnswer> MakeOnlyAsync(Coordinator coordinator, BackupWish wish, CancellationToken cancel)
     {
         string root = PlaceOf(wish.Root);
-        while (Interlocked.Exchange(ref isMakingBackup, 1) != 0)
+        if (wish.Owner is null)
         {
-            if (!IsUnasked)
-            {
-                throw new DbException(SqlStates.ObjectInUse, "Backup is already in progress");
-            }
-
-            await Task.Delay(LookInterval, here.Time, cancel);
+            await turn.TakeAsync(() => IsUnasked, cancel);
+        }
+        else
+        {
+            turn.TakeForOwner();
         }
 
         try
@@ -89,7 +87,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
         }
         finally
         {
-            Volatile.Write(ref isMakingBackup, 0);
+            turn.Release();
         }
     }
 
@@ -166,7 +164,12 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
             Omitted = BackupOmissions.Of(database.Schema, ServiceCookie.IsIn(here.Files.Disk, here.Files.Directory)),
         };
         backupWork = new BackupWork(about.Name, root, about.Moment, here.Time.GetTimestamp(), image, BytesOfRows(database), parts);
-        var order = new BackupOrder(root, about, database.InstanceUuid, configured) { Folders = ProgramFiles.ToBackUp(wish.WithProgram, here.Config.ShareDir), Parts = parts.Sources(remark => Add(remarks, remark)) };
+        var order = new BackupOrder(root, about, database.InstanceUuid, configured)
+        {
+            Folders = ProgramFiles.ToBackUp(wish.WithProgram, here.Config.ShareDir),
+            Parts = parts.Sources(remark => Add(remarks, remark)),
+            IsCopyOnly = wish.Owner is not null,
+        };
         var origin = new ArchiveOrigin(member.Identity.ClusterUuid, database.InstanceUuid, reign.Term, database.LogComponent, database.Reigns());
         BackupManifest made = await Task.Run(() => WriteBackup(order, wish.IsIncremental ? origin : null, image, remarks, cancel), cancel);
         here.Log.LogInformation(
@@ -178,8 +181,12 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
             remarks.Add($"this backup is PARTIAL: it lacks the rows of replicaset {string.Join(", ", made.MissingReplicasets)}, and can be restored only with --incomplete");
         }
 
-        KeepLogForNext(database, made.Lsn, wish.IsIncremental);
-        await Task.Run(() => LookAtRetention(root, remarks), cancel);
+        if (!order.IsCopyOnly)
+        {
+            KeepLogForNext(database, made.Lsn, wish.IsIncremental);
+            await Task.Run(() => LookAtRetention(root, remarks), cancel);
+        }
+
         return made.Name;
     }
 
@@ -297,7 +304,7 @@ internal sealed class BackupMaker(InstanceContext here, Membership member, Insta
     /// <summary>How far the present one is; null when none is being made.</summary>
     public BackupProgress? TellProgress()
     {
-        if (Volatile.Read(ref isMakingBackup) == 0 || backupWork is not { } work)
+        if (!turn.IsTaken || backupWork is not { } work)
         {
             return null;
         }

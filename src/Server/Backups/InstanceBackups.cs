@@ -12,6 +12,7 @@ internal sealed class InstanceBackups
     private readonly InstanceContext here;
     private readonly BackupConfigurations configurations;
     private readonly BackupMaker maker;
+    private readonly OwnerBackups owners;
     private readonly BackupGauges gauges;
     private readonly HomeNote[] notes;
 
@@ -20,6 +21,7 @@ internal sealed class InstanceBackups
         this.here = here;
         configurations = new BackupConfigurations(here, member);
         maker = new BackupMaker(here, member, rows, configurations) { Parameter = name => sql.IsOpen ? sql.Parameter(name) : null };
+        owners = new OwnerBackups(here, member, maker);
         Shelf = new BackupShelfView(here);
         Trial = new TrialRestore(here, member, rows) { ArchivedLsn = () => Archive!.ArchivedLsn };
         gauges = new BackupGauges(here, member, rows);
@@ -68,7 +70,9 @@ internal sealed class InstanceBackups
     public SqlEngineOptions Offer(SqlEngineOptions options, Coordinator? coordinator) => options with
     {
         MakeBackup = coordinator is null ? null
-            : (wish, limit) => wish.Verified is { } name ? VerifyAsync(name, wish.User, limit) : MakeAsync(coordinator, wish, limit),
+            : (wish, limit) => wish.Verified is { } name ? VerifyAsync(name, wish.User, limit)
+                : wish.Owner is { } owner ? owners.MakeAsync(coordinator, wish, owner, limit)
+                : MakeAsync(coordinator, wish, limit),
         BackupProgress = maker.TellProgress,
         Backups = Shelf.List,
         CheckParameter = BackupSchedule.Check,

@@ -9,6 +9,9 @@ internal sealed class PgServerException(string sqlState, string message, string?
     : Exception($"{message}{(detail is null ? "" : $"\nDETAIL: {detail}")}{(hint is null ? "" : $"\nHINT: {hint}")}")
 {
     public string SqlState { get; } = sqlState;
+
+    /// <summary>The same error, to be passed on to a client.</summary>
+    public Core.DbException AsError() => new(SqlState, message, detail, hint);
 }
 
 /// <summary>What one statement of a query gave.</summary>

@@ -108,6 +108,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         facts = new ClusterFacts(here, member, rows, backups.Archive);
         var logins = new ClusterLogins(here, member, sql);
         here.Services.Add(ClusterLogins.Procedure, (arguments, _) => logins.AnswerAsync(arguments));
+        var restores = new OwnerRestore(here, member, rows, sessions);
         engine = new RoleEngine(here, member, rows, global, spread, (options, path, coordinator) => backups.Offer(options with
         {
             Audit = news.Of(path.Database),
@@ -118,6 +119,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
             ClusterFacts = facts,
             JudgeAtHome = logins.JudgeAsync,
             Ldap = logins.Ldap,
+            RestoreDatabase = coordinator is null ? null : restores.RunAsync,
         }, coordinator));
         var peers = new PeerLooks(here);
         var obstacles = new HomeNote(here, member, MoveObstacles.Procedure, _ => Task.FromResult(MoveObstacles.Describe(sql)));

@@ -60,7 +60,7 @@ internal sealed class ObjectLoad(
         }
         catch (Exception failed) when (failed is PgServerException or IOException)
         {
-            throw new ConfigException($"nothing was restored: {failed.Message}");
+            throw new ConfigException($"nothing was restored: {failed.Message}", failed);
         }
     }
 

@@ -149,7 +149,7 @@ public sealed partial class SqlParser
         Keyword.Close => ParseClose(),
         Keyword.Call => ParseProcedureCall(),
         Keyword.Do => ParseAnyDo(),
-        Keyword.Backup => ParseBackup(),
+        Keyword.Backup => new BackupParser(this).ParseBackup(),
         Keyword.Grant => ParseGrant(),
         Keyword.Analyze or Keyword.Analyse => ParseVacuum(),
         _ => ParseRareStatement(),
@@ -176,7 +176,7 @@ public sealed partial class SqlParser
 
         if (AcceptWord("restore"))
         {
-            return ParseRestore(position);
+            return new BackupParser(this).ParseRestore(position);
         }
 
         if (AcceptWord("checkpoint"))
@@ -230,37 +230,6 @@ public sealed partial class SqlParser
         }
 
         return new UnsupportedStatement(what) { Position = position };
-    }
-
-    private BackupStatement ParseBackup()
-    {
-        int position = Position;
-        _at++;
-        if (AcceptWord("verify"))
-        {
-            return new BackupStatement(null, false) { Verified = StringValue(), Position = position };
-        }
-
-        string? root = Accept(Keyword.To) ? StringValue() : null;
-        return new BackupStatement(root, AcceptWord("incremental")) { Position = position };
-    }
-
-    private RestoreStatement ParseRestore(int position)
-    {
-        RestoreStep step = Enum.GetValues<RestoreStep>().Cast<RestoreStep?>().FirstOrDefault(one => AcceptWord($"{one}".ToLowerInvariant()))
-            ?? throw ErrorAt(position, "RESTORE is not an SQL statement: run `picodata restore`", SqlStates.SyntaxError);
-        var spaces = new List<uint>();
-        if (step is not (RestoreStep.List or RestoreStep.Plan or RestoreStep.Stage or RestoreStep.Finish))
-        {
-            do
-            {
-                spaces.Add(uint.CreateSaturating(SignedInteger()));
-            }
-            while (step is RestoreStep.Hold or RestoreStep.Release && Accept(TokenKind.Comma));
-        }
-
-        string? backup = step == RestoreStep.Hold ? StringValue() : null;
-        return new RestoreStatement(step, spaces, backup) { Position = position };
     }
 
     private ExplainStatement ParseExplain()

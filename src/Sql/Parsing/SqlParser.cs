@@ -194,7 +194,7 @@ public sealed partial class SqlParser
 
     private bool IsWord(in Token token, string lower) => token.Kind == TokenKind.Word && Keywords.EqualsLower(_sql.AsSpan(token.Start, token.Length), lower);
 
-    private bool AcceptWord(string lower)
+    internal bool AcceptWord(string lower)
     {
         if (!IsWord(lower))
         {
@@ -267,7 +267,7 @@ public sealed partial class SqlParser
     }
 
     /// <summary>A name of a column, table, alias: no reserved word, no type-or-function word.</summary>
-    private string Name()
+    internal string Name()
     {
         if (!IsColumnName())
         {
@@ -353,7 +353,7 @@ public sealed partial class SqlParser
         return names;
     }
 
-    private string StringValue()
+    internal string StringValue()
     {
         if (Kind is not (TokenKind.String or TokenKind.EscapeString or TokenKind.DollarString))
         {
@@ -374,7 +374,7 @@ public sealed partial class SqlParser
     }
 
     /// <summary>A whole number with an optional sign.</summary>
-    private long SignedInteger()
+    internal long SignedInteger()
     {
         bool isNegative = Accept(TokenKind.Minus);
         if (!isNegative)

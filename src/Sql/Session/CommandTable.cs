@@ -71,6 +71,8 @@ internal static class CommandTable
         Tag<CheckpointStatement>((on, _) => on.Ddl.System.CheckpointAsync()),
         Tag<VacuumStatement>((on, vacuum) => on.Ddl.System.VacuumAsync(vacuum)),
         Rows<BackupStatement>((on, backup, _, _) => on.Backup.BackupAsync(backup)),
+        Rows<BackupDatabaseStatement>((on, backup, _, _) => on.OwnerBackups.BackupAsync(backup)),
+        Tag<RestoreDatabaseStatement>((on, restore) => on.OwnerBackups.RestoreAsync(restore)),
         Now<RestoreStatement>((on, _) => on.Restore.Refuse()),
         Now<BuiltInExtensionStatement>((_, _) => "CREATE EXTENSION"),
 
@@ -137,7 +139,7 @@ internal static class CommandTable
             ExplainStatement explain => ExplainCommand.ColumnsOf(explain),
             ExecuteStatement execute => on.Prepared.TryFind(execute.Name)?.Columns,
             FetchStatement fetch => on.Cursors.ColumnsOf(fetch),
-            BackupStatement => BackupCommands.BackupColumns,
+            BackupStatement or BackupDatabaseStatement => BackupCommands.BackupColumns,
             _ => null,
         };
     }

@@ -13,6 +13,8 @@ internal sealed class SessionCommands
 
     public required BackupCommands Backup { get; init; }
 
+    public required OwnerBackupCommands OwnerBackups { get; init; }
+
     public required RestoreCommand Restore { get; init; }
 
     public required TwoPhaseCommands TwoPhase { get; init; }

@@ -131,6 +131,7 @@ internal sealed class SessionParts
             Copy = new CopyCommand(core.Transaction, core.Settings, core.Evaluation, core.Notices, Rights, Plans, Runner, Constraints),
             Explain = explainer,
             Backup = new BackupCommands(core.Engine, core.Transaction, core.Notices, Rights, Runner),
+            OwnerBackups = new OwnerBackupCommands(core.Engine, core.Login, core.Transaction, core.Notices, Rights, Runner),
             Restore = new RestoreCommand(core.Engine, core.Transaction, Rights, Runner, Ddl, users),
             TwoPhase = new TwoPhaseCommands(
                 core.Engine, core.Login, core.Transaction, core.Evaluation, core.Notices, Rights, Spread, Runner, Control),

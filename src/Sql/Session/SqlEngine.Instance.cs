@@ -31,6 +31,8 @@ public sealed partial class SqlEngine : IInstance
 
     BackupMaker? IInstance.MakeBackup => Options.MakeBackup;
 
+    DatabaseRestorer? IInstance.RestoreDatabase => Options.RestoreDatabase;
+
     string? IInstance.RestorePointProblem => Options.RestorePointProblem();
 
     NamedTransactions IInstance.Named => Named;

@@ -102,6 +102,9 @@ public sealed record SqlEngineOptions
     /// <summary>Null where no backups can be made.</summary>
     public BackupMaker? MakeBackup { get; init; }
 
+    /// <summary>Null where no backups can be read.</summary>
+    public DatabaseRestorer? RestoreDatabase { get; init; }
+
     /// <summary>Null where the log is not archived.</summary>
     public Func<IReadOnlyList<SystemViews.RecoverySpan>>? RecoveryWindow { get; init; }
 

@@ -100,6 +100,9 @@ public sealed class ReplayedRows : IDisposable
 
     public long CountOf(uint spaceId) => engine.Statistics(spaceId).Rows;
 
+    /// <summary>The bytes of rows and indexes.</summary>
+    public long UsedMemory => engine.UsedMemory;
+
     public void Dispose() => engine.Dispose();
 
     private void Apply(List<RecoveredRow> changes)

@@ -9,9 +9,12 @@ namespace Picodata.Unit.Reference;
 /// <summary>The reference says what the product does today. <c>dotnet dev.cs golden --rewrite</c> writes it anew.</summary>
 public sealed class GoldenReferenceTests
 {
-    /// <summary>BACKUP needs a running instance, and stands in the page's head. The others are no statements for users.</summary>
+    /// <summary>The first three need a running instance, and are in the page's head. The others are no statements for users.</summary>
     private static readonly Type[] WithoutExample =
-        [typeof(BackupStatement), typeof(RestoreStatement), typeof(EmptyStatement), typeof(DropAbsentStatement)];
+    [
+        typeof(BackupStatement), typeof(BackupDatabaseStatement), typeof(RestoreDatabaseStatement),
+        typeof(RestoreStatement), typeof(EmptyStatement), typeof(DropAbsentStatement),
+    ];
 
     [Fact]
     public async Task The_page_of_SQL_is_current()

@@ -56,6 +56,8 @@ public sealed record ClusterFeature(string Name, Version Since)
 
     public static ClusterFeature BackupRoles { get; } = new("the attribute BACKUP", Releases.V030);
 
+    public static ClusterFeature OwnerBackups { get; } = new("BACKUP DATABASE or RESTORE DATABASE", Releases.V030);
+
     public static ClusterFeature PasswordAging { get; } = new("a lifetime or history of passwords", Releases.V030);
 
     public static ClusterFeature UserAttributes { get; } = new("an attribute of a user", Releases.V020);

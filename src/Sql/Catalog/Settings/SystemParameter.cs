@@ -111,6 +111,10 @@ internal sealed record SystemParameter(string Name, SystemParameterType Type, st
         new("backup_keep_days", SystemParameterType.Unsigned, "0") { Help = "The schedule keeps every point in time of this many days" },
         new("backup_keep_weeks", SystemParameterType.Unsigned, "0") { Help = "The schedule keeps the first backup of this many weeks" },
         new("backup_keep_months", SystemParameterType.Unsigned, "0") { Help = "The schedule keeps the first backup of this many months" },
+        new("backup_owner_keep", SystemParameterType.Unsigned, "0")
+        {
+            Max = int.MaxValue, Help = "Number of backups kept for each owner of databases; 0: no BACKUP DATABASE or RESTORE DATABASE",
+        },
         new("backup_parity", SystemParameterType.Bool, "false") { Help = "Backups get about 6 % of parity, which repairs bad sectors" },
         new("backup_rate", SystemParameterType.Unsigned, "0") { Help = "Bytes a second for making and copying backups; 0: no limit" },
         new("backup_include_program", SystemParameterType.Bool, "false") { Help = "Scheduled backups and instance directories include a copy of the program" },

@@ -152,6 +152,8 @@ internal static class AccessRules
         new(AccessCommand.Comment, AccessClass.Database, AccessRight.Own),
         new(AccessCommand.Drop, AccessClass.Database, AccessRight.Own),
         new(AccessCommand.Grant, AccessClass.Database, AccessRight.Own),
+        new(AccessCommand.Backup, AccessClass.Database, AccessRight.Own),
+        new(AccessCommand.Restore, AccessClass.Database, AccessRight.Own),
         new(AccessCommand.CreateDatabase, AccessClass.Universe, AccessRight.Create),
         new(AccessCommand.GrantOnAll, AccessClass.Universe, AccessRight.Admin),
         new(AccessCommand.ConfigureCluster, AccessClass.Universe, AccessRight.Admin),
@@ -214,6 +216,8 @@ internal static class AccessRules
         [typeof(AuditPolicyStatement)] = [AccessCommand.AuditPolicy],
         [typeof(CheckpointStatement)] = [AccessCommand.Checkpoint],
         [typeof(BackupStatement)] = [AccessCommand.Backup, AccessCommand.BackupTo],
+        [typeof(BackupDatabaseStatement)] = [AccessCommand.Backup],
+        [typeof(RestoreDatabaseStatement)] = [AccessCommand.Restore, AccessCommand.CreateDatabase],
         [typeof(RestoreStatement)] = [AccessCommand.Restore, AccessCommand.Create],
 
         // made of others

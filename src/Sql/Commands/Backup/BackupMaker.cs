@@ -14,7 +14,15 @@ public sealed record BackupWish(string? Root, bool IsIncremental, bool WithProgr
 
     /// <summary>The user who asks, for the audit log.</summary>
     public string User { get; init; } = "admin";
+
+    /// <summary>Set by BACKUP DATABASE.</summary>
+    public BackupOwner? Owner { get; init; }
 }
+
+/// <summary>The owner of the database that BACKUP DATABASE names.</summary>
+/// <param name="Keep">The number of backups that an owner keeps.</param>
+/// <param name="UserExists">Says whether a user or a role has this id now.</param>
+public sealed record BackupOwner(uint Id, string Database, int Keep, Func<uint, bool> UserExists);
 
 /// <summary>Makes backups for <c>BACKUP</c>.</summary>
 public delegate ValueTask<BackupAnswer> BackupMaker(BackupWish wish, CancellationToken cancel);

@@ -38,6 +38,9 @@ internal interface IInstance
     /// <summary>Null where no backups can be made.</summary>
     BackupMaker? MakeBackup { get; }
 
+    /// <summary>Null where no backups can be read.</summary>
+    DatabaseRestorer? RestoreDatabase { get; }
+
     /// <summary>True when the log is archived.</summary>
     bool HasArchive { get; }
 

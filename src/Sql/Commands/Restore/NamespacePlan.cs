@@ -77,7 +77,7 @@ internal sealed class NamespacePlan(DdlContext context, RestoreRoots roots, Relo
         {
             throw new DbException(
                 SqlStates.DuplicateObject, $"{wish.To.Kind} {wish.To} exists and holds {member}; a restore never overwrites objects",
-                hint: $"give the restored {wish.To.Kind} another name with --as");
+                hint: $"give the restored {wish.To.Kind} another name with {(roots.Request.Requester is null ? "--as" : "AS")}");
         }
     }
 

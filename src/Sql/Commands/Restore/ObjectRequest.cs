@@ -21,17 +21,29 @@ public sealed record ObjectPath(string Database, string? Schema = null, string? 
 public sealed record ObjectWish(ObjectPath From, ObjectPath To);
 
 /// <summary>
-/// What RESTORE PLAN and RESTORE STAGE are sent: <c>is undrop, [[from, to], ...]</c> in MessagePack, each path as
+/// What RESTORE PLAN and RESTORE STAGE are sent: <c>is undrop, requester or nil, [[from, to], ...]</c> in MessagePack, each path as
 /// <c>[database, schema, table]</c>, then the rows of the past catalog.
 /// </summary>
 /// <param name="Wishes">Of one kind, from one database, into one database.</param>
 /// <param name="IsUndrop">The catalog is that of the moment before a DROP: existing tables get back what CASCADE took from them.</param>
 public sealed record ObjectRequest(IReadOnlyList<ObjectWish> Wishes, bool IsUndrop)
 {
+    /// <summary>The id of the user of RESTORE DATABASE, whose rights limit the restore; null for <c>picodata restore</c>.</summary>
+    public uint? Requester { get; init; }
+
     public ReadOnlyMemory<byte> Encode(PastCatalog past)
     {
         var output = new MsgPackWriter();
         output.WriteBoolean(IsUndrop);
+        if (Requester is { } user)
+        {
+            output.WriteUInt64(user);
+        }
+        else
+        {
+            output.WriteNil();
+        }
+
         output.WriteArrayHead(Wishes.Count);
         foreach (ObjectWish wish in Wishes)
         {
@@ -47,6 +59,7 @@ public sealed record ObjectRequest(IReadOnlyList<ObjectWish> Wishes, bool IsUndr
     internal static ObjectRequest Read(ref MsgPackReader reader)
     {
         bool isUndrop = reader.ReadBoolean();
+        uint? requester = reader.TryReadNil() ? null : reader.ReadUInt32();
         var wishes = new List<ObjectWish>();
         for (int left = reader.ReadArrayHead(); left > 0; left--)
         {
@@ -54,7 +67,7 @@ public sealed record ObjectRequest(IReadOnlyList<ObjectWish> Wishes, bool IsUndr
             wishes.Add(new ObjectWish(ReadPath(ref reader), ReadPath(ref reader)));
         }
 
-        return new ObjectRequest(wishes, isUndrop);
+        return new ObjectRequest(wishes, isUndrop) { Requester = requester };
     }
 
     private static void Write(MsgPackWriter output, ObjectPath path)

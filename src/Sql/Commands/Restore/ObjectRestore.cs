@@ -33,18 +33,18 @@ internal sealed class ObjectRestore : IDisposable
     /// <summary>Creates an empty space for each table. Returns them by the spaces of the past.</summary>
     /// <param name="isPlan">The spaces get no rows, so no tier is claimed for them.</param>
     public Dictionary<uint, uint> Stage(DdlContext context, bool isPlan) =>
-        StagedTables.Create(context, new RestoreRoots(past, request), isPlaced: !isPlan);
+        StagedTables.Create(context, Roots(context), isPlaced: !isPlan);
 
     public RestoreLine[] Finish(DdlContext context, IReadOnlyDictionary<uint, uint> staged)
     {
-        var roots = new RestoreRoots(past, request);
+        RestoreRoots roots = Roots(context);
         var report = new RestoreReport();
         var places = new Relocation(past, roots.Database, followsTables: request.Wishes[0].From.Table is null);
         var plan = new ObjectPlan(context, roots, places, report);
         plan.Make(staged);
         HashSet<(string, string)> older = context.Catalog.Namespaces.FindDatabase(plan.Database) is null
             ? [] : [.. Texts(context, plan).Select(Key)];
-        var rights = new RestoredRights(context, places, report);
+        var rights = new RestoredRights(context, places, report, matchesIds: request.Requester is not null);
         new ObjectWriter(context, places, rights, report).Write();
         new LinkedParts(context, places, rights, report).Write(plan.LostParts);
         rights.WritePrivileges();
@@ -88,6 +88,20 @@ internal sealed class ObjectRestore : IDisposable
         {
             context.Evaluation.Types.Names = names;
         }
+    }
+
+    /// <summary>Each step checks the requester again, because rights can change while the rows are loaded.</summary>
+    private RestoreRoots Roots(DdlContext context)
+    {
+        if (request.Requester is { } user)
+        {
+            context.Reload();
+            var requester = new RestoreRequester(context.State, user);
+            requester.RequireSource(past.State, request.Wishes[0].From.Database);
+            requester.RequireTarget(request.Wishes[0].To.Database);
+        }
+
+        return new RestoreRoots(past, request);
     }
 
     /// <summary>K2 of <see cref="CatalogKind"/>: an object that was neither written nor named is named now.</summary>

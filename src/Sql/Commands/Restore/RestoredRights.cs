@@ -6,7 +6,8 @@ namespace Picodata.Sql.Commands;
 /// Owners, privileges and the roles of policies. Users are matched by name. Nobody gets more rights than he had: no default privilege
 /// is applied, and the objects of a missing owner go to a new role of that name rather than to admin.
 /// </summary>
-internal sealed class RestoredRights(DdlContext context, Relocation places, RestoreReport report)
+/// <param name="matchesIds">Users are matched by id instead. <see cref="RestoreRequester"/> has checked that all owners exist.</param>
+internal sealed class RestoredRights(DdlContext context, Relocation places, RestoreReport report, bool matchesIds)
 {
     private readonly UserCatalog present = UserCatalog.Load(context.Transaction);
     private readonly Dictionary<uint, uint> created = [];
@@ -95,5 +96,7 @@ internal sealed class RestoredRights(DdlContext context, Relocation places, Rest
     private string NameOf(uint id) => places.Past.State.Users.Find(id)?.Name ?? $"dropped_user_{id}";
 
     private uint? Find(uint id) =>
-        id < UserCatalog.FirstId ? id : created.TryGetValue(id, out uint role) ? role : present.Find(NameOf(id))?.Id;
+        id < UserCatalog.FirstId ? id
+        : matchesIds ? present.Find(id)?.Id
+        : created.TryGetValue(id, out uint role) ? role : present.Find(NameOf(id))?.Id;
 }

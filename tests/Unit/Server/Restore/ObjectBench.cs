@@ -17,6 +17,9 @@ internal sealed class ObjectBench(SqlBench bench) : IAsyncDisposable
     /// <summary>Is told what the restore does.</summary>
     public Action<string> Watch { get; set; } = _ => { };
 
+    /// <inheritdoc cref="ObjectRequest.Requester"/>
+    public uint? Requester { get; set; }
+
     /// <summary>All objects, in the order of their names.</summary>
     public string[] Objects => [.. bench.Engine.CatalogObjects.Select(one => one.ToString()).Order(StringComparer.Ordinal)];
 
@@ -63,7 +66,8 @@ internal sealed class ObjectBench(SqlBench bench) : IAsyncDisposable
         using var past = new PastCatalog(Rows([]));
         var load = new ObjectLoad(
             (database, _) => bench.ConnectAsync(database ?? PgClient.FirstDatabase), Rows, (work, _, _) => Watch(work));
-        return await load.RunAsync(new ObjectRequest([.. typed.Select(one => one.Wish(past, "then"))], isUndrop), past, default);
+        var request = new ObjectRequest([.. typed.Select(one => one.Wish(past, "then"))], isUndrop) { Requester = Requester };
+        return await load.RunAsync(request, past, default);
     }
 
     public async ValueTask DisposeAsync()

@@ -69,6 +69,18 @@ public sealed class SchemaRestoreTests
         """;
 
     [Fact]
+    public async Task The_owner_of_a_database_restores_every_kind()
+    {
+        await using ObjectBench cluster = await OpenAsync($"{Users}; ALTER ROLE keeper CREATEDB");
+        await cluster.RunAsync("CREATE DATABASE shop OWNER keeper");
+        await cluster.RunAsync($"SET ROLE keeper; {Shop}; RESET ROLE", "shop");
+        cluster.Backup();
+        cluster.Requester = uint.Parse(await cluster.RunAsync("SELECT id FROM _pico_user WHERE name = 'keeper'"), null);
+        Assert.Empty((await cluster.RestoreAsync(Database("shop", "twin"))).LeftOut);
+        Assert.Equal(await cluster.RunAsync(Definitions, "shop"), await cluster.RunAsync(Definitions, "twin"));
+    }
+
+    [Fact]
     public async Task The_sample_has_an_object_of_every_kind()
     {
         await using ObjectBench cluster = await OpenAsync($"{Users}; {Shop}");

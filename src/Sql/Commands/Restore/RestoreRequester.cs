@@ -1,0 +1,116 @@
+using Picodata.Core;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>
+/// Decides what the user of RESTORE DATABASE may restore: only what the user owned, into a database that the user owns or may create.
+/// Users are compared by id, because a name can pass to somebody else. So the backup must be of this cluster.
+/// </summary>
+internal sealed class RestoreRequester(CatalogState present, uint id)
+{
+    private readonly UserEntry user = present.Users.Find(id) ?? throw Denied("the user who started the restore was dropped");
+
+    /// <summary>True when the owner still exists, and the user has its rights.</summary>
+    public bool ActsFor(uint owner) => present.Users.Find(owner) is not null && present.Users.HasRightsOf(id, owner);
+
+    /// <summary>42501 unless the user may fill or create the database.</summary>
+    public void RequireTarget(string name)
+    {
+        var gate = new AccessGate(present.Users, user);
+        if (present.Catalog.Namespaces.FindDatabase(name) is not { } target)
+        {
+            gate.RequireCreateDatabase();
+            return;
+        }
+
+        gate.Require(AccessCommand.Restore, AccessObject.Of(target));
+        if (FindObstacle(present, target) is { } obstacle)
+        {
+            throw Denied($"cannot restore into database {name}: {obstacle}");
+        }
+    }
+
+    /// <summary>42501 unless the user may restore the database. A missing database gets the same error as somebody else's.</summary>
+    public void RequireSource(CatalogState past, string name)
+    {
+        if (past.Catalog.Namespaces.FindDatabase(name) is not { } source || !ActsFor(source.Owner))
+        {
+            throw Denied($"the backup has no database {name} that belonged to {user.Name}");
+        }
+
+        if (FindObstacle(past, source) is { } obstacle)
+        {
+            throw Denied($"cannot restore database {name}: in the backup, {obstacle}");
+        }
+
+        if (WasGivenAway(past, source))
+        {
+            throw Denied($"cannot restore database {name}: the database or one of its tables now belongs to another user");
+        }
+    }
+
+    /// <summary>Describes something in a database that the user could not have created; null if there is nothing.</summary>
+    public string? FindObstacle(CatalogState state, DatabaseDef database)
+    {
+        foreach (CatalogObject one in ObjectsIn(state, database))
+        {
+            if (OwnerOf(one) is { } owner && !ActsFor(owner))
+            {
+                return $"{one} belongs to {state.Users.Find(owner)?.Name ?? "another user"}";
+            }
+
+            if (id != UserCatalog.Admin
+                && SettingsOf(one).FirstOrDefault(name => SettingDef.TryFind(name) is { IsOfAdmin: true }) is { } set)
+            {
+                return $"{one} sets {set}, which only admin may set";
+            }
+        }
+
+        return null;
+    }
+
+    private static DbException Denied(string message) =>
+        new(SqlStates.InsufficientPrivilege, message, hint: "the administrator can restore any database with `picodata restore`");
+
+    /// <summary>The database, its schemas, their members, and the parts of all these.</summary>
+    private static IEnumerable<CatalogObject> ObjectsIn(CatalogState state, DatabaseDef database)
+    {
+        IReadOnlyList<CatalogObject> all = CatalogListing.Of(state);
+        HashSet<uint> oids =
+        [
+            database.Oid, .. all.Where(one => (one.Schema ?? one.Definition as SchemaDef)?.Database == database.Oid).Select(one => one.Oid),
+        ];
+        return all.Where(one => one.Kind.Scope != KindScope.Cluster && oids.Contains(one.Oid));
+    }
+
+    /// <summary>Null for a part that belongs to its object's owner. A kind that is not listed here counts as admin's.</summary>
+    private static uint? OwnerOf(CatalogObject one) => one.Definition switch
+    {
+        PrivilegeEntry entry when DefaultPrivileges.Is(entry) => DefaultPrivileges.OwnerOf(entry),
+        _ when one.Kind.Scope != KindScope.Whole => null,
+        DatabaseDef database => database.Owner,
+        SchemaDef schema => schema.Owner,
+        Relation relation => relation.Owner,
+        StoredFunction function => function.Owner,
+        RoutineDef procedure => procedure.Owner,
+        UserType type => type.Row.Owner,
+        _ => UserCatalog.Admin,
+    };
+
+    private static IEnumerable<string> SettingsOf(CatalogObject one) => one.Definition switch
+    {
+        DatabaseDef database => database.Settings.Keys,
+        StoredFunction function => function.Settings.Select(setting => setting.Name),
+        _ => [],
+    };
+
+    /// <summary>The oid of a dropped database is used again, so a renamed database is recognized by the ids of its tables.</summary>
+    private bool WasGivenAway(CatalogState past, DatabaseDef source)
+    {
+        Namespaces now = present.Catalog.Namespaces;
+        HashSet<uint> tables = [.. ObjectsIn(past, source).Where(one => one.Kind == CatalogKind.Table).Select(one => one.Oid)];
+        return (now.FindDatabase(source.Oid) is { } same && same.Name == source.Name && !ActsFor(same.Owner))
+            || CatalogListing.Of(present).Any(one => one.Kind == CatalogKind.Table && tables.Contains(one.Oid)
+                && !(ActsFor(OwnerOf(one)!.Value) && ActsFor(now.FindDatabase(one.Schema!.Database)!.Owner)));
+    }
+}
