@@ -14,7 +14,13 @@ public sealed partial class ScriptPageTests : IDisposable
     [Theory]
     [InlineData("docs/start/tutorial.md", @"4 \| Barbara \| +300\n\(4 rows\)")]
     [InlineData("docs/operate/cluster.md", @"instance i2 is expelled\n count \n-+\n +1000\n")]
-    public async Task Every_command_of_the_page_succeeds(string page, string nearTheEnd)
+    public Task Every_command_of_the_page_succeeds(string page, string nearTheEnd) => RunAsync(page, nearTheEnd);
+
+    [Fact]
+    [Trait("speed", "slow")]
+    public Task The_security_page_shows_each_requirement() => RunAsync("docs/operate/security.md", @"""local_shutdown"".*""reason""");
+
+    private async Task RunAsync(string page, string nearTheEnd)
     {
         Peer.Require("psql");
         string text = await File.ReadAllTextAsync(Path.Combine(InstanceProcess.Root, page));
