@@ -25,6 +25,9 @@ public static class RunningStatement
             set => isWanted = value;
         }
 
+        /// <summary>For <see cref="CountStep"/>. Each call of the session begins with 0.</summary>
+        public int Steps { get; set; }
+
         /// <summary>Counts the large values that the statement computes.</summary>
         public required ValueMemory Values { get; init; }
     }
@@ -58,6 +61,15 @@ public static class RunningStatement
         }
 
         ending?.Slice?.YieldIfOver();
+    }
+
+    /// <summary>As <see cref="ThrowIfCancelled(int)"/>, for walks of a tree, which have no counter of their own.</summary>
+    public static void CountStep()
+    {
+        if (current.Value is { } ending)
+        {
+            ThrowIfCancelled(++ending.Steps);
+        }
     }
 
     /// <summary>For loops that learn of a cancel in another way (<see cref="TimeSlice"/>).</summary>

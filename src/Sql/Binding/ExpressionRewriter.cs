@@ -148,6 +148,7 @@ public static class ExpressionRewriter
     /// </summary>
     public static void Visit(BoundExpression expression, Func<BoundExpression, bool> visit)
     {
+        RunningStatement.CountStep();
         Rewrite(expression, node => visit(node) ? null : node);
     }
 

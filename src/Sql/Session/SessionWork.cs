@@ -110,6 +110,7 @@ internal sealed class SessionWork(
 
         Enter();
         ending.Slice!.Reset();
+        ending.Steps = 0;
         evaluation.Cancel = source.Token;
         evaluation.StatementTimestamp = evaluation.ClockTimestamp();
         QueryStart = evaluation.StatementTimestamp;
@@ -144,15 +145,6 @@ internal sealed class SessionWork(
             evaluation.ThrowIfCancelled();
         }
     }
-
-    /// <summary>Counts large values outside of a call: the commit at a Sync message runs deferred triggers.</summary>
-    public void BeginSync()
-    {
-        Enter();
-        values.Begin(memory.Limit);
-    }
-
-    public void EndSync() => values.End();
 
     /// <summary>One statement of a script has ended, and the call continues.</summary>
     public void EndStatement() => values.Release();

@@ -222,7 +222,13 @@ public sealed partial class SqlSession
     /// <inheritdoc/>
     public async ValueTask SyncAsync(ISessionOutput output, CancellationToken cancel)
     {
-        work.BeginSync();
+        // Deferred triggers and checks are a statement's work: they can be cancelled, and have its limits.
+        bool hasWork = !transaction.InBlock && control.HasDeferredWork;
+        if (hasWork)
+        {
+            work.Begin(null);
+        }
+
         try
         {
             if (!transaction.InBlock)
@@ -242,7 +248,11 @@ public sealed partial class SqlSession
         }
         finally
         {
-            work.EndSync();
+            if (hasWork)
+            {
+                work.End();
+            }
+
             work.Thread.End();
             clock.End();
             TellClient(output);

@@ -39,6 +39,10 @@ internal sealed class ConstraintChecks(
 
     public ValueTask FireAfterAsync(PendingTriggers pending) => triggers.FireAfterAsync(pending);
 
+    /// <summary>True if a commit has to finish an open statement, or to run triggers or checks.</summary>
+    public bool HasDeferred =>
+        frame.Running is not null || triggers.HasDeferred || deferred.HasWaiting || pendingChecks.HasRows(transaction.Storage);
+
     /// <summary>Runs the triggers and checks that were deferred to the end of the transaction.</summary>
     public async ValueTask FinishDeferredAsync()
     {

@@ -74,6 +74,9 @@ internal sealed class TransactionControl(
         await transaction.WaitDurableLastAsync().ConfigureAwait(false);
     }
 
+    /// <inheritdoc cref="ConstraintChecks.HasDeferred"/>
+    public bool HasDeferredWork => constraints.HasDeferred;
+
     /// <summary>Commits on all replicasets. The client may be told only after <see cref="SessionTransaction.WaitDurableAsync"/>.</summary>
     public async ValueTask CommitAsync()
     {

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Peers;
 using Picodata.Sql;
 using Picodata.Unit.Sql.Execution;
 using Xunit;
@@ -28,6 +29,41 @@ public sealed class EarlyCancelTests
         await session.ParseAsync("other", sql, [], default);
         await session.BindAsync("portal", "other", [], [], default);
     }
+
+    [Fact]
+    public async Task A_deferred_trigger_at_Sync_can_be_cancelled()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        ISqlSession session = server.Engine.OpenSession(new SessionOptions("admin", "postgres", IsAdminSocket: true));
+        await using var client = new SqlClient(session);
+        await client.RunAsync(
+            """
+            create table t (id int primary key);
+            create function f() returns trigger language plpgsql as $$ begin perform pg_sleep(20); return null; end $$;
+            create constraint trigger late after insert on t initially deferred for each row execute function f()
+            """);
+        await session.ParseAsync("", "insert into t values (1)", [], default);
+        await session.ExecuteAsync(await session.BindAsync("", "", [], [], default), 0, client, default);
+
+        Task sync = Task.Run(() => session.SyncAsync(client, default).AsTask());
+        await Poll.UntilAsync(() =>
+        {
+            session.Cancel();
+            return sync.IsCompleted;
+        });
+
+        Assert.Equal(SqlStates.QueryCanceled, (await Assert.ThrowsAsync<DbException>(() => sync)).SqlState);
+        Assert.Equal("(0)", await client.RunAsync("select count(*) from t"));
+    }
+
+    [Fact]
+    public Task Repeated_walks_of_an_expression_notice_a_cancel() => Task.Run(() =>
+    {
+        RunningStatement.Serve(new RunningStatement.Ending { IsWanted = true, Values = new ValueMemory(MemoryShare.Free) });
+        DbException error = Assert.Throws<DbException>(() =>
+            Enumerable.Range(0, 5000).ToList().ForEach(_ => ExpressionRewriter.Visit(BoundConstant.True, _ => true)));
+        Assert.Equal(SqlStates.QueryCanceled, error.SqlState);
+    });
 
     /// <summary>Each call of a session reads the time after it has begun.</summary>
     private sealed class CancellingClock : TimeProvider
