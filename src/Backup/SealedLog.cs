@@ -14,6 +14,9 @@ namespace Picodata.Backup;
 /// </summary>
 internal sealed class SealedLog : PiecedFile
 {
+    /// <summary>The beginning of <see cref="Problem"/> when only the key is missing.</summary>
+    public const string Encrypted = "it is encrypted";
+
     private const int SumBytes = SHA256.HashSizeInBytes, PieceBytes = 1 << 20;
 
     private readonly IFile file;
@@ -210,7 +213,7 @@ internal sealed class SealedLog : PiecedFile
             cipher = keys.Open(encryption)?.OpenFile(System.IO.Path.GetFileName(Path));
             if (encryption is not null && cipher is null)
             {
-                problem ??= $"it is encrypted, and {(keys.Readers.Count == 0 ? "the private key is needed" : "the given key does not open it")}: {string.Join(" or ", encryption.Keys.Select(key => key.Recipient))}";
+                problem ??= $"{Encrypted}, and {(keys.Readers.Count == 0 ? "the private key is needed" : "the given key does not open it")}: {string.Join(" or ", encryption.Keys.Select(key => key.Recipient))}";
                 return;
             }
         }

@@ -108,6 +108,8 @@ public sealed class StandbyTests : IDisposable
         await standby.ScalarAsync("UPDATE accounts SET balance = 8");
         await standby.StopAsync();
         await cluster.SayAsync($"picodata restore --path {backups} --archive {archive} --instance-dir new");
+        (_, string refusal) = await InstanceProcess.StartRefusedAsync(cluster.Directory.Sub("new"), "--standby-archive", archive);
+        Assert.Contains("restore --standby", refusal);
         InstanceProcess restored = await cluster.RunAsync("picodata run --instance-dir new");
         Assert.Equal("100 800", await restored.ScalarAsync($"{Total} WHERE NOT pg_is_in_recovery()"));
         Assert.Equal(3, Page.Headings.Count());

@@ -19,6 +19,9 @@ internal sealed class FollowedLog(IFileSystem files, string replicaset, ArchiveI
     /// <summary>The position of the last transaction that was taken.</summary>
     public LogPlace Place { get; private set; } = start;
 
+    private string Discarded =>
+        $"replicaset {replicaset} has discarded the commit with LSN {cursor.Place.Lsn}; restore the standby from a newer backup";
+
     /// <summary>The transactions after <see cref="Place"/>. They are read when the caller comes to them.</summary>
     public IEnumerable<SourceTransaction> Ahead()
     {
@@ -56,8 +59,9 @@ internal sealed class FollowedLog(IFileSystem files, string replicaset, ArchiveI
         LogPlace end = cursor.Place;
         return !archive.Keeps(end) ? Discarded
             : archive.After(end) is not null ? null
-            : archive.DamageBehind(end).FirstOrDefault() is { } damage ? $"{damage}; supply an intact copy of the archive"
-            : archive.Logs.Count == 0 ? $"no archive has a log of replicaset {replicaset}; check `instance.standby.archive`"
+            : (archive.Logs.Count == 0 ? archive.Damage : archive.DamageBehind(end)).FirstOrDefault() is { } damage ? Advise(damage)
+            : archive.Logs.Count == 0 ? $"no archive has a log of replicaset {replicaset}, in a folder {archive.Cluster:D}; "
+                + "check `instance.standby.archive`"
             : archive.End > end.Lsn ? $"the archive of replicaset {replicaset} has a gap after LSN {end.Lsn}; "
                 + "supply the missing logs, or restore the standby from a newer backup"
             : null;
@@ -65,8 +69,11 @@ internal sealed class FollowedLog(IFileSystem files, string replicaset, ArchiveI
 
     public void Dispose() => cursor.Dispose();
 
-    private string Discarded =>
-        $"replicaset {replicaset} has discarded the commit with LSN {cursor.Place.Lsn}; restore the standby from a newer backup";
+    private static string Advise(string finding) =>
+        finding.Contains(SealedLog.Encrypted, StringComparison.Ordinal) ? $"{finding}; give that key with `instance.standby.key`"
+        : finding.StartsWith(ArchivedLog.NotSigned, StringComparison.Ordinal)
+            ? $"{finding[..finding.IndexOf(';')]}; compare `instance.standby.signed_by` with the source's `backup_signing_key`"
+        : $"{finding}; supply an intact copy of the archive";
 
     private bool TryRead()
     {

@@ -24,7 +24,11 @@ internal sealed class SourceLogs(IFileSystem files, IReadOnlyList<string> archiv
     public string? Unreached { get; private set; }
 
     /// <summary>Why the last search could not go on. Null if it came to its limit, or to the end of the archive.</summary>
-    public string? Obstacle() => parts.Values.Prepend(Home).Select(log => log.Obstacle()).OfType<string>().FirstOrDefault() ?? absence;
+    public string? Obstacle() =>
+        archives.Count == 0 ? "`instance.standby.archive` is not set on the home's primary"
+        : parts.Values.Prepend(Home).Select(log => log.Obstacle()).OfType<string>().FirstOrDefault() is { } found
+            ? string.Join("; ", archives.Where(root => !files.DirectoryExists(root)).Select(root => $"{root} is missing").Prepend(found))
+        : absence;
 
     /// <summary>The logs that hold rows at a position.</summary>
     public IEnumerable<FollowedLog> At(StandbyPosition position) =>

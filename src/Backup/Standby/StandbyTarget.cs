@@ -43,8 +43,8 @@ public sealed class StandbyTarget
             ? until <= time || (until <= now && end.Lsn >= archive.End && until <= archive.CompleteUntil)
             : limit.Excludes(end.Lsn, time.Value) || limit.IsReachedAt(end.Lsn);
         return isReached ? new StandbyTarget(replay, limit) : throw new BackupException(
-            $"the archive ends or has a gap at {RecoveryTarget.Format(time.Value)}, LSN {end.Lsn}, before {wanted}; "
-            + "give an earlier point in time");
+            $"the archive {(end.Lsn < archive.End ? "has a gap" : "ends")} at {RecoveryTarget.Format(time.Value)}, LSN {end.Lsn}, "
+            + $"before {wanted}; give an earlier point in time");
     }
 
     /// <summary>When the standby cannot advance any further: describes the commits up to the target that it lacks, or null.</summary>

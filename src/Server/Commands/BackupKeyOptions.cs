@@ -22,6 +22,11 @@ internal static class BackupKeyOptions
         Readers = [.. (parsed.GetValue(Key) ?? []).Select(file => BackupKeys.ReadReader(ReadText(file), file))],
     };
 
+    /// <summary>The flags of <c>picodata run</c> that give a standby the same keys.</summary>
+    public static string ForStandby(ParseResult parsed) =>
+        (parsed.GetValue(Key) is [var key, ..] ? $" --standby-key {key}" : "")
+        + (parsed.GetValue(SignedBy) is [var signer, ..] ? $" --standby-signed-by {signer}" : "");
+
     private static string ReadText(string file)
     {
         try

@@ -108,7 +108,9 @@ internal static class RestoreDirectoryCommand
     private static void TellNextSteps(ParseResult parsed, string directory, DirectoryOutcome done)
     {
         string start = $"picodata run {(parsed.GetValue(ConfigFile) is { } file ? $"--config {file}" : $"--instance-dir {directory}")}";
-        start += parsed.GetValue(Standby) && parsed.GetValue(ConfigFile) is null ? " --standby-archive ARCHIVE" : "";
+        start += parsed.GetValue(Standby) && parsed.GetValue(ConfigFile) is null
+            ? " --standby-archive ARCHIVE" + BackupKeyOptions.ForStandby(parsed)
+            : "";
         string next = done.Joins
             ? $"Start that instance first, then this one: {start}"
             : $"To start a new cluster with it: {start}\nFurther instances join it from empty directories, with --peer";

@@ -69,8 +69,8 @@ internal static class StandbyCommand
             _ when answer.LeftOut is null || order.AcceptsLess => $"the standby was promoted at {answer.Position}, and accepts writes",
             _ => throw new ConfigException(
                 $"the standby was not promoted, because it may lack {answer.LeftOut}\n"
-                + "Add --incomplete to promote it as it is, with exit code 3"
-                + (answer.Position.IsPaused ? ". Otherwise it stays paused until `picodata standby resume`" : "")),
+                + "If that cannot be corrected, --incomplete gives up those commits, with exit code 3"
+                + (answer.Position.IsPaused ? ". The standby stays paused until `picodata standby resume`" : "")),
         });
         return RestoreReport.TellLeftOut(answer.LeftOut is null ? [] : [answer.LeftOut]);
     }

@@ -21,9 +21,24 @@ internal sealed record StandbySettings(IReadOnlyList<string> Archives, TimeSpan 
             : throw new ConfigException($"invalid value for `instance.standby.delay`: give at most {LongestDelay} seconds");
     }
 
+    /// <summary>Refuses to found a cluster that accepts writes where the operator expects a standby.</summary>
+    public void CheckFounding(bool isStandby)
+    {
+        if (Archives.Count > 0 && !isStandby)
+        {
+            throw new ConfigException(
+                "`instance.standby.archive` is set, but this directory would start a cluster that accepts writes: "
+                + "run `picodata restore --standby` first, join a standby with --peer, or remove the setting");
+        }
+    }
+
     public BackupKeys ReadKeys() => new()
     {
-        Readers = KeyFile is null ? [] : [BackupKeys.ReadReader(SavedText.ReadPem(KeyFile), KeyFile)],
-        Signers = SignerFile is null ? [] : [BackupKeys.ReadSigner(SavedText.ReadPem(SignerFile), SignerFile)],
+        Readers = KeyFile is null ? [] : [BackupKeys.ReadReader(Read(KeyFile, "key"), KeyFile)],
+        Signers = SignerFile is null ? [] : [BackupKeys.ReadSigner(Read(SignerFile, "signed_by"), SignerFile)],
     };
+
+    private static string Read(string file, string name) => File.Exists(file)
+        ? SavedText.ReadPem(file)
+        : throw new ConfigException($"invalid value for `instance.standby.{name}`: {file} does not exist");
 }

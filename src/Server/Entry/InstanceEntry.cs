@@ -209,12 +209,15 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
 
     private async Task<string> FoundAsync(InstanceIdentity directory, CancellationToken stop)
     {
+        here.Config.Standby.CheckFounding(isStandby: false);
         Database database = await here.Files.OpenDatabaseAsync(null, here.Chance.NextUuid(), stop);
         return await FoundOnAsync(directory, database, stop);
     }
 
     private async Task<string> FoundOnAsync(InstanceIdentity directory, Database database, CancellationToken stop)
     {
+        bool isStandby = Backup.StandbyPosition.Of(database) is not null;
+        here.Config.Standby.CheckFounding(isStandby);
         // a founding that was cut off goes on under the same UUID
         Guid cluster = directory.ClusterUuid != Guid.Empty && directory.InstanceUuid == database.InstanceUuid && directory.Verdict == IdentityVerdict.Own ? directory.ClusterUuid : here.Chance.NextUuid();
         Guid replicaset = database.ReplicasetUuid == Guid.Empty ? here.Chance.NextUuid() : database.ReplicasetUuid;
@@ -231,11 +234,8 @@ internal sealed class InstanceEntry(InstanceContext here, Membership member, Ins
         InstanceRows.WriteAs(tier.Options, database);
         // the system tables, and the users with the first password, before anything is replicated
         await (await here.Files.OpenEngineAsync(
-            database, cluster, name, replicasetName, stop, options => options with
-            {
-                EnablesShredding = here.Config.Shredding,
-                FollowsArchive = Backup.StandbyPosition.Of(database) is not null,
-            }))
+            database, cluster, name, replicasetName, stop,
+            options => options with { EnablesShredding = here.Config.Shredding, FollowsArchive = isStandby }))
             .DisposeAsync();
         directory.Boot(cluster, database.InstanceUuid);
         member.Introduce(member.Identity with { ClusterUuid = cluster, InstanceUuid = database.InstanceUuid, InstanceName = name });

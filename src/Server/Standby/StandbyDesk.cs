@@ -55,13 +55,14 @@ internal sealed class StandbyDesk
         if (Follower?.State is not { } state)
         {
             return sql.Writes && here.Config.Standby.Archives.Count > 0
-                ? "\n NOT A STANDBY: `instance.standby.archive` has no effect; the cluster was promoted, or restored without --standby\n"
+                ? "\n NOT A STANDBY: this cluster accepts writes; remove `instance.standby.archive` from its configuration\n"
                 : "";
         }
 
         string delay = here.Config.Standby.Delay.TotalSeconds is > 0 and var seconds ? $", with a delay of {seconds} s" : "";
         string stop = state.Position.IsPaused ? " PAUSED: `picodata standby resume` continues\n"
             : state.Problem is not null ? $" STALLED: {state.Problem}\n" : "";
+        stop += member.Model.Rebalances ? " Buckets move after the promotion\n" : "";
         return string.Create(
             CultureInfo.InvariantCulture,
             $"\n STANDBY of cluster {state.Position.Cluster:D}: at {state.Position}, {LagOf(state):F1} s behind{delay}\n{stop}");

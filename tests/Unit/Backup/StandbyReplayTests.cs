@@ -139,6 +139,22 @@ public sealed class StandbyReplayTests : IAsyncLifetime
         Assert.Contains($"has discarded the commit with LSN {lost.LastLsn}", replay.Obstacle());
     }
 
+    [Theory]
+    [InlineData("instance.standby.key")]
+    [InlineData("instance.standby.signed_by")]
+    public async Task A_wrong_key_is_not_called_damage(string setting)
+    {
+        using var signer = ECDsa.Create();
+        using var reader = RSA.Create(2048);
+        await BeginAsync();
+        source.Keys = new BackupKeys { Readers = [reader] };
+        Moment sealedAway = PutInOwnRun(1);
+        source.Keys = setting.EndsWith("key") ? BackupKeys.None : new BackupKeys { Readers = [reader], Signers = [signer] };
+
+        Assert.True(Follow(RecoveryTarget.Newest) < sealedAway.FirstLsn);
+        Assert.Contains($"`{setting}`", replay.Obstacle());
+    }
+
     [Fact]
     public async Task It_stops_when_its_memory_is_full()
     {

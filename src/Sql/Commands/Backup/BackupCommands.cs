@@ -33,7 +33,7 @@ internal sealed class BackupCommands(
         if (instance.IsStandby)
         {
             throw new DbException(
-                SqlStates.ReadOnlySqlTransaction, "cannot execute BACKUP in a read-only transaction", hint: Refusals.StandbyHint);
+                SqlStates.ReadOnlySqlTransaction, "cannot execute BACKUP in a read-only transaction", hint: instance.ReadOnlyHint());
         }
 
         if (backup.Root is { Length: 0 })
@@ -79,7 +79,8 @@ internal sealed class BackupCommands(
         if (instance.IsStandby)
         {
             throw new DbException(
-                SqlStates.ReadOnlySqlTransaction, "cannot create a restore point in a read-only transaction", hint: Refusals.StandbyHint);
+                SqlStates.ReadOnlySqlTransaction, "cannot create a restore point in a read-only transaction",
+                hint: instance.ReadOnlyHint());
         }
 
         if (!instance.HasArchive)

@@ -67,7 +67,7 @@ internal sealed class OwnerBackupCommands(
 
     private DbException ReadOnly(string tag) => new(
         SqlStates.ReadOnlySqlTransaction, $"cannot execute {tag} in a read-only transaction",
-        hint: instance.IsStandby ? Refusals.StandbyHint : null);
+        hint: instance.IsStandby ? instance.ReadOnlyHint() : null);
 
     /// <summary>Returns the number of backups that an owner keeps.</summary>
     private int RequireAvailable(string tag)
