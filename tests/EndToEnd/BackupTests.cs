@@ -199,7 +199,11 @@ public sealed class BackupTests : IDisposable
 
         Assert.True(unfinished > 0, "every backup was complete before the kill");
         string name = (string)(await instance.ScalarAsync("BACKUP"))!;
-        Assert.All(Directory.EnumerateDirectories(root), found => Assert.True(File.Exists(Path.Combine(found, "manifest.json")), found));
+
+        // A kill before the mark is written leaves a directory without a byte. It could be another instance's, so it stays for an hour.
+        Assert.All(
+            Directory.EnumerateDirectories(root).Where(found => new DirectoryInfo(found).EnumerateFiles().Any(file => file.Length > 0)),
+            found => Assert.True(File.Exists(Path.Combine(found, "manifest.json")), found));
         await Peer.PicodataAsync(0, "backup", "verify", Path.Combine(root, name));
     }
 
