@@ -16,12 +16,12 @@ internal sealed class StandbyClusterRun(string root, int seconds)
     }
 
     /// <summary>Commits a row at the source, and waits until the standby shows it. Returns the times in milliseconds, sorted.</summary>
-    private static async Task<double[]> ProbeAsync(SqlPeer source, SqlPeer standby, Task load)
+    private static async Task<double[]> ProbeAsync(SqlPeer source, SqlPeer standby, Func<bool> goesOn)
     {
         await using NpgsqlConnection writer = source.Open(), reader = standby.Open();
         await using NpgsqlCommand write = new("UPDATE probe SET n = n + 1 RETURNING n", writer), read = new("SELECT n FROM probe", reader);
         var times = new List<double>();
-        while (!load.IsCompleted)
+        do
         {
             object? written = await write.ExecuteScalarAsync();
             var watch = Stopwatch.StartNew();
@@ -32,6 +32,7 @@ internal sealed class StandbyClusterRun(string root, int seconds)
 
             times.Add(watch.Elapsed.TotalMilliseconds);
         }
+        while (goesOn());
 
         return [.. times.Order()];
     }
@@ -57,8 +58,9 @@ internal sealed class StandbyClusterRun(string root, int seconds)
         Shell.Run(InstanceProcess.Program, "restore", "--path", Sub("backup"), "--standby", "--instance-dir", Sub("standby"));
         using InstanceProcess instance = await InstanceProcess.StartAsync(Sub("standby"), "--standby-archive", Sub("archive"));
         using var standby = new InstancePeer(instance);
+        double first = (await ProbeAsync(source, standby, () => false))[0];
         Task<double> load = Task.Run(() => PgBenchRuns.Tps(source, Clients, seconds, "prepared", []));
-        double[] lags = await ProbeAsync(source, standby, load);
+        double[] lags = await ProbeAsync(source, standby, () => !load.IsCompleted);
         cluster.Names.ToList().ForEach(cluster.Kill);
 
         var watch = Stopwatch.StartNew();
@@ -67,7 +69,8 @@ internal sealed class StandbyClusterRun(string root, int seconds)
         await promote.WaitForExitAsync();
         standby.Query("UPDATE probe SET n = 0");
         Console.WriteLine(
-            $"   {replicasets} replicaset(s), {await load:N0} tps: lag {CheckpointLatency.Describe(lags)} ms (goal: 2000); "
+            $"   {replicasets} replicaset(s), {await load:N0} tps: caught up {first:F0} ms after its start, "
+            + $"then lag {CheckpointLatency.Describe(lags)} (goal: 2000 ms); "
             + $"promotion and first write {watch.Elapsed.TotalSeconds:F2} s (goal: 5)");
     }
 }

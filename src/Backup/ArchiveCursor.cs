@@ -19,8 +19,8 @@ internal sealed class ArchiveCursor(IFileSystem files, ArchiveIndex index, LogPl
     private LogFileReader? reader;
     private int renewals;
 
-    /// <summary>The block of the last transaction. A log that has grown is read on from there.</summary>
-    private (string? Path, long Offset) lastBlock;
+    /// <summary>The block of the next transaction. A log that has grown is read on from there.</summary>
+    private (string? Path, long Offset) next;
 
     /// <summary>Where the last transaction ends that was given.</summary>
     public LogPlace Place { get; private set; } = place;
@@ -71,7 +71,7 @@ internal sealed class ArchiveCursor(IFileSystem files, ArchiveIndex index, LogPl
                     break;
                 Place = new LogPlace(log!.Term, log.TermStart, last.Lsn);
                 Time = ArchivedTransaction.TimeOf(last);
-                lastBlock = (log.Path, transaction.Offset);
+                next = (log.Path, transaction.Block.Rows[^1].Header.Lsn == last.Lsn ? reader.Position : transaction.Offset);
                 return true;
             }
             Leave();
@@ -86,7 +86,7 @@ internal sealed class ArchiveCursor(IFileSystem files, ArchiveIndex index, LogPl
 
         // Damage before the place does not matter. After it, the next LSN does not follow, and the log is left.
         reader = log is null ? null : LogFileReader.Open(files, log.Path, Options);
-        reader?.SkipTo(lastBlock.Path == log!.Path ? lastBlock.Offset : 0);
+        reader?.SkipTo(next.Path == log!.Path ? next.Offset : 0);
         return log is not null;
     }
 
@@ -97,6 +97,7 @@ internal sealed class ArchiveCursor(IFileSystem files, ArchiveIndex index, LogPl
         {
             string found = reader!.Problems.FirstOrDefault(problem => problem.IsError) is { } problem ? log!.Describe(problem) : $"{log!.Path}: {ProblemOfSeal() ?? $"the row after LSN {Place.Lsn} is missing"}";
             index.EndAt(log!, Place.Lsn, found);
+            next = default; // a repair moves the blocks
         }
         reader!.Dispose();
         (log, reader) = (null, null);

@@ -25,7 +25,7 @@ public sealed class ArchiveIndex
     /// <summary>By paths: headers do not change.</summary>
     private readonly ConcurrentDictionary<string, ArchivedLog> headers = new(StringComparer.Ordinal);
 
-    /// <summary>By paths: the last transaction of a log when its end was last read.</summary>
+    /// <summary>By paths: the last transaction of a log when its end was last read, and the end of its block.</summary>
     private readonly Dictionary<string, (long Lsn, DateTimeOffset Time, long Offset)> tails = new(StringComparer.Ordinal);
     private readonly List<ArchivedLog> logs = [];
     private readonly List<Finding> damage = [];
@@ -323,17 +323,19 @@ public sealed class ArchiveIndex
             return (lsn, time);
         }
         using LogFileReader reader = LogFileReader.Open(files, log.Path, ArchiveCursor.Options);
-        if (onlyTail)
-            reader.SkipToTail(known.Offset);
         long offset = 0;
+        if (onlyTail && known.Offset > 0 && known.Offset <= reader.Length)
+            (lsn, time, offset) = known;
+        if (onlyTail)
+            reader.SkipToTail(offset);
         while (reader.TryReadTransaction(out LogTransaction transaction))
         {
             RowHeader last = transaction.Rows[^1].Header;
-            (lsn, time, offset) = (last.Lsn, ArchivedTransaction.TimeOf(last), transaction.Offset);
+            (lsn, time, offset) = (last.Lsn, ArchivedTransaction.TimeOf(last), reader.Position);
         }
 
         // After a damaged length, the tail may have been looked for in the wrong place.
-        if (onlyTail && (reader.IsDamaged || lsn < known.Lsn))
+        if (onlyTail && reader.IsDamaged)
             return ReadEnd(log, onlyTail: false);
 
         // Damage before the last transaction is found by whoever needs those rows.

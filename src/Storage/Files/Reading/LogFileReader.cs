@@ -145,12 +145,12 @@ public sealed class LogFileReader : IDisposable
     }
 
     /// <summary>Before anything is read: passes over all blocks but the last two, by their lengths alone. For who only wants to know how a log ends.</summary>
-    /// <param name="known">The offset of a block at which to begin, if one is known.</param>
+    /// <param name="known">The end of a block that need not be read again, if one is known.</param>
     public void SkipToTail(long known = 0)
     {
         const int Ahead = 1 << 16;
         byte[] read = new byte[Ahead];
-        long before = known > HeaderLength && known < Length ? known : HeaderLength, last = before, start = 0;
+        long before = known > HeaderLength && known <= Length ? known : HeaderLength, last = before, start = 0;
         int length = 0;
         for (long at = before; at < Length;)
         {
@@ -172,10 +172,10 @@ public sealed class LogFileReader : IDisposable
         SkipTo(before);
     }
 
-    /// <summary>Before anything is read: goes on at a block that an earlier reader of this log has seen.</summary>
+    /// <summary>Before anything is read: goes on at the start or end of a block that an earlier reader of this log has seen.</summary>
     public void SkipTo(long offset)
     {
-        if (offset > HeaderLength && offset < Length)
+        if (offset > HeaderLength && offset <= Length)
         {
             pipeline.Restart(offset);
         }
