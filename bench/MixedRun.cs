@@ -53,11 +53,18 @@ internal sealed class MixedRun(string root, int seconds, int rows)
         ours.PgBench("-i", "-q", "-s", Math.Max(1, rows / 100_000).ToString(CultureInfo.InvariantCulture));
         await cluster.UntilWholeAsync(2);
         Measure(ours, null);
-        double[][] without = Measure(ours, null);
-        Print("nothing", without, null);
-        ours.Query("ALTER SYSTEM SET scrub_interval = 1");
-        Measure(ours, null);
-        Print("scrubbing", Measure(ours, null), without);
+
+        // The phases alternate, because the first minute after the load is slower than the rest.
+        for (int round = 0; round < 7; round++)
+        {
+            ours.Query("ALTER SYSTEM SET scrub_interval = 1");
+            double[][] beside = Measure(ours, null);
+            ours.Query("ALTER SYSTEM SET scrub_interval = 0");
+            Shell.Run(InstanceProcess.Program, "scrub", "--peer", cluster["i1"].IprotoAddress); // returns when no check runs
+            double[][] without = Measure(ours, null);
+            Print("nothing", without, null);
+            Print("scrubbing", beside, without);
+        }
     }
 
     private static void Print(string work, double[][] times, double[][]? without)

@@ -16,9 +16,12 @@ public sealed class CommitPace(Func<long> commits, TimeProvider time, Cancellati
     public bool MaySpread => commits() == seen;
 
     /// <summary>Called often, between small pieces of the work.</summary>
-    public void Rest()
+    public void Rest() => Rest(1);
+
+    /// <summary>The same with pieces that are so many times shorter. The rests stay as long.</summary>
+    public void Rest(int ease)
     {
-        TimeSpan worked = time.GetElapsedTime(from);
+        TimeSpan worked = time.GetElapsedTime(from) * ease;
         if (worked < Piece)
             return;
         long now = commits();

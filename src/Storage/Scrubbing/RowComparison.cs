@@ -15,6 +15,9 @@ public sealed class RowComparison
 {
     private const int RowsBetweenRests = 256;
 
+    /// <summary>All members compare at once, and a commit waits for the slowest. So each works only an eighth of the time.</summary>
+    private const int Ease = 7;
+
     private readonly Database database;
     private readonly BackgroundWork work;
     private volatile Round? last;
@@ -87,7 +90,7 @@ public sealed class RowComparison
                 if (row % RowsBetweenRests == 0)
                 {
                     stop.ThrowIfCancellationRequested();
-                    pace.Rest();
+                    pace.Rest(Ease);
                 }
             }
 
