@@ -244,7 +244,7 @@ public sealed class ArchiveRun : IArchiveWriter
         nextTerm = origin.Reigns.Select(later => later.StartLsn).Where(start => start > added + 1).DefaultIfEmpty(long.MaxValue).Min();
         string path = Path.Combine(directory, LogFileName.Of(LogFileKind.Xlog, added));
         var clock = VClock.Of(origin.Component, added);
-        var header = new LogHeader(LogFileKind.Xlog, origin.Instance, clock, previous) { OtherLines = new ArchivedLog(path, added, reign.Term, reign.StartLsn, time, point) { IsSealed = seal is not null, Continues = origin.Continues }.Lines };
+        var header = new LogHeader(LogFileKind.Xlog, origin.Instance, clock, previous) { OtherLines = new ArchivedLog(path, added, reign.Term, reign.StartLsn, time, point) { IsSealed = seal is not null, Continues = origin.Continues, Previous = previous }.Lines };
         unnamed = target.Working.Length > 0 ? path + target.Working : null;
         if (unnamed is not null && files.FileExists(unnamed))
             files.Delete(unnamed);

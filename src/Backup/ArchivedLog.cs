@@ -18,6 +18,9 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
     /// <summary>Class of what counts only for those who ask for no signature.</summary>
     internal const string NotSigned = "NOT_SIGNED";
 
+    /// <summary>The start of the log that was written before it in its run; null if it names none.</summary>
+    internal VClock? Previous { get; init; }
+
     /// <summary>UUID of the instance that was primary.</summary>
     public Guid Instance { get; init; }
 
@@ -43,7 +46,7 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
     internal long? UndamagedEnd { get; set; }
 
     /// <summary>The header's lines that Tarantool does not know.</summary>
-    internal IReadOnlyList<string> Lines => [SumKey + SumOf(Facts), .. Facts];
+    internal IReadOnlyList<string> Lines => [SumKey + SumOf(Previous, Facts), .. Facts];
 
     private IReadOnlyList<string> Facts =>
     [
@@ -58,7 +61,8 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
     internal static ArchivedLog Read(IFileSystem files, string path)
     {
         LogHeader header = ReadHeader(files, path);
-        if (Value(header, SumKey) is { } noted && SumOf(header.OtherLines.SkipWhile(line => line != SumKey + noted).Skip(1)) is var sum && sum != noted)
+        if (Value(header, SumKey) is { } noted
+            && SumOf(header.PrevVClock, header.OtherLines.SkipWhile(line => line != SumKey + noted).Skip(1)) is var sum && sum != noted)
             throw new CorruptionException(DamageKinds.MetaBadLine, path, 0, $"header lines with the checksum {noted}", $"the checksum {sum}", "use another copy");
         string[] term = Value(header, TermKey)?.Split(' ') ?? [];
         if (term.Length == 3 && long.TryParse(term[0], CultureInfo.InvariantCulture, out long number) && long.TryParse(term[2], CultureInfo.InvariantCulture, out long start)
@@ -67,6 +71,7 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
             return new ArchivedLog(path, header.VClock.Signature, number, start, time, Value(header, PointKey))
             {
                 IsSealed = header.OtherLines.Contains(SealedLogFrame.HeaderLine), Instance = header.Instance, Continues = FormerCluster.Parse(Value(header, ContinuesKey)),
+                Previous = header.PrevVClock,
             };
         }
         throw new CorruptionException(DamageKinds.MetaBadLine, path, 0, "the header lines Term and Time of an archived log", "none", "the file does not belong in an archive");
@@ -95,8 +100,9 @@ public sealed record ArchivedLog(string Path, long StartLsn, long Term, long Ter
         return LogHeader.TryParse(start[..length], LogFileKind.Xlog, out LogHeader header, out _, out LogProblem? problem) ? header : throw problem!.ToException(path, LogFileKind.Xlog);
     }
 
-    private static string SumOf(IEnumerable<string> lines) =>
-        Crc32C.Compute(Encoding.UTF8.GetBytes(string.Join('\n', lines))).ToString("x8", CultureInfo.InvariantCulture);
+    private static string SumOf(VClock? previous, IEnumerable<string> lines) =>
+        Crc32C.Compute(Encoding.UTF8.GetBytes(string.Join('\n', previous is null ? lines : lines.Prepend($"PrevVClock: {previous}"))))
+            .ToString("x8", CultureInfo.InvariantCulture);
 
     private static string? Value(LogHeader header, string key) =>
         header.OtherLines.FirstOrDefault(line => line.StartsWith(key, StringComparison.Ordinal))?[key.Length..];

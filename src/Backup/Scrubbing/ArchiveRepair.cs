@@ -45,7 +45,8 @@ public sealed class ArchiveRepair(IFileSystem files, IReadOnlyList<string> roots
     {
         LogRow row = first.Rows[0];
         string? point = SchemaKeys.RestorePoint(row.Body.SpaceId, first.Block.Bytes(row.Body.Tuple));
-        ArchivedLog log = source with { Time = ArchivedTransaction.TimeOf(first.Rows[^1].Header), Point = point, IsSealed = false };
+        DateTimeOffset time = ArchivedTransaction.TimeOf(first.Rows[^1].Header);
+        ArchivedLog log = source with { Time = time, Point = point, IsSealed = false, Previous = null };
         return new(LogFileKind.Xlog, log.Instance, VClock.Of(row.Header.ReplicaId, row.Header.Lsn - 1)) { OtherLines = log.Lines };
     }
 

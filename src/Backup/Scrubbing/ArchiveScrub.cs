@@ -86,7 +86,7 @@ public sealed class ArchiveScrub(IFileSystem files)
     {
         try
         {
-            return ArchivedLog.ReadHeader(files, path).PrevVClock?.Signature;
+            return ArchivedLog.Read(files, path).Previous?.Signature;
         }
         catch (CorruptionException)
         {

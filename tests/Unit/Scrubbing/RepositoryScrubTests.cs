@@ -38,6 +38,9 @@ public sealed class RepositoryScrubTests
     public Task An_archive_is_repaired_from_one_with_other_logs() => RepairAsync(seeds: 100);
 
     [Fact]
+    public Task A_flipped_PrevVClock_does_not_hide_a_missing_log() => RepairAsync(seeds: 1, first: 8992);
+
+    [Fact]
     [Trait("speed", "long")]
     public Task So_it_is_under_ten_thousand_seeds() => RepairAsync(Soak.Count(10_000));
 
@@ -64,7 +67,7 @@ public sealed class RepositoryScrubTests
     }
 
     /// <summary>Every other seed loses the power during the first repair. In the end the repaired archive must do alone.</summary>
-    private static async Task RepairAsync(int seeds)
+    private static async Task RepairAsync(int seeds, int first = 1)
     {
         await using ArchivedHistory history = await FillAsync(isEncrypted: false);
         history.Name("named");
@@ -75,7 +78,7 @@ public sealed class RepositoryScrubTests
         history.Ship(bytes: 200, fileBytes: 1100);
         (ModelledDisk whole, history.Archive) = (history.Disk, "/archive");
         string[] logs = [.. ArchiveIndex.Read(whole, ["/archive"], history.Uuid).Logs.Select(log => log.Path)];
-        for (int seed = 1; seed <= seeds; seed++)
+        for (int seed = first; seed < first + seeds; seed++)
         {
             var chance = new Random(seed);
             var disk = new ModelledDisk();
