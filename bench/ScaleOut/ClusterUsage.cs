@@ -1,0 +1,34 @@
+using System.Diagnostics;
+using Picodata.EndToEnd;
+
+namespace Picodata.Bench;
+
+/// <summary>What the instances of a cluster have used during some time.</summary>
+/// <param name="Processor">Seconds, for each instance.</param>
+/// <param name="Segments">TCP segments with data on the whole machine. Messages that are sent together count once.</param>
+internal sealed record ClusterUsage(TimeSpan Elapsed, double[] Processor, double Segments)
+{
+    public static async Task<ClusterUsage> MeasureAsync(InstanceProcess[] instances, Func<Task> work)
+    {
+        TimeSpan[] before = [.. instances.Select(IdleRun.ProcessorTime)];
+        long segments = SentSegments();
+        var watch = Stopwatch.StartNew();
+        await work();
+        double[] processor = [.. instances.Zip(before, (instance, used) => (IdleRun.ProcessorTime(instance) - used).TotalSeconds)];
+        return new ClusterUsage(watch.Elapsed, processor, SentSegments() - segments);
+    }
+
+    /// <summary>Subtracts what the idle cluster would have used in the same time.</summary>
+    public ClusterUsage Beyond(ClusterUsage idle)
+    {
+        double scale = Elapsed / idle.Elapsed;
+        double[] processor = [.. Processor.Zip(idle.Processor, (used, atRest) => used - (atRest * scale))];
+        return new ClusterUsage(Elapsed, processor, Segments - (idle.Segments * scale));
+    }
+
+    private static long SentSegments()
+    {
+        string[][] lines = [.. File.ReadLines("/proc/net/netstat").Select(line => line.Split(' ')).Where(line => line[0] == "TcpExt:")];
+        return long.Parse(lines[1][Array.IndexOf(lines[0], "TCPOrigDataSent")]);
+    }
+}

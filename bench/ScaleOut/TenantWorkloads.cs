@@ -1,0 +1,42 @@
+namespace Picodata.Bench;
+
+/// <summary>What an ORM sends for a web application whose tables are distributed by the tenant.</summary>
+internal static class TenantWorkloads
+{
+    public const string Definitions = """
+        CREATE TABLE tariff (id int PRIMARY KEY, name text, quota int) DISTRIBUTED GLOBALLY;
+        CREATE TABLE project (tenant int, id int, tariff int REFERENCES tariff, tickets int, PRIMARY KEY (tenant, id))
+            DISTRIBUTED BY (tenant);
+        CREATE TABLE ticket (tenant int, id serial, project int, title text, PRIMARY KEY (tenant, id),
+            FOREIGN KEY (tenant, project) REFERENCES project) DISTRIBUTED BY (tenant);
+        INSERT INTO tariff SELECT id, 'tariff ' || id, 1000 * id FROM generate_series(0, 4) id
+        """;
+
+    private const int Projects = 100;
+
+    public static Workload Transaction { get; } = new(
+        "tenant", AddTicketAsync,
+        "SELECT count(*) FROM project LEFT JOIN (SELECT tenant, project AS id, count(*) AS n FROM ticket GROUP BY 1, 2) counted "
+            + "USING (tenant, id) WHERE tickets <> coalesce(n, 0)",
+        "SELECT count(*) - count(DISTINCT id) FROM ticket");
+
+    public static Workload Read { get; } = new("read", client =>
+        client.NumberAsync("SELECT tickets FROM project WHERE tenant = $1 AND id = $2", client.Key, client.Random.Next(Projects)));
+
+    public static string Rows(int tenant) =>
+        $"INSERT INTO project SELECT {tenant}, id, id % 5, 0 FROM generate_series(0, {Projects - 1}) id";
+
+    private static async Task AddTicketAsync(Terminal client)
+    {
+        (int tenant, int project) = (client.Key, client.Random.Next(Projects));
+        await client.QueryAsync("BEGIN");
+        await client.QueryAsync("SET LOCAL statement_timeout = '30s'");
+        await client.NumberAsync(
+            "SELECT quota FROM project p JOIN tariff t ON t.id = p.tariff WHERE p.tenant = $1 AND p.id = $2", tenant, project);
+        await client.QueryAsync("SAVEPOINT ticket");
+        await client.NumberAsync("INSERT INTO ticket (tenant, project, title) VALUES ($1, $2, $3) RETURNING id", tenant, project, "title");
+        await client.QueryAsync("RELEASE SAVEPOINT ticket");
+        await client.QueryAsync("UPDATE project SET tickets = tickets + 1 WHERE tenant = $1 AND id = $2", tenant, project);
+        await client.QueryAsync("COMMIT");
+    }
+}

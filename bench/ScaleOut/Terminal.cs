@@ -1,0 +1,72 @@
+using Npgsql;
+using Picodata.EndToEnd;
+
+namespace Picodata.Bench;
+
+/// <summary>One client's connection. It prepares its statements, and waits for each answer as an application does.</summary>
+internal sealed class Terminal(NpgsqlConnection connection, int key, int[] otherKeys) : IAsyncDisposable
+{
+    /// <summary>The client's warehouse or tenant.</summary>
+    public int Key => key;
+
+    public Random Random { get; } = new(key);
+
+    public long RoundTrips { get; private set; }
+
+    /// <summary>Transactions that have ended as the workload intended.</summary>
+    public long Transactions { get; private set; }
+
+    /// <summary>Transactions that were lost to a deadlock or a serialization failure.</summary>
+    public long Conflicts { get; private set; }
+
+    public static async Task<Terminal> ConnectAsync(InstanceProcess instance, int key, IEnumerable<int> allKeys)
+    {
+        var connection = new NpgsqlConnection($"{instance.ConnectionString};Max Auto Prepare=100;Auto Prepare Min Usages=2");
+        await connection.OpenAsync();
+        return new Terminal(connection, key, [.. allKeys.Where(other => other != key)]);
+    }
+
+    /// <summary>Another client's key with the given probability; otherwise the own one.</summary>
+    public int RemoteKey(int percent) => Random.Next(100) < percent ? otherKeys[Random.Next(otherKeys.Length)] : key;
+
+    public async Task RepeatAsync(Workload workload, CancellationToken stop)
+    {
+        (RoundTrips, Transactions, Conflicts) = (0, 0, 0);
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                await workload.Run(this);
+                Transactions++;
+            }
+            catch (PostgresException conflict) when (conflict.SqlState is "40001" or "40P01")
+            {
+                await QueryAsync("ROLLBACK");
+                Conflicts++;
+            }
+        }
+    }
+
+    /// <summary>Returns the first column of each row.</summary>
+    public async Task<List<object>> QueryAsync(string sql, params object[] parameters)
+    {
+        await using var command = new NpgsqlCommand(sql, connection);
+        command.Parameters.AddRange(Array.ConvertAll(parameters, value => new NpgsqlParameter { Value = value }));
+        RoundTrips++;
+        await using NpgsqlDataReader reader = await command.ExecuteReaderAsync();
+        List<object> values = [];
+        while (await reader.ReadAsync())
+        {
+            values.Add(reader.GetValue(0));
+        }
+
+        return values;
+    }
+
+    /// <summary>Returns the first column of the only row. Throws for any other number of rows.</summary>
+    public async Task<int> NumberAsync(string sql, params object[] parameters) => await QueryAsync(sql, parameters) is [var only]
+        ? Convert.ToInt32(only)
+        : throw new InvalidOperationException($"expected one row for ({string.Join(", ", parameters)}) from: {sql}");
+
+    public ValueTask DisposeAsync() => connection.DisposeAsync();
+}
