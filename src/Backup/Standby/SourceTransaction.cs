@@ -62,4 +62,8 @@ internal sealed record SourceTransaction(long FirstLsn, LogPlace Place, DateTime
 
     /// <summary>True if it gives buckets to another replicaset than the home.</summary>
     public bool SpreadsBeyond(string home) => Rows.Any(row => !row.IsDelete && SchemaKeys.SpreadsBeyond(home, row.SpaceId, row.Bytes));
+
+    /// <summary>True if it truncates or drops the table.</summary>
+    public bool Empties(uint table) =>
+        Rows.Any(row => row.SpaceId == (row.IsDelete ? SystemSpaces.Space : SystemSpaces.Truncate) && row.RedefinedTable == table);
 }

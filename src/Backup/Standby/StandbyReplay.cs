@@ -72,7 +72,7 @@ public sealed class StandbyReplay : IDisposable
             Logs.Close(left);
         }
 
-        var merge = new StepMerge(Logs.Home.Take(point.Home), Position.Place.Lsn);
+        var merge = new StepMerge(Logs.Home.Take(point.Home));
         foreach (MarkedPart part in point.Parts)
         {
             merge.AddPart(Logs.Of(part).Take(part.Place), isNew: !Position.Parts.Any(known => known.Uuid == part.Uuid && known.HoldsRows));

@@ -8,8 +8,7 @@ namespace Picodata.Backup;
 /// DDL at the home divides a table's changes into those before and those after it. Each of these groups is merged by itself.
 /// </summary>
 /// <param name="home">The transactions of the source's home.</param>
-/// <param name="startLsn">The home's LSN at the first of the two points.</param>
-internal sealed class StepMerge(IReadOnlyList<SourceTransaction> home, long startLsn)
+internal sealed class StepMerge(IReadOnlyList<SourceTransaction> home)
 {
     /// <summary>The tables that other replicasets than the home have changed. The first queue of each is the home's.</summary>
     private readonly Dictionary<uint, List<ChangeQueue>> tables = [];
@@ -28,9 +27,8 @@ internal sealed class StepMerge(IReadOnlyList<SourceTransaction> home, long star
         {
             if (transaction.HomeLsn is { } copied)
             {
-                // Changes before DDL that the standby already has belong to an earlier time in which the replicaset held rows.
                 homeLsn = copied;
-                foreach (uint table in isNew && copied <= startLsn ? transaction.RedefinedTables : [])
+                foreach (uint table in isNew ? Superseded(transaction, copied) : [])
                 {
                     own.Remove(table);
                 }
@@ -76,6 +74,13 @@ internal sealed class StepMerge(IReadOnlyList<SourceTransaction> home, long star
 
         Flush(commit, tables.Keys, long.MaxValue);
     }
+
+    /// <summary>
+    /// The tables whose earlier changes at a new replicaset no longer count after its copy of global rows. Either the copy removes their
+    /// rows, or it has DDL from before this step. One copy can span the step's start, so its position alone does not tell.
+    /// </summary>
+    private IEnumerable<uint> Superseded(SourceTransaction copy, long homeLsn) => copy.RedefinedTables.Where(table =>
+        copy.Empties(table) || !home.TakeWhile(own => own.FirstLsn <= homeLsn).Any(own => own.RedefinedTables.Contains(table)));
 
     private void Flush(ForeignCommit commit, IEnumerable<uint> due, long beforeLsn)
     {
