@@ -5,6 +5,7 @@
 // 1. All state is guarded by Gate; waiting is by Monitor, woken at every release.
 // 2. A waiter looks at its cancel token at least every WakeMilliseconds.
 // 3. Nobody begins to wait in a circle of waiters: the one who would close it gets 40P01.
+using System.Runtime.InteropServices;
 using Picodata.Core;
 using Picodata.Sql.Functions;
 
@@ -19,8 +20,11 @@ public sealed class AdvisoryLocks
     private readonly Dictionary<AdvisoryKey, Dictionary<Hold, Held>> held = [];
     private readonly Dictionary<int, (AdvisoryKey Key, bool Shared)> waiting = [];
 
-    /// <summary>Sessions that have got a lock which outlasts their transactions.</summary>
-    private readonly HashSet<int> mayHold = [];
+    /// <summary>The locks of each session that has any, so that a release never visits the locks of others.</summary>
+    private readonly Dictionary<int, HashSet<(AdvisoryKey Key, LockScope Scope)>> ofSessions = [];
+
+    /// <summary>The same for transactions, with the highest stamp on top.</summary>
+    private readonly Dictionary<int, Stack<(AdvisoryKey Key, LockScope Scope)>> ofTransactions = [];
     private int transactionHolds;
 
     /// <summary>Waits until the lock is granted; 57014 when the statement is cancelled, 40P01 when those who hold it wait for this session.</summary>
@@ -79,11 +83,11 @@ public sealed class AdvisoryLocks
                 return true;
             }
 
-            holders.Remove(hold);
-            own.Payer.GiveBack(BytesOfHold);
-            if (holders.Count == 0)
+            Remove(key, hold);
+            ofSessions[processId].Remove((key, hold.Scope));
+            if (ofSessions[processId].Count == 0)
             {
-                held.Remove(key);
+                ofSessions.Remove(processId);
             }
 
             Monitor.PulseAll(gate);
@@ -92,14 +96,28 @@ public sealed class AdvisoryLocks
     }
 
     /// <summary>Gives back all locks of the session; those of its transaction stay.</summary>
-    internal void ReleaseSession(int processId) => Release(processId, ofTransaction: false, since: 0);
+    internal void ReleaseSession(int processId)
+    {
+        lock (gate)
+        {
+            if (ofSessions.Remove(processId, out HashSet<(AdvisoryKey Key, LockScope Scope)>? locks))
+            {
+                foreach ((AdvisoryKey key, LockScope scope) in locks)
+                {
+                    Remove(key, new Hold(processId, scope));
+                }
 
-    /// <summary>Outside of the session's transactions. Cheap for one that has none.</summary>
+                Monitor.PulseAll(gate);
+            }
+        }
+    }
+
+    /// <summary>True if the session has a lock that outlasts its transactions.</summary>
     internal bool AreHeldBy(int processId)
     {
         lock (gate)
         {
-            return mayHold.Contains(processId) && (Holds(processId) || !mayHold.Remove(processId));
+            return ofSessions.ContainsKey(processId);
         }
     }
 
@@ -132,7 +150,7 @@ public sealed class AdvisoryLocks
     {
         lock (gate)
         {
-            return [.. held.SelectMany(pair => pair.Value.Keys.Where(hold => hold.ProcessId == processId && hold.Scope.OfTransaction).Select(hold => (pair.Key, hold.Scope.Shared))).Distinct()];
+            return [.. (ofTransactions.GetValueOrDefault(processId) ?? []).Select(one => (one.Key, one.Scope.Shared)).Distinct()];
         }
     }
 
@@ -150,37 +168,48 @@ public sealed class AdvisoryLocks
     internal void ReleaseTransaction(int processId, long since)
     {
         // most transactions take none, and none of the others does
-        if (Volatile.Read(ref transactionHolds) > 0)
+        if (Volatile.Read(ref transactionHolds) == 0)
         {
-            Release(processId, ofTransaction: true, since);
+            return;
         }
-    }
 
-    private void Release(int processId, bool ofTransaction, long since)
-    {
         lock (gate)
         {
-            foreach ((AdvisoryKey key, Dictionary<Hold, Held> holders) in held.ToArray())
+            if (!ofTransactions.TryGetValue(processId, out Stack<(AdvisoryKey Key, LockScope Scope)>? locks))
             {
-                foreach (Hold hold in holders.Keys.Where(hold => hold.ProcessId == processId && hold.Scope.OfTransaction == ofTransaction && hold.Scope.Stamp >= since).ToArray())
-                {
-                    holders.Remove(hold, out Held own);
-                    own.Payer.GiveBack(BytesOfHold);
-                    transactionHolds -= ofTransaction ? 1 : 0;
-                }
-
-                if (holders.Count == 0)
-                {
-                    held.Remove(key);
-                }
+                return;
             }
 
-            if (!ofTransaction)
+            while (locks.Count > 0 && locks.Peek().Scope.Stamp >= since)
             {
-                mayHold.Remove(processId);
+                (AdvisoryKey key, LockScope scope) = locks.Pop();
+                Remove(key, new Hold(processId, scope));
+                transactionHolds--;
+            }
+
+            if (locks.Count == 0)
+            {
+                ofTransactions.Remove(processId);
             }
 
             Monitor.PulseAll(gate);
+        }
+    }
+
+    private void Remove(AdvisoryKey key, Hold hold)
+    {
+        Dictionary<Hold, Held> holders = held[key];
+        holders.Remove(hold, out Held own);
+        own.Payer.GiveBack(BytesOfHold);
+        if (holders.Count == 0)
+        {
+            held.Remove(key);
+        }
+
+        // The table's slots are in no session's share.
+        if (held.Capacity > 4096 && held.Count < held.Capacity / 8)
+        {
+            held.TrimExcess(held.Count * 2);
         }
     }
 
@@ -207,14 +236,16 @@ public sealed class AdvisoryLocks
         }
 
         holders[hold] = new Held(count + 1, payer);
-        transactionHolds += scope.OfTransaction && count == 0 ? 1 : 0;
         if (!scope.OfTransaction)
         {
-            mayHold.Add(processId);
+            (CollectionsMarshal.GetValueRefOrAddDefault(ofSessions, processId, out _) ??= []).Add((key, scope));
+        }
+        else if (count == 0)
+        {
+            (CollectionsMarshal.GetValueRefOrAddDefault(ofTransactions, processId, out _) ??= []).Push((key, scope));
+            transactionHolds++;
         }
     }
-
-    private bool Holds(int processId) => held.Values.Any(holders => holders.Keys.Any(hold => hold.ProcessId == processId));
 
     private IEnumerable<int> Blockers(AdvisoryKey key, int processId, bool shared) => held.TryGetValue(key, out Dictionary<Hold, Held>? holders)
         ? holders.Keys.Where(hold => hold.ProcessId != processId && !(shared && hold.Scope.Shared)).Select(hold => hold.ProcessId)
