@@ -25,7 +25,7 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
     /// <summary>For the error: what to do.</summary>
     public string Hint { get; init; } = "send less data at once, use COPY for many rows, or raise instance.client_memory";
 
-    /// <summary>Told of the bytes that this share has granted, on the thread that is about to allocate them.</summary>
+    /// <summary>Told of the bytes that this share has granted or expects, on the thread that is about to allocate them.</summary>
     public Action<long>? OnTaken { get; init; }
 
     /// <summary>Throws 53200, and counts nothing, when this share or one above has no room for so many bytes.</summary>
@@ -36,6 +36,16 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
             throw new DbException(
                 SqlStates.OutOfMemory, $"out of memory: {full.Holds} of {full.Whose} would take more than {full.Limit >> 20} MB",
                 hint: full.Hint);
+        }
+    }
+
+    /// <summary>Announces an allocation that is not counted, so that the owner of a share can collect garbage first.</summary>
+    /// <param name="bytes">0 when the size is not known.</param>
+    public void Expect(long bytes)
+    {
+        for (MemoryShare? share = this; share is not null; share = share.Above)
+        {
+            share.OnTaken?.Invoke(bytes);
         }
     }
 

@@ -38,6 +38,7 @@ public static class RunningStatement
     {
         if (bytes > SmallValue)
         {
+            YieldIfLong();
             current.Value?.Values.Reserve(bytes);
         }
     }
@@ -60,7 +61,7 @@ public static class RunningStatement
             throw new DbException(SqlStates.QueryCanceled, "canceling statement due to user request");
         }
 
-        ending?.Slice?.YieldIfOver();
+        EndSliceIfOver(ending);
     }
 
     /// <summary>As <see cref="ThrowIfCancelled(int)"/>, for walks of a tree, which have no counter of their own.</summary>
@@ -73,7 +74,7 @@ public static class RunningStatement
     }
 
     /// <summary>For loops that learn of a cancel in another way (<see cref="TimeSlice"/>).</summary>
-    public static void YieldIfLong() => current.Value?.Slice?.YieldIfOver();
+    public static void YieldIfLong() => EndSliceIfOver(current.Value);
 
     /// <summary>As <see cref="ThrowIfCancelled()"/>, once in 4096 steps of a loop.</summary>
     public static void ThrowIfCancelled(int step)
@@ -81,6 +82,14 @@ public static class RunningStatement
         if ((step & 4095) == 0)
         {
             ThrowIfCancelled();
+        }
+    }
+
+    private static void EndSliceIfOver(Ending? ending)
+    {
+        if (ending?.Slice?.YieldIfOver() == true)
+        {
+            ending.Values.ExpectMore();
         }
     }
 }

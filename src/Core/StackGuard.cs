@@ -5,6 +5,9 @@ namespace Picodata.Core;
 /// <summary>A stack overflow ends the process. Every recursion whose depth a client can choose therefore calls this guard.</summary>
 public static class StackGuard
 {
+    /// <summary>The limit for nested syntax. A deep stack slows every session, because each garbage collection scans it.</summary>
+    public const int MaxLevels = 4096;
+
     /// <summary>Throws 54001 when the stack of this thread is nearly used up.</summary>
     public static void Check()
     {
@@ -20,5 +23,15 @@ public static class StackGuard
     {
         Check();
         return next;
+    }
+
+    /// <summary>As <see cref="Check"/>, for a parser that counts its levels. Also throws beyond <see cref="MaxLevels"/>.</summary>
+    public static void CheckLevel(int level)
+    {
+        Check();
+        if (level > MaxLevels)
+        {
+            throw new DbException(SqlStates.StatementTooComplex, "stack depth limit exceeded", hint: $"nest at most {MaxLevels} levels");
+        }
     }
 }

@@ -33,6 +33,7 @@ public sealed class ValueMemory(MemoryShare share)
                 hint: "raise the limit: ALTER SYSTEM SET sql_statement_memory_max");
         }
 
+        share.Expect(bytes);
         if (bytes <= Volatile.Read(ref reserved))
         {
             return;
@@ -49,6 +50,9 @@ public sealed class ValueMemory(MemoryShare share)
             }
         }
     }
+
+    /// <summary>Announces that the statement continues to compute small values, which leave garbage.</summary>
+    public void ExpectMore() => share.Expect(0);
 
     /// <summary>Releases the reservation between two statements of a script.</summary>
     public void Release()

@@ -4,16 +4,19 @@ namespace Picodata.Server;
 
 /// <summary>
 /// Holds the process to its <see cref="MemoryBudget"/>. The shares refuse work that does not fit. Garbage is in no share, so it is
-/// collected when work grows while the process is near its limit. Thread-safe.
+/// collected when work continues while the process is near its limit. Thread-safe.
 /// </summary>
 internal sealed class ProcessMemory
 {
-    /// <summary>The resident size is read each time that work has taken so many more bytes.</summary>
+    /// <summary>The resident size is read each time that work has taken or allocated so many more bytes.</summary>
     private const long LookInterval = 8L << 20;
 
     private readonly Lock collecting = new();
     private readonly long limit;
-    private long taken, allocatedAtCollection;
+    private long taken, nextLook, allocatedAtCollection;
+
+    /// <summary>The smallest resident size that was seen since the last collection.</summary>
+    private long lowest;
 
     public ProcessMemory(MemoryBudget budget)
     {
@@ -46,19 +49,25 @@ internal sealed class ProcessMemory
 
     private void Watch(long bytes)
     {
-        long sum = Interlocked.Add(ref taken, bytes);
-        if (sum / LookInterval == (sum - bytes) / LookInterval || Environment.WorkingSet + bytes < limit / 5 * 4)
+        long progress = Interlocked.Add(ref taken, bytes) + GC.GetTotalAllocatedBytes();
+        if (progress < Volatile.Read(ref nextLook))
         {
             return;
         }
 
         lock (collecting)
         {
-            // a collection cannot free more than was allocated since the last one
-            if (GC.GetTotalAllocatedBytes() - allocatedAtCollection > limit / 8)
+            Volatile.Write(ref nextLook, progress + LookInterval);
+            long resident = Environment.WorkingSet;
+            lowest = Math.Min(lowest, resident);
+
+            // Garbage may take half of the room that the last collection left. A process beyond its limit has none, and must still work.
+            long leastGarbage = lowest < limit / 16 * 15 ? limit / 64 : limit / 8;
+            if (resident + bytes >= Math.Max(limit / 5 * 4, (lowest / 2) + (limit / 2))
+                && GC.GetTotalAllocatedBytes() - allocatedAtCollection > leastGarbage)
             {
                 MemoryReturn.CollectAll();
-                allocatedAtCollection = GC.GetTotalAllocatedBytes();
+                (allocatedAtCollection, lowest) = (GC.GetTotalAllocatedBytes(), Environment.WorkingSet);
             }
         }
     }

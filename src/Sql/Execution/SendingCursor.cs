@@ -5,7 +5,8 @@ using Picodata.Storage.Files;
 namespace Picodata.Sql.Execution;
 
 /// <summary>Runs a fragment whose rows go into an outbox. Its one row is the <see cref="OutboxReport"/>. The outbox lives as long as the cursor.</summary>
-internal sealed class SendingCursor(ExecutablePlan plan, ExecutionContext context, FragmentExchange exchange, Outboxes outboxes) : HeldCursor
+internal sealed class SendingCursor(
+    ExecutablePlan plan, ExecutionContext context, FragmentWork work, FragmentExchange exchange, Outboxes outboxes) : HeldCursor
 {
     private readonly ExchangeOutput output = exchange.Output!;
     private readonly MsgPackWriter row = new();
@@ -25,6 +26,7 @@ internal sealed class SendingCursor(ExecutablePlan plan, ExecutionContext contex
         bool isFull = false;
         try
         {
+            work.Enter();
             isFull = TryFill();
         }
         catch (DbException failure) when (failure.SqlState == SqlStates.OutOfMemory)
@@ -34,7 +36,7 @@ internal sealed class SendingCursor(ExecutablePlan plan, ExecutionContext contex
         finally
         {
             context.End();
-            context.Memory.End();
+            work.Dispose();
             if (!isFull)
             {
                 Dispose();
@@ -47,6 +49,7 @@ internal sealed class SendingCursor(ExecutablePlan plan, ExecutionContext contex
 
     public override void Dispose()
     {
+        work.Dispose();
         if (outbox is { } held)
         {
             outbox = null;

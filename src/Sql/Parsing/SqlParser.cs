@@ -15,7 +15,7 @@ namespace Picodata.Sql.Parsing;
 public sealed partial class SqlParser
 {
     /// <summary>Greatest height of a syntax tree, and of nesting in the text.</summary>
-    public const int MaxDepth = 4096;
+    public const int MaxDepth = StackGuard.MaxLevels;
 
     /// <summary>Longest text in UTF-16 units.</summary>
     public const int MaxLength = 256 << 20;

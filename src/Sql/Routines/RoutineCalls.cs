@@ -17,7 +17,7 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
 
     private readonly Dictionary<(StoredFunction Function, string Variant), KeptBody> kept = [];
     private readonly Dictionary<(SqlType From, SqlType To, int Modifier), PlannedStatement> conversions = [];
-    private int depth;
+    private int depth, statements;
 
     public IRoutineSession Session => session;
 
@@ -29,6 +29,16 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
 
     /// <summary>Cursors that were given a name here.</summary>
     public long UnnamedCursors { get; set; }
+
+    /// <summary>Before each statement of a body: throws 57014 after a cancel, and lets other sessions go first now and then.</summary>
+    public void CountStatement()
+    {
+        session.Evaluation.ThrowIfCancelled();
+        if (++statements % 16 == 0)
+        {
+            RunningStatement.YieldIfLong();
+        }
+    }
 
     /// <summary>Calls a function or procedure. The result of one that has outputs is their value, or the record of them.</summary>
     /// <param name="arguments">One for each input, in their order.</param>

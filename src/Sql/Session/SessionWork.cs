@@ -24,8 +24,7 @@ internal sealed class SessionWork(
     private static readonly TimeSpan TellPreparedAfter = TimeSpan.FromSeconds(5);
 
     private readonly Lock gate = new();
-    private readonly RunningStatement.Ending ending =
-        new() { Slice = new TimeSlice(engine.Time, engine.Seats.OutnumberCores), Values = values };
+    private readonly RunningStatement.Ending ending = new() { Slice = engine.NewSlice(), Values = values };
     private CancellationTokenSource source = new();
     private CancelReason reason;
     private ITimer? limit;
@@ -73,6 +72,7 @@ internal sealed class SessionWork(
             {
                 reason = why;
                 ending.IsWanted = true;
+                engine.Cancels.Add(ending.Slice!);
                 source.Cancel();
             }
         }
@@ -159,6 +159,10 @@ internal sealed class SessionWork(
         lock (gate)
         {
             IsRunning = false;
+            if (reason != CancelReason.None)
+            {
+                engine.Cancels.Remove(ending.Slice!);
+            }
         }
     }
 

@@ -23,6 +23,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         Time = time;
         Random = random;
         Log = log;
+        Cancels = new PendingCancels(time);
         byte[] secret = new byte[32];
         random.NextBytes(secret);
         authenticator = new Authenticator(this, options.LoginSecret ?? secret);
@@ -60,6 +61,10 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
 
     /// <summary>Half of the threads that the pool gives without hesitation (<c>InstanceHost</c>).</summary>
     internal PoolSeats Seats { get; } = new(16);
+
+    internal PendingCancels Cancels { get; }
+
+    internal TimeSlice NewSlice() => new(Time, Seats.OutnumberCores, Cancels);
 
     /// <summary>For statements that wait for other instances, or find no seat.</summary>
     internal WaitingThreads WaitingThreads { get; }
@@ -141,7 +146,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
 
     /// <inheritdoc/>
     public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel) =>
-        Fragments.Open(transaction, fragment, cancel);
+        Fragments.Open(transaction, fragment, NewSlice(), cancel);
 
     // ---- catalog
 

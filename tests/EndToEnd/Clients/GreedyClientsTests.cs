@@ -104,7 +104,7 @@ public sealed class GreedyClientsTests : IDisposable
     private static async Task<(int Count, List<string> Wrong)> ActAsync(
         InstanceProcess instance, NpgsqlConnection session, Random random, TimeSpan length, TimeSpan patience)
     {
-        (int count, List<string> wrong) = (0, []);
+        (int count, List<string> wrong, TimeSpan longest) = (0, [], patience / 4);
         for (var run = Stopwatch.StartNew(); run.Elapsed < length; count++)
         {
             string sql = GreedyStatements.Next(random), shown = $"{sql[..Math.Min(sql.Length, 150)]} ({sql.Length} characters)";
@@ -112,7 +112,14 @@ public sealed class GreedyClientsTests : IDisposable
             await using var command = new NpgsqlCommand(sql, session) { CommandTimeout = 0, AllResultTypesAreUnknown = true };
             Task running = command.ExecuteNonQueryAsync();
             await Task.WhenAny(running, Task.Delay(random.Next(50, 3000)));
-            if (await CancelAsync(instance, command, running) is var taken && taken > patience)
+            TimeSpan taken = await CancelAsync(instance, command, running);
+            if (taken > longest)
+            {
+                longest = taken;
+                Console.WriteLine($"{run.Elapsed:hh\\:mm\\:ss} the slowest cancel so far took {taken.TotalSeconds:F2} s: {shown}");
+            }
+
+            if (taken > patience)
             {
                 wrong.Add($"ended {taken} after its cancel: {shown}");
             }

@@ -40,7 +40,7 @@ internal sealed class FragmentSource(FragmentShape shape, ExecutionContext conte
             Open();
             if (shape.Order is not null)
             {
-                places!.RemoveAll(place => !Advance(place));
+                places!.FindAll(place => !Advance(place)).ForEach(Close);
             }
         }
         else if (shape.Order is not null && current is not null && !Advance(current))

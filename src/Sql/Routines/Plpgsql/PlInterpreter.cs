@@ -95,7 +95,7 @@ internal sealed partial class PlInterpreter(RoutineFrame frame)
         Flow flow = Flow.Next;
         for (int i = 0; i < statements.Count && flow == Flow.Next; i++)
         {
-            Session.Evaluation.ThrowIfCancelled();
+            frame.Calls.CountStatement();
             flow = RunOne(current = statements[i]);
         }
 

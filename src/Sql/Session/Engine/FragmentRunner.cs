@@ -23,31 +23,28 @@ internal sealed class FragmentRunner(
     public Outboxes Outboxes { get; } = new(options.ClientMemory);
 
     /// <inheritdoc/>
-    public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel)
+    public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, CancellationToken cancel) =>
+        Open(transaction, fragment, slice: null, cancel);
+
+    /// <param name="slice">For a fragment of another instance's session; otherwise null.</param>
+    public IndexCursor Open(Transaction transaction, ReadOnlyMemory<byte> fragment, TimeSlice? slice, CancellationToken cancel)
     {
         CatalogState catalog = committed.State;
         Fragment asked = Fragment.Read(fragment.Span, catalog.Catalog);
-        ExecutablePlan plan = PlanOf(asked, catalog);
-        var evaluation = new EvaluationContext(FragmentSettings.Of(asked.Sql)) { Time = time, Cancel = cancel };
-        var context = new ExecutionContext(
-            transaction, evaluation, new StatementMemory(parameters.StatementMemoryLimit, asked.Exchange is null ? null : Outboxes.Memory))
+        MemoryShare share = asked.Exchange is not null
+            ? Outboxes.Memory
+            : new MemoryShare("this session at one replicaset", options.ClientMemory.Limit / 2, options.ClientMemory);
+        var work = new FragmentWork(parameters.StatementMemoryLimit, share, slice, cancel);
+        try
         {
-            Parameters = asked.Values,
-            Virtual = asked is { Brought.Count: 0, Exchange: null } ? null : new VirtualScanContext
-            {
-                Catalog = committed.State.Catalog,
-                Transaction = transaction,
-                Cancel = cancel,
-                Brought = asked.Brought,
-                Exchanged = asked.Exchange is null ? null : new ReceivedRows(asked.Exchange, Outboxes, options.ExchangePeers),
-            },
-        };
-        if (asked.Exchange is { Output: not null } sending)
-        {
-            return new SendingCursor(plan, context, sending, Outboxes);
+            work.Enter();
+            return Start(transaction, asked, PlanOf(asked, catalog), work, cancel);
         }
-
-        return new FragmentCursor(plan.Execute(context).Rows!, [.. plan.Columns.Select(column => column.Type)], context);
+        catch
+        {
+            work.Dispose();
+            throw;
+        }
     }
 
     public void ForgetFragments() =>
@@ -68,6 +65,29 @@ internal sealed class FragmentRunner(
         return binder.Bind(SqlParser.ParseStatement(sql)) is BoundQuery { LockedTables.Count: 0 } bound
             ? new Planner(space => database.Statistics(space).Rows) { Statistics = statisticsOf }.Plan(bound)
             : throw new DbException(SqlStates.InternalError, "a fragment can only read");
+    }
+
+    private IndexCursor Start(Transaction transaction, Fragment asked, ExecutablePlan plan, FragmentWork work, CancellationToken cancel)
+    {
+        var evaluation = new EvaluationContext(FragmentSettings.Of(asked.Sql)) { Time = time, Cancel = cancel };
+        var context = new ExecutionContext(transaction, evaluation, work.Memory)
+        {
+            Parameters = asked.Values,
+            Virtual = asked is { Brought.Count: 0, Exchange: null } ? null : new VirtualScanContext
+            {
+                Catalog = committed.State.Catalog,
+                Transaction = transaction,
+                Cancel = cancel,
+                Brought = asked.Brought,
+                Exchanged = asked.Exchange is null ? null : new ReceivedRows(asked.Exchange, Outboxes, options.ExchangePeers),
+            },
+        };
+        if (asked.Exchange is { Output: not null } sending)
+        {
+            return new SendingCursor(plan, context, work, sending, Outboxes);
+        }
+
+        return new FragmentCursor(plan.Execute(context).Rows!, [.. plan.Columns.Select(column => column.Type)], context, work);
     }
 
     private ExecutablePlan PlanOf(Fragment asked, CatalogState catalog)
@@ -112,7 +132,7 @@ internal sealed class FragmentRunner(
 
     private sealed record FragmentPlan(CatalogState Catalog, ExecutablePlan Plan);
 
-    private sealed class FragmentCursor(RowSource rows, SqlType[] types, ExecutionContext context) : IndexCursor
+    private sealed class FragmentCursor(RowSource rows, SqlType[] types, ExecutionContext context, FragmentWork work) : IndexCursor
     {
         private readonly MsgPackWriter row = new();
 
@@ -120,6 +140,7 @@ internal sealed class FragmentRunner(
 
         public override bool MoveNext()
         {
+            work.Enter();
             if (!rows.MoveNext())
             {
                 return false;
@@ -134,7 +155,7 @@ internal sealed class FragmentRunner(
         {
             rows.Dispose();
             context.End();
-            context.Memory.End();
+            work.Dispose();
         }
     }
 }

@@ -17,7 +17,7 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
 
     /// <summary>Null while a group is still open.</summary>
     private readonly List<RegexNode?> groups = [];
-    private int lookDepth;
+    private int lookDepth, level;
 
     public int GroupCount => groups.Count;
 
@@ -203,8 +203,9 @@ internal sealed class RegexParser(string pattern, RegexFlags flags)
 
     private RegexNode Enclosed()
     {
-        StackGuard.Check();
+        StackGuard.CheckLevel(++level);
         RegexNode inner = Alternation();
+        level--;
         return reader.Accept(IsBasic ? "\\)" : ")") ? inner : throw Invalid(Unbalanced);
     }
 

@@ -26,6 +26,32 @@ public sealed class SessionBoundsTests
         Assert.Equal(state, await StateAsync(client, $"do $$ declare r record; begin r := row(1); {body}; end $$"));
     }
 
+    [Theory]
+    [InlineData("do $$ begin {0} end $$", "begin ", "null;", " end;")]
+    [InlineData("do $$ begin {0} end $$", "if true then ", "null;", " end if;")]
+    [InlineData("select 'a' ~ '{0}'", "(?:", "a", ")")]
+    public async Task Syntax_nests_to_a_fixed_depth(string sql, string open, string middle, string close)
+    {
+        string Nest(int depth) => string.Concat([.. Enumerable.Repeat(open, depth), middle, .. Enumerable.Repeat(close, depth)]);
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient client = server.Connect();
+        await client.RunAsync(string.Format(sql, Nest(3000) + Nest(3000)));
+        Assert.Equal(SqlStates.StatementTooComplex, await StateAsync(client, string.Format(sql, Nest(StackGuard.MaxLevels + 1))));
+    }
+
+    /// <summary>It would take minutes if each rollback visited the other session's locks.</summary>
+    [Fact]
+    public async Task Advisory_locks_do_not_slow_the_rollbacks_of_other_sessions()
+    {
+        await using SqlServer server = await SqlServer.StartAsync();
+        await using SqlClient holder = server.Connect(), other = server.Connect();
+        await holder.RunAsync("begin; select count(pg_advisory_xact_lock(g)) from generate_series(1, 100000) g");
+        await other.RunAsync("set statement_timeout = '30s'");
+        await other.RunAsync("begin; savepoint s");
+        await other.RunAsync(string.Concat(Enumerable.Repeat("select pg_advisory_xact_lock(0); rollback to s;", 5000)));
+        Assert.Equal("(t)", await holder.RunAsync("select left(pg_try_advisory_lock(0)::text, 1)"));
+    }
+
     [Fact]
     public void Shared_parts_of_a_value_count_each_time()
     {

@@ -48,8 +48,14 @@ internal sealed class SpreadPlaces : IAsyncDisposable
     /// <summary>Awaited before a place serves a stream of an exchange.</summary>
     public Func<CancellationToken, Task> BeforeSending { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>The home's memory for clients, which is counted but not limited.</summary>
+    public MemoryShare HomeMemory { get; } = new("all clients", 0);
+
     /// <summary>What the coordinator is told of the members' versions.</summary>
     public bool AreMembersCurrent { get; set; } = true;
+
+    /// <summary>The owners' memory for clients. To be set before the first table is spread.</summary>
+    public MemoryShare OwnerMemory { get; set; } = MemoryShare.Free;
 
     /// <summary>Full outboxes at all places.</summary>
     public int Outboxes => engines.Values.Append(Bench.Engine).Sum(engine => engine.Outboxes.Count);
@@ -77,6 +83,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable
         {
             ExchangePeers = opened.Connect(Home, () => opened.Bench.Engine),
             LeastExchanged = leastExchanged ?? options.LeastExchanged,
+            ClientMemory = opened.HomeMemory,
             Version = version ?? options.Version,
         });
         return opened;
@@ -205,7 +212,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable
             if (!engines.ContainsKey(owner))
             {
                 var options = new SqlEngineOptions { InstanceUuid = owners[owner].InstanceUuid, ReplicasetUuid = owners[owner].ReplicasetUuid, ClusterUuid = home.ReplicasetUuid, OwnsTopology = false, HoldsGlobalRowsOnly = true, WaitCurrent = _ => default };
-                options = options with { ExchangePeers = Connect(owner, () => engines[owner]) };
+                options = options with { ExchangePeers = Connect(owner, () => engines[owner]), ClientMemory = OwnerMemory };
                 engines[owner] = await SqlEngine.OpenAsync(owners[owner], options, TimeProvider.System, new Random(1), NullLogger.Instance, CancellationToken.None);
             }
         }

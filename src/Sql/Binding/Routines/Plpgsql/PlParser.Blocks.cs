@@ -145,7 +145,7 @@ internal sealed partial class PlParser
 
     private List<PlStatement> ParseStatements()
     {
-        StackGuard.Check();
+        StackGuard.CheckLevel(++level);
         var body = new List<PlStatement>();
         while (!IsAny(["end", "else", "elsif", "elseif", "when", "exception"]) || IsAssignment())
         {
@@ -159,6 +159,7 @@ internal sealed partial class PlParser
             Expect(";");
         }
 
+        level--;
         return body;
     }
 

@@ -26,7 +26,7 @@ internal sealed partial class PlParser
     private readonly List<PlLabel> labels = [];
     private VisibleName? names;
     private (int Offset, int Line) counted = (0, 1);
-    private int at;
+    private int at, level;
 
     private PlParser(StoredFunction function)
     {
