@@ -42,7 +42,12 @@ internal sealed class ClusterFacts(InstanceContext here, Membership membership, 
         }
     }
 
+    public string? HomePrimary => PrimaryOf(Model.DataReplicaset);
+
     private ClusterModel Model => membership.Model;
+
+    public string? PrimaryOf(string tier, int bucket) =>
+        PrimaryOf(Model.Buckets.FirstOrDefault(row => row.Tier == tier && row.Start <= bucket && bucket <= row.End)?.CurrentReplicaset);
 
     public MemberEntry? Find(Guid uuid) => EntryOf(Model.FindInstance(uuid));
 
@@ -84,7 +89,12 @@ internal sealed class ClusterFacts(InstanceContext here, Membership membership, 
 
     private static MemberEntry? EntryOf(InstanceRow? row) => row is null ? null : new(row.Uuid, row.RaftId, row.Name, row.ReplicasetName, row.Tier);
 
-    private static JsonObject Describe(BucketRow range) => new()
+    private string? PrimaryOf(string? replicaset) => replicaset is null ? null : Model.Reigns.GetValueOrDefault(replicaset)?.Primary;
+
+    private string? UuidOf(string? replicaset) =>
+        replicaset is null ? null : Model.Replicasets.GetValueOrDefault(replicaset)?.Uuid.ToString();
+
+    private JsonObject Describe(BucketRow range) => new()
     {
         ["tier_name"] = range.Tier,
         ["bucket_id_start"] = range.Start,
@@ -92,6 +102,8 @@ internal sealed class ClusterFacts(InstanceContext here, Membership membership, 
         ["state"] = range.State,
         ["current_replicaset_name"] = range.CurrentReplicaset,
         ["target_replicaset_name"] = range.TargetReplicaset,
+        ["current_replicaset_uuid"] = UuidOf(range.CurrentReplicaset),
+        ["target_replicaset_uuid"] = UuidOf(range.TargetReplicaset),
     };
 
     private static JsonObject Describe(MemberEntry member, string status, IEnumerable<string> issues) => new()

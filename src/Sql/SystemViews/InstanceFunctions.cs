@@ -20,6 +20,12 @@ public interface IClusterFacts
     /// <summary>Of this instance; null while it has no rows.</summary>
     LogFigures? Log { get; }
 
+    /// <summary>The name of the home's primary; null before it has one.</summary>
+    string? HomePrimary { get; }
+
+    /// <summary>The name of the primary whose replicaset holds a bucket; null while no replicaset does.</summary>
+    string? PrimaryOf(string tier, int bucket);
+
     /// <summary>Null when no member has this UUID.</summary>
     MemberEntry? Find(Guid uuid);
 

@@ -24,6 +24,7 @@ public static class SystemCatalog
         RoutineRows.Register();
         AccessLists.Register();
         DumpFunctions.Register();
+        KeyPrimaryFunction.Register();
         FunctionRegistration.Finish();
         return true;
     });
