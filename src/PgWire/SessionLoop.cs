@@ -331,18 +331,24 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         ValueTask<IPreparedStatement> parsing = session.ParseAsync(name, sql, oids, default);
         if (!parsing.IsCompleted)
         {
-            return Await(parsing);
+            return Await(parsing, sql);
         }
 
-        _ = parsing.Result;
-        writer.Empty((byte)'1');
+        CompleteParse(parsing.Result, sql);
         return default;
 
-        async ValueTask Await(ValueTask<IPreparedStatement> pending)
+        async ValueTask Await(ValueTask<IPreparedStatement> pending, string text) =>
+            CompleteParse(await pending.ConfigureAwait(false), text);
+    }
+
+    private void CompleteParse(IPreparedStatement statement, string sql)
+    {
+        if (statement.Route is { } route)
         {
-            await pending.ConfigureAwait(false);
-            writer.Empty((byte)'1');
+            writer.Notice(MetadataNotice.Of(sql, route));
         }
+
+        writer.Empty((byte)'1');
     }
 
     private ValueTask BindAsync(ReadOnlyMemory<byte> body)

@@ -124,6 +124,9 @@ public static class SqlStates
     public const string UndefinedFunction = "42883";
     public const string GeneratedAlways = "428C9";
     public const string ReservedName = "42939";
+
+    /// <summary>A table has changed, and `pico_stmt_invalidation` is on. Close the statement and prepare it again.</summary>
+    public const string StatementInvalidated = "42999";
     public const string UndefinedTable = "42P01";
     public const string UndefinedParameter = "42P02";
     public const string DuplicateCursor = "42P03";

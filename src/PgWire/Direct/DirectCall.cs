@@ -69,7 +69,7 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
 
     private Bound? Bind(DirectStatement? statement)
     {
-        if (statement is null || (request.Text.Shape != 0 && request.Text.Shape != statement.Shape) || (request.IsLimited && statement.Columns is not null))
+        if (statement is null || !statement.Fits(request.Text) || (request.IsLimited && statement.Columns is not null))
         {
             return null;
         }

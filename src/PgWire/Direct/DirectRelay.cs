@@ -124,6 +124,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
         try
         {
             if (home.Rest is { Profile: not null } rest && direct.Places.IsSpread && DirectRound.Read(buffer, names) is { } read
+                && (read.Parse.IsEmpty || !DirectSessions.SendsMetadata(rest.Profile))
                 && (read.Text ?? home.Messages.Statements.GetValueOrDefault(read.StatementName)?.Direct) is { } text)
             {
                 (round, answer) = (read, await (block is null ? RunAtRestAsync(read, rest, text) : RunInBlockAsync(read, rest, text)).ConfigureAwait(false));

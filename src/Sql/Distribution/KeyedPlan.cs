@@ -15,6 +15,9 @@ internal sealed class KeyedPlan
 
     private KeyedPlan(KeyedUse[] uses, bool writes) => (this.uses, Writes, Tables) = (uses, writes, [.. uses.Select(use => use.Table.Spread!).Distinct()]);
 
+    /// <summary>Never empty.</summary>
+    public IReadOnlyList<KeyedUse> Uses => uses;
+
     /// <summary>All are in one tier.</summary>
     public SpreadTable[] Tables { get; }
 

@@ -46,6 +46,9 @@ public interface IPreparedStatement
 
     /// <summary>Result columns, or null when the statement returns no rows.</summary>
     IReadOnlyList<ResultColumn>? Columns { get; }
+
+    /// <summary>Null unless it was parsed under <c>pico_query_metadata</c>.</summary>
+    StatementRoute? Route => null;
 }
 
 /// <summary>A bound statement that can be executed in steps.</summary>

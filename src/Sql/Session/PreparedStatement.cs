@@ -21,6 +21,14 @@ internal sealed class PreparedStatement(string name, string text, PlannedStateme
     /// <summary>Null unless it is a DO block, or EXPLAIN of one.</summary>
     public BlockPlan? Block { get; set; }
 
+    public StatementRoute? Route { get; set; }
+
+    /// <summary>The <see cref="DefinitionStamp"/> that Bind requires; 0 without <c>pico_stmt_invalidation</c>.</summary>
+    public uint Definitions { get; set; }
+
+    /// <summary>A resumed session found it invalidated. It has no plan, and can only be closed.</summary>
+    public bool IsInvalidated { get; init; }
+
     public bool IsFromSql { get; init; }
 
     /// <summary>The plans for the settings and the path under which its text was read; null when that is not known.</summary>

@@ -43,7 +43,8 @@ public sealed partial class SqlSession
         {
             login.Recognize();
             string standard = plans.InStandardForm(sql);
-            return prepared.Prepare(name, standard, parameterOids, ReferenceEquals(standard, sql) ? key : "\u0005" + key);
+            key = ReferenceEquals(standard, sql) ? key : "\u0005" + key;
+            return WithDriverOptions(prepared.Prepare(name, standard, parameterOids, key));
         }
         catch (Exception error)
         {
@@ -53,6 +54,23 @@ public sealed partial class SqlSession
         {
             work.End();
         }
+    }
+
+    private PreparedStatement WithDriverOptions(PreparedStatement statement)
+    {
+        CachedPlan? plan = statement.Planned.Plan;
+        if (settings.SendsMetadata)
+        {
+            // Parse itself checks no privileges.
+            statement.Route = plan is not null && parts.Rights.HasPrivileges(plan) ? StatementRoute.Of(plan) : StatementRoute.Anywhere;
+        }
+
+        if (settings.InvalidatesStatements && plan is not null)
+        {
+            statement.Definitions = DefinitionStamp.Of(plan);
+        }
+
+        return statement;
     }
 
     /// <inheritdoc/>

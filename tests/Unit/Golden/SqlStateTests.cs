@@ -32,6 +32,7 @@ public sealed class SqlStateTests
         [SqlStates.DataCorrupted] = "Unit/Storage/TransactionTests.cs",
         [SqlStates.ConnectionFailure] = "Cluster/Replication/CurrentRowsTests.cs",
         [SqlStates.ObjectInUse] = "EndToEnd/BackupTests.cs",
+        [SqlStates.StatementInvalidated] = "Unit/Drivers/StatementInvalidationTests.cs",
         [SqlStates.InternalError] = "Unit/PgWire/SimpleQueryTests.cs",
     };
 

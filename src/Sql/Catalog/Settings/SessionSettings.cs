@@ -26,6 +26,12 @@ internal sealed class SessionSettings
     /// <summary>Reads and shows <c>role</c> and <c>session_authorization</c>; null where there is no session around the settings.</summary>
     public SessionIdentity? Identity { get; set; }
 
+    /// <summary><c>pico_query_metadata</c>, kept up to date so that Parse needs no look-up.</summary>
+    public bool SendsMetadata { get; private set; }
+
+    /// <summary><c>pico_stmt_invalidation</c>, kept in the same way.</summary>
+    public bool InvalidatesStatements { get; private set; }
+
     /// <summary>Position to come back to with <see cref="RollbackTo"/>.</summary>
     public int Mark => changes.Count;
 
@@ -330,6 +336,12 @@ internal sealed class SessionSettings
                 break;
             case "bytea_output":
                 Types.ByteaOutput = value == "escape" ? ByteaOutput.Escape : ByteaOutput.Hex;
+                break;
+            case "pico_query_metadata":
+                SendsMetadata = value == "on";
+                break;
+            case "pico_stmt_invalidation":
+                InvalidatesStatements = value == "on";
                 break;
             case "extra_float_digits":
                 Types.ExtraFloatDigits = int.Parse(value, System.Globalization.CultureInfo.InvariantCulture);

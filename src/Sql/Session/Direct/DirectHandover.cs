@@ -1,5 +1,7 @@
 using Picodata.Core;
 using Picodata.Sql.Commands;
+using Picodata.Sql.Execution;
+using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -56,7 +58,8 @@ internal sealed class DirectHandover(
         if (prepared.Told?.IsDirect != isDirect)
         {
             uint[] oids = [.. prepared.Planned.Declared.Select(type => type?.Oid ?? 0)];
-            prepared.Told = new StatementText(new DirectText(prepared.Text, oids, DirectStatement.ShapeOf(prepared)), isDirect);
+            ulong shape = DirectStatement.ShapeOf(prepared, prepared.Definitions);
+            prepared.Told = new StatementText(new DirectText(prepared.Text, oids, shape), isDirect);
         }
 
         return prepared.Told;
@@ -165,10 +168,17 @@ internal sealed class DirectHandover(
         {
             // The key is separate because the text is in standard form, whatever the settings say about backslashes.
             string key = "\u0006" + SessionPlans.PlanKeyOf(text.Sql, text.ParameterOids!);
-            if (DirectStatement.ShapeOf(preparer.Prepare(name, text.Sql, text.ParameterOids!, key)) != text.Shape)
+            PreparedStatement again = preparer.Prepare(name, text.Sql, text.ParameterOids!, key);
+            again.Definitions = text.Definitions;
+            if (DirectStatement.ShapeOf(again, again.Definitions) != text.Shape)
             {
                 throw ResultColumn.TypeChanged();
             }
+        }
+        catch (DbException) when (text.Definitions != 0)
+        {
+            var empty = new PlannedStatement(new EmptyStatement(), [], null);
+            statements.Put(new PreparedStatement(name, text.Sql, empty) { IsInvalidated = true, Told = new StatementText(text, false) });
         }
         catch (DbException) when (name.Length == 0)
         {

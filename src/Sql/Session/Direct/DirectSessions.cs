@@ -56,6 +56,12 @@ public sealed class DirectSessions
         }
     }
 
+    /// <summary>
+    /// True when the session must answer each Parse itself. A profile names only settings that differ from their defaults.
+    /// A value that contains this name merely sends statements to the home.
+    /// </summary>
+    public static bool SendsMetadata(ReadOnlySpan<byte> profile) => profile.IndexOf("pico_query_metadata"u8) >= 0;
+
     internal static byte[] ProfileOf(uint login, uint databaseOid, string database, IEnumerable<(string Name, string Value)> settings)
     {
         var profile = new MsgPackWriter();

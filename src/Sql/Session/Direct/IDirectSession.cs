@@ -6,11 +6,14 @@ namespace Picodata.Sql;
 
 /// <summary>The text of a statement, with what its client has said or was told about it.</summary>
 /// <param name="ParameterOids">0 where a type is left open; null for the simple protocol.</param>
-/// <param name="Shape">The <see cref="DirectStatement.Shape"/> that the client relies on; 0 when it was told none.</param>
+/// <param name="Shape">The <see cref="DirectStatement.ShapeOf"/> that the client relies on; 0 when it was told none.</param>
 public sealed record DirectText(string Sql, uint[]? ParameterOids, ulong Shape = 0)
 {
     /// <summary>Characters. Longer statements run at the home.</summary>
     public const int Longest = 4096;
+
+    /// <summary>The <see cref="DefinitionStamp"/> that an even shape carries in its upper half; else 0.</summary>
+    internal uint Definitions => Shape % 2 == 0 ? (uint)(Shape >> 32) : 0;
 }
 
 /// <summary>A statement that concerns one bucket, planned by one <see cref="IDirectSession"/>.</summary>
@@ -47,12 +50,13 @@ public sealed class DirectStatement : IPreparedStatement
     /// <summary>That value. To be set before its bucket is asked for.</summary>
     public long? Drawn { get; set; }
 
-    /// <summary>A hash of the types of parameters, and of the names and types of columns. The same in every process; never 0.</summary>
-    public ulong Shape => ShapeOf(this);
-
     internal PlannedStatement Planned { get; }
 
     internal CachedPlan Plan { get; }
+
+    /// <summary>True when it has the shape that the client relies on.</summary>
+    public bool Fits(DirectText text) =>
+        text.Shape == 0 || text.Shape == ShapeOf(this, text.Definitions == 0 ? 0 : DefinitionStamp.Of(Plan));
 
     /// <summary>False when it is not worth sending to its owner this time.</summary>
     public bool TryRoute()
@@ -81,8 +85,9 @@ public sealed class DirectStatement : IPreparedStatement
         return false;
     }
 
-    /// <summary>FNV-1a.</summary>
-    internal static ulong ShapeOf(IPreparedStatement statement)
+    /// <summary>FNV-1a of the types of parameters, and of the names and types of columns. The same in every process; never 0.</summary>
+    /// <param name="definitions">The <see cref="DefinitionStamp"/> to include; 0 for none.</param>
+    internal static ulong ShapeOf(IPreparedStatement statement, uint definitions)
     {
         ulong hash = 14695981039346656037;
         void Add(uint value) => hash = (hash ^ value) * 1099511628211;
@@ -101,7 +106,7 @@ public sealed class DirectStatement : IPreparedStatement
             }
         }
 
-        return hash | 1;
+        return definitions == 0 ? hash | 1 : ((ulong)definitions << 32) | ((uint)hash << 1);
     }
 }
 

@@ -70,12 +70,25 @@ internal sealed class StatementRights(
                 }
             }
 
-            // Admin and the relation's owner may do everything.
-            uint by = access.ViewOwner ?? actor.Id;
-            if (by != UserCatalog.Admin && by != access.Relation.Owner && access.Relation is not VirtualTableDef)
+            RequirePrivileges(actor, access, plan.Bound);
+        }
+    }
+
+    /// <summary>True when the actor has the privileges that the plan needs on its relations.</summary>
+    public bool HasPrivileges(CachedPlan plan)
+    {
+        try
+        {
+            foreach (RelationAccess access in plan.Bound.Accesses)
             {
-                RelationRights.Require(GateOf(access), access, plan.Bound);
+                RequirePrivileges(Actor, access, plan.Bound);
             }
+
+            return true;
+        }
+        catch (DbException denied) when (denied.SqlState == SqlStates.InsufficientPrivilege)
+        {
+            return false;
         }
     }
 
@@ -119,6 +132,16 @@ internal sealed class StatementRights(
         UserCatalog users = transaction.Users;
         return new AccessGate(users, access.ViewOwner is not { } owner ? Actor : users.Find(owner) ?? throw new DbException(
             SqlStates.InsufficientPrivilege, $"the owner of the view that reads \"{access.Relation.Name}\" was dropped"));
+    }
+
+    private void RequirePrivileges(UserEntry actor, RelationAccess access, BoundStatement statement)
+    {
+        // Admin and the relation's owner may do everything.
+        uint by = access.ViewOwner ?? actor.Id;
+        if (by != UserCatalog.Admin && by != access.Relation.Owner && access.Relation is not VirtualTableDef)
+        {
+            RelationRights.Require(GateOf(access), access, statement);
+        }
     }
 
     private void CheckWritable(Relation relation, string tag)

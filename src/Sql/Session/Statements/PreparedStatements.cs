@@ -13,10 +13,12 @@ internal sealed class PreparedStatements(
     SessionPlans plans, StatementRunner runner, KeptStatements statements, TransactionControl control, Lazy<SessionCommands> commands)
     : IPreparedStatements
 {
-    public PreparedStatement Find(string name) => statements.Find(name)
-        ?? throw new DbException(
-            SqlStates.InvalidSqlStatementName,
-            name.Length == 0 ? "unnamed prepared statement does not exist" : $"prepared statement \"{name}\" does not exist");
+    public PreparedStatement Find(string name) => statements.Find(name) switch
+    {
+        null => throw Missing(name),
+        { IsInvalidated: true } => throw Invalidated(name),
+        var found => found,
+    };
 
     public PreparedStatement? TryFind(string name) => statements.Find(name);
 
@@ -87,9 +89,7 @@ internal sealed class PreparedStatements(
             return "DEALLOCATE ALL";
         }
 
-        Find(deallocate.Name);
-        statements.Remove(deallocate.Name);
-        return "DEALLOCATE";
+        return statements.Remove(deallocate.Name) ? "DEALLOCATE" : throw Missing(deallocate.Name);
     }
 
     public PlannedStatement TargetOf(ExecuteStatement execute) => Find(execute.Name).Planned;
@@ -120,7 +120,7 @@ internal sealed class PreparedStatements(
             return prepared.Columns;
         }
 
-        CachedPlan plan = plans.PlanOf(prepared.Planned);
+        CachedPlan plan = prepared.Definitions == 0 ? plans.PlanOf(prepared.Planned) : PlanWithSameDefinitions(prepared);
         return ReferenceEquals(plan.Columns, prepared.Columns) || SameColumns(plan.Columns, prepared.Columns)
             ? prepared.Columns = plan.Columns
             : WidenedResult(prepared.Columns, plan.Columns, formats);
@@ -142,6 +142,30 @@ internal sealed class PreparedStatements(
         }
 
         return true;
+    }
+
+    private static DbException Missing(string name) => new(
+        SqlStates.InvalidSqlStatementName,
+        name.Length == 0 ? "unnamed prepared statement does not exist" : $"prepared statement \"{name}\" does not exist");
+
+    private static DbException Invalidated(string name) => new(
+        SqlStates.StatementInvalidated, $"prepared statement {name} has been invalidated",
+        hint: "close the statement and prepare it again");
+
+    /// <summary>42999 when the statement's tables have changed since Parse.</summary>
+    private CachedPlan PlanWithSameDefinitions(PreparedStatement prepared)
+    {
+        CachedPlan? plan = null;
+        try
+        {
+            plan = plans.PlanOf(prepared.Planned);
+        }
+        catch (DbException error) when (error.SqlState is (['4', '2', ..] and not SqlStates.InsufficientPrivilege) or ['3', 'F', ..])
+        {
+            // The text no longer fits the catalog. The driver's next Parse reports why.
+        }
+
+        return plan is not null && DefinitionStamp.Of(plan) == prepared.Definitions ? plan : throw Invalidated(prepared.Name);
     }
 
     private void CheckStatementCount()

@@ -90,6 +90,48 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
         });
     }
 
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i2")]
+    [InlineData("i3")]
+    public async Task Routing_drivers_get_every_notice_and_invalidation_and_their_statements_stay_direct(string instance)
+    {
+        string t = await cluster.TableAsync(), key = $"{cluster.Keys[0]}", read = $"SELECT n FROM {t} WHERE id = $1";
+        await cluster.AtHomeAsync($"CREATE USER raw_{t} WITH PASSWORD 'Passw0rd' USING md5; ALTER TABLE {t} OWNER TO raw_{t}");
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using RawClient client = await RawClient.ConnectAsync(cluster.Processes[instance], limit.Token);
+        await client.LogInAsync($"raw_{t}", "Passw0rd", limit.Token);
+        await AskAsync(Query("SET pico_query_metadata = on; SET pico_stmt_invalidation = on"));
+
+        Assert.Matches(@"^N.*""dk_meta"":\[\[1,20]]}\W*1$", await AskAsync([.. Parse("old", read), .. Sync]));
+        await UntilDirectAsync("old");
+        Assert.Matches("^N.*dk_meta", await AskAsync([.. Parse("", read), .. Bind("", key), .. Execute, .. Sync]));
+        Assert.Matches("^N.*dk_meta", await AskAsync([.. Parse("", "BEGIN"), .. Bind(""), .. Execute, .. Sync]));
+        await AskAsync(Query($"ALTER TABLE {t} ADD note text; COMMIT"));
+        await AskAsync([.. Parse("new", read), .. Sync]);
+        await UntilDirectAsync("new");
+        Assert.Matches("^E.*42999", await AskAsync([.. Bind("old", key), .. Execute, .. Sync]));
+
+        Task UntilDirectAsync(string name) => cluster.Processes.UntilAsync($"the {name} statement is direct", async () =>
+        {
+            double before = await cluster.CountAsync();
+            Assert.Matches("^2D", await AskAsync([.. Bind(name, key), .. Execute, .. Sync]));
+            return await cluster.CountAsync() > before;
+        });
+
+        async Task<string> AskAsync(byte[] round)
+        {
+            await client.SendAsync(round, limit.Token);
+            var answer = new StringBuilder();
+            while (await client.ReadAsync(limit.Token) is (not 'Z' and var type, var body))
+            {
+                answer.Append(type).Append(Encoding.Latin1.GetString(body));
+            }
+
+            return answer.ToString();
+        }
+    }
+
     [Fact]
     public async Task A_client_cannot_hand_a_block_over()
     {

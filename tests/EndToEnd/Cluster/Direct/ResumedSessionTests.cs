@@ -29,6 +29,7 @@ public sealed class ResumedSessionTests
         {
             NpgsqlConnection client = await cluster[name].OpenAsync();
             await RunAsync(client, "SELECT pg_advisory_lock(2), pg_advisory_unlock(2); SET ROLE clerk; SET TimeZone = 'Asia/Tokyo'; SET app.tenant = 'a'; SET application_name = 'till'");
+            await RunAsync(client, $"SET pico_query_metadata = {name == owner}; SET pico_stmt_invalidation = {name == owner}");
             var prepared = new NpgsqlCommand("SELECT count(*) FROM sample WHERE id <= $1", client) { Parameters = { new() { Value = 7L } } };
             await prepared.PrepareAsync();
             kept.Add((client, prepared, await RunAsync(client, "SELECT nextval('numbers')")));

@@ -58,6 +58,7 @@ internal static class PlConditions
         fdw_out_of_memory=HV001 fdw_no_schemas=HV00P fdw_option_name_not_found=HV00J fdw_reply_handle=HV00K fdw_schema_not_found=HV00Q fdw_table_not_found=HV00R
         fdw_unable_to_create_execution=HV00L fdw_unable_to_create_reply=HV00M fdw_unable_to_establish_connection=HV00N plpgsql_error=P0000 raise_exception=P0001
         no_data_found=P0002 too_many_rows=P0003 assert_failure=P0004 internal_error=XX000 data_corrupted=XX001 index_corrupted=XX002
+        statement_invalidated=42999
         """;
 
     private static readonly ILookup<string, string> ByName =
