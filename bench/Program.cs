@@ -78,7 +78,7 @@ void RunShards(string root)
 {
     if (part is null or "scale")
     {
-        new ScaleOutRun(root, seconds).RunAsync().GetAwaiter().GetResult();
+        FixedCode.Run(new ScaleOutRun(root, seconds).RunAsync);
     }
 
     if (part is null or "speed")

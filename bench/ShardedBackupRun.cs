@@ -17,21 +17,7 @@ internal sealed class ShardedBackupRun(string root, int seconds, int rows, strin
 
     private string Backups => Path.Combine(root, "backups");
 
-    public void Run()
-    {
-        // Four servers on two cores recompile their code for about a minute, which favours the cluster that started first.
-        const string tiers = "DOTNET_TieredCompilation";
-        string? before = Environment.GetEnvironmentVariable(tiers);
-        Environment.SetEnvironmentVariable(tiers, "0");
-        try
-        {
-            RunAsync().GetAwaiter().GetResult();
-        }
-        finally
-        {
-            Environment.SetEnvironmentVariable(tiers, before);
-        }
-    }
+    public void Run() => FixedCode.Run(RunAsync);
 
     private static async Task UntilSpreadAsync(ClusterProcesses cluster, string table)
     {

@@ -8,7 +8,7 @@ namespace Picodata.Bench;
 /// </summary>
 internal sealed class ScaleOutRun(string root, int seconds)
 {
-    private const int ClientsPerReplicaset = 8;
+    private const int ClientsPerReplicaset = 8, WarmSeconds = 3;
 
     private static readonly Workload[] Workloads = [TpccTransactions.Mix, TenantWorkloads.Transaction, TenantWorkloads.Read];
 
@@ -83,8 +83,8 @@ internal sealed class ScaleOutRun(string root, int seconds)
             Terminal.ConnectAsync(instances[isRouted ? owner : number % instances.Length], key, keys.SelectMany(all => all)))));
         try
         {
-            // The runtime optimizes the code during the first period.
-            await RepeatAsync(workload, clients, 2 * seconds);
+            // Statements are prepared and planned during the first period.
+            await RepeatAsync(workload, clients, WarmSeconds);
             ClusterUsage busy = await ClusterUsage.MeasureAsync(instances, () => RepeatAsync(workload, clients, seconds));
             ClusterUsage idle = await ClusterUsage.MeasureAsync(instances, () => Task.Delay(TimeSpan.FromSeconds(2)));
             string name = $"{workload.Name} on {instances.Length}, clients {(isRouted ? "at owners" : "at random")}";
