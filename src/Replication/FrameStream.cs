@@ -9,6 +9,9 @@ namespace Picodata.Replication;
 /// </summary>
 internal sealed class FrameStream(Stream stream) : IDisposable
 {
+    /// <summary>Larger rows are compressed or sent in pieces of this size, so that no buffer holds a copy of them.</summary>
+    private const int PieceSize = 1 << 20;
+
     private readonly MsgPackWriter outgoing = new(4096);
     private readonly MsgPackWriter unpacked = new(256);
     private readonly FrameReader reader = new(stream, ReplicationWire.MaxFrame);
@@ -23,7 +26,11 @@ internal sealed class FrameStream(Stream stream) : IDisposable
     public ReadOnlyMemory<byte> Body => reader.Body;
 
     /// <summary>Reads the next frame; false at the end of the stream.</summary>
-    public ValueTask<bool> ReadAsync(CancellationToken cancel) => reader.ReadAsync(cancel);
+    public ValueTask<bool> ReadAsync(CancellationToken cancel)
+    {
+        unpacked.Clear();
+        return reader.ReadAsync(cancel);
+    }
 
     /// <summary>Behind the last frame: waits until the other side has closed the stream (W4).</summary>
     public async ValueTask WaitForEndAsync(TimeProvider time, CancellationToken cancel)
@@ -70,12 +77,12 @@ internal sealed class FrameStream(Stream stream) : IDisposable
         bool packs = pack && rows.Length >= ReplicationWire.PackFrom;
         WriteInt(packs ? rows.Length : 0);
         WriteInt((int)Crc32C.Compute(rows.Span));
-        if (packs)
-            (codec ??= new ZstdCodec(1)).Compress(rows.Span, outgoing);
-        else
-            outgoing.WriteRaw(rows.Span);
-        await SendAsync(cancel).ConfigureAwait(false);
-        return outgoing.Length;
+        if (!packs)
+            outgoing.WriteRaw(TakePiece(ref rows).Span);
+        while (packs && !rows.IsEmpty)
+            (codec ??= new ZstdCodec(1)).Compress(TakePiece(ref rows).Span, outgoing);
+        await SendAsync(cancel, rows).ConfigureAwait(false);
+        return outgoing.Length + rows.Length;
     }
 
     /// <summary>The rows of a frame that was read, behind <paramref name="head"/> bytes that end with length and checksum; valid until the next frame.</summary>
@@ -90,6 +97,8 @@ internal sealed class FrameStream(Stream stream) : IDisposable
         if (length != 0)
         {
             unpacked.Clear();
+            if (length is > PieceSize and < int.MaxValue - (2 * PieceSize))
+                unpacked.GetSpan(length + PieceSize); // The decoder asks for room beyond the end.
             if ((codec ??= new ZstdCodec()).Decompress(rows.Span, unpacked, Math.Max(length, 0)) != UnpackResult.Done || unpacked.Length != length)
                 throw new InvalidDataException("compressed rows that cannot be decompressed");
             rows = unpacked.WrittenMemory;
@@ -118,10 +127,20 @@ internal sealed class FrameStream(Stream stream) : IDisposable
         outgoing.Advance(4);
     }
 
-    private async ValueTask SendAsync(CancellationToken cancel)
+    private static ReadOnlyMemory<byte> TakePiece(ref ReadOnlyMemory<byte> bytes)
     {
-        BinaryPrimitives.WriteInt32LittleEndian(outgoing.Written(0, 4), outgoing.Length - 4);
+        ReadOnlyMemory<byte> piece = bytes[..Math.Min(bytes.Length, PieceSize)];
+        bytes = bytes[piece.Length..];
+        return piece;
+    }
+
+    /// <param name="rest">The end of the frame, which is not in the buffer.</param>
+    private async ValueTask SendAsync(CancellationToken cancel, ReadOnlyMemory<byte> rest = default)
+    {
+        BinaryPrimitives.WriteInt32LittleEndian(outgoing.Written(0, 4), outgoing.Length - 4 + rest.Length);
         await stream.WriteAsync(outgoing.WrittenMemory, cancel).ConfigureAwait(false);
+        while (!rest.IsEmpty)
+            await stream.WriteAsync(TakePiece(ref rest), cancel).ConfigureAwait(false);
         await stream.FlushAsync(cancel).ConfigureAwait(false);
     }
 }

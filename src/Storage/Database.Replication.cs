@@ -111,8 +111,10 @@ public sealed partial class Database
     /// </summary>
     /// <param name="rows">Whole transactions, encoded as in a log.</param>
     /// <param name="afterLsn">LSN before the first of them.</param>
+    /// <remarks>Rows of <see cref="ShippedBlock.LeastSize"/> bytes or more are not copied, so they must never change.</remarks>
     public long ApplyShipped(ReadOnlyMemory<byte> rows, long afterLsn)
     {
+        Engine.WorkMemory.Expect(rows.Length);
         var transactions = new ShippedTransactions(rows, LogComponent, afterLsn);
         long number = 0;
         while (transactions.MoveNext())
@@ -124,7 +126,7 @@ public sealed partial class Database
                     throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"rows after LSN {before} do not continue a log that ends at {pipeline.LogLsn}");
                 try
                 {
-                    number = Engine.CommitShipped(transactions.Rows, undo => pipeline.AppendShipped(transactions.Bytes.Span, transactions.LastLsn, undo));
+                    number = Engine.CommitShipped(transactions.Rows, undo => pipeline.AppendShipped(transactions.Bytes, transactions.LastLsn, undo));
                     Comparison.Notice(transactions.Rows);
                 }
                 catch (RowApplyException refused)

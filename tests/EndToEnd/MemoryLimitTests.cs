@@ -4,7 +4,6 @@ using Xunit;
 namespace Picodata.EndToEnd;
 
 /// <summary>With <c>--memory-limit</c>, large work succeeds or gets 53200 with a hint, and the process stays under the limit.</summary>
-[Trait("speed", "slow")]
 public sealed class MemoryLimitTests : IDisposable
 {
     private const long Limit = 512;
@@ -14,6 +13,7 @@ public sealed class MemoryLimitTests : IDisposable
     public void Dispose() => directory.Dispose();
 
     [Fact]
+    [Trait("speed", "slow")]
     public async Task Large_transactions_stay_under_the_limit()
     {
         using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), "--memory-limit", $"{Limit}M");
@@ -31,10 +31,43 @@ public sealed class MemoryLimitTests : IDisposable
             await Assert.ThrowsAsync<PostgresException>(() => instance.ScalarAsync("INSERT INTO thin SELECT generate_series(1, 2000000)"));
         Assert.Equal("53200", refused.SqlState);
         Assert.Contains("commit in smaller transactions", refused.Hint, StringComparison.Ordinal);
-        await instance.ScalarAsync("INSERT INTO thin SELECT generate_series(1, 500000)");
+        await instance.ScalarAsync("INSERT INTO thin SELECT generate_series(1, 700000)");
+        RequireUnderLimit(instance);
 
+        // The log now has several large transactions in a row.
+        instance.Kill();
+        await instance.StartAgainAsync();
+        Assert.Equal(700_005L, await instance.ScalarAsync("SELECT count(*) + (SELECT min(a) FROM wide) FROM thin"));
+        RequireUnderLimit(instance);
+    }
+
+    [Theory]
+    [Trait("speed", "long")]
+    [InlineData(2_400_000, 0)]
+    [InlineData(80_000, 4000)]
+    public async Task A_replica_and_a_restart_hold_the_largest_transaction(int rows, int width)
+    {
+        await using ClusterProcesses cluster =
+            await ClusterProcesses.StartAsync(directory.Sub("c"), 2, ClusterProcesses.Apart(2), "--memory-limit", $"{2 * Limit}M");
+        await cluster.UntilInSyncAsync(2);
+        await cluster["i1"].ScalarAsync("CREATE TABLE t (id bigint PRIMARY KEY, s text)");
+        await cluster["i1"].ScalarAsync($"INSERT INTO t SELECT g, repeat('x', {width}) FROM generate_series(1, {rows}) g");
+        await cluster.UntilInSyncAsync(2);
+        InstanceProcess[] both = [.. cluster.Running];
+        Assert.All(both, instance => RequireUnderLimit(instance, 2 * Limit));
+
+        Array.ForEach(both, instance => instance.Kill());
+        await Task.WhenAll(both.Select(instance => instance.StartAgainAsync()));
+        await cluster.UntilInSyncAsync(2);
+        await cluster.UntilAsync("all rows are back", async () => Equals((long)rows, await cluster.AskAsync("SELECT count(*) FROM t")));
+        Assert.All(both, instance => RequireUnderLimit(instance, 2 * Limit));
+    }
+
+    private static void RequireUnderLimit(InstanceProcess instance, long limit = Limit)
+    {
         string peak =
             File.ReadLines($"/proc/{instance.ProcessId}/status").Single(line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
-        Assert.InRange(long.Parse(peak[6..^2]) >> 10, 100, Limit);
+        Console.WriteLine(peak);
+        Assert.InRange(long.Parse(peak[6..^2]) >> 10, 100, limit);
     }
 }

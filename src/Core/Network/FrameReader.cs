@@ -10,8 +10,8 @@ public sealed class FrameReader(Stream stream, int mostBytes)
 {
     private const int HeadLength = 5, SmallBuffer = 16 << 10;
 
-    /// <summary>A larger buffer goes with its frame.</summary>
-    private const int KeptBuffer = 8 << 20;
+    /// <summary>A larger frame has a buffer of its own, which is never written again.</summary>
+    public const int KeptBuffer = 8 << 20;
 
     private byte[] incoming = new byte[SmallBuffer];
     private int begin;
@@ -51,7 +51,7 @@ public sealed class FrameReader(Stream stream, int mostBytes)
             return true;
         if (count > incoming.Length - begin || there == 0)
         {
-            bool fits = count <= incoming.Length && (incoming.Length <= KeptBuffer || count > KeptBuffer);
+            bool fits = count <= incoming.Length && incoming.Length <= KeptBuffer;
             byte[] next = fits ? incoming : new byte[Math.Max(count, SmallBuffer)];
             incoming.AsSpan(begin, there).CopyTo(next);
             (incoming, begin, end) = (next, 0, there);

@@ -11,7 +11,7 @@ internal sealed class CommitBatch : IDisposable
     public BlockEncoder Rows { get; } = new(new BlockEncoderOptions { TargetPayload = int.MaxValue });
 
     /// <summary>A large commit has a batch of its own, and <see cref="Rows"/> stays empty.</summary>
-    public StreamedCommit? Streamed { get; set; }
+    public ILargeBlock? Streamed { get; set; }
 
     /// <summary>In commit order, with those of commits without logged rows behind the one that they follow: an empty batch has none.</summary>
     public List<CommitUndo> Undos { get; } = [];

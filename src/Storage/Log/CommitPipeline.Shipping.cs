@@ -103,20 +103,29 @@ internal sealed partial class CommitPipeline
     /// <param name="rows">Encoded rows of one transaction.</param>
     /// <param name="lastLsn">LSN of its last row.</param>
     /// <param name="undo">How to take it back.</param>
-    public long AppendShipped(ReadOnlySpan<byte> rows, long lastLsn, CommitUndo undo)
+    public long AppendShipped(ReadOnlyMemory<byte> rows, long lastLsn, CommitUndo undo)
     {
         lock (sync)
         {
             EnsureWritable();
-            open.Rows.BeginTransaction();
-            open.Rows.Rows.WriteRaw(rows);
-            open.Rows.EndTransaction();
+            if (rows.Length >= ShippedBlock.LeastSize)
+            {
+                if (!open.IsEmpty)
+                    SealOpen();
+                open.Streamed = new ShippedBlock(rows);
+            }
+            else
+            {
+                open.Rows.BeginTransaction();
+                open.Rows.Rows.WriteRaw(rows.Span);
+                open.Rows.EndTransaction();
+            }
             clock.Assigned = clock.Assigned with { Own = lastLsn };
             return Queue(undo);
         }
     }
 
-    private void TellWritten(CommitBatch batch, StreamedCommit large)
+    private void TellWritten(CommitBatch batch, ILargeBlock large)
     {
         if (batch.End.Own != written.Own)
             listener?.WrittenLarge(written.Own, batch.End.Own, () => large.CopySharedRows(clock.Component));

@@ -89,6 +89,7 @@ public sealed class LogCatchUp : IDisposable
 
     private void Take(in LogTransaction transaction, MsgPackWriter rows)
     {
+        int end = transaction.Rows[^1].Whole.Start + transaction.Rows[^1].Whole.Length;
         foreach (ref readonly LogRow row in transaction.Rows)
         {
             RowHeader header = row.Header;
@@ -97,6 +98,7 @@ public sealed class LogCatchUp : IDisposable
             if (header.ReplicaId != component || header.Lsn != LastLsn + 1)
                 throw Hole($"LSN {LastLsn + 1} of component {component}", $"LSN {header.Lsn} of component {header.ReplicaId}", reader!.Path);
             LastLsn = header.Lsn;
+            rows.GetSpan(end - row.Whole.Start); // The buffer grows once for the whole transaction.
             rows.WriteRaw(transaction.Block.Bytes(row.Whole));
         }
     }

@@ -76,7 +76,7 @@ internal sealed class LogSegment : IDisposable
     }
 
     /// <summary>The same for a block that comes in pieces.</summary>
-    public void Append(StreamedCommit block, Action written)
+    public void Append(ILargeBlock block, Action written)
     {
         Reserve(block.Length);
         block.WriteTo(file, Position);

@@ -57,7 +57,7 @@ internal sealed class ShippedTransactions(ReadOnlyMemory<byte> payload, int comp
             throw Damaged($"LSN {LastLsn + 1} of component {component}", $"LSN {header.Lsn} of component {header.ReplicaId}");
         LastLsn = header.Lsn;
         if (count == rows.Length)
-            Array.Resize(ref rows, count * 2);
+            Array.Resize(ref rows, RowCapacity.After(count, payload.Span[reader.Position..]));
         rows[count++] = new RecoveredRow(
             (RecoveredOperation)header.Type, body.SpaceId, Slice(body.Tuple), Slice(body.Key), Slice(body.Operations), body.IndexId, (int)body.IndexBase);
         return header;

@@ -8,7 +8,7 @@ namespace Picodata.Storage.Log;
 /// length and checksum in its header, and once for the file. Used by one thread at a time.
 /// </summary>
 /// <param name="start">The encoder before the first row.</param>
-internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start)
+internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start) : ILargeBlock
 {
     private const int PieceSize = 1 << 20, LeastSize = 4 * PieceSize;
 
@@ -22,7 +22,6 @@ internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start)
 
     private delegate void PieceAction(ReadOnlySpan<byte> rows);
 
-    /// <summary>Bytes of the block with its header.</summary>
     public long Length => BlockFormat.FixheaderSize + Payload.Length;
 
     private (long Length, uint Checksum) Payload => payload ??= Measure();
@@ -41,7 +40,6 @@ internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start)
         }
     }
 
-    /// <summary>Writes the block from its first byte to its last, so that an interrupted write leaves a beginning of it.</summary>
     public void WriteTo(IFile file, long position)
     {
         Span<byte> header = stackalloc byte[BlockFormat.FixheaderSize];
@@ -55,7 +53,6 @@ internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start)
         });
     }
 
-    /// <summary>The encoded rows that the replicaset shares, as <see cref="SharedRows"/> gives them.</summary>
     public ReadOnlyMemory<byte> CopySharedRows(int component)
     {
         var shared = new MsgPackWriter((int)Payload.Length);

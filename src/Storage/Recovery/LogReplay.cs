@@ -43,6 +43,7 @@ internal sealed class LogReplay
             Damage = report.IsForced ? DamagePolicy.Skip : DamagePolicy.Refuse,
             Parallelism = Environment.ProcessorCount,
             AcceptTornTail = isLast && isOurs,
+            Memory = engine.WorkMemory,
         };
         using LogFileReader reader = LogFileReader.Open(files, log.Path, options);
         RaiseTo(log.Clock);
@@ -78,6 +79,7 @@ internal sealed class LogReplay
         int count = 0;
         int replicaId = 0;
         long lsn = 0;
+        bool isInPieces = transaction.Rows.Length > RowCapacity.Small && !MayWait(transaction);
         foreach (ref readonly LogRow row in transaction.Rows)
         {
             RowHeader header = row.Header;
@@ -91,14 +93,33 @@ internal sealed class LogReplay
                 report.Damage(Refusal(path, transaction.Offset, "a request that can be applied", problem));
             else if (!TakeControl(row))
                 AddRow(ref count, transaction.Block, row);
+            if (isInPieces && count == RowCapacity.Small)
+            {
+                Apply(rows.AsSpan(0, count), path, transaction.Offset);
+                Array.Clear(rows, 0, count);
+                count = 0;
+            }
         }
         if (count == 0)
             return;
         ReadOnlySpan<RecoveredRow> taken = rows.AsSpan(0, count);
-        if (limbo.MustWait(taken))
+        if (!isInPieces && limbo.MustWait(taken))
             limbo.Add(new PendingTransaction(replicaId, lsn, Copy(taken), path, transaction.Offset));
         else
             Apply(taken, path, transaction.Offset);
+        Array.Clear(rows, 0, count); // They would keep the block alive.
+    }
+
+    /// <summary>False if the transaction needs no confirmation, so that it can be applied before all its rows are converted.</summary>
+    private bool MayWait(in LogTransaction transaction)
+    {
+        uint last = 0;
+        foreach (ref readonly LogRow row in transaction.Rows)
+        {
+            if (row.Body.SpaceId != last && synchronous.Contains(last = row.Body.SpaceId))
+                return true;
+        }
+        return !limbo.IsEmpty;
     }
 
     /// <summary>Rows that carry no data. True when the row was one.</summary>

@@ -40,8 +40,14 @@ public sealed class ReplayedRows : IDisposable
                 throw Unfit(new RowApplyException("a request that can be applied", body.Problem ?? $"type {row.Header.Type}"));
             rows.Add(new RecoveredRow(
                 (RecoveredOperation)row.Header.Type, body.SpaceId, Slice(body.Tuple), Slice(body.Key), Slice(body.Operations), body.IndexId, (int)body.IndexBase));
+            if (rows.Count == RowCapacity.Small)
+            {
+                Apply(rows);
+                rows.Clear();
+            }
         }
         Apply(rows);
+        rows.Clear(); // They would keep the block alive.
 
         ReadOnlyMemory<byte> Slice(PayloadSlice slice) => slice.Exists ? block.Memory(slice) : default;
     }

@@ -1,4 +1,5 @@
 using Picodata.Replication;
+using Picodata.Storage.Log;
 using Xunit;
 
 namespace Picodata.ClusterUnit.Replication;
@@ -24,6 +25,30 @@ public sealed class FrameStreamTests
         }
 
         Assert.False(await frames.ReadAsync(default));
+    }
+
+    /// <summary>A replica's log thread writes large rows from the receiver's buffer while the next frame arrives.</summary>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Large_rows_stay_valid_after_later_frames(bool packs)
+    {
+        byte[][] sent = [Content(0, ShippedBlock.LeastSize + 7), Content(1, ShippedBlock.LeastSize), Content(2, 5000)];
+        var wire = new MemoryStream();
+        using var frames = new FrameStream(wire);
+        foreach (byte[] rows in sent)
+        {
+            await frames.WriteRowsAsync(FrameKind.Batch, [], rows, packs, default);
+        }
+
+        wire.Position = 0;
+        List<ReadOnlyMemory<byte>> received = [];
+        while (received.Count < sent.Length && await frames.ReadAsync(default))
+        {
+            received.Add(frames.Rows(headLength: 8));
+        }
+
+        Assert.All(sent, (rows, number) => Assert.True(received[number].Span.SequenceEqual(rows)));
     }
 
     [Fact]

@@ -3,6 +3,8 @@ using Picodata.Harness.Disk;
 using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Storage;
+using Picodata.Storage.Files;
+using Picodata.Storage.Log;
 using Picodata.Unit.Durability;
 using Xunit;
 
@@ -260,6 +262,42 @@ public sealed class ReplicationTests
         }
         Assert.Equal(6000, set["b"].Rows().Count);
         Assert.Equal(["+b"], set.Authority.Changes);
+    }
+
+    [Fact]
+    public async Task A_replica_logs_a_huge_commit_between_small_ones_as_its_primary_does()
+    {
+        await using TestReplicaset set = await TestReplicaset.StartAsync(2);
+        TestMember a = set["a"], b = set["b"];
+        a.CreateTable();
+        await a.PutAcknowledgedAsync(1, 1);
+        long before = a.Database.LogLsn;
+        foreach (int rows in new[] { 1, 20_000, 1 })
+        {
+            using Transaction transaction = a.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+            transaction.BeginStatement();
+            for (int i = 0; i < rows; i++)
+            {
+                byte[] row = TestTables.Tuple([a.Database.LogLsn + 10 + i, .. Enumerable.Repeat(long.MaxValue - i, 100)]);
+                TestTables.Done(transaction.Insert(TestReplicaset.Table, row));
+            }
+
+            transaction.EndStatement();
+            await a.Database.WaitDurableAsync(transaction.Commit(), CancellationToken.None);
+        }
+
+        await Poll.UntilAsync(() => b.Database.SyncedLogLsn == a.Database.LogLsn);
+        byte[] logged = LogOf(b);
+        Assert.InRange(logged.Length, ShippedBlock.LeastSize, int.MaxValue);
+        Assert.True(logged.AsSpan().SequenceEqual(LogOf(a)));
+
+        byte[] LogOf(TestMember member)
+        {
+            using LogCatchUp log = member.Database.OpenCatchUp(before)!;
+            var rows = new MsgPackWriter();
+            Assert.True(log.TryRead(rows, int.MaxValue));
+            return rows.ToArray();
+        }
     }
 
     [Fact]

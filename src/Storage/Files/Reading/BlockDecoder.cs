@@ -91,7 +91,7 @@ internal sealed class BlockDecoder(LogFileKind kind, long maxUnpacked) : IDispos
         for (int number = 0; !reader.AtEnd; number++)
         {
             int start = reader.Position;
-            ref LogRow row = ref unit.AddRow();
+            ref LogRow row = ref unit.AddRow(payload[start..]);
             if (kind == LogFileKind.Snap && UsualRow.TryRead(payload, ref reader, ref row))
             {
                 continue;

@@ -16,7 +16,7 @@ internal sealed class BlockPipeline(BlockScanner scanner, BlockDecoder decoder, 
     private BlockUnit? unit;
     private int nextBlock;
     private long bytesAhead;
-    private bool scanned;
+    private bool scanned, holdsLarge;
 
     public LogBlock? Current { get; private set; }
 
@@ -127,17 +127,27 @@ internal sealed class BlockPipeline(BlockScanner scanner, BlockDecoder decoder, 
             }
         }
 
-        spare.Push(left);
+        if (left.IsLarge)
+        {
+            left.Discard();
+            holdsLarge = false;
+        }
+        else
+        {
+            spare.Push(left);
+        }
     }
 
     private void FillAhead()
     {
         int wanted = parallelism == 0 ? 1 : parallelism * 2;
-        while (!scanned && ahead.Count < wanted && (ahead.Count == 0 || bytesAhead < MaxAhead) && (unit is null || parallelism > 0))
+        while (!scanned && !holdsLarge && ahead.Count < wanted && (ahead.Count == 0 || bytesAhead < MaxAhead)
+            && (unit is null || parallelism > 0))
         {
             BlockUnit next = spare.TryPop(out BlockUnit? idle) ? idle : new BlockUnit();
             scanner.Scan(next);
             scanned = next.End is not null || next.Problem is not null;
+            holdsLarge = next.IsLarge;
             bytesAhead += next.StoredLength;
             ahead.Enqueue(parallelism == 0 ? Task.FromResult(decoder.Decode(next)) : Task.Run(() => decoder.Decode(next)));
         }
@@ -149,12 +159,13 @@ internal sealed class BlockPipeline(BlockScanner scanner, BlockDecoder decoder, 
         {
             // a decoding thread works on the unit's buffers until it is done; a failure of what is dropped does not matter
             ((IAsyncResult)task).AsyncWaitHandle.WaitOne();
-            if (task.IsCompletedSuccessfully)
+            if (task.IsCompletedSuccessfully && !task.Result.IsLarge)
             {
                 spare.Push(task.Result);
             }
         }
 
         bytesAhead = 0;
+        holdsLarge = unit?.IsLarge == true;
     }
 }

@@ -10,9 +10,12 @@ namespace Picodata.Storage.Files;
 ///   fixheader invalid: damage; r &lt; 19 + length: unfinished, unless something valid follows, then the length is damaged.
 /// </summary>
 /// <param name="length">Length of the file when it was opened; what is appended later is not looked at.</param>
-internal sealed class BlockScanner(IFile file, long length, LogFileKind kind, long start)
+internal sealed class BlockScanner(IFile file, long length, LogFileKind kind, long start, MemoryShare memory)
 {
     private const int UnitSize = 256 * 1024;
+
+    /// <summary>A block of the shortest rows takes so many times its size once it is parsed.</summary>
+    private const int Expansion = 4;
 
     // blocks that unpack to more; what one unit unpacks to is held in memory at once
     private const int MaxCompressed = 4;
@@ -98,6 +101,7 @@ internal sealed class BlockScanner(IFile file, long length, LogFileKind kind, lo
                 return Damaged(unit, DamageKinds.BlockTooLarge, $"a block of at most {Array.MaxLength} bytes", $"{size} bytes");
             }
 
+            memory.Expect(size * Expansion);
             Load(unit, (int)size);
         }
 

@@ -9,6 +9,9 @@ namespace Picodata.Storage.Files;
 /// </summary>
 internal sealed class BlockUnit : IDisposable
 {
+    /// <summary>The pool would round a larger array up, and keep it alive afterwards.</summary>
+    private const int MostPooled = 4 << 20;
+
     private readonly List<LogBlock> blocks = [];
     private readonly List<LogProblem> remarks = [];
     private LogRow[] rows = [];
@@ -18,6 +21,9 @@ internal sealed class BlockUnit : IDisposable
     public byte[] Stored { get; private set; } = [];
 
     public int StoredLength { get; private set; }
+
+    /// <summary>It holds a large transaction. Such a unit is not reused, and no other one is read while it is in memory.</summary>
+    public bool IsLarge => StoredLength > MostPooled;
 
     /// <summary>Offset of the first block in the file.</summary>
     public long Start { get; private set; }
@@ -58,7 +64,7 @@ internal sealed class BlockUnit : IDisposable
     {
         if (Stored.Length < length)
         {
-            byte[] larger = ArrayPool<byte>.Shared.Rent(length);
+            byte[] larger = length > MostPooled ? GC.AllocateUninitializedArray<byte>(length) : ArrayPool<byte>.Shared.Rent(length);
             Stored.AsSpan(0, StoredLength).CopyTo(larger);
             Return(Stored);
             Stored = larger;
@@ -85,11 +91,13 @@ internal sealed class BlockUnit : IDisposable
 
     public LogRow[] RowArray => rows;
 
-    public ref LogRow AddRow()
+    /// <param name="rest">The block's payload from this row on.</param>
+    public ref LogRow AddRow(ReadOnlySpan<byte> rest)
     {
         if (rowCount == rows.Length)
         {
-            LogRow[] larger = ArrayPool<LogRow>.Shared.Rent(Math.Max(256, rows.Length * 2));
+            int length = Math.Max(256, RowCapacity.After(rows.Length, rest));
+            LogRow[] larger = length > RowCapacity.Small ? new LogRow[length] : ArrayPool<LogRow>.Shared.Rent(length);
             rows.AsSpan(0, rowCount).CopyTo(larger);
             ReturnRows();
             rows = larger;
@@ -97,6 +105,18 @@ internal sealed class BlockUnit : IDisposable
 
         rows[rowCount] = default;
         return ref rows[rowCount++];
+    }
+
+    /// <summary>Frees the buffers, even if a reader still refers to one of the blocks.</summary>
+    public void Discard()
+    {
+        foreach (LogBlock block in blocks)
+        {
+            block.SetPayload([], 0, 0);
+            block.SetRows([], 0, 0);
+        }
+
+        Dispose();
     }
 
     public void DropLastRow() => rowCount--;
@@ -112,7 +132,7 @@ internal sealed class BlockUnit : IDisposable
 
     private void ReturnRows()
     {
-        if (rows.Length > 0)
+        if (rows.Length is > 0 and <= RowCapacity.Small)
         {
             // rows refer to texts of problems; nothing of them may be kept alive or seen by others
             ArrayPool<LogRow>.Shared.Return(rows, clearArray: true);
@@ -121,7 +141,7 @@ internal sealed class BlockUnit : IDisposable
 
     private static void Return(byte[] bytes)
     {
-        if (bytes.Length > 0)
+        if (bytes.Length is > 0 and <= MostPooled)
         {
             ArrayPool<byte>.Shared.Return(bytes);
         }

@@ -35,7 +35,8 @@ public sealed class LogFileReader : IDisposable
         Header = header;
         HeaderLength = headerLength;
         Length = file.Length;
-        pipeline = new BlockPipeline(new BlockScanner(file, Length, header.Kind, headerLength), new BlockDecoder(header.Kind, options.MaxUnpacked), options.Parallelism);
+        var scanner = new BlockScanner(file, Length, header.Kind, headerLength, options.Memory);
+        pipeline = new BlockPipeline(scanner, new BlockDecoder(header.Kind, options.MaxUnpacked), options.Parallelism);
         lsns = new LsnCheck(header);
         transactions = new TransactionAssembler(Report);
     }

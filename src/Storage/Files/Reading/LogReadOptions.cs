@@ -1,3 +1,5 @@
+using Picodata.Core;
+
 namespace Picodata.Storage.Files;
 
 /// <summary>What a reader does about damage.</summary>
@@ -31,6 +33,9 @@ public sealed record LogReadOptions
     /// written every batch as one block.
     /// </summary>
     public bool AcceptTornTail { get; init; }
+
+    /// <summary>Is told before a large block is read, so that the buffers of earlier ones can be collected first.</summary>
+    public MemoryShare Memory { get; init; } = MemoryShare.Free;
 }
 
 /// <summary>Where and how a file ended.</summary>
