@@ -88,7 +88,17 @@ internal sealed class CachedPlan
     public bool WritesGlobalTable { get; init; }
 
     /// <summary>Which tag its completion has.</summary>
-    public required string Tag { get; init; }
+    public string Tag => Bound switch
+    {
+        BoundInsert => "INSERT 0 ",
+        BoundUpdate => "UPDATE ",
+        BoundDelete => "DELETE ",
+        BoundMerge => "MERGE ",
+        _ => "SELECT ",
+    };
+
+    /// <summary>The bytes that were allocated to make it. It retains at most these.</summary>
+    public required long PlanningBytes { get; init; }
 
     public IReadOnlyList<SqlType> ParameterTypes => Bound.ParameterTypes;
 

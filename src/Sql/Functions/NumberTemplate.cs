@@ -72,7 +72,8 @@ internal sealed class NumberTemplate
             Cache.Clear();
         }
 
-        return Cache[template] = new NumberTemplate(template);
+        var parsed = new NumberTemplate(template);
+        return template.Length > FunctionCaches.LongestTemplate ? parsed : Cache[template] = parsed;
     }
 
     public bool Has(string pattern) => present.Contains(pattern);

@@ -18,7 +18,7 @@ public sealed record ExchangeNode(FragmentNode Query, ExchangedRelation Relation
     public bool IsForGroups { get; init; }
 
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Query).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Query);
 
     /// <inheritdoc/>
     public override string Title => $"Send {(Key.Count == 0 ? "to all places" : "by hash")} as {Relation.Name}";

@@ -42,7 +42,7 @@ public sealed record FragmentNode(IReadOnlyList<TableScanNode> Scans, string Sql
 public sealed record TogetherNode(PlanNode Plan, IReadOnlyList<PlanNode> Brought, PlanNode Apart) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Plan).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Plan);
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Plan, .. Brought, .. Exchanges];

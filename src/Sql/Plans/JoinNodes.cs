@@ -93,7 +93,7 @@ public sealed record IndexLookupJoinNode(
 public sealed record AppendNode(IReadOnlyList<PlanNode> Inputs) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Inputs[0]).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Inputs[0]);
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => Inputs;
@@ -109,7 +109,7 @@ public enum SetOperationKind { Intersect, Except }
 public sealed record SetOperationNode(SetOperationKind Kind, bool All, PlanNode Left, PlanNode Right) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Left).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Left);
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Left, Right];
@@ -131,7 +131,7 @@ public sealed record CommonTable(int Id, string Name, PlanNode Plan, bool IsRead
 public sealed record WithNode(IReadOnlyList<CommonTable> Tables, PlanNode Body) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Body).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Body);
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [.. Tables.Select(table => table.Plan), Body];
@@ -157,7 +157,7 @@ public sealed record CteScanNode(int Id, string Name, IReadOnlyList<PlanColumn> 
 public sealed record RecursiveUnionNode(int Id, PlanNode Initial, PlanNode Step, bool Distinct) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Initial).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Initial);
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Initial, Step];

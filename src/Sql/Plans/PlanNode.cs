@@ -19,6 +19,13 @@ public abstract record PlanNode
     /// <summary>The columns of the rows that this node gives; empty for statements without rows.</summary>
     public abstract IReadOnlyList<PlanColumn> Columns { get; }
 
+    /// <summary>For a node that passes its input's columns on. Planning walks a chain of them once for each level.</summary>
+    private protected static IReadOnlyList<PlanColumn> ColumnsOf(PlanNode input)
+    {
+        RunningStatement.CountStep();
+        return StackGuard.Checked(input).Columns;
+    }
+
     /// <summary>Inputs in order (outer or left first).</summary>
     public virtual IReadOnlyList<PlanNode> Children => [];
 

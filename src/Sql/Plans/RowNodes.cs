@@ -7,7 +7,7 @@ namespace Picodata.Sql.Plans;
 public sealed record FilterNode(PlanNode Input, BoundExpression Condition) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Input).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Input);
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Input];
@@ -57,7 +57,7 @@ public sealed record ProjectSetNode(PlanNode Input, IReadOnlyList<ProjectSetItem
 public sealed record SortNode(PlanNode Input, IReadOnlyList<BoundSortKey> Keys) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Input).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Input);
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Input];
@@ -76,7 +76,7 @@ public sealed record SortNode(PlanNode Input, IReadOnlyList<BoundSortKey> Keys) 
 public sealed record TopNNode(PlanNode Input, IReadOnlyList<BoundSortKey> Keys, BoundExpression Count, BoundExpression? Offset) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Input).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Input);
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Input];
@@ -95,7 +95,7 @@ public sealed record TopNNode(PlanNode Input, IReadOnlyList<BoundSortKey> Keys, 
 public sealed record LimitNode(PlanNode Input, BoundExpression? Count, BoundExpression? Offset, IReadOnlyList<BoundSortKey>? TieKeys = null) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Input).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Input);
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Input];
@@ -111,7 +111,7 @@ public sealed record LimitNode(PlanNode Input, BoundExpression? Count, BoundExpr
 public sealed record DistinctNode(PlanNode Input) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Input).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Input);
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Input];
@@ -124,7 +124,7 @@ public sealed record DistinctNode(PlanNode Input) : PlanNode
 public sealed record DistinctOnNode(PlanNode Input, IReadOnlyList<BoundExpression> Keys) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Input).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Input);
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Input];
@@ -143,7 +143,7 @@ public sealed record DistinctOnNode(PlanNode Input, IReadOnlyList<BoundExpressio
 public sealed record MaterialiseNode(PlanNode Input) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => StackGuard.Checked(Input).Columns;
+    public override IReadOnlyList<PlanColumn> Columns => ColumnsOf(Input);
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Input];
@@ -221,7 +221,7 @@ public sealed record WindowCall(
 public sealed record WindowNode(PlanNode Input, IReadOnlyList<BoundExpression> PartitionBy, IReadOnlyList<BoundSortKey> OrderBy, IReadOnlyList<WindowCall> Calls) : PlanNode
 {
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => [.. StackGuard.Checked(Input).Columns, .. Calls.Select(call => new PlanColumn(call.Name, call.Type))];
+    public override IReadOnlyList<PlanColumn> Columns => [.. ColumnsOf(Input), .. Calls.Select(call => new PlanColumn(call.Name, call.Type))];
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Input];

@@ -105,7 +105,7 @@ public sealed record LockRowsNode(PlanNode Input, IReadOnlyList<LockTarget> Targ
     public Storage.RowLockMode Mode { get; init; } = Storage.RowLockMode.Update;
 
     /// <inheritdoc/>
-    public override IReadOnlyList<PlanColumn> Columns => [.. StackGuard.Checked(Input).Columns.Take(OutputCount)];
+    public override IReadOnlyList<PlanColumn> Columns => [.. ColumnsOf(Input).Take(OutputCount)];
 
     /// <inheritdoc/>
     public override IReadOnlyList<PlanNode> Children => [Input];

@@ -7,16 +7,18 @@ namespace Picodata.Sql;
 /// Plans by statement text, shared by all sessions whose settings give literals the same meaning. A plan is good as long as the catalog is
 /// the one it was made with.
 /// </summary>
-internal sealed class PlanCache
+internal sealed class PlanCache : IBudgetedCache
 {
     private const int MostPlans = 4096;
 
     private readonly ConcurrentDictionary<string, CachedPlan> plans = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, CachedPlan>.AlternateLookup<ReadOnlySpan<char>> bySpan;
     private readonly SqlStripe? counts;
+    private readonly PlanBudget budget;
 
     /// <param name="counts">Null for the cache of a single session.</param>
-    public PlanCache(SqlStripe? counts = null) => (bySpan, this.counts) = (plans.GetAlternateLookup<ReadOnlySpan<char>>(), counts);
+    public PlanCache(PlanBudget budget, SqlStripe? counts = null) =>
+        (bySpan, this.budget, this.counts) = (plans.GetAlternateLookup<ReadOnlySpan<char>>(), budget, counts);
 
     public CachedPlan? Find(ReadOnlySpan<char> key, CatalogState catalog, RowPolicies reader)
     {
@@ -37,6 +39,11 @@ internal sealed class PlanCache
 
     public void Add(string key, CachedPlan plan)
     {
+        if (!budget.TryAdmit(this, key, plan.PlanningBytes))
+        {
+            return;
+        }
+
         if (plans.Count >= MostPlans)
         {
             Clear();
@@ -67,11 +74,14 @@ internal sealed class PlanCache
 }
 
 /// <summary>One plan cache for each combination of the settings that literals depend on.</summary>
-internal sealed class PlanCaches(SqlStripe counts)
+internal sealed class PlanCaches(PlanBudget budget, SqlStripe counts)
 {
     private const int MostCaches = 64;
 
     private readonly ConcurrentDictionary<string, PlanCache> caches = new(StringComparer.Ordinal);
+
+    /// <summary>A cache for one session alone.</summary>
+    public PlanCache NewPrivate() => new(budget);
 
     public PlanCache For(string settings)
     {
@@ -80,7 +90,7 @@ internal sealed class PlanCaches(SqlStripe counts)
             Clear();
         }
 
-        return caches.GetOrAdd(settings, static (_, counts) => new PlanCache(counts), counts);
+        return caches.GetOrAdd(settings, static (_, of) => new PlanCache(of.budget, of.counts), (budget, counts));
     }
 
     public void Clear()

@@ -27,14 +27,15 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         byte[] secret = new byte[32];
         random.NextBytes(secret);
         authenticator = new Authenticator(this, options.LoginSecret ?? secret);
-        Plans = new PlanCaches(options.Counters.For(0));
+        var planBudget = new PlanBudget(options.ClientMemory);
+        Plans = new PlanCaches(planBudget, options.Counters.For(0));
         Direct = new DirectSessions(this);
         Named = new NamedTransactions(database, AdvisoryLocks);
         committed = new CommittedCatalog(database, options, Named);
         Parameters = new EngineParameters(database, options, committed);
         Sessions = new SessionRegistry(committed, options.ClientMemory, time, log);
         TemporarySchemas = new TemporarySchemas(database, options, committed, time, log);
-        Fragments = new FragmentRunner(database, options, committed, Parameters, time, StatisticsOf);
+        Fragments = new FragmentRunner(database, options, committed, Parameters, time, StatisticsOf, planBudget);
         WaitingThreads = new WaitingThreads("statement", SystemParameter.MostConnections + SessionsOfAdmin);
     }
 

@@ -40,7 +40,7 @@ internal static class DateTimeTemplate
             Cache.Clear();
         }
 
-        return Cache[template] = Parse(template);
+        return template.Length > FunctionCaches.LongestTemplate ? Parse(template) : Cache[template] = Parse(template);
     }
 
     private static TemplatePart[] Parse(string template)

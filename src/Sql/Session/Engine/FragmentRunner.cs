@@ -13,7 +13,7 @@ namespace Picodata.Sql;
 /// <summary>Plans and runs fragments of statements on this instance's rows, for a coordinator on any instance. Thread-safe.</summary>
 internal sealed class FragmentRunner(
     Database database, SqlEngineOptions options, CommittedCatalog committed, EngineParameters parameters, TimeProvider time,
-    Func<TableDef, TableStatistics> statisticsOf) : ILocalFragments
+    Func<TableDef, TableStatistics> statisticsOf, PlanBudget budget) : ILocalFragments, IBudgetedCache
 {
     private const int MostFragments = 1000;
 
@@ -49,6 +49,8 @@ internal sealed class FragmentRunner(
 
     public void ForgetFragments() =>
         options.Counters.For(0).Count(SqlEvent.FragmentEvicted, fragments.Keys.Count(key => fragments.TryRemove(key, out _)));
+
+    void IBudgetedCache.Clear() => ForgetFragments();
 
     /// <summary>The plan of a fragment for this instance's rows.</summary>
     public PlanNode PlanFragment(
@@ -112,8 +114,14 @@ internal sealed class FragmentRunner(
         }
 
         counts.Count(kept is null ? SqlEvent.FragmentMissed : SqlEvent.FragmentStale);
+        long allocated = GC.GetAllocatedBytesForCurrentThread();
         ExecutablePlan plan = ExecutablePlan.Compile(
             PlanFragment(catalog.Catalog, asked.Sql, asked.Types, [.. asked.Brought.Select(rows => rows.Types)], exchanged));
+        if (!budget.TryAdmit(this, key, GC.GetAllocatedBytesForCurrentThread() - allocated))
+        {
+            return plan;
+        }
+
         if (fragments.Count >= MostFragments)
         {
             ForgetFragments();

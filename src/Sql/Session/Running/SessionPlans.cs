@@ -31,7 +31,7 @@ internal sealed class SessionPlans(
                 (plansOfSettings, plansOfPath) = (settings.Version, path);
                 TypeContext types = settings.Types;
                 cache = path.Temporary is not null
-                    ? new PlanCache()
+                    ? engine.Plans.NewPrivate()
                     : engine.Plans.For($"{types.TimeZone.Name}|{types.DateOrder}|{types.DateStyle}|{types.IntervalStyle}|{path.Key}");
             }
 
@@ -202,6 +202,7 @@ internal sealed class SessionPlans(
     private CachedPlan MakePlan(
         Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog, bool isOfKey, VariableBindings? variables)
     {
+        long allocated = GC.GetAllocatedBytesForCurrentThread();
         counts.Count(SqlEvent.PlanMade);
         ReadPreference.Of(statement, []);
         AccessGate.CommandsOf(statement);
@@ -260,16 +261,7 @@ internal sealed class SessionPlans(
             WantsConstants = planner.WantsConstants,
             Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>()
                 .Select(table => (table.SpaceId, RowsOf(table.SpaceId)))],
-            Tag = TagOf(bound),
+            PlanningBytes = GC.GetAllocatedBytesForCurrentThread() - allocated,
         };
     }
-
-    private static string TagOf(BoundStatement bound) => bound switch
-    {
-        BoundInsert => "INSERT 0 ",
-        BoundUpdate => "UPDATE ",
-        BoundDelete => "DELETE ",
-        BoundMerge => "MERGE ",
-        _ => "SELECT ",
-    };
 }

@@ -52,6 +52,30 @@ public sealed class SessionBoundsTests
         Assert.Equal("(t)", await holder.RunAsync("select left(pg_try_advisory_lock(0)::text, 1)"));
     }
 
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(1_000_000, false)]
+    public async Task Cached_plans_are_bounded_by_their_bytes(int length, bool staysCached)
+    {
+        await using SqlBench bench = await SqlBench.OpenAsync(settle: options => options with { ClientMemory = clients });
+        await using ISqlSession session = bench.Session();
+        async Task<bool> IsPlannedAsync(int number)
+        {
+            long before = bench.Engine.Options.Counters[SqlEvent.PlanMade];
+            await session.ParseAsync("", $"select repeat('x', {length}) as column{number}", [], CancellationToken.None);
+            return bench.Engine.Options.Counters[SqlEvent.PlanMade] > before;
+        }
+
+        // The first plan of a process also allocates the tables of functions.
+        await IsPlannedAsync(0);
+        for (int number = 1; number <= 20; number++)
+        {
+            Assert.Equal((true, false), (await IsPlannedAsync(number), await IsPlannedAsync(number)));
+        }
+
+        Assert.Equal(staysCached, !await IsPlannedAsync(1));
+    }
+
     [Fact]
     public void Shared_parts_of_a_value_count_each_time()
     {
