@@ -5,12 +5,13 @@ using DotNext.Net.Cluster.Consensus.Raft.StateMachine;
 namespace Picodata.Cluster;
 
 /// <summary>
-/// The library's write-ahead log with two holes closed (DotNext 6.12.0; each has a test that fails without its guard).
+/// The library's write-ahead log with three holes closed (DotNext 6.12.0; each has a test that fails without its guard).
 ///
 /// G1 A follower's entries are on disk before it answers for them. The library answers first and flushes behind; a leader counts the answer, so
 ///    that the death of all voters at once loses what was acknowledged.
 /// G2 A leader appends nothing with the term of another's reign. The library stamps a proposal with the present term, which a leader that is about to
 ///    step down has already raised: the entry would take the index and the term of the next leader's first entry, and both would stay.
+/// G3 <see cref="CloseAsync"/> waits for appends and reads. The library frees its native pages under them, which crashes the process.
 ///
 /// Only <see cref="IAuditTrail{T}"/> is implemented anew: <see cref="IPersistentState"/> has a setter that no other assembly can implement.
 /// </summary>
@@ -19,26 +20,44 @@ internal sealed class GuardedLog(WriteAheadLog.Options options, IStateMachine ma
 {
     private const long NoReign = -1;
 
+    private readonly CallsInProgress calls = new();
+
     // term of the last first-entry-of-a-leader that this node wrote; a lone founder writes none
     private long reignTerm = NoReign;
 
     /// <summary>A follower's part: entries from the leader, or none (a heartbeat).</summary>
     async ValueTask IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(ILogEntryProducer<TEntry> entries, long startIndex, bool skipCommitted, CancellationToken token)
     {
-        await AppendAsync(entries, startIndex, skipCommitted, token).ConfigureAwait(false);
+        using (calls.Enter())
+            await AppendAsync(entries, startIndex, skipCommitted, token).ConfigureAwait(false);
         // nobody else may flush: the library's event has room for one waiter
         if (guards.HasFlag(RaftGuards.FlushBeforeAnswer))
             await FlushAsync(token).ConfigureAwait(false);
     }
 
     /// <summary>A leader's part: proposals, changes of membership, and its first entry, which alone opens its reign.</summary>
-    ValueTask<long> IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, CancellationToken token)
+    async ValueTask<long> IAuditTrail<IRaftLogEntry>.AppendAsync<TEntry>(TEntry entry, CancellationToken token)
     {
         if (typeof(TEntry) == typeof(EmptyLogEntry))
             Volatile.Write(ref reignTerm, entry.Term);
         else if (guards.HasFlag(RaftGuards.TermOfReign) && Volatile.Read(ref reignTerm) is not NoReign and var term && entry.Term != term)
-            return ValueTask.FromException<long>(new NotLeaderException());
-        return AppendAsync(entry, token);
+            throw new NotLeaderException();
+        using (calls.Enter())
+            return await AppendAsync(entry, token).ConfigureAwait(false);
+    }
+
+    async ValueTask<TResult> IAuditTrail<IRaftLogEntry>.ReadAsync<TResult>(
+        ILogEntryConsumer<IRaftLogEntry, TResult> reader, long startIndex, long endIndex, CancellationToken token)
+    {
+        using (calls.Enter())
+            return await ReadAsync(reader, startIndex, endIndex, token).ConfigureAwait(false);
+    }
+
+    /// <summary>Disposes of a log that may still be in use.</summary>
+    public async Task CloseAsync()
+    {
+        await calls.CloseAsync().ConfigureAwait(false);
+        await DisposeAsync().ConfigureAwait(false);
     }
 }
 

@@ -246,7 +246,7 @@ internal sealed class RaftVoter : IAsyncDisposable
         finally
         {
             await cluster.DisposeAsync().ConfigureAwait(false);
-            await log.DisposeAsync().ConfigureAwait(false);
+            await log.CloseAsync().ConfigureAwait(false);
             await machine.DisposeAsync().ConfigureAwait(false);
             membership.Dispose();
         }

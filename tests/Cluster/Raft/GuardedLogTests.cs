@@ -9,7 +9,7 @@ using Xunit;
 namespace Picodata.ClusterUnit.Raft;
 
 /// <summary>
-/// The guards of the library's log (G1, G2) and of its state machine (S1-S3), each beside what happens without it: when a newer version
+/// The guards of the library's log (G1-G3) and of its state machine (S1-S3), each beside what happens without it: when a newer version
 /// of the library closes a hole, the test of the hole says so.
 /// </summary>
 public sealed class GuardedLogTests : IAsyncDisposable
@@ -30,6 +30,22 @@ public sealed class GuardedLogTests : IAsyncDisposable
                 Span<byte> bytes = stackalloc byte[20];
                 return stream.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) == bytes.Length ? BinaryPrimitives.ReadInt64LittleEndian(bytes[12..]) : 0;
             }
+        }
+    }
+
+    private sealed class SlowEntry(Task content) : IRaftLogEntry
+    {
+        public long Term => 0;
+
+        public bool IsReusable => true;
+
+        public long? Length => null;
+
+        public async ValueTask WriteToAsync<TWriter>(TWriter writer, CancellationToken token)
+            where TWriter : DotNext.IO.IAsyncBinaryWriter
+        {
+            await content;
+            await writer.WriteAsync(new byte[100], null, token);
         }
     }
 
@@ -85,6 +101,21 @@ public sealed class GuardedLogTests : IAsyncDisposable
         // its next reign is its own
         await log.Trail.AppendAsync(new EmptyLogEntry { Term = 5 });
         await log.Trail.AppendAsync(Entry(5, RaftVoterTests.Put("next")));
+    }
+
+    [Fact]
+    public async Task Closing_waits_for_an_append_and_refuses_the_next()
+    {
+        Opened log = await OpenAsync(RaftGuards.All);
+        var content = new TaskCompletionSource();
+        Task<long> append = log.Trail.AppendAsync(new SlowEntry(content.Task)).AsTask();
+        Task closing = log.Log.CloseAsync();
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await log.Trail.AppendAsync(Entry(0, RaftVoterTests.Put("late"))));
+        await Assert.ThrowsAsync<TimeoutException>(() => closing.WaitAsync(TimeSpan.FromMilliseconds(200)));
+
+        content.SetResult();
+        Assert.Equal(1, await append);
+        await closing;
     }
 
     [Fact]
