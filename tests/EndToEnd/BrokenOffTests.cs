@@ -173,7 +173,9 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
         await instance.ScalarAsync("DROP TABLE IF EXISTS earlier");
         (int last, string told) = await BreakOffAsync(null, null, command, temporary);
         Assert.True(last == 0, told);
-        Assert.Equal(0L, await instance.ScalarAsync("SELECT count(*) FROM pg_class WHERE relname LIKE 'restoring%'"));
+        await Poll.UntilAsync(
+            async () => await instance.ScalarAsync("SELECT count(*) FROM pg_class WHERE relname LIKE 'restoring%'") is 0L,
+            "the staged tables are dropped");
         Assert.Empty(Directory.EnumerateFileSystemEntries(temporary, "picodata-*")); // others are the runtime's
         Report($"{accident}: {broken} of {Rounds} restores were broken off, {there} times the table was there");
         Assert.True(broken > Soak.Count(Rounds / 4, brief: 0), $"only {broken} were broken off");

@@ -17,6 +17,8 @@ namespace Picodata.Sql;
 internal sealed class TemporarySchemas(
     Database database, SqlEngineOptions options, CommittedCatalog committed, TimeProvider time, ILogger log)
 {
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
     private readonly CancellationTokenSource closing = new();
     private readonly Lock dropping = new();
 
@@ -86,12 +88,33 @@ internal sealed class TemporarySchemas(
             }
             catch (Exception failure)
             {
-                log.Log(closing.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning, failure,
-                    "temporary objects of a session that has ended stay until the next start");
+                _ = RetryIfFailedAsync(schemas, ValueTask.FromException(failure));
             }
         }
 
         done.SetResult();
+    }
+
+    /// <summary>A full or failing disk refuses a drop, or rolls it back after its commit. Such a drop is repeated.</summary>
+    private async Task RetryIfFailedAsync(uint[] schemas, ValueTask outcome)
+    {
+        try
+        {
+            try
+            {
+                await outcome.ConfigureAwait(false);
+            }
+            catch (DbException failure) when (failure.SqlState is SqlStates.DiskFull or SqlStates.IoError or SqlStates.OutOfMemory)
+            {
+                await Task.Delay(RetryPause, time, closing.Token).ConfigureAwait(false);
+                Array.ForEach(schemas, DropTemporary);
+            }
+        }
+        catch (Exception failure)
+        {
+            log.Log(closing.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning, failure,
+                "temporary objects of a session that has ended stay until the next start");
+        }
     }
 
     private uint[] TakeAbandoned(uint[] finished)
@@ -149,8 +172,9 @@ internal sealed class TemporarySchemas(
         }
 
         transaction.EndStatement();
-        transaction.Commit();
+        long number = transaction.Commit();
         committed.MarkChanged();
+        _ = RetryIfFailedAsync(schemas, database.WaitDurableAsync(number, closing.Token));
         if (context.AuditedChanges.Count > 0)
         {
             options.Audit?.TellEverywhere([.. context.AuditedChanges]);
