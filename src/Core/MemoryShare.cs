@@ -23,10 +23,14 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
     public string Holds { get; init; } = "statements, messages and results";
 
     /// <summary>For the error: what to do.</summary>
-    public string Hint { get; init; } = "send less data at once, use COPY for many rows, or raise instance.client_memory";
+    public string Hint { get; init; } =
+        "send less data at once, use COPY for many rows, close prepared statements and cursors, or raise instance.client_memory";
 
     /// <summary>Told of the bytes that this share has granted or expects, on the thread that is about to allocate them.</summary>
     public Action<long>? OnTaken { get; init; }
+
+    /// <summary>Says whether the heap has room for so many more bytes, given all live objects, counted or not.</summary>
+    public Func<long, bool>? HeapHasRoom { get; init; }
 
     /// <summary>Throws 53200, and counts nothing, when this share or one above has no room for so many bytes.</summary>
     public void Take(long bytes)
@@ -46,6 +50,21 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
         for (MemoryShare? share = this; share is not null; share = share.Above)
         {
             share.OnTaken?.Invoke(bytes);
+        }
+    }
+
+    /// <summary>As <see cref="Expect"/>, for work that may fail. Throws 53200 if the heap is nearly exhausted.</summary>
+    public void RequireHeap(long bytes)
+    {
+        Expect(bytes);
+        for (MemoryShare? share = this; share is not null; share = share.Above)
+        {
+            if (share.HeapHasRoom?.Invoke(bytes) == false)
+            {
+                throw new DbException(
+                    SqlStates.OutOfMemory, "out of memory: the values of running statements would take the process beyond its limit",
+                    hint: "compute fewer large values at once, or give the instance more memory: instance.memory_limit");
+            }
         }
     }
 

@@ -4,14 +4,15 @@ namespace Picodata.Core;
 /// Pauses long statements while a cancelled one is slow to end. Each garbage collection stops all threads and scans their stacks. With a
 /// deep stack, the collections that other statements cause would leave the cancelled one almost no time to unwind it. Thread-safe.
 /// </summary>
-public sealed class PendingCancels(TimeProvider time)
+/// <param name="collecting">The total time for which garbage collections have stopped the process.</param>
+public sealed class PendingCancels(TimeProvider time, Func<TimeSpan> collecting)
 {
-    /// <summary>Most statements end before the first time. One that outlasts the second waits for something, such as a replica.</summary>
-    private static readonly TimeSpan From = TimeSpan.FromMilliseconds(50), Until = TimeSpan.FromSeconds(1);
+    /// <summary>Others pause once collections have delayed a cancel by the first time, until the cancel is as old as the second.</summary>
+    private static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(25), Until = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
-    private readonly Dictionary<object, long> since = [];
+    private readonly Dictionary<object, (long Timestamp, TimeSpan Collecting)> since = [];
     private volatile bool isEmpty = true;
 
     /// <param name="statement">Identifies the cancelled statement until <see cref="Remove"/>.</param>
@@ -19,7 +20,7 @@ public sealed class PendingCancels(TimeProvider time)
     {
         lock (since)
         {
-            since[statement] = time.GetTimestamp();
+            since[statement] = (time.GetTimestamp(), collecting());
             isEmpty = false;
         }
     }
@@ -54,5 +55,6 @@ public sealed class PendingCancels(TimeProvider time)
         }
     }
 
-    private bool IsSlow(long cancelled) => time.GetElapsedTime(cancelled) is var age && age >= From && age < Until;
+    private bool IsSlow((long Timestamp, TimeSpan Collecting) cancel) =>
+        time.GetElapsedTime(cancel.Timestamp) < Until && collecting() - cancel.Collecting >= Delay;
 }

@@ -73,7 +73,7 @@ public static class RunningStatement
         }
     }
 
-    /// <summary>For loops that learn of a cancel in another way (<see cref="TimeSlice"/>).</summary>
+    /// <summary>For loops that learn of a cancel in another way (<see cref="TimeSlice"/>). Can throw 53200.</summary>
     public static void YieldIfLong() => EndSliceIfOver(current.Value);
 
     /// <summary>As <see cref="ThrowIfCancelled()"/>, once in 4096 steps of a loop.</summary>
@@ -89,7 +89,7 @@ public static class RunningStatement
     {
         if (ending?.Slice?.YieldIfOver() == true)
         {
-            ending.Values.ExpectMore();
+            ending.Values.RequireHeap(0);
         }
     }
 }

@@ -2,7 +2,8 @@ namespace Picodata.Core;
 
 /// <summary>
 /// Reserves the size of the largest value that a statement has computed in its session's share. The lifetime of a value is not tracked,
-/// so the reservation lasts until the statement ends. Thread-safe: the batches of one statement run on several threads.
+/// so the reservation lasts until the statement ends. Its other values are limited only by the room in the heap.
+/// Thread-safe: the batches of one statement run on several threads.
 /// </summary>
 /// <param name="share">The session's share.</param>
 public sealed class ValueMemory(MemoryShare share)
@@ -33,7 +34,7 @@ public sealed class ValueMemory(MemoryShare share)
                 hint: "raise the limit: ALTER SYSTEM SET sql_statement_memory_max");
         }
 
-        share.Expect(bytes);
+        RequireHeap(bytes);
         if (bytes <= Volatile.Read(ref reserved))
         {
             return;
@@ -51,8 +52,19 @@ public sealed class ValueMemory(MemoryShare share)
         }
     }
 
-    /// <summary>Announces that the statement continues to compute small values, which leave garbage.</summary>
-    public void ExpectMore() => share.Expect(0);
+    /// <summary>Throws 53200 if a statement is running and the heap is nearly exhausted.</summary>
+    /// <param name="bytes">The size of the next value; 0 when it is not known.</param>
+    public void RequireHeap(long bytes)
+    {
+        if (isRunning)
+        {
+            share.RequireHeap(bytes);
+        }
+        else
+        {
+            share.Expect(bytes);
+        }
+    }
 
     /// <summary>Releases the reservation between two statements of a script.</summary>
     public void Release()

@@ -26,6 +26,7 @@ internal sealed class ProcessMemory
             Holds = "open transactions and statements",
             Hint = "commit in smaller transactions, or give the instance more memory: instance.memory_limit, or its container's limit",
             OnTaken = Watch,
+            HeapHasRoom = new HeapCeiling(budget).HasRoom,
         };
         Clients = new MemoryShare("all clients", budget.Clients, Work);
     }
@@ -62,9 +63,10 @@ internal sealed class ProcessMemory
             lowest = Math.Min(lowest, resident);
 
             // Garbage may take half of the room that the last collection left. A process beyond its limit has none, and must still work.
+            // The expected bytes count too: a large buffer that survived the last collection may have died since.
             long leastGarbage = lowest < limit / 16 * 15 ? limit / 64 : limit / 8;
             if (resident + bytes >= Math.Max(limit / 5 * 4, (lowest / 2) + (limit / 2))
-                && GC.GetTotalAllocatedBytes() - allocatedAtCollection > leastGarbage)
+                && GC.GetTotalAllocatedBytes() + bytes - allocatedAtCollection > leastGarbage)
             {
                 MemoryReturn.CollectAll();
                 (allocatedAtCollection, lowest) = (GC.GetTotalAllocatedBytes(), Environment.WorkingSet);

@@ -30,11 +30,16 @@ public sealed class Binder
         BindOptions? options)
     {
         this.catalog = catalog;
-        shared = new StatementBinding(functions, evaluation, new StatementParameters(parameterTypes, catalog), options ?? BindOptions.None);
+        shared = new StatementBinding(functions, evaluation, new StatementParameters(parameterTypes, catalog), options ?? BindOptions.None)
+        {
+            Size = new BoundSize(),
+        };
     }
 
     /// <summary>What the bound text uses. After an error, what was found before the error.</summary>
     internal StatementUses Uses => shared.Uses;
+
+    internal BoundSize Size => shared.Size;
 
     /// <summary>Returns a table as a FROM item, with all its columns at their ordinals, including hidden ones.</summary>
     public static BoundTableSource TableSource(TableDef table, string? alias = null, TableIndex? indexedBy = null)

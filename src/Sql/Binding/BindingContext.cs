@@ -94,7 +94,8 @@ internal sealed class BindingContext(StatementBinding statement, CatalogSnapshot
     {
         CatalogSnapshot names = Options.CatalogOfBodies ?? Catalog;
         var options = new BindOptions { Variables = variables, MayInline = Options.MayInline, InlinedDepth = Options.InlinedDepth + 1 };
-        return new BindingContext(new StatementBinding(Functions, Evaluation, new StatementParameters(null, names), options), names);
+        var body = new StatementBinding(Functions, Evaluation, new StatementParameters(null, names), options) { Size = Statement.Size };
+        return new BindingContext(body, names);
     }
 
     /// <summary>

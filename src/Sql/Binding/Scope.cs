@@ -80,6 +80,7 @@ internal sealed class Scope(BindingContext context, Scope? parent = null)
     /// <summary>The same without its bare columns. Relations of different schemas may have one name.</summary>
     public void AddRange(BoundRange range, int position)
     {
+        Context.Statement.Size.AddRange(range);
         foreach (BoundRange other in Ranges)
         {
             if (other.Alias == range.Alias && range.Alias.Length > 0 && (other.SchemaOid == range.SchemaOid || other.SchemaOid == 0 || range.SchemaOid == 0))

@@ -28,6 +28,8 @@ internal sealed class StatementBinding(
 
     public StatementUses Uses { get; } = new();
 
+    public required BoundSize Size { get; init; }
+
     /// <summary>The number of views that were expanded inside other views.</summary>
     public int ExpandedViews { get; set; }
 
@@ -50,6 +52,7 @@ internal sealed class StatementBinding(
     public void Enter(int position)
     {
         RunningStatement.ThrowIfCancelled(++entered);
+        Size.AddNode();
         if (++depth > MaxDepth || !RuntimeHelpers.TryEnsureSufficientExecutionStack())
         {
             throw new DbException(SqlStates.StatementTooComplex, "stack depth limit exceeded", position: position);

@@ -97,8 +97,7 @@ internal sealed class CachedPlan
         _ => "SELECT ",
     };
 
-    /// <summary>The bytes that were allocated to make it. It retains at most these.</summary>
-    public required long PlanningBytes { get; init; }
+    public required PlanMemory Memory { get; init; }
 
     public IReadOnlyList<SqlType> ParameterTypes => Bound.ParameterTypes;
 

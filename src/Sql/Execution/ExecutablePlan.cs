@@ -86,7 +86,8 @@ public sealed class ExecutablePlan
 
 /// <summary>What compiling made of a plan: how to start writes, or a query; and the sizes of an execution's arrays.</summary>
 internal sealed record PlanProgram(
-    Func<ExecutionContext, WriteRun>? Write, CompiledNode? Query, int Cells, int Locals, int States, bool CountsWrites, bool ReadsComputed);
+    Func<ExecutionContext, WriteRun>? Write, CompiledNode? Query, int Cells, int Locals, int States, bool CountsWrites, bool ReadsComputed,
+    long Bytes);
 
 /// <summary>
 /// COPY's way of inserting: the plan of <c>INSERT INTO t (...) VALUES ($1, $2, ...)</c> run for row after row with little work between.

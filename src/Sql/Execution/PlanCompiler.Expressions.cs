@@ -21,6 +21,7 @@ internal sealed partial class PlanCompiler
     private Evaluator Expression(BoundExpression expression)
     {
         StackGuard.Check();
+        size.AddEvaluator();
         depth++;
         Evaluator result = Make(expression);
         depth--;
@@ -57,7 +58,7 @@ internal sealed partial class PlanCompiler
         BoundInList list => InList(list),
         BoundQuantified quantified => Quantified(quantified),
         BoundArray array => new ArrayEvaluator(Expressions(array.Elements), array.IsNested, array.Type),
-        BoundSubscript subscript => Subscript(subscript),
+        BoundSubscript subscript => size.Watch(Subscript(subscript), subscript.Type),
         BoundRow record => new RowEvaluator(Expressions(record.Fields), new RecordShape([.. record.Fields.Select(field => field.Type)], record.Names), record.Missing is null ? null : Expression(record.Missing)),
         BoundField field => new FieldEvaluator(Expression(field.Record), field.Field),
         SubPlanExpression subPlan => SharedSubPlan(subPlan),
@@ -93,7 +94,9 @@ internal sealed partial class PlanCompiler
         ResolvedFunction function = call.Function;
         scope.IsVolatile |= function.Volatility == Volatility.Volatile;
         Evaluator result = CallOf(function, arguments);
-        return function.Volatility == Volatility.Immutable && Array.TrueForAll(arguments, argument => argument.TryConstant(out _)) ? Fold(result) : result;
+        return function.Volatility == Volatility.Immutable && Array.TrueForAll(arguments, argument => argument.TryConstant(out _))
+            ? Fold(result)
+            : size.Watch(result, call.Type);
     }
 
     private Evaluator Cast(BoundCast cast)
@@ -110,20 +113,24 @@ internal sealed partial class PlanCompiler
             return new ArrayCastEvaluator(result, operand, NextState());
         }
 
-        return cast.Cast.Volatility == Volatility.Immutable && operand.TryConstant(out _) ? Fold(result) : result;
+        return cast.Cast.Volatility == Volatility.Immutable && operand.TryConstant(out _) ? Fold(result) : size.Watch(result, cast.Type);
     }
 
     /// <summary>Computes an expression of constants now; one that fails is left to fail when it is reached.</summary>
     private Evaluator Fold(Evaluator expression)
     {
+        Datum value;
         try
         {
-            return new ConstantEvaluator(expression.Evaluate([], folding));
+            value = expression.Evaluate([], folding);
         }
         catch (DbException)
         {
             return expression;
         }
+
+        size.AddConstant(value);
+        return new ConstantEvaluator(value);
     }
 
     private static Evaluator CallOf(ResolvedFunction function, Evaluator[] arguments)

@@ -20,6 +20,7 @@ internal sealed partial class PlanCompiler
     private readonly Dictionary<BoundLocal, int> locals = [];
     private readonly ExecutionContext folding = new(null!, FoldingContext, new StatementMemory(0));
     private readonly Dictionary<int, CommonTableShape> commonTables = [];
+    private readonly CompiledSize size = new();
     private Scope scope = new();
     private int planDepth;
     private int cells;
@@ -35,7 +36,9 @@ internal sealed partial class PlanCompiler
             (write, query) = (WithInnerWrites(write, query), null);
         }
 
-        return new PlanProgram(write, query, compiler.cells, compiler.locals.Count, compiler.states, WithCountOf(root), compiler.readsComputed);
+        return new PlanProgram(
+            write, query, compiler.cells, compiler.locals.Count, compiler.states, WithCountOf(root), compiler.readsComputed,
+            compiler.size.Bytes);
     }
 
     private static bool WithCountOf(PlanNode root) => root is WriteNode or WithNode { Body: WriteNode };
@@ -52,6 +55,7 @@ internal sealed partial class PlanCompiler
         StackGuard.Check();
         Scope outer = scope;
         scope = new Scope();
+        size.AddOperator();
         planDepth++;
         Func<ExecutionContext, RowSource> plain = OpenInBatchesOrRows(node);
         Func<ExecutionContext, RowSource> open = planDepth-- % GuardEvery == 0 ? context => StackGuardSource.Open(plain, context) : plain;

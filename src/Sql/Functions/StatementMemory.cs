@@ -12,6 +12,8 @@ public sealed class StatementMemory
     /// <summary>Statements that hold less are not worth a look at what others have.</summary>
     private const long Portion = 64 << 10;
 
+    private const long RowBytes = 32, FieldBytes = 24;
+
     private readonly MemoryShare share;
     private long taken;
 
@@ -83,10 +85,30 @@ public sealed class StatementMemory
     /// <summary>Counts memory that was given back.</summary>
     public void Release(long bytes) => Used -= bytes;
 
+    /// <summary>Stops counting rows that outlive the statement, so that their new owner can take the bytes from the same share.</summary>
+    internal void HandOver(long bytes)
+    {
+        Peak = Used = Math.Max(0, Used - bytes);
+        Settle();
+    }
+
+    /// <summary>Throws 53200 if a newly computed value is large and the heap is nearly exhausted (<see cref="ValueMemory"/>).</summary>
+    internal static void CheckHeapAfter(in Datum value)
+    {
+        // Measuring a nested value would cost more than the check.
+        if (value.Kind is DatumKind.Array or DatumKind.Record or DatumKind.Custom || ReferencedBytes([value]) > Portion / 16)
+        {
+            RunningStatement.YieldIfLong();
+        }
+    }
+
+    /// <summary>The bytes of the objects that these values refer to.</summary>
+    internal static long ReferencedBytes(ReadOnlySpan<Datum> values) => SizeOf(values) - RowBytes - (values.Length * FieldBytes);
+
     /// <summary>Estimate of the bytes that a kept row takes.</summary>
     internal static long SizeOf(ReadOnlySpan<Datum> row)
     {
-        long size = 32 + (row.Length * 24L);
+        long size = RowBytes + (row.Length * FieldBytes);
         foreach (ref readonly Datum value in row)
         {
             size += value.Kind switch

@@ -7,7 +7,8 @@ using Picodata.Sql.Parsing;
 namespace Picodata.Sql.Routines;
 
 /// <summary>Runs the functions, procedures and DO blocks of one session, and keeps their plans. Used by one thread at a time.</summary>
-internal sealed partial class RoutineCalls(IRoutineSession session, StatementMemory memory) : IRoutineCalls, ITriggerCalls
+internal sealed partial class RoutineCalls(IRoutineSession session, StatementMemory memory, RoutinePlans plans)
+    : IRoutineCalls, ITriggerCalls
 {
     /// <summary>Calls inside of each other. The stack that is left may end them sooner.</summary>
     private const int MostDepth = 1000;
@@ -20,6 +21,8 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
     private int depth, statements;
 
     public IRoutineSession Session => session;
+
+    public RoutinePlans Plans => plans;
 
     /// <summary>Counts the rows and notices that running calls hold outside of their statements.</summary>
     public StatementMemory Memory => memory;
@@ -59,7 +62,15 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
     public void RunBlock(string body)
     {
         var block = new StoredFunction { Name = StoredFunction.BlockName, Body = body, Language = StoredFunction.Plpgsql, ResultOid = SqlType.Void.Oid };
-        Run(new RoutineFrame(this, new CalledFunction(block, [], new VariableType(SqlType.Void)), new KeptBody(block.Parsed)), asksRight: false);
+        var once = new KeptBody(block.Parsed);
+        try
+        {
+            Run(new RoutineFrame(this, new CalledFunction(block, [], new VariableType(SqlType.Void)), once), asksRight: false);
+        }
+        finally
+        {
+            plans.Forget(once);
+        }
     }
 
     /// <summary>The statement that converts its first parameter.</summary>
@@ -75,12 +86,13 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
         return planned;
     }
 
-    private static void Keep<TKey, TValue>(Dictionary<TKey, TValue> some, TKey key, TValue value)
+    private void Keep<TKey, TValue>(Dictionary<TKey, TValue> some, TKey key, TValue value)
         where TKey : notnull
     {
         if (some.Count >= MostKept)
         {
             some.Clear();
+            plans.Clear();
         }
 
         some[key] = value;
@@ -133,6 +145,7 @@ internal sealed partial class RoutineCalls(IRoutineSession session, StatementMem
         {
             depth--;
             memory.Release(memory.Used - held);
+            plans.Trim();
         }
     }
 }

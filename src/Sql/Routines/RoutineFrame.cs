@@ -60,7 +60,9 @@ internal sealed class RoutineFrame(RoutineCalls calls, CalledFunction called, Ke
             Source = sql.Text,
             IsKeptText = kept.Body.IsKeptText,
         };
-        return kept.Plans[sql.Number] = new PlannedStatement(statement, variables.ParameterTypes, null) { Variables = variables };
+        var made = new PlannedStatement(statement, variables.ParameterTypes, null) { Variables = variables };
+        calls.Plans.Keep(kept, sql.Number, made);
+        return made;
     }
 
     /// <summary>The value of an expression. One that reads no table is computed here, without a statement.</summary>

@@ -57,6 +57,9 @@ internal sealed class BlockPlan
 
     public IReadOnlyList<BlockStep> Steps { get; }
 
+    /// <summary>The statements of the steps at all depths.</summary>
+    public List<PlannedStatement> Statements { get; } = [];
+
     public IReadOnlyList<SqlType> ParameterTypes { get; }
 
     /// <summary>Null for a block without RETURN QUERY.</summary>
@@ -100,6 +103,7 @@ internal sealed class BlockPlan
         {
             evaluation.ThrowIfCancelled();
             var planned = new PlannedStatement(StatementOf(source) with { OptionClause = whole.OptionClause }, types, null);
+            Statements.Add(planned);
             try
             {
                 steps.Add(Bind(source, planned, variables));

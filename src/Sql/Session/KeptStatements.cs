@@ -5,9 +5,6 @@ namespace Picodata.Sql;
 /// <summary>Prepared statements of a session by name; the memory that they take is the session's until they are closed.</summary>
 internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
 {
-    /// <summary>A text, its tree and its plan, for each character; and what the shortest takes.</summary>
-    private const int BytesOfCharacter = 16, LeastBytes = 1024;
-
     private readonly Dictionary<string, PreparedStatement> byName = new(StringComparer.Ordinal);
 
     /// <summary>Gets the names that come and go; null when nobody wants to know.</summary>
@@ -25,7 +22,7 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
     public void Put(PreparedStatement statement)
     {
         Remove(statement.Name);
-        memory.Take(SizeOf(statement));
+        statement.Keep(memory);
         byName.Add(statement.Name, statement);
         Changed?.Add(statement.Name);
         counts.Count(SqlEvent.StatementOpened);
@@ -38,7 +35,7 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
             return false;
         }
 
-        memory.GiveBack(SizeOf(statement));
+        statement.Release(memory);
         Changed?.Add(name);
         counts.Count(SqlEvent.StatementClosed);
         return true;
@@ -46,11 +43,13 @@ internal sealed class KeptStatements(MemoryShare memory, SqlStripe counts)
 
     public void Clear()
     {
-        memory.GiveBack(byName.Values.Sum(SizeOf));
+        foreach (PreparedStatement statement in byName.Values)
+        {
+            statement.Release(memory);
+        }
+
         counts.Count(SqlEvent.StatementClosed, byName.Count);
         Changed?.UnionWith(byName.Keys);
         byName.Clear();
     }
-
-    private static long SizeOf(PreparedStatement statement) => LeastBytes + ((long)BytesOfCharacter * statement.Text.Length);
 }

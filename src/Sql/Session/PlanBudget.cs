@@ -38,17 +38,26 @@ internal sealed class PlanBudget(MemoryShare clients)
         lock (caches)
         {
             caches.TryAdd(cache, null);
-            spent += bytes;
-            if (spent > limit)
+            if (spent + bytes > limit)
             {
-                spent = bytes;
-                foreach ((IBudgetedCache full, _) in caches)
-                {
-                    full.Clear();
-                }
+                Clear();
             }
+
+            spent += bytes;
         }
 
         return true;
+    }
+
+    public void Clear()
+    {
+        lock (caches)
+        {
+            spent = 0;
+            foreach ((IBudgetedCache cache, _) in caches)
+            {
+                cache.Clear();
+            }
+        }
     }
 }

@@ -39,7 +39,7 @@ internal sealed class PlanCache : IBudgetedCache
 
     public void Add(string key, CachedPlan plan)
     {
-        if (!budget.TryAdmit(this, key, plan.PlanningBytes))
+        if (!budget.TryAdmit(this, key, plan.Memory.PlanningBytes))
         {
             return;
         }
@@ -93,7 +93,14 @@ internal sealed class PlanCaches(PlanBudget budget, SqlStripe counts)
         return caches.GetOrAdd(settings, static (_, of) => new PlanCache(of.budget, of.counts), (budget, counts));
     }
 
-    public void Clear()
+    /// <summary>Empties every cache of the budget, including those of single sessions and of fragments.</summary>
+    public void ClearForNewCatalog()
+    {
+        budget.Clear();
+        caches.Clear();
+    }
+
+    private void Clear()
     {
         foreach (PlanCache cache in caches.Values)
         {

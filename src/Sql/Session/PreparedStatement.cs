@@ -7,6 +7,11 @@ namespace Picodata.Sql;
 /// <summary>A prepared statement, by Parse or by PREPARE.</summary>
 internal sealed class PreparedStatement(string name, string text, PlannedStatement planned) : IPreparedStatement
 {
+    /// <summary>The bytes of a text and its syntax tree for each character, and of the shortest statement.</summary>
+    private const int BytesOfCharacter = 16, LeastBytes = 1024;
+
+    private int keepers;
+
     public string Name { get; } = name;
 
     /// <summary>Its SQL text.</summary>
@@ -19,7 +24,15 @@ internal sealed class PreparedStatement(string name, string text, PlannedStateme
     public IReadOnlyList<ResultColumn>? Columns { get; set; }
 
     /// <summary>Null unless it is a DO block, or EXPLAIN of one.</summary>
-    public BlockPlan? Block { get; set; }
+    public BlockPlan? Block
+    {
+        get;
+        set
+        {
+            Planned.SetParts(value?.Statements ?? []);
+            field = value;
+        }
+    }
 
     public StatementRoute? Route { get; set; }
 
@@ -41,53 +54,38 @@ internal sealed class PreparedStatement(string name, string text, PlannedStateme
 
     /// <summary>How often it was bound or executed.</summary>
     public long Runs { get; set; }
-}
 
-internal enum PortalState { New, Running, Done }
+    /// <summary>A cursor's text is its whole script, of which it keeps only one statement's tree.</summary>
+    public bool IsOfCursor { get; init; }
 
-/// <summary>A bound statement that gives its rows in steps; also a cursor of DECLARE.</summary>
-internal sealed class Portal(string name, PreparedStatement statement, Datum[] parameters, IReadOnlyList<short> formats) : IPortal
-{
-    public string Name { get; } = name;
+    private long Bytes => LeastBytes + ((long)(IsOfCursor ? sizeof(char) : BytesOfCharacter) * Text.Length);
 
-    public PreparedStatement Statement { get; } = statement;
+    /// <summary>Counts the statement and its plans until <see cref="Release"/>, or throws 53200. Calls may nest.</summary>
+    public void Keep(MemoryShare memory)
+    {
+        if (keepers == 0)
+        {
+            memory.Take(Bytes);
+            try
+            {
+                Planned.Keep(memory);
+            }
+            catch (DbException)
+            {
+                memory.GiveBack(Bytes);
+                throw;
+            }
+        }
 
-    public Datum[] Parameters { get; } = parameters;
+        keepers++;
+    }
 
-    public IReadOnlyList<ResultColumn>? Columns { get; set; } = statement.Columns;
-
-    public IReadOnlyList<short> ResultFormats { get; } = formats;
-
-    /// <summary>The <see cref="SessionTransaction.Stamp"/> under which it was opened.</summary>
-    public required long Stamp { get; init; }
-
-    public PortalState State { get; set; }
-
-    /// <summary>Its statement while that is open and may return more rows; else null.</summary>
-    public OpenStatement? Open { get; set; }
-
-    /// <summary>Rows that were taken into memory.</summary>
-    public List<Datum[]>? Kept { get; set; }
-
-    /// <summary>Next row of <see cref="Kept"/>. For cursors: number of the row that the cursor stands on, 0 before the first.</summary>
-    public int At { get; set; }
-
-    /// <summary>Completion tag without the number of rows; ends with a blank when the number is to be added.</summary>
-    public string Tag { get; set; } = "";
-
-    public long Affected { get; set; }
-
-    // ---- cursors
-
-    public bool IsCursor { get; init; }
-
-    public CursorKeys? Keys { get; init; }
-
-    public bool IsHold { get; init; }
-
-    public bool IsBinary { get; init; }
-
-    public bool? IsScroll { get; init; }
-
-    public long CreatedAt { get; init; }
+    public void Release(MemoryShare memory)
+    {
+        if (--keepers == 0)
+        {
+            Planned.Release();
+            memory.GiveBack(Bytes);
+        }
+    }
 }

@@ -20,7 +20,7 @@ internal sealed class SessionParts
         Commands = new Lazy<SessionCommands>(NewCommands, LazyThreadSafetyMode.None);
         var threads = new StatementThreads(core.Engine, core.Transaction, core.Evaluation, core.Frame, core.Work.Thread);
         Limits = new StatementLimits(core.Settings, core.Transaction, core.Login.Options.IsAdminSocket);
-        Portals = new Portals(core.Transaction, core.Frame, core.Counts);
+        Portals = new Portals(core.Transaction, core.Frame, core.Counts, core.Share);
         Rights = new StatementRights(core.Engine, core.Login, core.Transaction, core.Settings, core.Identity, core.Work);
         Spread = new SpreadStatements(core.Engine, core.Transaction, core.Evaluation, core.Work, core.Frame, threads, Limits);
         Plans = new SessionPlans(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Work, core.Counts, Rights, Spread);
@@ -110,7 +110,7 @@ internal sealed class SessionParts
         (core.Evaluation.Session, core.Evaluation.Settings) = (facts, SettingCommands);
         var host = new RoutineHost(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.OwnerRights, core.Share,
             core.Notices, core.Frame, Rights, Spread, Plans, Runner, Portals, Undo, Control, Commands, core.Direct);
-        core.Evaluation.SetFeature(new RoutineCalls(host, new StatementMemory(0, core.Share)));
+        core.Evaluation.SetFeature(new RoutineCalls(host, new StatementMemory(0, core.Share), new RoutinePlans(core.Share)));
         var system = new SystemAccess(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Identity, core.Share,
             Rights, Portals, core.Statements, SettingCommands, Commands);
         core.Evaluation.SetFeature<ISystemAccess>(system);

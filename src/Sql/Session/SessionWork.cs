@@ -218,10 +218,11 @@ internal sealed class SessionWork(
         }
     }
 
-    /// <summary>Releases the memory of the session's statements and settings.</summary>
+    /// <summary>Releases the memory of the session's statements, functions and settings.</summary>
     public void Dispose()
     {
         memory.End();
+        evaluation.Feature<Routines.RoutineCalls>().Plans.Clear();
         settings.End();
         source.Dispose();
     }

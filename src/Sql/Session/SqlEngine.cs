@@ -23,7 +23,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         Time = time;
         Random = random;
         Log = log;
-        Cancels = new PendingCancels(time);
+        Cancels = new PendingCancels(time, GC.GetTotalPauseDuration);
         byte[] secret = new byte[32];
         random.NextBytes(secret);
         authenticator = new Authenticator(this, options.LoginSecret ?? secret);
@@ -238,7 +238,6 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         }
 
         Named.Close();
-        Plans.Clear();
-        Fragments.ForgetFragments();
+        Plans.ClearForNewCatalog();
     }
 }

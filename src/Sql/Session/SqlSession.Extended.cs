@@ -230,7 +230,7 @@ public sealed partial class SqlSession
                         .ConfigureAwait(false)
                     : await RunUtilityAsync(planned.Statement, portal.Statement.Text, portal.Parameters).ConfigureAwait(false);
             portal.Tag = result.Tag;
-            portal.Kept = result.Columns is null ? null : result.Rows;
+            portals.KeepRows(portal, result.Columns is null ? null : result.Rows);
             return;
         }
 

@@ -128,6 +128,7 @@ public sealed class GreedyClientsTests : IDisposable
             if (running.Exception?.GetBaseException() is { } failure and not PostgresException { SqlState: not "XX000" })
             {
                 wrong.Add($"{failure.Message}: {shown}");
+                Console.WriteLine(wrong[^1]);
             }
 
             if (session.State == ConnectionState.Open)

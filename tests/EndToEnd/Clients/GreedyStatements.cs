@@ -1,6 +1,8 @@
 namespace Picodata.EndToEnd;
 
-/// <summary>Random statements that take much stack, memory or time: nested values, PL/pgSQL, triggers, settings and large writes.</summary>
+/// <summary>
+/// Random statements that take much stack, memory or time: nested values, PL/pgSQL, triggers, settings, large writes, plans and cursors.
+/// </summary>
 internal static class GreedyStatements
 {
     /// <summary>What the statements use. It runs once for each client, in a schema of its own.</summary>
@@ -21,6 +23,10 @@ internal static class GreedyStatements
     private static readonly string[] Uses =
         ["r = r", "r::text", "to_json(r)", "to_jsonb(r)", "count(distinct x) from (values (r), (r)) v(x)"];
 
+    private static readonly string[] Keepings = ["prepare %I as", "declare %I cursor for"];
+
+    private static readonly string[] Copies = ["upper(x)", "x || 'y'", "substr(x, 2)", "repeat('y', 400000)"];
+
     private static readonly (string Open, string Close)[] Nestings =
     [
         ("select (", ")"), ("select * from (", ") s"), ("select 1 where exists (", ")"), ("with w as (", ") select * from w"),
@@ -36,7 +42,7 @@ internal static class GreedyStatements
             string.Concat([.. Enumerable.Repeat(open, depth), middle, .. Enumerable.Repeat(close, depth)]);
 
         (string open, string close) = Any(Nestings);
-        return random.Next(13) switch
+        return random.Next(16) switch
         {
             0 or 1 => $"do $$ declare r record; begin r := row(1); for i in 1..{UpTo(100_000)} loop r := {Any(Wrappings)}; end loop; "
                 + $"perform {Any(Uses)}; end $$",
@@ -50,6 +56,11 @@ internal static class GreedyStatements
             9 => $"select '{Nest(UpTo(100_000), "[", "1", "]")}'::jsonb @? '{Nest(UpTo(100_000), "(", "$.**", ")")}'",
             10 => $"select 'a' ~ '{Nest(UpTo(100_000), "(", "a*", ")*")}', '{Nest(UpTo(100_000), "!(", "a", ")")}'::tsquery",
             11 => $"do $$ {Nest(UpTo(20_000), "begin ", "loop perform 1; end loop;", " exception when others then null; end;")} $$",
+            12 => $"do $$ begin for i in 1..{UpTo(10_000)} loop execute format($k${Any(Keepings)} select repeat('x', {UpTo(10_000_000)})"
+                + $"$k$, 'k{random.Next()}_' || i); end loop; end $$",
+            13 => $"select num_nulls(array[{Nest(UpTo(1000), $"{Any(Copies)}, ", "x", "")}]) "
+                + $"from (select repeat('x', {UpTo(10_000_000)}) || random() as x offset 0) s",
+            14 => $"do $$ begin {Nest(UpTo(1000), $"perform repeat('x', {UpTo(10_000_000)}); ", "", "")} end $$",
             _ => $"do $$ declare a text[] := '{{}}'; begin loop a := a || repeat('x', {UpTo(1_000_000)}); end loop; end $$",
         };
     }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Picodata.Core;
 using Picodata.Sql.Functions;
 
@@ -10,7 +9,10 @@ namespace Picodata.Sql;
 /// </summary>
 internal static class CharPadding
 {
-    private static readonly ConcurrentDictionary<(SqlType Type, int Length), Cast> Paddings = new();
+    private const int SweepEvery = 1024;
+
+    /// <summary>Equal expressions must share the cast object. The references are weak, because users choose the lengths.</summary>
+    private static readonly Dictionary<(SqlType Type, int Length), WeakReference<Cast>> Paddings = [];
 
     public static BoundComparison MakeComparison(BindingContext context, ComparisonOperator op, BoundExpression left, BoundExpression right)
     {
@@ -79,8 +81,26 @@ internal static class CharPadding
             return e;
         }
 
-        Cast cast = Paddings.GetOrAdd(
-            (e.Type, length ?? 0), key => new Cast(key.Type, key.Type, CastContext.Implicit, (value, _) => Pad(value, key.Length)));
-        return ConstantFolding.FoldCast(context, new BoundCast(e, e.Type, cast));
+        return ConstantFolding.FoldCast(context, new BoundCast(e, e.Type, PaddingTo(e.Type, length ?? 0)));
+    }
+
+    private static Cast PaddingTo(SqlType type, int length)
+    {
+        lock (Paddings)
+        {
+            if (Paddings.GetValueOrDefault((type, length)) is { } known && known.TryGetTarget(out Cast? cast))
+            {
+                return cast;
+            }
+
+            if (Paddings.Count % SweepEvery == 0)
+            {
+                Paddings.Where(entry => !entry.Value.TryGetTarget(out _)).ToList().ForEach(entry => Paddings.Remove(entry.Key));
+            }
+
+            cast = new Cast(type, type, CastContext.Implicit, (value, _) => Pad(value, length));
+            Paddings[(type, length)] = new WeakReference<Cast>(cast);
+            return cast;
+        }
     }
 }

@@ -21,16 +21,20 @@ internal static class ConstantFolding
             return new BoundConstant(Datum.Null, cast.Type);
         }
 
+        Datum value;
         try
         {
-            Datum value = cast.Cast.Convert(constant.Value, context.Evaluation);
-            return new BoundConstant(CastTable.ApplyModifier(cast.Type, cast.TypeModifier, value, cast.IsExplicit), cast.Type);
+            value = cast.Cast.Convert(constant.Value, context.Evaluation);
+            value = CastTable.ApplyModifier(cast.Type, cast.TypeModifier, value, cast.IsExplicit);
         }
         catch (DbException)
         {
             // The cast may be in a branch that is never taken, so its error is raised at run time.
             return cast;
         }
+
+        context.Statement.Size.AddConstant(value, constant.Value);
+        return new BoundConstant(value, cast.Type);
     }
 
     /// <summary>Computes an immutable function of constants. If it fails, the call stays, and the error is raised at run time.</summary>
@@ -52,14 +56,18 @@ internal static class ConstantFolding
             values[i] = constant.Value;
         }
 
+        Datum result;
         try
         {
-            return new BoundConstant(call.Function.Invoke(values, context.Evaluation), call.Type);
+            result = call.Function.Invoke(values, context.Evaluation);
         }
         catch (DbException)
         {
             return call;
         }
+
+        context.Statement.Size.AddConstant(result, values);
+        return new BoundConstant(result, call.Type);
     }
 
     /// <summary>

@@ -119,6 +119,7 @@ internal static class ExpressionBinder
     private static BoundConstant BindNotedLiteral(BindingContext context, LiteralExpr x)
     {
         BoundConstant literal = BindLiteral(x);
+        context.Statement.Size.AddConstant(literal.Value);
         context.TypeUses?.Met(literal, x.Position);
         return literal;
     }

@@ -47,10 +47,8 @@ internal sealed class FragmentRunner(
         }
     }
 
-    public void ForgetFragments() =>
+    public void Clear() =>
         options.Counters.For(0).Count(SqlEvent.FragmentEvicted, fragments.Keys.Count(key => fragments.TryRemove(key, out _)));
-
-    void IBudgetedCache.Clear() => ForgetFragments();
 
     /// <summary>The plan of a fragment for this instance's rows.</summary>
     public PlanNode PlanFragment(
@@ -124,7 +122,7 @@ internal sealed class FragmentRunner(
 
         if (fragments.Count >= MostFragments)
         {
-            ForgetFragments();
+            Clear();
         }
 
         counts.Count(SqlEvent.FragmentAdded);

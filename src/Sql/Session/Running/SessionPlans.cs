@@ -237,10 +237,11 @@ internal sealed class SessionPlans(
                 .Rewrite(whole, bound);
         bool callsRoutines = binder.Uses.Called.Count > 0
             || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
+        ExecutablePlan compiled = ExecutablePlan.Compile(root, engine.Options.BatchCost);
         return new CachedPlan
         {
             Bound = bound,
-            Plan = ExecutablePlan.Compile(root, engine.Options.BatchCost),
+            Plan = compiled,
             Catalog = catalog,
             Statement = statement,
             Literals = LiteralSettings.Of(settings.Types),
@@ -261,7 +262,7 @@ internal sealed class SessionPlans(
             WantsConstants = planner.WantsConstants,
             Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>()
                 .Select(table => (table.SpaceId, RowsOf(table.SpaceId)))],
-            PlanningBytes = GC.GetAllocatedBytesForCurrentThread() - allocated,
+            Memory = new PlanMemory(binder.Size.Bytes + compiled.Program.Bytes, GC.GetAllocatedBytesForCurrentThread() - allocated),
         };
     }
 }

@@ -52,7 +52,7 @@ internal sealed class StatementFrame(SessionTransaction transaction, StatementMe
             rest.Add(row);
         }
 
-        (portal.Kept, portal.At) = (rest, 0);
+        portal.KeepRows(rest, Memory);
         Close(portal);
     }
 

@@ -152,18 +152,29 @@ internal sealed class StatementRunner(
         using OpenStatement open = await StartAsync(planned, parameters);
         RowSource? rows = open.Rows;
         var kept = new List<Datum[]>();
-        long count = 0;
-        for (; (count < mostRows || mostRows == 0) && rows?.MoveNext() == true; count++)
+        (StatementMemory memory, long count, long abandoned) = (frame.Memory, 0, 0);
+        try
         {
-            if (mostRows > 0)
+            for (; (count < mostRows || mostRows == 0) && rows?.MoveNext() == true; count++)
             {
-                Datum[] row = rows.Current.ToArray();
-                frame.Memory.Charge(StatementMemory.SizeOf(row));
-                kept.Add(row);
+                if (mostRows > 0)
+                {
+                    Datum[] row = rows.Current.ToArray();
+                    long bytes = StatementMemory.SizeOf(row);
+                    abandoned += bytes;
+                    memory.Charge(bytes);
+                    kept.Add(row);
+                }
             }
+
+            open.Complete();
+            abandoned = 0;
+        }
+        finally
+        {
+            memory.Release(abandoned);
         }
 
-        open.Complete();
         return new UtilityResult(Tag(open.Plan.Tag, open.Plan.Plan.IsWrite ? open.AffectedRows : count), open.Plan.Columns, kept);
     }
 

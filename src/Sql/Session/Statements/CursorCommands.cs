@@ -46,8 +46,8 @@ internal sealed class CursorCommands(
 
         UtilityResult result = await runner.CollectAsync(planned, parameters).ConfigureAwait(false);
         var keys = new CursorKeys(((BoundQuery)planned.Plan!.Bound).CursorTables, result.Rows);
-        var prepared = new PreparedStatement("", sql, planned) { Columns = [.. result.Columns!.SkipLast(keys.Width)] };
-        portals.Add(new Portal(declare.Name, prepared, [], declare.IsBinary ? [1] : [])
+        var prepared = new PreparedStatement("", sql, planned) { Columns = [.. result.Columns!.SkipLast(keys.Width)], IsOfCursor = true };
+        var cursor = new Portal(declare.Name, prepared, [], declare.IsBinary ? [1] : [])
         {
             Stamp = transaction.Stamp,
             IsCursor = true,
@@ -56,9 +56,9 @@ internal sealed class CursorCommands(
             IsBinary = declare.IsBinary,
             IsScroll = declare.IsScroll,
             CreatedAt = evaluation.StatementTimestamp,
-            Kept = result.Rows,
             State = PortalState.Running,
-        });
+        };
+        portals.Add(cursor, result.Rows);
         return "DECLARE CURSOR";
     }
 

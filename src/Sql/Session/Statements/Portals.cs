@@ -4,7 +4,7 @@ using Picodata.Sql.Types;
 namespace Picodata.Sql;
 
 /// <summary>The portals and cursors of a session, by name.</summary>
-internal sealed class Portals(SessionTransaction transaction, StatementFrame frame, SqlStripe counts)
+internal sealed class Portals(SessionTransaction transaction, StatementFrame frame, SqlStripe counts, MemoryShare memory)
 {
     private readonly Dictionary<string, Portal> byName = new(StringComparer.Ordinal);
 
@@ -25,10 +25,38 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
     public Portal FindCursor(string name) =>
         byName.GetValueOrDefault(name) ?? throw new DbException(SqlStates.InvalidCursorName, $"cursor \"{name}\" does not exist");
 
-    public void Add(Portal portal)
+    /// <summary>Throws 53200 if the portal does not fit in the session's memory. The one unnamed portal is not counted.</summary>
+    /// <param name="rows">A cursor's rows.</param>
+    public void Add(Portal portal, List<Datum[]>? rows = null)
     {
+        try
+        {
+            if (portal.Name.Length > 0)
+            {
+                portal.CountIn(memory);
+            }
+
+            KeepRows(portal, rows);
+        }
+        catch (DbException)
+        {
+            portal.Release();
+            throw;
+        }
+
+        // A function in a cursor's query can have opened another cursor of this name.
+        Close(portal.Name);
         byName[portal.Name] = portal;
         counts.Count(SqlEvent.PortalOpened);
+    }
+
+    /// <summary>Gives a portal the rows that the current statement has collected, if it has any.</summary>
+    public void KeepRows(Portal portal, List<Datum[]>? rows)
+    {
+        if (rows is not null)
+        {
+            portal.KeepRows(rows, frame.Memory);
+        }
     }
 
     /// <summary>Gives a portal the statement that has started for it. A statement without rows ends at once.</summary>
@@ -53,6 +81,7 @@ internal sealed class Portals(SessionTransaction transaction, StatementFrame fra
         if (byName.Remove(name, out Portal? portal))
         {
             counts.Count(SqlEvent.PortalClosed);
+            portal.Release();
             frame.Close(portal);
         }
     }

@@ -50,8 +50,10 @@ public sealed class LargeValueTests
         await using SqlBench bench = await OpenAsync();
         await using SqlClient client = LogIn(bench);
 
-        // The value takes the session's whole share, and the lock needs some of it.
-        await client.RunAsync("do $$ begin perform length(repeat('x', 4000000)); end $$; select pg_advisory_xact_lock(1)");
+        // The value takes seven eighths of the session's share, and the locks need more than the rest.
+        await client.RunAsync(
+            "do $$ begin perform length(repeat('x', 3600000)); end $$; "
+                + "select count(pg_advisory_xact_lock(g)) from generate_series(1, 10000) g");
         Assert.Equal(0, clients.Used);
     }
 

@@ -3,19 +3,22 @@ using Xunit;
 
 namespace Picodata.Unit.Sql.Session;
 
-/// <summary>A statement pauses only for another one that is slow to end after its cancel, and for at most a second.</summary>
+/// <summary>A statement pauses only for a cancelled one that garbage collections delay, and for at most a second.</summary>
 public sealed class PendingCancelsTests
 {
     [Theory]
-    [InlineData(10, false)]
-    [InlineData(100, true)]
-    [InlineData(1000, false)]
-    public void The_age_of_the_cancel_decides(int milliseconds, bool pauses)
+    [InlineData(10, 10, false)]
+    [InlineData(100, 50, true)]
+    [InlineData(900, 0, false)]
+    [InlineData(1000, 900, false)]
+    public void The_age_of_the_cancel_and_the_collections_since_decide(int milliseconds, int collecting, bool pauses)
     {
         var clock = new Clock();
-        var cancels = new PendingCancels(clock);
+        TimeSpan stopped = TimeSpan.FromMinutes(1);
+        var cancels = new PendingCancels(clock, () => stopped);
         cancels.Add("cancelled");
         clock.Now += milliseconds;
+        stopped += TimeSpan.FromMilliseconds(collecting);
 
         Assert.Equal(pauses, cancels.GiveWay("other"));
         Assert.False(cancels.GiveWay("cancelled"));

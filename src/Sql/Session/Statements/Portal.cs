@@ -1,0 +1,96 @@
+using Picodata.Core;
+using Picodata.Sql.Functions;
+using Picodata.Sql.Types;
+
+namespace Picodata.Sql;
+
+internal enum PortalState { New, Running, Done }
+
+/// <summary>A bound statement that gives its rows in steps; also a cursor of DECLARE.</summary>
+internal sealed class Portal(string name, PreparedStatement statement, Datum[] parameters, IReadOnlyList<short> formats) : IPortal
+{
+    private const int LeastBytes = 256;
+
+    private MemoryShare? share;
+    private long taken;
+
+    public string Name { get; } = name;
+
+    public PreparedStatement Statement { get; } = statement;
+
+    public Datum[] Parameters { get; } = parameters;
+
+    public IReadOnlyList<ResultColumn>? Columns { get; set; } = statement.Columns;
+
+    public IReadOnlyList<short> ResultFormats { get; } = formats;
+
+    /// <summary>The <see cref="SessionTransaction.Stamp"/> under which it was opened.</summary>
+    public required long Stamp { get; init; }
+
+    public PortalState State { get; set; }
+
+    /// <summary>Its statement while that is open and may return more rows; else null.</summary>
+    public OpenStatement? Open { get; set; }
+
+    /// <summary>Rows that were taken into memory.</summary>
+    public List<Datum[]>? Kept { get; private set; }
+
+    /// <summary>Next row of <see cref="Kept"/>. For cursors: number of the row that the cursor stands on, 0 before the first.</summary>
+    public int At { get; set; }
+
+    /// <summary>Completion tag without the number of rows; ends with a blank when the number is to be added.</summary>
+    public string Tag { get; set; } = "";
+
+    public long Affected { get; set; }
+
+    // ---- cursors
+
+    public bool IsCursor { get; init; }
+
+    public CursorKeys? Keys { get; init; }
+
+    public bool IsHold { get; init; }
+
+    public bool IsBinary { get; init; }
+
+    public bool? IsScroll { get; init; }
+
+    public long CreatedAt { get; init; }
+
+    /// <summary>Counts the portal, its statement and its rows until <see cref="Release"/>, which must follow a 53200 too.</summary>
+    public void CountIn(MemoryShare memory)
+    {
+        Statement.Keep(memory);
+        share = memory;
+        Take(LeastBytes + (sizeof(char) * Name.Length) + StatementMemory.SizeOf(Parameters));
+    }
+
+    /// <summary>Takes over the rows that a statement has collected, or throws 53200.</summary>
+    public void KeepRows(List<Datum[]> rows, StatementMemory collected)
+    {
+        if (share is not null)
+        {
+            long bytes = rows.Sum(row => StatementMemory.SizeOf(row));
+            collected.HandOver(bytes);
+            Take(bytes);
+        }
+
+        (Kept, At) = (rows, 0);
+    }
+
+    public void Release()
+    {
+        if (share is not null)
+        {
+            Statement.Release(share);
+            share.GiveBack(taken);
+            (share, taken) = (null, 0);
+        }
+    }
+
+    private void Take(long bytes)
+    {
+        share!.Take(bytes);
+        taken += bytes;
+    }
+}
