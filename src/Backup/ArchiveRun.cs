@@ -47,8 +47,8 @@ public interface IArchiveWriter : IDisposable
 /// Writes committed transactions into an archive, as logs of a directory of its own.
 ///
 /// W1 A run has one writer: its name is the cluster, the term, and a number that the term's only primary gives out. So an old primary that does not know yet that it is deposed harms nobody.
-/// W2 What <see cref="Append"/> has taken is synced when it returns, and so is the file's name, which it gets with its first rows. One append is one block in a log, so a crash can tear the last
-///    block only.
+/// W2 What <see cref="Append"/> has taken is synced when it returns, and so is the file's name, which it gets with its first rows.
+///    Each block is synced before the next one is written, so a crash can tear the last block only.
 /// W3 After a failure the run is over: the next one begins behind <see cref="Lsn"/>, whatever the failed write has left behind that.
 /// W4 A log holds rows of one term, and begins with a restore point when it holds one: headers alone tell which history a row is of, and where the named moments are.
 /// Used by one thread at a time.
@@ -143,12 +143,10 @@ public sealed class ArchiveRun : IArchiveWriter
                 FinishFile();
             if (file is null)
                 CreateFile(next.Time, next.Point);
-            block.BeginTransaction();
-            block.Rows.WriteRaw(rows.Span[start..next.End]);
-            block.EndTransaction();
+            Add(rows.Span[start..next.End], next);
             if (next.Mark is { } mark)
                 marks.Add(mark);
-            (added, addedTime, start) = (next.LastLsn, next.Time, next.End);
+            start = next.End;
         }
         Flush();
         if (position >= fileBytes || (file is SealedLogWriter && ++appends >= MostSealedAppends))
@@ -203,6 +201,44 @@ public sealed class ArchiveRun : IArchiveWriter
     {
         file?.Dispose();
         block.Dispose();
+    }
+
+    private void Add(ReadOnlySpan<byte> rows, in ArchivedTransaction transaction)
+    {
+        if (rows.Length >= BlockFormat.LargePayload)
+        {
+            WriteLarge(rows, transaction);
+            return;
+        }
+        block.BeginTransaction();
+        block.Rows.WriteRaw(rows);
+        block.EndTransaction();
+        (added, addedTime) = (transaction.LastLsn, transaction.Time);
+    }
+
+    /// <summary>Writes one block without a copy. A sealed log makes a frame of each piece; only the last has the new LSN.</summary>
+    private void WriteLarge(ReadOnlySpan<byte> rows, in ArchivedTransaction transaction)
+    {
+        const int Piece = 4 << 20;
+        Flush();
+        Span<byte> fixheader = stackalloc byte[BlockFormat.FixheaderSize];
+        BlockFormat.WriteFixheader(fixheader, isCompressed: false, (uint)rows.Length, Crc32C.Compute(rows));
+        WritePiece(fixheader);
+        for (; rows.Length > Piece; rows = rows[Piece..])
+            WritePiece(rows[..Piece]);
+        (added, addedTime) = (transaction.LastLsn, transaction.Time);
+        WriteNamed(rows);
+        Lsn = target.IsWhole ? Lsn : added;
+    }
+
+    private void WritePiece(ReadOnlySpan<byte> bytes)
+    {
+        file!.Write(position, bytes);
+        position += bytes.Length;
+
+        // Readers accept only one torn frame at the end of a log.
+        if (file is SealedLogWriter && !target.IsWhole)
+            file.Sync();
     }
 
     private void Flush()

@@ -23,10 +23,10 @@ internal sealed class LogExcerpt(ArchiveOrigin origin, Func<long, long, LogCatch
         var target = new RunFiles(create, (file, _) => made.Add(((BackupFile)file).Complete()), Working: "");
         using LogCatchUp log = open(after, upTo) ?? throw Gone("that part of the log has already been removed");
         using var run = new ArchiveRun(files, directory, origin, after, FileBytes, target);
-        for (var rows = new MsgPackWriter(); Read(log, rows); rows.Clear())
+        while (Read(log, out ReadOnlyMemory<byte> rows))
         {
             cancel.ThrowIfCancellationRequested();
-            run.Append(rows.WrittenMemory);
+            run.Append(rows);
         }
 
         if (run.Lsn != upTo)
@@ -38,11 +38,11 @@ internal sealed class LogExcerpt(ArchiveOrigin origin, Func<long, long, LogCatch
         return made;
     }
 
-    private bool Read(LogCatchUp log, MsgPackWriter rows)
+    private bool Read(LogCatchUp log, out ReadOnlyMemory<byte> rows)
     {
         try
         {
-            return log.TryRead(rows, PieceBytes);
+            return log.TryRead(PieceBytes, out rows);
         }
         catch (Exception gone) when (gone is CorruptionException or FileNotFoundException)
         {

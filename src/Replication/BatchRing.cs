@@ -101,6 +101,9 @@ internal sealed class BatchRing(long maxBytes)
 
         public ReadOnlyMemory<byte> Rows => rows;
 
+        /// <summary>False if <see cref="Rows"/> stays valid after <see cref="Return"/>.</summary>
+        public bool IsPooled => rented is not null;
+
         public void Hold() => Interlocked.Increment(ref holders);
 
         public void Return()

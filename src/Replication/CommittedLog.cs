@@ -17,6 +17,7 @@ public sealed class CommittedLog : IDisposable
     private readonly PrimaryReign primary;
     private readonly Database database;
     private readonly Signal wake = new();
+    private readonly MsgPackWriter copied = new();
     private LogCatchUp? older;
 
     internal CommittedLog(PrimaryReign primary, Database database)
@@ -50,25 +51,36 @@ public sealed class CommittedLog : IDisposable
     }
 
     /// <summary>
-    /// Puts the rows that are committed behind an LSN into an empty buffer, about so many bytes of them. Gives the last one's LSN; null when the log does not reach back so far.
+    /// Reads about so many bytes of the rows that are committed after an LSN. Returns the last one's LSN, or null when the log does not
+    /// reach back so far.
     /// </summary>
-    public long? Read(long afterLsn, MsgPackWriter rows, int bytes)
+    /// <param name="rows">Valid until the next call.</param>
+    public long? Read(long afterLsn, int bytes, out ReadOnlyMemory<byte> rows)
     {
+        rows = default;
+        copied.Clear();
         long commit = primary.CommitLsn, last = afterLsn;
         if (last >= commit)
             return last;
-        while (older is null && last < commit && rows.Length < bytes && primary.Ring.Take(last, orAround: true) is { } batch)
+        while (older is null && last < commit && copied.Length < bytes && primary.Ring.Take(last, orAround: true) is { } batch)
         {
             try
             {
-                last = Copy(batch.Rows.Span, last, commit, rows);
+                bool isLent = batch is { Length: >= BlockFormat.LargePayload, IsPooled: false };
+                if (isLent && last > afterLsn)
+                    break;
+                (rows, last) = Slice(batch.Rows, last, commit);
+                if (isLent)
+                    return last;
+                copied.WriteRaw(rows.Span);
             }
             finally
             {
                 batch.Return();
             }
         }
-        return last > afterLsn ? last : ReadFiles(afterLsn, commit, rows, bytes);
+        rows = copied.WrittenMemory;
+        return last > afterLsn ? last : ReadFiles(afterLsn, commit, bytes, out rows);
     }
 
     public void Dispose()
@@ -78,8 +90,9 @@ public sealed class CommittedLog : IDisposable
     }
 
     /// <summary>A long way is read with one reader: files are not begun anew for every piece.</summary>
-    private long? ReadFiles(long afterLsn, long commit, MsgPackWriter rows, int bytes)
+    private long? ReadFiles(long afterLsn, long commit, int bytes, out ReadOnlyMemory<byte> rows)
     {
+        rows = default;
         try
         {
             if (older?.LastLsn != afterLsn)
@@ -89,12 +102,11 @@ public sealed class CommittedLog : IDisposable
             }
             if (older is null)
                 return null;
-            if (older.TryRead(rows, bytes))
+            if (older.TryRead(bytes, out rows))
                 return older.LastLsn;
         }
         catch (Exception gone) when (gone is CorruptionException or FileNotFoundException)
         {
-            rows.Clear();
             return null;
         }
         finally
@@ -108,22 +120,22 @@ public sealed class CommittedLog : IDisposable
         return afterLsn;
     }
 
-    private static long Copy(ReadOnlySpan<byte> batch, long afterLsn, long upTo, MsgPackWriter target)
+    private static (ReadOnlyMemory<byte> Rows, long LastLsn) Slice(ReadOnlyMemory<byte> batch, long afterLsn, long upTo)
     {
-        long last = afterLsn;
-        var reader = new MsgPackReader(batch);
+        (long last, int start, int end) = (afterLsn, 0, 0);
+        var reader = new MsgPackReader(batch.Span);
         while (!reader.AtEnd)
         {
-            int start = reader.Position;
             if (!RowHeader.TryRead(ref reader, out RowHeader header, out string problem) || (header.Type != RequestType.Nop && !reader.TrySkip()))
                 throw new InvalidOperationException($"a row of this instance's log cannot be read: {problem}");
             if (header.Lsn > upTo)
                 break;
+            end = reader.Position;
             if (header.Lsn <= afterLsn)
-                continue;
-            target.WriteRaw(batch[start..reader.Position]);
-            last = header.Lsn;
+                start = end;
+            else
+                last = header.Lsn;
         }
-        return last;
+        return (batch[start..end], last);
     }
 }

@@ -74,7 +74,7 @@ internal sealed class FrameStream(Stream stream) : IDisposable
         Begin(kind);
         foreach (long number in numbers)
             WriteLong(number);
-        bool packs = pack && rows.Length >= ReplicationWire.PackFrom;
+        bool packs = pack && rows.Length is >= ReplicationWire.PackFrom and < BlockFormat.LargePayload;
         WriteInt(packs ? rows.Length : 0);
         WriteInt((int)Crc32C.Compute(rows.Span));
         if (!packs)

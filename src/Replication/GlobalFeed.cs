@@ -117,12 +117,8 @@ internal sealed class GlobalFeed(PrimaryReign primary, Database database, Func<l
             using LogCatchUp? log = database.OpenCatchUp(cursor, commit);
             if (log is null)
                 return false;
-            var rows = new MsgPackWriter(CopySender.FrameBytes + 4096);
-            while (log.TryRead(rows, CopySender.FrameBytes))
-            {
-                await SendAsync(rows.WrittenMemory, log.LastLsn, cancel).ConfigureAwait(false);
-                rows.Clear();
-            }
+            while (log.TryRead(CopySender.FrameBytes, out ReadOnlyMemory<byte> rows))
+                await SendAsync(rows, log.LastLsn, cancel).ConfigureAwait(false);
             return true;
         }
         catch (Exception gone) when (gone is CorruptionException or FileNotFoundException)

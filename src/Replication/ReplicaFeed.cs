@@ -216,15 +216,13 @@ internal sealed class ReplicaFeed : IReplicaFeed, IDisposable
     /// </summary>
     private async Task ShipAsync(LogCatchUp log, CancellationToken cancel)
     {
-        var rows = new MsgPackWriter(FileBatch + 4096);
         bool any = false;
         long distance = long.MaxValue, writtenBefore = primary.Written, begun = time.GetTimestamp();
         bool rests = true;
-        while (log.TryRead(rows, rests ? RestingBatch : FileBatch))
+        while (log.TryRead(rests ? RestingBatch : FileBatch, out ReadOnlyMemory<byte> rows))
         {
             any = true;
-            await SendAsync(cursor, log.LastLsn, rows.WrittenMemory, cancel).ConfigureAwait(false);
-            rows.Clear();
+            await SendAsync(cursor, log.LastLsn, rows, cancel).ConfigureAwait(false);
             long written = primary.Written;
             rests = written != writtenBefore && written - cursor < distance;
             while (rests ? !IsQuiet() : !HasRoom())

@@ -186,10 +186,9 @@ public sealed partial class Database
     public DateTimeOffset? NewestSharedTime()
     {
         using LogCatchUp? tail = OpenCatchUp(SyncedLogLsn - 1);
-        var rows = new MsgPackWriter();
-        if (tail is null || !tail.TryRead(rows, 1))
+        if (tail is null || !tail.TryRead(1, out ReadOnlyMemory<byte> rows))
             return null;
-        var reader = new MsgPackReader(rows.WrittenSpan);
+        var reader = new MsgPackReader(rows.Span);
         return RowHeader.TryRead(ref reader, out RowHeader header, out _) ? DateTimeOffset.FromUnixTimeMilliseconds((long)(header.Timestamp * 1000)) : null;
     }
 
@@ -198,7 +197,8 @@ public sealed partial class Database
     /// </summary>
     /// <param name="lastLsn">No further than this, in whole transactions.</param>
     public LogCatchUp? OpenCatchUp(long afterLsn, long lastLsn = long.MaxValue) =>
-        LogCatchUp.Open(environment.Files, options.Directory, LogComponent, afterLsn, Math.Min(lastLsn, pipeline.SyncedLogLsn));
+        LogCatchUp.Open(
+            environment.Files, options.Directory, LogComponent, afterLsn, Math.Min(lastLsn, pipeline.SyncedLogLsn), Engine.WorkMemory);
 
     /// <summary>Asked when files are removed: the LSN from which on logs are needed by others; null: none is. See <see cref="StorageOptions.PinnedLogShare"/>.</summary>
     public void PinLog(Func<long?> neededAfter) => removal.Pin(LogComponent, neededAfter);

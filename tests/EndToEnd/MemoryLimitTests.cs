@@ -34,6 +34,13 @@ public sealed class MemoryLimitTests : IDisposable
         await instance.ScalarAsync("INSERT INTO thin SELECT generate_series(1, 700000)");
         RequireUnderLimit(instance);
 
+        // No share counts these values. The statement must be stopped before an allocation fails.
+        string values = string.Join(", ", Enumerable.Repeat("upper(x)", 1000));
+        refused = await Assert.ThrowsAsync<PostgresException>(() => instance.ScalarAsync(
+            $"SELECT num_nulls(ARRAY[{values}]) FROM (SELECT repeat('x', 400000) || random() AS x OFFSET 0) s"));
+        Assert.Contains("the values of running statements", refused.MessageText, StringComparison.Ordinal);
+        RequireUnderLimit(instance);
+
         // The log now has several large transactions in a row.
         instance.Kill();
         await instance.StartAgainAsync();
@@ -45,29 +52,39 @@ public sealed class MemoryLimitTests : IDisposable
     [Trait("speed", "long")]
     [InlineData(2_400_000, 0)]
     [InlineData(80_000, 4000)]
-    public async Task A_replica_and_a_restart_hold_the_largest_transaction(int rows, int width)
+    public async Task Replicas_backups_and_a_restart_hold_the_largest_transaction(int rows, int width)
     {
-        await using ClusterProcesses cluster =
-            await ClusterProcesses.StartAsync(directory.Sub("c"), 2, ClusterProcesses.Apart(2), "--memory-limit", $"{2 * Limit}M");
-        await cluster.UntilInSyncAsync(2);
+        string archive = Directory.CreateDirectory(directory.Sub("archive")).FullName, backup = $"BACKUP TO '{directory.Sub("backups")}'";
+        await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(
+            directory.Sub("c"), 3, ClusterProcesses.Apart(3), "--memory-limit", $"{2 * Limit}M", "-c", $"instance.archive_dir={archive}");
+        await cluster.UntilWholeAsync(3);
+        await cluster["i1"].ScalarAsync(backup);
+        cluster.Kill("i3");
         await cluster["i1"].ScalarAsync("CREATE TABLE t (id bigint PRIMARY KEY, s text)");
-        await cluster["i1"].ScalarAsync($"INSERT INTO t SELECT g, repeat('x', {width}) FROM generate_series(1, {rows}) g");
         await cluster.UntilInSyncAsync(2);
-        InstanceProcess[] both = [.. cluster.Running];
-        Assert.All(both, instance => RequireUnderLimit(instance, 2 * Limit));
+        await cluster["i1"].ScalarAsync($"INSERT INTO t SELECT g, repeat('x', {width}) FROM generate_series(2, {rows}) g");
 
-        Array.ForEach(both, instance => instance.Kill());
-        await Task.WhenAll(both.Select(instance => instance.StartAgainAsync()));
-        await cluster.UntilInSyncAsync(2);
+        // The next commit pushes the large one out of memory, so that it is read back from the files.
+        await cluster[await cluster.PrimaryAsync()].ScalarAsync("INSERT INTO t VALUES (1)");
+        await cluster.UntilAsync("the rows are archived", () => Task.FromResult(
+            new DirectoryInfo(archive).GetFiles("*.xlog", SearchOption.AllDirectories).Sum(file => file.Length) > rows * (width + 20L)));
+        await cluster.StartAgainAsync("i3");
+        await cluster.UntilInSyncAsync(3);
+        await cluster["i1"].ScalarAsync($"{backup} INCREMENTAL");
+        InstanceProcess[] all = [.. cluster.Running];
+        Assert.All(all, instance => RequireUnderLimit(instance, 2 * Limit));
+
+        Array.ForEach(all, instance => instance.Kill());
+        await Task.WhenAll(all.Select(instance => instance.StartAgainAsync()));
+        await cluster.UntilInSyncAsync(3);
         await cluster.UntilAsync("all rows are back", async () => Equals((long)rows, await cluster.AskAsync("SELECT count(*) FROM t")));
-        Assert.All(both, instance => RequireUnderLimit(instance, 2 * Limit));
+        Assert.All(all, instance => RequireUnderLimit(instance, 2 * Limit));
     }
 
     private static void RequireUnderLimit(InstanceProcess instance, long limit = Limit)
     {
-        string peak =
-            File.ReadLines($"/proc/{instance.ProcessId}/status").Single(line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
-        Console.WriteLine(peak);
-        Assert.InRange(long.Parse(peak[6..^2]) >> 10, 100, limit);
+        long peak = instance.PeakMebibytes;
+        Console.WriteLine($"{peak} of {limit} MiB");
+        Assert.InRange(peak, 100, limit);
     }
 }

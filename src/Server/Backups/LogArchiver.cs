@@ -154,7 +154,6 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
     {
         string data = database.Options.Directory;
         long noted = 0, notedMarks = 0, notedUpTo = -1;
-        var rows = new MsgPackWriter();
         while (true)
         {
             DateTimeOffset now = time.GetUtcNow();
@@ -164,8 +163,7 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
                 Volatile.Write(ref owesSince, looked);
             }
 
-            rows.Clear();
-            long? last = committed.Read(place, rows, PieceBytes);
+            long? last = committed.Read(place, PieceBytes, out ReadOnlyMemory<byte> rows);
             if (last is null)
             {
                 SkipGap(database, place);
@@ -176,12 +174,11 @@ internal sealed class LogArchiver(IFileSystem files, string root, TimeProvider t
             {
                 run ??= await OnTargetAsync(() => Begin(data, origin, place), cancel);
                 IArchiveWriter writing = run;
-                ReadOnlyMemory<byte> news = rows.WrittenMemory;
-                await OnTargetAsync(() => { writing.Append(news); return 0; }, cancel);
+                await OnTargetAsync(() => { writing.Append(rows); return 0; }, cancel);
                 Volatile.Write(ref archived, last.Value);
                 figures = figures with { Writes = figures.Writes + 1, LastWrite = time.GetUtcNow() };
                 problem = "archiving cannot keep up with the writes";
-                rows = rows.Length > PieceBytes * 4 ? new MsgPackWriter() : rows; // a huge transaction's buffer is not kept
+                rows = default; // A large transaction must not stay in memory during the wait below.
             }
 
             if (last == place && run is { } idle && time.GetElapsedTime(noted) >= idlePace)

@@ -25,6 +25,9 @@ public static class BlockFormat
     /// <summary>Fixheader and payload that reach this are compressed by a writer that compresses.</summary>
     public const int CompressionThreshold = 2048;
 
+    /// <summary>From this size on, a transaction is shipped and archived uncompressed, so that memory holds it only once.</summary>
+    public const int LargePayload = 32 << 20;
+
     /// <summary>A block is closed when its payload reaches this.</summary>
     public const int TargetPayload = 128 * 1024;
 

@@ -15,10 +15,16 @@ public sealed class LogCatchUp : IDisposable
     private readonly Queue<string> paths;
     private readonly int component;
     private readonly long limit;
+    private readonly MemoryShare memory;
+    private readonly MsgPackWriter copied = new();
     private LogFileReader? reader;
 
-    private LogCatchUp(IFileSystem files, Queue<string> paths, int component, long afterLsn, long limit)
+    /// <summary>The next transaction, if it is not copied. The reader neither pools nor reuses so large a buffer.</summary>
+    private (ReadOnlyMemory<byte> Rows, long LastLsn) large;
+
+    private LogCatchUp(IFileSystem files, Queue<string> paths, int component, long afterLsn, long limit, MemoryShare memory)
     {
+        this.memory = memory;
         this.files = files;
         this.paths = paths;
         this.component = component;
@@ -30,19 +36,21 @@ public sealed class LogCatchUp : IDisposable
     public long LastLsn { get; private set; }
 
     /// <summary>
-    /// Appends whole transactions to <paramref name="rows"/> until it has <paramref name="bytes"/>; false when the limit was reached and nothing was
-    /// appended. An <see cref="IOException"/>: a file went away or was cut back; opening anew tells.
+    /// Reads whole transactions of about <paramref name="bytes"/>; false when the limit has been reached.
+    /// An <see cref="IOException"/> means that a file was removed or truncated; opening the log again tells which.
     /// </summary>
-    public bool TryRead(MsgPackWriter rows, int bytes)
+    /// <param name="rows">Valid until the next call, even after <see cref="Dispose"/>.</param>
+    public bool TryRead(int bytes, out ReadOnlyMemory<byte> rows)
     {
-        int start = rows.Length;
-        while (LastLsn < limit && rows.Length - start < bytes)
+        rows = default;
+        copied.Clear();
+        while (large.Rows.IsEmpty && LastLsn < limit && copied.Length < bytes)
         {
             if (reader is null && !TryOpenNext())
                 throw Hole($"rows up to LSN {limit}", $"the end of the last log at LSN {LastLsn}", directory: "the log");
             if (reader!.TryReadTransaction(out LogTransaction transaction))
             {
-                Take(transaction, rows);
+                Take(transaction);
             }
             else
             {
@@ -50,18 +58,21 @@ public sealed class LogCatchUp : IDisposable
                 reader = null;
             }
         }
-        return rows.Length > start;
+        rows = copied.WrittenMemory;
+        if (rows.IsEmpty && !large.Rows.IsEmpty)
+            (rows, LastLsn, large) = (large.Rows, large.LastLsn, default);
+        return !rows.IsEmpty;
     }
 
     public void Dispose() => reader?.Dispose();
 
-    internal static LogCatchUp? Open(IFileSystem files, string directory, int component, long afterLsn, long limit)
+    internal static LogCatchUp? Open(IFileSystem files, string directory, int component, long afterLsn, long limit, MemoryShare memory)
     {
         List<string> logs = Logs(files, directory);
         for (int i = logs.Count - 1; i >= 0; i--)
         {
             if (LogFileReader.ReadHeader(files, logs[i]).VClock[component] <= afterLsn)
-                return new LogCatchUp(files, new Queue<string>(logs.Skip(i)), component, afterLsn, limit);
+                return new LogCatchUp(files, new Queue<string>(logs.Skip(i)), component, afterLsn, limit, memory);
         }
         return null;
     }
@@ -82,26 +93,39 @@ public sealed class LogCatchUp : IDisposable
     {
         if (!paths.TryDequeue(out string? path))
             return false;
-        reader = LogFileReader.Open(files, path, new LogReadOptions());
+        reader = LogFileReader.Open(files, path, new LogReadOptions { Memory = memory });
         long start = reader.Header.VClock[component];
         return start <= LastLsn ? true : throw Hole($"a log that begins at LSN {LastLsn}", $"{start}", path);
     }
 
-    private void Take(in LogTransaction transaction, MsgPackWriter rows)
+    private void Take(in LogTransaction transaction)
     {
-        int end = transaction.Rows[^1].Whole.Start + transaction.Rows[^1].Whole.Length;
+        (long last, int start, int end, int length) = (LastLsn, 0, 0, 0);
         foreach (ref readonly LogRow row in transaction.Rows)
         {
             RowHeader header = row.Header;
-            if (header.ReplicaId == 0 || (header.ReplicaId == component && header.Lsn <= LastLsn))
+            if (!IsWanted(header))
                 continue;
-            if (header.ReplicaId != component || header.Lsn != LastLsn + 1)
-                throw Hole($"LSN {LastLsn + 1} of component {component}", $"LSN {header.Lsn} of component {header.ReplicaId}", reader!.Path);
-            LastLsn = header.Lsn;
-            rows.GetSpan(end - row.Whole.Start); // The buffer grows once for the whole transaction.
-            rows.WriteRaw(transaction.Block.Bytes(row.Whole));
+            if (header.ReplicaId != component || header.Lsn != last + 1)
+                throw Hole($"LSN {last + 1} of component {component}", $"LSN {header.Lsn} of component {header.ReplicaId}", reader!.Path);
+            start = length == 0 ? row.Whole.Start : start;
+            (last, end, length) = (header.Lsn, row.Whole.Start + row.Whole.Length, length + row.Whole.Length);
         }
+        if (length >= BlockFormat.LargePayload && length == end - start)
+        {
+            large = (transaction.Block.PayloadMemory[start..end], last);
+            return;
+        }
+        copied.GetSpan(length); // The buffer grows once for the whole transaction.
+        foreach (ref readonly LogRow row in transaction.Rows)
+        {
+            if (IsWanted(row.Header))
+                copied.WriteRaw(transaction.Block.Bytes(row.Whole));
+        }
+        LastLsn = last;
     }
+
+    private bool IsWanted(in RowHeader header) => header.ReplicaId != 0 && (header.ReplicaId != component || header.Lsn > LastLsn);
 
     private static CorruptionException Hole(string expected, string found, string directory) =>
         new(DamageKinds.HoleBetweenFiles, directory, -1, expected, found, "the replica will get a new copy of the rows");

@@ -133,9 +133,9 @@ public sealed class PlantedBugTests : IDisposable
         await node.FenceAsync(2, CancellationToken.None);
         long number = set["a"].Put(1, 1);
         await set["a"].Database.WaitSyncedAsync(number, CancellationToken.None);
-        var rows = new Storage.Files.MsgPackWriter();
+        ReadOnlyMemory<byte> rows;
         using (Storage.Log.LogCatchUp? log = set["a"].Database.OpenCatchUp(lsn))
-            Assert.True(log!.TryRead(rows, 1000));
+            Assert.True(log!.TryRead(1000, out rows));
         void Late() => node.Apply(1, rows.ToArray(), lsn, set["a"].Database.LogLsn);
         if (planted)
             Late();

@@ -294,8 +294,7 @@ public sealed class ReplicationTests
         byte[] LogOf(TestMember member)
         {
             using LogCatchUp log = member.Database.OpenCatchUp(before)!;
-            var rows = new MsgPackWriter();
-            Assert.True(log.TryRead(rows, int.MaxValue));
+            Assert.True(log.TryRead(int.MaxValue, out ReadOnlyMemory<byte> rows));
             return rows.ToArray();
         }
     }
@@ -541,9 +540,9 @@ public sealed class ReplicationTests
         const long afterCopies = 3;
         var rows = new Storage.Files.MsgPackWriter();
         using Storage.Log.LogCatchUp? log = member.Database.OpenCatchUp(afterCopies);
-        while (log!.TryRead(rows, 1 << 20))
+        while (log!.TryRead(1 << 20, out ReadOnlyMemory<byte> read))
         {
-            // all of them
+            rows.WriteRaw(read.Span);
         }
         return Convert.ToHexString(rows.WrittenSpan);
     }

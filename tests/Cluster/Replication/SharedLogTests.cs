@@ -176,10 +176,9 @@ public sealed class SharedLogTests
         await b.PutAcknowledgedAsync(2, 2);
         ReignRow reign = b.Database.Reigns()[^1];
         Assert.Equal(2, reign.Term);
-        var rows = new MsgPackWriter();
         using LogCatchUp? log = b.Database.OpenCatchUp(reign.StartLsn - 1);
-        Assert.True(log!.TryRead(rows, 1));
-        Assert.Contains("pico:reign:2", System.Text.Encoding.ASCII.GetString(rows.WrittenSpan), StringComparison.Ordinal);
+        Assert.True(log!.TryRead(1, out ReadOnlyMemory<byte> rows));
+        Assert.Contains("pico:reign:2", System.Text.Encoding.ASCII.GetString(rows.Span), StringComparison.Ordinal);
     }
 
     private static async Task ReceiveEverywhereAsync(bool everyMode)

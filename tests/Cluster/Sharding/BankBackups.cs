@@ -157,9 +157,9 @@ internal sealed class BankBackups(SpreadBank bank)
         }
 
         using LogCatchUp rows = database.OpenCatchUp(run.Lsn, upTo)!;
-        for (var read = new MsgPackWriter(); rows.TryRead(read, 1 << 20); read.Clear())
+        while (rows.TryRead(1 << 20, out ReadOnlyMemory<byte> read))
         {
-            run.Append(read.WrittenMemory);
+            run.Append(read);
         }
 
         run.NoteMarks();

@@ -62,9 +62,7 @@ public sealed class GreedyClientsTests : IDisposable
 
     private static void RequireUnderLimit(InstanceProcess instance, string what)
     {
-        string line =
-            File.ReadLines($"/proc/{instance.ProcessId}/status").Single(one => one.StartsWith("VmHWM:", StringComparison.Ordinal));
-        long peak = long.Parse(line[6..^2]) >> 10;
+        long peak = instance.PeakMebibytes;
         Console.WriteLine($"{what}: {peak} MiB at most");
         Assert.InRange(peak, 1, LimitMebibytes);
     }

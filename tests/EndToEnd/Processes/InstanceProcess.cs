@@ -57,6 +57,10 @@ internal sealed class InstanceProcess : IDisposable
 
     public int ProcessId => process!.Id;
 
+    /// <summary>The largest resident size since the process started.</summary>
+    public long PeakMebibytes => long.Parse(
+        File.ReadLines($"/proc/{ProcessId}/status").Single(line => line.StartsWith("VmHWM:", StringComparison.Ordinal))[6..^2]) >> 10;
+
     /// <summary>Variables of the process, from its next start on.</summary>
     public Dictionary<string, string> Environment { get; } = new(StringComparer.Ordinal);
 

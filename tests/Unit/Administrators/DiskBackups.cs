@@ -54,9 +54,9 @@ internal sealed class DiskBackups(DiskMachines machines)
         long place = ArchiveIndex.Read(machines.Disks, [Archive], cluster, origin.Reigns, from: oldest).WhereToGoOn(oldest);
         using IArchiveWriter run = ArchiveRun.Begin(machines.Disks, Archive, origin, place, 64 << 20, null);
         using LogCatchUp log = rows.OpenCatchUp(run.Lsn)!;
-        for (var read = new MsgPackWriter(); log.TryRead(read, 1 << 20); read.Clear())
+        while (log.TryRead(1 << 20, out ReadOnlyMemory<byte> read))
         {
-            run.Append(read.WrittenMemory);
+            run.Append(read);
         }
 
         run.Finish();

@@ -131,10 +131,9 @@ internal sealed class DiskCluster(DiskMachines machines, IReadOnlyList<DiskInsta
     {
         await from.WaitDurableAsync(from.AppliedLsn, CancellationToken.None);
         using LogCatchUp log = from.OpenCatchUp(to.LogLsn) ?? throw new InvalidOperationException("the primary's log does not reach back to its replica's end");
-        var rows = new MsgPackWriter();
-        for (long number = 0; log.TryRead(rows, 1 << 20); rows.Clear())
+        while (log.TryRead(1 << 20, out ReadOnlyMemory<byte> rows))
         {
-            number = to.ApplyShipped(rows.WrittenMemory.ToArray(), to.LogLsn);
+            long number = to.ApplyShipped(rows.ToArray(), to.LogLsn);
             await to.WaitDurableAsync(number, CancellationToken.None);
         }
     }

@@ -153,9 +153,8 @@ internal sealed class ArchivedHistory(ModelledDisk disk) : IAsyncDisposable
         IReadOnlyList<ReignRow> reigns = Database.Reigns();
         run ??= Begin(new ArchiveOrigin(Uuid, Database.InstanceUuid, Term, Database.LogComponent, reigns) { Continues = FormerCluster.Of(Database) }, from, fileBytes);
         using LogCatchUp log = Database.OpenCatchUp(run.Lsn, upTo ?? long.MaxValue)!;
-        var read = new MsgPackWriter();
-        for (; log.TryRead(read, bytes); read.Clear())
-            run.Append(read.WrittenMemory);
+        while (log.TryRead(bytes, out ReadOnlyMemory<byte> read))
+            run.Append(read);
     }
 
     private IArchiveWriter Begin(ArchiveOrigin origin, long? from, long fileBytes)

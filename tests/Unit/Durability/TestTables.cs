@@ -130,7 +130,7 @@ internal static class TestTables
     {
         var reader = new MsgPackReader(tuple);
         Assert.True(reader.TryReadArrayHead(out int fields) & reader.TryReadInt64(out long key) & reader.TryReadInt64(out long value));
-        Assert.Equal(2, fields);
+        Assert.True(fields == 2 || (fields == 3 && reader.TryReadBinary(out _)), "only padding may follow the value");
         return (key, value);
     }
 

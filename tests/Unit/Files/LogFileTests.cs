@@ -338,6 +338,29 @@ public class LogFileTests
         }
     }
 
+    /// <summary>Release 0.2.0 archived such transactions as one compressed block.</summary>
+    [Fact]
+    [Trait("speed", "long")]
+    [Trait("slice", "never")]
+    public void A_compressed_transaction_of_more_than_a_gibibyte_is_read()
+    {
+        const int Rows = 1100;
+        using var codec = new ZstdCodec();
+        (MsgPackWriter tuple, MsgPackWriter rows, MsgPackWriter block) = (new(), new(Rows << 20), new());
+        tuple.WriteArrayHead(1);
+        tuple.WriteBinary(new byte[1_000_000]);
+        for (int lsn = 1; lsn <= Rows; lsn++)
+        {
+            RowEncoder.WriteTuple(rows, new RowHeader(RequestType.Insert, 1, 0, lsn, 1, 1, lsn == Rows), 700, tuple.WrittenSpan);
+        }
+
+        BlockEncoder.WriteCompressed(block, rows.WrittenSpan, codec);
+        ModelledDisk disk = DiskWith(LogPath, LogFileKind.Xlog, block.WrittenSpan, isFinished: true);
+        using LogFileReader reader = LogFileReader.Open(disk, LogPath, new LogReadOptions());
+        Assert.True(reader.TryReadTransaction(out LogTransaction transaction));
+        Assert.Equal(Rows, transaction.Rows.Length);
+    }
+
     [Fact]
     public void A_frame_that_unpacks_to_too_much_is_refused()
     {

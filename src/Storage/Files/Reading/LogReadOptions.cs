@@ -24,7 +24,8 @@ public sealed record LogReadOptions
     public int Parallelism { get; init; }
 
     /// <summary>Most bytes that a compressed block (with its up to three neighbours that are decoded together) may unpack to.</summary>
-    public long MaxUnpacked { get; init; } = 1L << 30;
+    /// <remarks>Archives of earlier releases have transactions of up to 2,000 MiB as one compressed block.</remarks>
+    public long MaxUnpacked { get; init; } = 2040L << 20;
 
     /// <summary>
     /// For the newest log of an instance that may have lost power: damage in the last block is a remark
