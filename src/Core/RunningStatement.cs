@@ -38,7 +38,7 @@ public static class RunningStatement
     {
         if (bytes > SmallValue)
         {
-            YieldIfLong();
+            ThrowIfCancelled();
             current.Value?.Values.Reserve(bytes);
         }
     }

@@ -6,42 +6,57 @@ namespace Picodata.Server;
 /// </summary>
 internal sealed class HeapCeiling(MemoryBudget budget)
 {
-    /// <summary>The heap is measured each time that so many more bytes have been allocated.</summary>
-    private const long LookInterval = 8L << 20;
+    /// <summary>The process is measured after so many allocated bytes, or milliseconds: rows grow without the heap.</summary>
+    private const long LookBytes = 8L << 20, LookMilliseconds = 8;
 
-    /// <summary>For the instance's own objects. Counted work always fits beside them, even if rows exceed their default part.</summary>
     private const long OwnObjects = 64L << 20;
 
     private readonly Lock collecting = new();
-    private long nextLook;
+    private readonly bool hasOversizedRows = budget.Warning is not null;
+    private long nextAllocated, nextTime;
 
+    /// <summary>A collection must leave this much room. Otherwise a statement near the ceiling would cause one at each look.</summary>
     private long Margin => budget.Limit / 32;
 
     public bool HasRoom(long bytes)
     {
-        if (GC.GetTotalAllocatedBytes() + bytes < Volatile.Read(ref nextLook))
+        if (GC.GetTotalAllocatedBytes() + bytes < Volatile.Read(ref nextAllocated) && Environment.TickCount64 < Volatile.Read(ref nextTime))
         {
             return true;
         }
 
         lock (collecting)
         {
-            Volatile.Write(ref nextLook, GC.GetTotalAllocatedBytes() + LookInterval);
-            if (Fits(bytes))
+            if (!Fits(bytes))
             {
-                return true;
+                // Until there is room again, every request is measured.
+                Volatile.Write(ref nextAllocated, 0);
+                MemoryReturn.CollectAll();
+                if (!Fits(bytes + Margin))
+                {
+                    return false;
+                }
             }
 
-            // Without a margin, a statement just below the ceiling would cause a collection at each look.
-            MemoryReturn.CollectAll();
-            return Fits(bytes + Margin);
+            Volatile.Write(ref nextAllocated, GC.GetTotalAllocatedBytes() + LookBytes);
+            Volatile.Write(ref nextTime, Environment.TickCount64 + LookMilliseconds);
+            return true;
         }
     }
 
     private bool Fits(long bytes)
     {
-        long heap = GC.GetTotalMemory(forceFullCollection: false) + bytes;
-        return heap < budget.Work + OwnObjects + Margin
-            || (heap < GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8 * 7 && Environment.WorkingSet + bytes < budget.Limit / 16 * 15);
+        // A quarter of the work memory is always granted, so that a full instance can still delete rows.
+        long heap = GC.GetTotalMemory(forceFullCollection: false) + bytes, work = heap - OwnObjects - Margin;
+        if (work < budget.Work / 4)
+        {
+            return true;
+        }
+
+        // If rows have been allowed to take the process beyond its limit, all counted work must still run.
+        long resident = Environment.WorkingSet + bytes;
+        return resident < budget.Limit / 16 * 15
+            ? work < budget.Work || heap < GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8 * 7
+            : work < budget.Work && (hasOversizedRows || resident - heap > budget.Limit);
     }
 }

@@ -92,11 +92,16 @@ public sealed class StatementMemory
         Settle();
     }
 
-    /// <summary>Throws 53200 if a newly computed value is large and the heap is nearly exhausted (<see cref="ValueMemory"/>).</summary>
+    /// <summary>After a large value was computed, throws 53200 if the heap is nearly exhausted, and 57014 for a cancel.</summary>
     internal static void CheckHeapAfter(in Datum value)
     {
         // Measuring a nested value would cost more than the check.
-        if (value.Kind is DatumKind.Array or DatumKind.Record or DatumKind.Custom || ReferencedBytes([value]) > Portion / 16)
+        long bytes = value.Kind is DatumKind.Array or DatumKind.Record or DatumKind.Custom ? Portion : ReferencedBytes([value]);
+        if (bytes > Portion)
+        {
+            RunningStatement.ThrowIfCancelled();
+        }
+        else if (bytes > Portion / 16)
         {
             RunningStatement.YieldIfLong();
         }
