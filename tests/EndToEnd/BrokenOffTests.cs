@@ -81,7 +81,10 @@ public sealed class BrokenOffTests(BrokenOffTests.Past past) : IClassFixture<Bro
         }
 
         await instance.ScalarAsync($"BACKUP TO '{shelf}'");
-        foreach (string made in Directory.GetDirectories(shelf))
+
+        // A kill before the mark has its text leaves a directory without an owner, which is removed only after an hour.
+        static bool HasOwner(string made) => new DirectoryInfo(made).GetFiles().Any(file => file is not { Name: "unfinished", Length: 0 });
+        foreach (string made in Directory.GetDirectories(shelf).Where(made => disk is not null || HasOwner(made)))
         {
             RequireManifest(made);
             await Peer.PicodataAsync(0, "backup", "verify", made);

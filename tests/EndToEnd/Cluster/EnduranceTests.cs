@@ -28,9 +28,9 @@ public sealed class EnduranceTests(ITestOutputHelper output)
         using var folder = new TempDirectory();
         await using ClusterProcesses cluster = await ClusterProcesses.StartAsync(folder.Path, 2, ClusterProcesses.Apart(3), "--memtx-memory", "2G");
         await cluster.UntilWholeAsync(2);
-        await cluster.AskAsync("ALTER SYSTEM SET memtx_checkpoint_interval = 300");
-        await cluster.AskAsync("CREATE TABLE large (id int PRIMARY KEY, n int)");
-        await cluster.AskAsync($"INSERT INTO large SELECT g, 0 FROM generate_series(1, {LargeRows}) g");
+        await cluster["i1"].ScalarAsync("ALTER SYSTEM SET memtx_checkpoint_interval = 300");
+        await cluster["i1"].ScalarAsync("CREATE TABLE large (id int PRIMARY KEY, n int)");
+        await cluster["i1"].ScalarAsync($"INSERT INTO large SELECT g, 0 FROM generate_series(1, {LargeRows}) g");
         await using AckedWriters writers = await AckedWriters.StartAsync(() => [.. cluster.Running], Writers, (int)Silence.TotalSeconds);
         writers.Rest = TimeSpan.FromMilliseconds(50);
         using var over = new CancellationTokenSource(Length);

@@ -257,7 +257,8 @@ public sealed class DifferentialTests
 
     private static async Task BothAsync(NpgsqlConnection ours, NpgsqlConnection theirs, string sql)
     {
-        Assert.False((await RunAsync(ours, sql)).IsError, sql);
+        Result mine = await RunAsync(ours, sql);
+        Assert.False(mine.IsError, $"{sql}: {mine}");
         Assert.False((await RunAsync(theirs, sql)).IsError, sql);
     }
 

@@ -53,7 +53,8 @@ internal static class HotCopier
     private static bool MayGo(string path, string oldest) =>
         path.EndsWith(".inprogress", StringComparison.Ordinal)
         || path.Contains("/raft/", StringComparison.Ordinal)
-        || (Regex.Match(path, @"\d{20}(?=\.(snap|xlog)$)") is { Success: true } digits && string.CompareOrdinal(digits.Value, oldest) < 0);
+        || (Regex.Match(path, @"\d{20}(?=\.(snap|xlog)$)|(?<=0-newest\.xlog\.)\d{20}$") is { Success: true } digits
+            && string.CompareOrdinal(digits.Value, oldest) < 0);
 
     /// <summary>The file is the last path in a line: some tools begin with their own.</summary>
     private static bool IsHarmless(string line, string oldest) =>
