@@ -349,9 +349,9 @@ public class LogFileTests
         (MsgPackWriter tuple, MsgPackWriter rows, MsgPackWriter block) = (new(), new(Rows << 20), new());
         tuple.WriteArrayHead(1);
         tuple.WriteBinary(new byte[1_000_000]);
-        for (int lsn = 1; lsn <= Rows; lsn++)
+        for (int row = 1; row <= Rows; row++)
         {
-            RowEncoder.WriteTuple(rows, new RowHeader(RequestType.Insert, 1, 0, lsn, 1, 1, lsn == Rows), 700, tuple.WrittenSpan);
+            RowEncoder.WriteTuple(rows, new RowHeader(RequestType.Insert, 1, 0, 4 + row, 1, 5, row == Rows), 700, tuple.WrittenSpan);
         }
 
         BlockEncoder.WriteCompressed(block, rows.WrittenSpan, codec);

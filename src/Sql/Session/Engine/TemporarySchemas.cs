@@ -106,7 +106,7 @@ internal sealed class TemporarySchemas(
             }
             catch (DbException failure) when (failure.SqlState is SqlStates.DiskFull or SqlStates.IoError or SqlStates.OutOfMemory)
             {
-                await Task.Delay(RetryPause, time, closing.Token).ConfigureAwait(false);
+                await time.WaitAsync(RetryPause, closing.Token).ConfigureAwait(false);
                 Array.ForEach(schemas, DropTemporary);
             }
         }
