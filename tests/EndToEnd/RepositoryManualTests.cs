@@ -78,7 +78,11 @@ public sealed class RepositoryManualTests : IDisposable
         await cluster.BeginAsync(2);
         await cluster.Home.ScalarAsync("ALTER SYSTEM SET backup_schedule = '* * * * * *'");
         await WriteUntilLoggedAsync("has replayed the archive up to LSN");
-        Directory.Move(Directory.GetDirectories(cluster.Directory.Sub("archive")).Order().Last(), cluster.Directory.Sub("moved"));
+
+        // The file keeps the archiver from starting a new run there, which would serve all later backups.
+        string parts = Directory.GetDirectories(cluster.Directory.Sub("archive")).Order().Last();
+        Directory.Move(parts, cluster.Directory.Sub("moved"));
+        File.WriteAllBytes(parts, []);
         await WriteUntilLoggedAsync("can be restored, but the replay of the archive FAILED");
 
         Task WriteUntilLoggedAsync(string text) => Poll.UntilAsync(
