@@ -49,7 +49,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
     private bool handsOver;
     private long handedOverAt;
     private bool isDisposed;
-    private readonly DatabaseUses uses = new();
+    private readonly CallsInProgress uses = new();
     private StrongBox<ReplicaPosition> lastPosition = new();
     private long seenTerm;
     private int isLooking;
@@ -270,7 +270,7 @@ public sealed partial class ReplicationNode : IReplicationNode, ILogListener
             database.PinLog(static () => null);
             primary?.Dispose();
             lastPosition = new StrongBox<ReplicaPosition>(ReadPosition());
-            await uses.EndAsync().ConfigureAwait(false);
+            await uses.CloseAsync().ConfigureAwait(false);
             database.FailUnacknowledged("the instance is being stopped");
         }
         finally

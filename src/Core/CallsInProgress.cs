@@ -1,7 +1,7 @@
-namespace Picodata.Cluster;
+namespace Picodata.Core;
 
 /// <summary>Lets an object wait for the calls that use it before it is disposed of. Thread-safe.</summary>
-internal sealed class CallsInProgress
+public sealed class CallsInProgress
 {
     private readonly Lock gate = new();
     private readonly TaskCompletionSource ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -11,11 +11,17 @@ internal sealed class CallsInProgress
     /// <summary>Throws <see cref="ObjectDisposedException"/> after <see cref="CloseAsync"/>.</summary>
     public Call Enter()
     {
+        ObjectDisposedException.ThrowIf(!TryEnter(), this);
+        return new Call(this);
+    }
+
+    /// <summary>Returns false after <see cref="CloseAsync"/>. After true, the caller must call <see cref="Exit"/>.</summary>
+    public bool TryEnter()
+    {
         lock (gate)
         {
-            ObjectDisposedException.ThrowIf(isClosed, this);
-            count++;
-            return new Call(this);
+            count += isClosed ? 0 : 1;
+            return !isClosed;
         }
     }
 
@@ -29,7 +35,8 @@ internal sealed class CallsInProgress
         }
     }
 
-    private void Leave()
+    /// <summary>Ends a call that <see cref="TryEnter"/> admitted.</summary>
+    public void Exit()
     {
         lock (gate)
         {
@@ -40,8 +47,10 @@ internal sealed class CallsInProgress
         }
     }
 
+    /// <summary>A call that ends when it is disposed of.</summary>
     public readonly struct Call(CallsInProgress calls) : IDisposable
     {
-        public void Dispose() => calls.Leave();
+        /// <inheritdoc/>
+        public void Dispose() => calls.Exit();
     }
 }
