@@ -8,6 +8,8 @@ namespace Picodata.Core;
 /// <param name="above">The share that this one is a part of; null for the instance's.</param>
 public sealed class MemoryShare(string whose, long limit, MemoryShare? above = null)
 {
+    private const string HeapRefusal = "out of memory: the values of running statements would take the process beyond its limit";
+
     private long used;
 
     /// <summary>For who is not limited, and not counted.</summary>
@@ -26,11 +28,11 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
     public string Hint { get; init; } =
         "send less data at once, use COPY for many rows, close prepared statements and cursors, or raise instance.client_memory";
 
-    /// <summary>Told of the bytes that this share has granted or expects, on the thread that is about to allocate them.</summary>
-    public Action<long>? OnTaken { get; init; }
+    /// <summary>Told of the bytes that this share grants or expects. A share inherits it from the one above.</summary>
+    public IMemoryGuard? Guard { get; init; } = above?.Guard;
 
-    /// <summary>Says whether the heap has room for so many more bytes, given all live objects, counted or not.</summary>
-    public Func<long, bool>? HeapHasRoom { get; init; }
+    /// <summary>True for the error of <see cref="RequireHeap"/>. Each attempt that gets it costs a full garbage collection.</summary>
+    public static bool IsHeapRefusal(DbException error) => error is { SqlState: SqlStates.OutOfMemory, Message: HeapRefusal };
 
     /// <summary>Throws 53200, and counts nothing, when this share or one above has no room for so many bytes.</summary>
     public void Take(long bytes)
@@ -41,30 +43,22 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
                 SqlStates.OutOfMemory, $"out of memory: {full.Holds} of {full.Whose} would take more than {full.Limit >> 20} MB",
                 hint: full.Hint);
         }
+
+        Expect(bytes);
     }
 
     /// <summary>Announces an allocation that is not counted, so that the owner of a share can collect garbage first.</summary>
     /// <param name="bytes">0 when the size is not known.</param>
-    public void Expect(long bytes)
-    {
-        for (MemoryShare? share = this; share is not null; share = share.Above)
-        {
-            share.OnTaken?.Invoke(bytes);
-        }
-    }
+    public void Expect(long bytes) => Guard?.Expect(bytes);
 
     /// <summary>As <see cref="Expect"/>, for work that may fail. Throws 53200 if the heap is nearly exhausted.</summary>
     public void RequireHeap(long bytes)
     {
-        Expect(bytes);
-        for (MemoryShare? share = this; share is not null; share = share.Above)
+        if (Guard?.Admit(bytes) == false)
         {
-            if (share.HeapHasRoom?.Invoke(bytes) == false)
-            {
-                throw new DbException(
-                    SqlStates.OutOfMemory, "out of memory: the values of running statements would take the process beyond its limit",
-                    hint: "compute fewer large values at once, or give the instance more memory: instance.memory_limit");
-            }
+            throw new DbException(
+                SqlStates.OutOfMemory, HeapRefusal,
+                hint: "compute fewer large values at once, or give the instance more memory: instance.memory_limit");
         }
     }
 
@@ -93,10 +87,6 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
         if (full is not null)
         {
             Interlocked.Add(ref used, -bytes);
-        }
-        else
-        {
-            OnTaken?.Invoke(bytes);
         }
 
         return full;

@@ -85,6 +85,9 @@ public static class RunningStatement
         }
     }
 
+    /// <summary>True for an error that is about the whole statement. Code that ignores an expression's errors must pass it on.</summary>
+    public static bool IsInterruption(DbException error) => error.SqlState == SqlStates.QueryCanceled || MemoryShare.IsHeapRefusal(error);
+
     private static void EndSliceIfOver(Ending? ending)
     {
         if (ending?.Slice?.YieldIfOver() == true)

@@ -136,6 +136,7 @@ public sealed partial class Database : IAsyncDisposable
             if (next.Directory != now.Directory || (next.WalMode == WalMode.None) != (now.WalMode == WalMode.None) || next.MaxTupleSize != now.MaxTupleSize)
                 throw new ArgumentException("the directory, whether the log is enabled, and the maximum tuple size cannot change while the instance runs", nameof(change));
             Engine.MemoryLimit = next.MemtxMemory;
+            environment.OnRowLimit?.Invoke(next.MemtxMemory);
             options = next;
         }
     }

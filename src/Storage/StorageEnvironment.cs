@@ -17,6 +17,9 @@ public sealed record StorageEnvironment(IFileSystem Files)
     /// <summary>What the locks, journals and undo records of large transactions count against.</summary>
     public MemoryShare WorkMemory { get; init; } = MemoryShare.Free;
 
+    /// <summary>Told of <see cref="StorageOptions.MemtxMemory"/> when the options of a running database change.</summary>
+    public Action<long>? OnRowLimit { get; init; }
+
     /// <summary>
     /// Called when the instance can no longer promise anything (a failed fsync). Writers already get errors; the host is
     /// expected to end the process with the reason. Never returns to pretend.

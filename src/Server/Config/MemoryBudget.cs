@@ -14,8 +14,11 @@ internal sealed record MemoryBudget(long Limit, long Rows, long Work, long Clien
 
     private const long Least = 64L << 20, Mebibyte = 1L << 20;
 
+    /// <summary>True if rows and work together may exceed the limit.</summary>
+    public bool HasOversizedRows => Rows > Least && Rows > (Limit - Own) / 2;
+
     /// <summary>Null when the rows leave enough room; otherwise the text of a warning.</summary>
-    public string? Warning => Rows <= Least || (2 * Rows) + Own <= Limit ? null : string.Create(
+    public string? Warning => !HasOversizedRows ? null : string.Create(
         CultureInfo.InvariantCulture,
         $"`instance.memtx.memory` is {Rows >> 20} MiB, but the process may have {Limit >> 20} MiB: the system may kill it before rows "
             + $"reach their limit; lower the setting to {DefaultRows(Limit) >> 20} MiB, or provide {((2 * Rows) + Own) >> 20} MiB");

@@ -57,7 +57,15 @@ internal sealed class InstanceFiles(InstanceConfig config, RecoveryChoice recove
     public ProcessMemory Memory { get; } = new(config.Memory);
 
     /// <summary>What storage reaches the world with.</summary>
-    public StorageEnvironment Environment => field ??= new StorageEnvironment(new RealFileSystem { KeepsFree = static total => Math.Min(KeptFree, total / 50) }) { Log = loggers.CreateLogger("Storage"), WorkMemory = Memory.Work, OnFatal = die, OnAcknowledged = TellAcknowledged };
+    public StorageEnvironment Environment => field ??= new StorageEnvironment(
+        new RealFileSystem { KeepsFree = static total => Math.Min(KeptFree, total / 50) })
+    {
+        Log = loggers.CreateLogger("Storage"),
+        WorkMemory = Memory.Work,
+        OnRowLimit = Memory.Guard.SetRowLimit,
+        OnFatal = die,
+        OnAcknowledged = TellAcknowledged,
+    };
 
     /// <summary>Completes with the next commit that is acknowledged. For one who waits.</summary>
     public Task NextCommit()

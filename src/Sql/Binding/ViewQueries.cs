@@ -41,7 +41,7 @@ internal static class ViewQueries
         {
             return binder.Bind(new QueryStatement(SqlParser.ParseQuery(view.Text)));
         }
-        catch (DbException)
+        catch (DbException e) when (!RunningStatement.IsInterruption(e))
         {
             return null;
         }

@@ -124,7 +124,7 @@ internal sealed partial class PlanCompiler
         {
             value = expression.Evaluate([], folding);
         }
-        catch (DbException)
+        catch (DbException e) when (!RunningStatement.IsInterruption(e))
         {
             return expression;
         }

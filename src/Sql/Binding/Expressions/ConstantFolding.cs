@@ -27,7 +27,7 @@ internal static class ConstantFolding
             value = cast.Cast.Convert(constant.Value, context.Evaluation);
             value = CastTable.ApplyModifier(cast.Type, cast.TypeModifier, value, cast.IsExplicit);
         }
-        catch (DbException)
+        catch (DbException e) when (!RunningStatement.IsInterruption(e))
         {
             // The cast may be in a branch that is never taken, so its error is raised at run time.
             return cast;
@@ -61,7 +61,7 @@ internal static class ConstantFolding
         {
             result = call.Function.Invoke(values, context.Evaluation);
         }
-        catch (DbException)
+        catch (DbException e) when (!RunningStatement.IsInterruption(e))
         {
             return call;
         }

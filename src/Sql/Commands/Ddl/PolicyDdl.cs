@@ -155,7 +155,7 @@ internal static class PolicyDdl
                 QueryWalker.VisitExpression(condition, node =>
                     reads |= ordinal is { } column && node is BoundColumn read && read.Range.Columns[read.Column] is var origin && origin.TableOid == relation.Oid && origin.ColumnNumber == column + 1);
             }
-            catch (DbException)
+            catch (DbException e) when (!RunningStatement.IsInterruption(e))
             {
                 continue; // what it reads is not there any more: nobody gets past it, and it hinders nobody
             }

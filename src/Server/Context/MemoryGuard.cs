@@ -1,0 +1,112 @@
+using Picodata.Core;
+
+namespace Picodata.Server;
+
+/// <summary>
+/// Keeps memory that no share counts within the process's limit. It collects garbage near the limit, and refuses statements whose
+/// intermediate values would exceed it. Otherwise an allocation would fail in arbitrary code, or the kernel would kill the process.
+/// One request causes at most one collection. Thread-safe.
+/// </summary>
+internal sealed class MemoryGuard(MemoryBudget budget, IProcessHeap heap) : IMemoryGuard
+{
+    /// <summary>The process is measured after so many bytes, or milliseconds: rows grow without the heap.</summary>
+    private const long LookBytes = 8L << 20, LookMilliseconds = 8;
+
+    private const long OwnObjects = 64L << 20;
+
+    private readonly Lock collecting = new();
+    private volatile bool hasOversizedRows = budget.HasOversizedRows;
+    private long announced, expectedUntil, admittedUntil, admittedUntilTime, allocatedAtCollection;
+
+    /// <summary>The smallest resident size that was seen since the last collection.</summary>
+    private long lowest;
+
+    /// <summary>A collection must leave this much room. Otherwise a statement near the ceiling would cause one at each look.</summary>
+    private long Margin => budget.Limit / 32;
+
+    private long Ceiling => budget.Limit / 16 * 15;
+
+    /// <summary>Follows <c>ALTER SYSTEM SET memtx_memory</c>.</summary>
+    public void SetRowLimit(long bytes) => hasOversizedRows = (budget with { Rows = bytes }).HasOversizedRows;
+
+    public void Expect(long bytes)
+    {
+        long progress = Announce(bytes);
+        if (progress < Volatile.Read(ref expectedUntil))
+        {
+            return;
+        }
+
+        lock (collecting)
+        {
+            Volatile.Write(ref expectedUntil, progress + LookBytes);
+            if (HasMuchGarbage(heap.Resident, bytes))
+            {
+                Collect();
+            }
+        }
+    }
+
+    public bool Admit(long bytes)
+    {
+        long progress = Announce(bytes);
+        if (progress < Volatile.Read(ref admittedUntil) && heap.Milliseconds < Volatile.Read(ref admittedUntilTime))
+        {
+            return true;
+        }
+
+        lock (collecting)
+        {
+            long resident = heap.Resident;
+            bool fits = Fits(resident, bytes);
+            if (!fits || HasMuchGarbage(resident, bytes))
+            {
+                // Until there is room again, every request is measured.
+                Volatile.Write(ref admittedUntil, 0);
+                Collect();
+                if (!fits && !Fits(lowest, bytes + Margin))
+                {
+                    return false;
+                }
+            }
+
+            Volatile.Write(ref admittedUntil, progress + LookBytes);
+            Volatile.Write(ref admittedUntilTime, heap.Milliseconds + LookMilliseconds);
+            return true;
+        }
+    }
+
+    private long Announce(long bytes) => Interlocked.Add(ref announced, bytes) + heap.Allocated;
+
+    private void Collect()
+    {
+        heap.Collect();
+        (allocatedAtCollection, lowest) = (heap.Allocated, heap.Resident);
+    }
+
+    private bool HasMuchGarbage(long resident, long bytes)
+    {
+        lowest = Math.Min(lowest, resident);
+
+        // Garbage may take half of the room that the last collection left. A process beyond its limit has none, and must still work.
+        // The expected bytes count too: a large buffer that survived the last collection may have died since.
+        long limit = budget.Limit, leastGarbage = lowest < Ceiling ? limit / 64 : limit / 8;
+        return resident + bytes >= Math.Max(limit / 5 * 4, (lowest / 2) + (limit / 2))
+            && heap.Allocated + bytes - allocatedAtCollection > leastGarbage;
+    }
+
+    private bool Fits(long resident, long bytes)
+    {
+        // A quarter of the work memory is always granted, so that a full instance can still delete rows.
+        long size = heap.Size, work = size + bytes - OwnObjects - Margin;
+        if (work < budget.Work / 4)
+        {
+            return true;
+        }
+
+        // If rows have been allowed to take the process beyond its limit, all counted work must still run.
+        return resident + bytes < Ceiling
+            ? work < budget.Work || size + bytes < heap.Limit / 8 * 7
+            : work < budget.Work && (hasOversizedRows || resident - size > budget.Limit);
+    }
+}

@@ -1,0 +1,62 @@
+using Picodata.Server;
+using Xunit;
+
+namespace Picodata.Unit.Server;
+
+/// <summary>A process with a limit of 1 GiB. Sizes are in MiB.</summary>
+public sealed class MemoryGuardTests
+{
+    private static readonly MemoryBudget Budget = MemoryBudget.Divide(1024 << 20, 768 << 20, rows: null, clients: null);
+
+    [Theory]
+    [InlineData(200, 100, 200, true, 0)]
+    [InlineData(500, 100, 250, true, 1)]
+    [InlineData(500, 100, 400, true, 1)]
+    [InlineData(500, 450, 50, false, 1)]
+    [InlineData(100, 680, 0, false, 1)]
+    [InlineData(1100, 300, 0, true, 1)]
+    public void A_request_collects_at_most_once_and_is_refused_only_for_live_objects(
+        long native, long live, long garbage, bool isAdmitted, int collections)
+    {
+        var heap = new FakeHeap(native, live, garbage);
+        Assert.Equal((isAdmitted, collections), (new MemoryGuard(Budget, heap).Admit(10 << 20), heap.Collections));
+    }
+
+    [Fact]
+    public void Counted_work_is_admitted_while_the_row_limit_is_raised_beyond_the_budget()
+    {
+        var guard = new MemoryGuard(Budget, new FakeHeap(native: 750, live: 250, garbage: 0));
+        Assert.False(guard.Admit(10 << 20));
+        guard.SetRowLimit(900 << 20);
+        Assert.True(guard.Admit(10 << 20));
+        guard.SetRowLimit(Budget.Rows);
+        Assert.False(guard.Admit(10 << 20));
+    }
+
+    [Fact]
+    public void Expected_bytes_cause_no_collection_directly_after_that_of_a_refusal()
+    {
+        var heap = new FakeHeap(native: 500, live: 500, garbage: 20);
+        var guard = new MemoryGuard(Budget, heap);
+        Assert.False(guard.Admit(10 << 20));
+        guard.Expect(20 << 20);
+        Assert.Equal(1, heap.Collections);
+    }
+
+    private sealed class FakeHeap(long native, long live, long garbage) : IProcessHeap
+    {
+        public int Collections { get; private set; }
+
+        public long Allocated => (live + garbage) << 20;
+
+        public long Size => Collections == 0 ? Allocated : live << 20;
+
+        public long Limit => 768 << 20;
+
+        public long Resident => Size + (native << 20);
+
+        public long Milliseconds => 0;
+
+        public void Collect() => Collections++;
+    }
+}
