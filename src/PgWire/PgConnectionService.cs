@@ -137,7 +137,7 @@ public sealed class PgConnectionService
     /// </summary>
     public async Task EndSessionsAsync(string reason)
     {
-        PgConnection[] running = [.. _sessions.Values];
+        PgConnection[] running = [.. _connections.Keys.Where(connection => connection.UsesEngine)];
         Task[] ends = [.. running.Select(connection => _connections.GetValueOrDefault(connection, Task.CompletedTask))];
         foreach (PgConnection connection in running)
         {

@@ -12,6 +12,11 @@ internal sealed partial class PgConnection
     /// <summary>The reason that <see cref="EndWithEngine"/> has given.</summary>
     private volatile DbException? _engineEnd;
 
+    private bool _usesEngine;
+
+    /// <summary>True from just before the session is opened, so that an engine that closes meanwhile ends this connection too.</summary>
+    public bool UsesEngine => Volatile.Read(ref _usesEngine);
+
     /// <summary>The one that the client has; null unless the session is a resumed one.</summary>
     public byte[]? FormerCancelKey { get; private set; }
 

@@ -149,7 +149,7 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
             {
                 engine = await open(onlyReads, limit.Token);
                 Opened?.Invoke(engine.Sql);
-                sessions.Current = engine.Sql;
+                sessions.Serve(engine.Sql, isReplica: onlyReads);
             }
         }
         catch (OperationCanceledException) when (!cancel.IsCancellationRequested)
@@ -185,7 +185,7 @@ internal sealed class SqlInRole(SwitchedEngine sessions, Func<bool, Cancellation
             return;
         }
 
-        sessions.Current = null;
+        sessions.Stop();
         engine = null;
         await Task.WhenAll(Doors.Select(door => door.EndSessionsAsync(reason)));
         await closing.Sql.DisposeAsync();

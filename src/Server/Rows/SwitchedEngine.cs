@@ -9,16 +9,20 @@ namespace Picodata.Server;
 /// </summary>
 internal sealed class SwitchedEngine : ISqlEngine
 {
-    private volatile ISqlEngine? current;
+    private volatile Serving? current;
 
     /// <summary>The engine in charge, or null.</summary>
-    public ISqlEngine? Current
-    {
-        get => current;
-        set => current = value;
-    }
+    public ISqlEngine? Current => current?.Engine;
 
-    private ISqlEngine Engine => current ?? throw new DbException(SqlStates.CannotConnectNow, "the instance cannot run SQL sessions right now", hint: "it is starting or changing its role; connect again");
+    private Serving Now => current ?? throw new DbException(
+        SqlStates.CannotConnectNow, "the instance cannot run SQL sessions right now",
+        hint: "it is starting or changing its role; connect again");
+
+    private ISqlEngine Engine => Now.Engine;
+
+    public void Serve(ISqlEngine engine, bool isReplica) => current = new Serving(engine, isReplica);
+
+    public void Stop() => current = null;
 
     public AuthenticationRequirement GetAuthentication(string user, LoginOrigin origin = default) => Engine.GetAuthentication(user, origin);
 
@@ -26,9 +30,18 @@ internal sealed class SwitchedEngine : ISqlEngine
 
     public ValueTask<bool> JudgeAsync(string user, Func<bool> fits, LoginOrigin origin = default) => Engine.JudgeAsync(user, fits, origin);
 
-    public ISqlSession OpenSession(SessionOptions options) => Engine.OpenSession(options);
+    /// <summary>The role can change between the routing of a connection and the end of its log-in.</summary>
+    public ISqlSession OpenSession(SessionOptions options)
+    {
+        Serving now = Now;
+        return now.IsReplica && options.NeedsPrimary
+            ? throw new DbException(SqlStates.ConnectionFailure, "the primary has changed during the log-in", hint: "connect again")
+            : now.Engine.OpenSession(options);
+    }
 
-    public void CancelSession(int processId) => current?.CancelSession(processId);
+    public void CancelSession(int processId) => Current?.CancelSession(processId);
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private sealed record Serving(ISqlEngine Engine, bool IsReplica);
 }

@@ -20,7 +20,7 @@ internal static class Rehearsal
     private static byte[] Script()
     {
         var script = new MemoryStream();
-        byte[] parameters = Encoding.ASCII.GetBytes("user\0admin\0database\0postgres\0\0");
+        byte[] parameters = Encoding.ASCII.GetBytes("user\0admin\0database\0postgres\0forward\0off\0\0");
         script.Write([.. Number(8 + parameters.Length), .. Number(ProtocolVersion), .. parameters]);
         foreach (string question in Questions)
         {

@@ -195,7 +195,11 @@ public interface ISqlSession : IAsyncDisposable
 /// <param name="Database">Name that the client asked for; all names are the one database.</param>
 /// <param name="IsAdminSocket">True for the admin console: acts as admin without a password.</param>
 /// <param name="RemoteAddress">For pg_stat_activity and logs; null for local sockets.</param>
-public sealed record SessionOptions(string User, string Database, bool IsAdminSocket = false, string? RemoteAddress = null);
+public sealed record SessionOptions(string User, string Database, bool IsAdminSocket = false, string? RemoteAddress = null)
+{
+    /// <summary>The connection was routed to a primary, and must not get a replica's read-only session instead.</summary>
+    public bool NeedsPrimary { get; init; }
+}
 
 /// <summary>What a client must prove, and what to check it against.</summary>
 public enum AuthenticationMethod { Md5, ScramSha256, ClearText }

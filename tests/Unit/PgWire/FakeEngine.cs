@@ -27,6 +27,9 @@ internal sealed class FakeEngine : ISqlEngine
 
     public List<(string User, bool Succeeded)> Attempts { get; } = [];
 
+    /// <summary>Called while a session is being opened.</summary>
+    public Action? Opening { get; set; }
+
     public List<FakeSession> Sessions { get; } = [];
 
     public AuthenticationRequirement GetAuthentication(string user, LoginOrigin origin = default) =>
@@ -44,6 +47,7 @@ internal sealed class FakeEngine : ISqlEngine
 
     public ISqlSession OpenSession(SessionOptions options)
     {
+        Opening?.Invoke();
         var session = new FakeSession(Interlocked.Increment(ref _lastProcessId), options) { Memory = Memory };
         lock (Sessions)
         {

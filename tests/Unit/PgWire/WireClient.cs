@@ -182,7 +182,7 @@ internal sealed class WireClient : IAsyncDisposable
 
     public IDuplexPipe Pipes => _connection.Application!;
 
-    public static PgConnectionService Service(FakeEngine engine, PgWireOptions? options = null, TimeProvider? time = null) =>
+    public static PgConnectionService Service(Picodata.Sql.ISqlEngine engine, PgWireOptions? options = null, TimeProvider? time = null) =>
         new(engine, options ?? new PgWireOptions { LostClientGrace = TimeSpan.Zero }, time ?? TimeProvider.System, NullLogger.Instance);
 
     public static WireClient Connect(PgConnectionService service, long pauseThreshold = 1 << 20) => new(service, pauseThreshold);
