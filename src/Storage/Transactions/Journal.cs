@@ -1,5 +1,3 @@
-using System.Runtime.InteropServices;
-
 namespace Picodata.Storage;
 
 /// <summary>What a transaction did to a row.</summary>
@@ -28,15 +26,22 @@ internal readonly record struct JournalEntry(JournalKind Kind, uint SpaceId, nin
 /// <param name="Overlay">The overlay of the changed space before, or null.</param>
 internal sealed record PendingChange(SchemaStep Step, bool WasPending, SpaceOverlay? Overlay);
 
-/// <summary>The writes of a transaction in their order, in 20 bytes each. The row of a deletion has its lowest bit set.</summary>
+/// <summary>
+/// The writes of a transaction in their order. The row of a deletion has its lowest bit set. A write takes 8 bytes, and 16 more when it
+/// begins a <see cref="Run"/>. A bulk statement that writes each row of one table once is a single run.
+/// </summary>
 internal sealed class Journal
 {
-    private readonly ChunkedList<Packed> entries = new();
+    private readonly ChunkedList<nint> rows = new();
+    private readonly ChunkedList<Run> runs = new();
+
+    /// <summary>Where the search for a run begins. All readers walk the journal in order, forward or backward.</summary>
+    private int lastRun;
 
     /// <summary>By position; few writes change the schema.</summary>
     private Dictionary<int, PendingChange>? changes;
 
-    public int Count => entries.Count;
+    public int Count => rows.Count;
 
     /// <summary>Bytes of the rows and tombstones.</summary>
     public long RowBytes { get; private set; }
@@ -45,9 +50,10 @@ internal sealed class Journal
     {
         get
         {
-            Packed entry = entries[position];
-            JournalKind kind = SpaceOverlay.IsTombstone(entry.Row) ? JournalKind.Delete : JournalKind.Put;
-            return new JournalEntry(kind, entry.SpaceId, entry.Row, entry.Previous, changes?.GetValueOrDefault(position));
+            nint row = rows[position];
+            Run run = RunAt(position);
+            JournalKind kind = SpaceOverlay.IsTombstone(row) ? JournalKind.Delete : JournalKind.Put;
+            return new JournalEntry(kind, run.SpaceId, row, run.Previous, changes?.GetValueOrDefault(position));
         }
     }
 
@@ -55,7 +61,12 @@ internal sealed class Journal
 
     public void Add(uint spaceId, nint row, nint previous)
     {
-        entries.Add(new Packed(row, previous, spaceId));
+        if (runs.Count == 0 || runs[^1].SpaceId != spaceId || runs[^1].Previous != previous)
+        {
+            runs.Add(new Run(Count, spaceId, previous));
+        }
+
+        rows.Add(row);
         RowBytes += RowArena.Length(row);
     }
 
@@ -63,7 +74,11 @@ internal sealed class Journal
     public void NoteChange(PendingChange change) => (changes ??= [])[Count - 1] = change;
 
     /// <inheritdoc cref="ChunkedList{T}.EnsureCapacity"/>
-    public void EnsureCapacity(int count) => entries.EnsureCapacity(count);
+    public void EnsureCapacity(int count)
+    {
+        rows.EnsureCapacity(count);
+        runs.EnsureCapacity(runs.Count + count - Count);
+    }
 
     /// <summary>Takes the newest write out. Its row has not been freed yet.</summary>
     public JournalEntry RemoveLast()
@@ -71,16 +86,38 @@ internal sealed class Journal
         JournalEntry last = this[Count - 1];
         RowBytes -= RowArena.Length(last.Row);
         changes?.Remove(Count - 1);
-        entries.Truncate(Count - 1);
+        rows.Truncate(Count - 1);
+        if (runs[^1].Start == Count)
+        {
+            runs.Truncate(runs.Count - 1);
+        }
+
         return last;
     }
 
     public void Clear()
     {
-        entries.Truncate(0);
+        rows.Truncate(0);
+        runs.Truncate(0);
         (changes, RowBytes) = (null, 0);
     }
 
-    [StructLayout(LayoutKind.Sequential, Pack = 4)]
-    private readonly record struct Packed(nint Row, nint Previous, uint SpaceId);
+    private Run RunAt(int position)
+    {
+        int run = Math.Min(Math.Min(lastRun, position), runs.Count - 1);
+        while (runs[run].Start > position)
+        {
+            run--;
+        }
+
+        while (run + 1 < runs.Count && runs[run + 1].Start <= position)
+        {
+            run++;
+        }
+
+        return runs[lastRun = run];
+    }
+
+    /// <summary>Consecutive writes with the same space and the same <see cref="JournalEntry.Previous"/>.</summary>
+    private readonly record struct Run(int Start, uint SpaceId, nint Previous);
 }
