@@ -134,27 +134,14 @@ internal sealed class ChangeRun : WriteRun
             return UpdateWithTriggers(shape.Target, key.Written, latest, (shape.Assignments, row), CheckKind.NewRow, out Datum[]? changed) ?? Done(row, changed);
         }
 
+        shape.WholeRow?.Decode(latest, whole);
         for (int i = 0; i < values.Length; i++)
         {
-            values[i] = shape.Assignments[i].Value.Evaluate(row, Context);
-            if (values[i].IsNull && shape.Target.IsNotNull(shape.Assignments[i].Ordinal))
-            {
-                throw shape.Target.NotNullViolation(shape.Assignments[i].Ordinal, null, Context);
-            }
+            whole[shape.Assignments[i].Ordinal] = values[i] = shape.Assignments[i].Value.Evaluate(row, Context);
         }
 
-        if (shape.WholeRow is not null)
-        {
-            shape.WholeRow.Decode(latest, whole);
-            for (int i = 0; i < values.Length; i++)
-            {
-                whole[shape.Assignments[i].Ordinal] = values[i];
-            }
-
-            shape.Target.Generate(whole, shape.Assignments, values, Context);
-            shape.Target.CheckConditions(whole, Context);
-        }
-
+        shape.Target.Generate(whole, shape.Assignments, values, Context);
+        shape.Target.CheckChanged(whole, latest, shape.Assignments, Context);
         shape.Target.WriteChanged(latest, shape.Assignments, values, tuple, Context);
         WriteResult result = Context.Update(shape.Target.SpaceId, key.Written, tuple.Written);
         if (result.Outcome == WriteOutcome.Duplicate)
@@ -280,10 +267,6 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
         for (int i = 0; i < values.Length; i++)
         {
             values[i] = assignments[i].Value.Evaluate(row, Context);
-            if (values[i].IsNull && shape.Target.IsNotNull(assignments[i].Ordinal))
-            {
-                throw shape.Target.NotNullViolation(assignments[i].Ordinal, null, Context);
-            }
         }
 
         for (int i = 0; i < values.Length; i++)
@@ -292,7 +275,7 @@ internal sealed class PointRun(PointShape shape, ExecutionContext context) : Wri
         }
 
         shape.Target.Generate(row, assignments, values, Context);
-        shape.Target.CheckConditions(row, Context);
+        shape.Target.CheckChanged(row, latest, assignments, Context);
         TupleWriter tuple = Context.TupleWriter;
         shape.Target.WriteChanged(latest, assignments, values, tuple, Context);
         WriteResult result = Context.Update(shape.Target.SpaceId, key.Written, tuple.Written);

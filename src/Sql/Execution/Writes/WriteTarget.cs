@@ -121,11 +121,6 @@ internal sealed class WriteTarget
         foreach ((int ordinal, Evaluator value) in generated)
         {
             row[ordinal] = value.Evaluate(row, context);
-            if (notNull[ordinal] && row[ordinal].IsNull)
-            {
-                throw NotNullViolation(ordinal, null, context);
-            }
-
             for (int i = 0; i < values.Length; i++)
             {
                 values[i] = row[assignments[i].Ordinal];
@@ -258,15 +253,21 @@ internal sealed class WriteTarget
         CheckConstraints(row, leaf, context);
     }
 
-    /// <summary>True when the column refuses to be assigned NULL.</summary>
-    public bool IsNotNull(int ordinal) => notNull[ordinal] && Table.Columns[ordinal].GeneratedText is null;
-
-    /// <summary>Policies and CHECK constraints over a new row.</summary>
-    public void CheckConditions(Datum[] row, ExecutionContext context)
+    /// <summary>As <see cref="Check"/>, for a row that has only its assigned columns and those that the checks read.</summary>
+    public void CheckChanged(Datum[] row, ReadOnlySpan<byte> old, AssignmentShape[] assignments, ExecutionContext context)
     {
+        var unread = new UnreadColumns(old, assignments);
         Partition? leaf = Route?.Place(row, context, !hidesValues);
         Guard(CheckKind.NewRow, row, context);
-        CheckConstraints(row, leaf, context);
+        foreach (AssignmentShape assignment in assignments)
+        {
+            if (notNull[assignment.Ordinal] && row[assignment.Ordinal].IsNull)
+            {
+                throw NotNullViolation(assignment.Ordinal, unread.Complete(Table, row), context);
+            }
+        }
+
+        CheckConstraints(row, leaf, context, unread);
         CheckViews(row, context);
     }
 
@@ -281,10 +282,11 @@ internal sealed class WriteTarget
         }
     }
 
-    private void CheckLeaf(Datum[] row, Partition? leaf, ExecutionContext context)
+    private void CheckLeaf(Datum[] row, Partition? leaf, ExecutionContext context, UnreadColumns unread)
     {
         if (leaf is null)
         {
+            unread.Complete(Table, row);
             throw new DbException(SqlStates.CheckViolation, $"new row for relation \"{Table.Name}\" violates partition constraint", FailingRow(row, context))
             {
                 SchemaName = Table.Schema, TableName = Table.Name,
@@ -295,16 +297,16 @@ internal sealed class WriteTarget
         {
             if (row[ordinal].IsNull)
             {
-                throw NotNullViolation(ordinal, row, context);
+                throw NotNullViolation(ordinal, unread.Complete(Table, row), context);
             }
         }
     }
 
-    private void CheckConstraints(Datum[] row, Partition? leaf, ExecutionContext context)
+    private void CheckConstraints(Datum[] row, Partition? leaf, ExecutionContext context, UnreadColumns unread = default)
     {
         if (Route is not null)
         {
-            CheckLeaf(row, leaf, context);
+            CheckLeaf(row, leaf, context, unread);
         }
 
         foreach (CheckShape check in checks)
@@ -312,6 +314,7 @@ internal sealed class WriteTarget
             if ((check.Leaf is null || check.Leaf == leaf) && check.Condition.Test(row, context) == Truth.False)
             {
                 TableDef named = leaf?.Table ?? Table;
+                unread.Complete(Table, row);
                 throw new DbException(SqlStates.CheckViolation, $"new row for relation \"{named.Name}\" violates check constraint \"{check.Name}\"", FailingRow(row, context))
                 {
                     SchemaName = named.Schema, TableName = named.Name, ConstraintName = check.Name,
@@ -321,12 +324,12 @@ internal sealed class WriteTarget
     }
 
     /// <summary>23502.</summary>
-    public DbException NotNullViolation(int ordinal, Datum[]? row, ExecutionContext context)
+    private DbException NotNullViolation(int ordinal, Datum[] row, ExecutionContext context)
     {
-        TableDef named = (row is null ? null : Route?.Find(row, context).Table) ?? Table;
+        TableDef named = Route?.Find(row, context).Table ?? Table;
         return new DbException(
             SqlStates.NotNullViolation, $"null value in column \"{Table.Columns[ordinal].Name}\" of relation \"{named.Name}\" violates not-null constraint",
-            row is null ? null : FailingRow(row, context))
+            FailingRow(row, context))
         {
             SchemaName = named.Schema, TableName = named.Name, ColumnName = Table.Columns[ordinal].Name,
         };
