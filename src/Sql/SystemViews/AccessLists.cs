@@ -60,11 +60,12 @@ internal static class AccessLists
         _ => held.Contains("write") || held.Contains(Words[letter].ToLowerInvariant()),
     }));
 
-    /// <summary>What was granted on a table or view, its owner's rights too, with PostgreSQL's word for each privilege.</summary>
-    public static IEnumerable<(uint Grantor, uint Role, string Privilege, bool IsGrantable)> Granted(SystemScan scan, Relation relation, int column = 0) =>
-        from held in Held(scan, AccessObject.Of(relation), column == 0 ? OfTables : OfColumns, column)
+    /// <summary>The grants on an object, the owner's privileges included.</summary>
+    /// <param name="letters">The privileges to list.</param>
+    public static IEnumerable<Grant> Granted(SystemScan scan, AccessObject target, string letters, int column = 0) =>
+        from held in Held(scan, target, letters, column)
         from letter in held.Letters
-        select (held.Grantor, held.Role, Words[letter], held.Role == relation.Owner || held.Options.Contains(letter));
+        select new Grant(held.Grantor, held.Role, Words[letter], held.Role == target.Owner || held.Options.Contains(letter));
 
     /// <summary>The owner first, and each option before what was granted by it.</summary>
     private static IEnumerable<(uint Grantor, uint Role, string Letters, string Options)> Held(SystemScan scan, AccessObject target, string all, int column)
@@ -182,4 +183,7 @@ internal static class AccessLists
     /// <summary>0 for everybody.</summary>
     private static Datum OidOf(EvaluationContext context, string quoted) => Datum.Int(quoted.Length == 0 ? 0 : CatalogOids.Role(
         context.System().Roles.FirstOrDefault(role => Quoted(role.Name) == quoted)?.Id ?? throw new DbException(SqlStates.UndefinedObject, $"role \"{quoted}\" does not exist")));
+
+    /// <param name="Privilege">PostgreSQL's word for it.</param>
+    public readonly record struct Grant(uint Grantor, uint Role, string Privilege, bool IsGrantable);
 }

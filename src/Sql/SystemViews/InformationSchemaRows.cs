@@ -17,9 +17,6 @@ internal static class InformationSchemaRows
         rows["information_schema.enabled_roles"] = EnabledRoles;
         rows["information_schema.applicable_roles"] = ApplicableRoles;
         rows["information_schema.information_schema_catalog_name"] = scan => [scan.Row().Set("catalog_name", scan.Database).Done()];
-        rows["information_schema.table_privileges"] = Privileges;
-        rows["information_schema.role_table_grants"] = Privileges;
-        rows["information_schema.column_privileges"] = ColumnPrivileges;
         rows["information_schema.character_sets"] = CharacterSets;
     }
 
@@ -238,32 +235,6 @@ internal static class InformationSchemaRows
         return (user?.MemberOf ?? [])
             .Select(group => scan.Row().Set("grantee", user!.Name).Set("role_name", scan.RoleName(group)).Yes("is_grantable", false).Done());
     }
-
-    private static IEnumerable<Datum[]> Privileges(SystemScan scan) =>
-        from relation in TablesAndViews(scan)
-        where relation is TableDef or ViewDef
-        from grant in AccessLists.Granted(scan, relation)
-        where scan.Visible.ShowsGrant(grant.Grantor, grant.Role)
-        select Grant(scan, relation, grant).Yes("with_hierarchy", grant.Privilege == "SELECT").Done();
-
-    /// <summary>A privilege on a table is listed for each of its columns too.</summary>
-    private static IEnumerable<Datum[]> ColumnPrivileges(SystemScan scan) =>
-        from relation in TablesAndViews(scan)
-        where relation is TableDef or ViewDef
-        let onWhole = AccessLists.Granted(scan, relation).Where(grant => grant.Privilege is "SELECT" or "INSERT" or "UPDATE" or "REFERENCES").ToArray()
-        from column in SystemScan.ColumnsOf(relation)
-        from grant in onWhole.Union(AccessLists.Granted(scan, relation, column.Ordinal + 1))
-        where scan.Visible.ShowsGrant(grant.Grantor, grant.Role)
-        select Grant(scan, relation, grant).Set("column_name", column.Name).Done();
-
-    private static RowBuilder Grant(SystemScan scan, Relation relation, (uint Grantor, uint Role, string Privilege, bool IsGrantable) grant) => scan.Row()
-        .Set("grantor", scan.RoleName(grant.Grantor))
-        .Set("grantee", grant.Role == UserCatalog.Public ? "PUBLIC" : scan.RoleName(grant.Role))
-        .Set("table_catalog", scan.Database)
-        .Set("table_schema", ClientView.SchemaOf(relation))
-        .Set("table_name", relation.Name)
-        .Set("privilege_type", grant.Privilege)
-        .Yes("is_grantable", grant.IsGrantable);
 
     private static IEnumerable<Datum[]> CharacterSets(SystemScan scan)
     {

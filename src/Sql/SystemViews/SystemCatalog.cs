@@ -53,6 +53,7 @@ public static class SystemCatalog
         InDoubtRows.AddTo(rows);
         PolicyRows.AddTo(rows);
         InformationSchemaRows.AddTo(rows);
+        PrivilegeViewRows.AddTo(rows);
         InformationSchemaConstraints.AddTo(rows);
         UserTypeRows.AddTo(rows);
         RoutineRows.AddTo(rows);
