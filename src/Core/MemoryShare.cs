@@ -26,7 +26,7 @@ public sealed class MemoryShare(string whose, long limit, MemoryShare? above = n
 
     /// <summary>For the error: what to do.</summary>
     public string Hint { get; init; } =
-        "send less data at once, use COPY for many rows, close prepared statements and cursors, or raise instance.client_memory";
+        "sort, group, join or send fewer rows at once, close prepared statements and cursors, or raise instance.client_memory";
 
     /// <summary>Told of the bytes that this share grants or expects. A share inherits it from the one above.</summary>
     public IMemoryGuard? Guard { get; init; } = above?.Guard;

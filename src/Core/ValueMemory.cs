@@ -31,7 +31,7 @@ public sealed class ValueMemory(MemoryShare share)
         {
             throw new DbException(
                 SqlStates.OutOfMemory, $"a value of {bytes} bytes is more than half of the statement's limit of {limit} bytes of memory",
-                hint: "raise the limit: ALTER SYSTEM SET sql_statement_memory_max");
+                hint: "raise sql_statement_memory_max; the value must also fit in half of instance.client_memory");
         }
 
         RequireHeap(bytes);

@@ -153,7 +153,7 @@ public static class SqlStates
     /// <summary>Rows have filled `memtx_memory`, a statement has exceeded `sql_statement_memory_max` or its share of `instance.client_memory`, or open transactions have filled the work memory. The message tells which.</summary>
     public const string OutOfMemory = "53200";
 
-    /// <summary>The instance, the user or the database has no connection left. Close some, or use a pool.</summary>
+    /// <summary>`max_connections` or a `CONNECTION LIMIT` is reached. Close connections, use a pool, or raise the limit.</summary>
     public const string TooManyConnections = "53300";
 
     public const string ConfigurationLimitExceeded = "53400";

@@ -35,7 +35,9 @@ internal sealed class MissingBackup(InstanceContext here, Membership member, Ins
         {
             return await looking.WaitAsync(PeerLooks.Limit / 2, here.Time, cancel)
                 ? ""
-                : $"\n NO BACKUP YET: this cluster was created from cluster {former.ClusterUuid:D}{(former.Until is { } until ? $" as of {RecoveryTarget.Format(until)}" : "")}. Backups of that cluster do not cover new changes: run BACKUP\n";
+                : $"\n NO BACKUP YET: this cluster was created from cluster {former.ClusterUuid:D}"
+                    + (former.Until is { } until ? $" at {RecoveryTarget.Format(until)}, and its data can be older" : "")
+                    + ". Backups of that cluster do not cover new changes: run BACKUP\n";
         }
         catch (Exception unknown) when (unknown is TimeoutException or IOException or UnauthorizedAccessException)
         {

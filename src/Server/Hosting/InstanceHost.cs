@@ -106,7 +106,9 @@ internal sealed class InstanceHost
 
         MemoryBudget memory = config.Memory;
         log.LogInformation(
-            "memory: {Limit} MiB for the process, {Rows} MiB for rows, {Work} MiB for transactions and clients", memory.Limit >> 20, memory.Rows >> 20, memory.Work >> 20);
+            "memory: {Limit} MiB for the process, {Rows} MiB for rows, {Work} MiB for transactions and clients"
+                + " ({Clients} MiB of it for clients, and half of that for one session)",
+            memory.Limit >> 20, memory.Rows >> 20, memory.Work >> 20, memory.Clients >> 20);
         if (memory.Warning is { } tooMuch)
         {
             log.LogWarning("{Warning}", tooMuch);

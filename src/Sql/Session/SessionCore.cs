@@ -1,4 +1,3 @@
-using System.Globalization;
 using Picodata.Core;
 using Picodata.Sql.Commands;
 using Picodata.Sql.Execution;
@@ -89,7 +88,6 @@ internal sealed class SessionCore
     {
         var settings = new SessionSettings();
         settings.SetFixed("read_preference", Engine.Parameter("read_preference").AsText);
-        settings.SetFixed("max_connections", Engine.Parameters.MaxConnections.ToString(CultureInfo.InvariantCulture));
         settings.CountIn(Share);
         if (Engine.IsStandby && Direct is null)
         {

@@ -322,7 +322,7 @@ internal sealed partial class Engine : IDisposable
                 SqlStates.OutOfMemory,
                 $"out of memory: rows and indexes use {Arena.UsedBytes} bytes of {limit}"
                     + (Replicaset is null ? "" : $" at replicaset {Replicaset}"),
-                hint: isSystem ? "delete rows, or raise memtx_memory; for system tables --memtx-system-memory" : "delete rows, or raise memtx_memory, whose default follows --memory-limit");
+                hint: isSystem ? "delete rows, or raise memtx_memory; for system tables --memtx-system-memory" : "update fewer rows in one transaction, delete rows, or raise memtx_memory, whose default follows --memory-limit");
         }
     }
 

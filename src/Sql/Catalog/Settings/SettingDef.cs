@@ -103,7 +103,7 @@ internal sealed record SettingDef(string Name, SettingKind Kind, string Default)
         new("lock_timeout", SettingKind.Integer, "0") { Unit = "ms", Min = 0 },
         new("log_statement", SettingKind.Enum, "none") { Values = ["none", "ddl", "mod", "all"], WithoutEffect = "statements are logged in the audit log, see AUDIT POLICY" },
         new("maintenance_work_mem", SettingKind.Integer, "65536") { Unit = "kB", Min = 1024, WithoutEffect = OwnMemory },
-        new("max_connections", SettingKind.Integer, "1000") { IsReadOnly = true },
+        new("max_connections", SettingKind.Integer, "1000") { IsReadOnly = true, Min = 1, Max = SystemParameter.MostConnections },
         new("max_identifier_length", SettingKind.Integer, "63") { IsReadOnly = true },
         new("max_index_keys", SettingKind.Integer, "255") { IsReadOnly = true },
         new("max_parallel_workers_per_gather", SettingKind.Integer, "2") { Min = 0 },

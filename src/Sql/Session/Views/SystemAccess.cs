@@ -269,7 +269,7 @@ internal sealed class SystemAccess(
         Maximum = setting.Kind is SettingKind.Integer or SettingKind.Real ? setting.Max.ToString(CultureInfo.InvariantCulture) : null,
         Values = setting.Kind == SettingKind.Enum ? setting.Values : null,
         BootValue = setting.Default,
-        ResetValue = settings.ResetValueOf(setting),
+        ResetValue = setting.IsReadOnly ? ValueOf(setting) : settings.ResetValueOf(setting),
         Source = settings.SourceOf(setting),
     };
 

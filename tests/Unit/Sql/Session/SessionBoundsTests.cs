@@ -137,7 +137,8 @@ public sealed class SessionBoundsTests
         }
 
         open.Add(server.LogIn("bob"));
-        Assert.Equal("(1001)", await open[^1].RunAsync("show max_connections"));
+        Assert.Equal("(1001)", await open[0].RunAsync("show max_connections"));
+        Assert.Equal("(1001,1001)", await open[^1].RunAsync("select setting, reset_val from pg_settings where name = 'max_connections'"));
         Assert.Throws<DbException>(() => server.LogIn("bob"));
         foreach (SqlClient client in open)
         {
