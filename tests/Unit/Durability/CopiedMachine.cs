@@ -14,6 +14,8 @@ internal sealed record HeldRows(int Least, IReadOnlyList<long> Rows, object Dire
 {
     public bool Agrees(IReadOnlyList<long> found) => Rows.Zip(found).All(pair => pair.First == pair.Second);
 
+    public HeldRows Without(IReadOnlySet<long> gone) => this with { Least = Rows.Take(Least).Count(row => !gone.Contains(row)) };
+
     /// <summary>True when these rows are all of those, in whatever moment the copy was made.</summary>
     public bool Has(IReadOnlyList<long> found) => found.Count >= Least && found.Count <= Rows.Count && found.SequenceEqual(Rows.Take(found.Count));
 }
@@ -43,6 +45,9 @@ internal sealed class CopiedMachine(Random chance, TimeProvider time, bool isOld
     /// <summary>Somebody has deleted files since the last start.</summary>
     public bool HasLost { get; private set; }
 
+    /// <summary>Rows whose only files a copy has replaced since the last start.</summary>
+    public HashSet<long> Overwritten { get; } = [];
+
     public IReadOnlyList<string> Names => [.. disk.List("/data").Where(entry => !entry.IsDirectory).Select(entry => entry.Name)];
 
     public async Task StartAsync(bool toGap = false, bool forced = false)
@@ -51,6 +56,7 @@ internal sealed class CopiedMachine(Random chance, TimeProvider time, bool isOld
         database = await Database.OpenAsync(options, new StorageEnvironment(disk) { Time = time, Random = new Random(chance.Next()) }, CancellationToken.None);
         rows = database.Schema.Space(Table) is null ? [] : [.. TestTables.Read(database, Table).Values];
         disk.Place("/data/" + InstanceData.IdentityFile, [1]);
+        Overwritten.Clear();
         Held.Clear();
         HasLost = false;
     }
@@ -122,6 +128,7 @@ internal sealed class CopiedMachine(Random chance, TimeProvider time, bool isOld
             HasLost = false;
         }
         disk.SyncDirectory("/data"); // what was deleted here before is over: the copies come behind it
+        Overwritten.UnionWith(RowsInFiles());
         chance.Shuffle(names);
         foreach (string name in names)
         {
@@ -135,6 +142,7 @@ internal sealed class CopiedMachine(Random chance, TimeProvider time, bool isOld
                 Assert.EndsWith(".inprogress", name, StringComparison.Ordinal);
             }
         }
+        Overwritten.ExceptWith(RowsInFiles());
         directory = new object();
         Held.Add(known with { Rows = [.. known.Rows] });
     }

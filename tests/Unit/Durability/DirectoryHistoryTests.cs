@@ -27,6 +27,10 @@ public sealed partial class DirectoryHistoryTests
         Assert.Contains("to the gap", ends.Keys);
     }
 
+    /// <summary>Both histories begin a log at LSN 41.</summary>
+    [Fact]
+    public Task A_history_whose_newest_log_was_overwritten_keeps_its_other_rows() => new Story(10538, [], isOld: false).RunAsync(steps: 60);
+
     [Fact]
     [Trait("speed", "long")]
     public Task Random_histories_are_whole_or_refused_long() => RunAsync(first: 10000, seeds: 1000);
@@ -196,7 +200,9 @@ public sealed partial class DirectoryHistoryTests
         private async Task MendAsync(int at, CorruptionException refused, bool hasLost)
         {
             CopiedMachine machine = machines[at];
-            HeldRows[] held = [.. machine.Held];
+
+            // A later copy can overwrite the newest log of an earlier history. Those rows are then in no file.
+            HeldRows[] held = [.. machine.Held.Select(one => one.Without(machine.Overwritten))];
             bool toGap = false, isForced = false;
             for (CorruptionException? left = refused; left is not null;)
             {
