@@ -9,7 +9,7 @@ public static class SqlStates
     public const string SuccessfulCompletion = "00000";
     public const string Warning = "01000";
 
-    /// <summary>Another instance that has rows for the statement does not answer. Run the transaction again when `picodata status` shows a primary there.</summary>
+    /// <summary>Another instance that has rows for the statement does not answer. Run the transaction again when `picodata status` shows a primary there. At a log-in, the primary has just changed: connect again.</summary>
     public const string ConnectionFailure = "08006";
 
     public const string ProtocolViolation = "08P01";
