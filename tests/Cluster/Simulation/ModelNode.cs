@@ -222,6 +222,12 @@ internal sealed partial class ModelNode : IReplicationNode
             return Position;
         }
 
+        // As in ReplicationNode, the promise comes first. A bar without one would keep the member out of sync, unseen by the governor.
+        if (planted != PlantedBug.ForgetsPromise)
+        {
+            await PromiseAsync(term);
+        }
+
         if (planted != PlantedBug.TakesRowsWhenFenced)
         {
             barred = Math.Max(barred, term);
@@ -235,11 +241,6 @@ internal sealed partial class ModelNode : IReplicationNode
 
         Role = ReplicationRole.Fenced;
         await SettleAsync();
-        if (planted != PlantedBug.ForgetsPromise)
-        {
-            await PromiseAsync(term);
-        }
-
         return Position;
     });
 
