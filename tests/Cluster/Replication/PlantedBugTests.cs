@@ -8,7 +8,7 @@ using Xunit;
 namespace Picodata.ClusterUnit.Replication;
 
 /// <summary>Each planted bug breaks the promise that it names, in a scenario in which the product keeps it.</summary>
-[Collection(nameof(Picodata.ClusterUnit.Replication))]
+[Collection(nameof(PlantsBugs))]
 public sealed class PlantedBugTests : IDisposable
 {
     public void Dispose()

@@ -15,7 +15,7 @@ namespace Picodata.ClusterUnit.Sharding;
 /// A decided transaction keeps its locks at the home until the owners have applied it. Writers would do without: they meet the prepared branch's lock at the owner.
 /// The check of a foreign key does not. It locks the parent's key at the home alone, and then reads the newest row at the owner.
 /// </summary>
-[Collection(nameof(Picodata.ClusterUnit.Replication))]
+[Collection(nameof(PlantsBugs))]
 public sealed class KeptLocksTests
 {
     private static readonly SpreadTable Parents = new(TestOwner.Table, 30, [0], [0]);

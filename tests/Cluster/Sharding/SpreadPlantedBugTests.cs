@@ -5,7 +5,7 @@ using Xunit;
 namespace Picodata.ClusterUnit.Sharding;
 
 /// <summary>Planted bugs of the sharding path are found by what clients see: where one is not, the checks are blind. <c>PICODATA_PLANTED</c> names some of them.</summary>
-[Collection(nameof(Picodata.ClusterUnit.Replication))]
+[Collection(nameof(PlantsBugs))]
 public sealed class SpreadPlantedBugTests
 {
     private const int AtOnce = 6;

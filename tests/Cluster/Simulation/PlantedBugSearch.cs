@@ -5,7 +5,7 @@ using Xunit;
 namespace Picodata.ClusterUnit.Simulation;
 
 /// <summary>Planted bugs are found by broken promises: where one is not, the simulation is blind, or nothing can break.</summary>
-[Collection(nameof(Picodata.ClusterUnit.Replication))]
+[Collection(nameof(PlantsBugs))]
 public sealed class PlantedBugSearch : IDisposable
 {
     /// <summary>Those that nearly every seed finds, for every day.</summary>
