@@ -120,7 +120,8 @@ internal sealed class NewBeginning(InstanceContext here, Membership member, Peer
         // who does not answer within a second says nothing
         if ((await peers.LookAsync(peers.Of(model, self), stop)).FirstOrDefault(look => look.Refusal?.Contains(RescueRules.GivenUp, StringComparison.Ordinal) == true) is { } look)
         {
-            return isOwn && await AskNewClusterAsync(look.Address, stop) is { } anew && RescueRules.TakesOver(anew, model.ClusterUuid, self.Uuid, directory.Place)
+            return isOwn && await peers.AskOtherClusterAsync(look.Address, stop) is { } anew
+                && RescueRules.TakesOver(anew, model.ClusterUuid, self.Uuid, directory.Place)
                 ? anew
                 : throw new ConfigException($"{look.Address}: {look.Refusal}");
         }
@@ -140,23 +141,7 @@ internal sealed class NewBeginning(InstanceContext here, Membership member, Peer
     }
 
     /// <summary>True when the cluster that has begun anew at this address counts on the instance with its rows. Who asks keeps its own identity.</summary>
-    public async Task<bool> IsWantedAsync(string address, ClusterModel model, InstanceRow self, CancellationToken stop)
-    {
-        PeerIdentity before = member.Identity;
-        try
-        {
-            return await AskNewClusterAsync(address, stop) is { } anew && RescueRules.TakesOver(anew, model.ClusterUuid, self.Uuid, member.Directory.Place);
-        }
-        finally
-        {
-            member.Introduce(before);
-        }
-    }
-
-    /// <summary>The catalog of a cluster that this instance is not a member of yet; null when that does not answer.</summary>
-    private async Task<ClusterModel?> AskNewClusterAsync(string address, CancellationToken stop)
-    {
-        member.Introduce(member.Identity with { ClusterUuid = Guid.Empty });
-        return (await peers.AskAsync(address, stop)).Sight?.Model;
-    }
+    public async Task<bool> IsWantedAsync(string address, ClusterModel model, InstanceRow self, CancellationToken stop) =>
+        await peers.AskOtherClusterAsync(address, stop) is { } anew
+        && RescueRules.TakesOver(anew, model.ClusterUuid, self.Uuid, member.Directory.Place);
 }

@@ -38,13 +38,25 @@ internal sealed class PeerLooks(InstanceContext here)
     }
 
     /// <summary>What an instance tells of itself and its cluster, or why it does not.</summary>
-    public async Task<RecoveryVoice> AskAsync(string address, CancellationToken cancel)
+    public Task<RecoveryVoice> AskAsync(string address, CancellationToken cancel) => AskAsync(here.Network, address, cancel);
+
+    /// <summary>
+    /// The catalog of a cluster that this instance is not a member of; null without an answer. The instance's other connections keep its
+    /// identity. Otherwise its own catalog could follow that cluster's.
+    /// </summary>
+    public async Task<ClusterModel?> AskOtherClusterAsync(string address, CancellationToken cancel)
+    {
+        await using PeerNetwork separate = here.Network.WithoutCluster();
+        return (await AskAsync(separate, address, cancel)).Sight?.Model;
+    }
+
+    private static async Task<RecoveryVoice> AskAsync(PeerNetwork network, string address, CancellationToken cancel)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         limit.CancelAfter(SightLimit);
         try
         {
-            return new RecoveryVoice(address, await RecoverySight.AskAsync(here.Network, address, limit.Token), null);
+            return new RecoveryVoice(address, await RecoverySight.AskAsync(network, address, limit.Token), null);
         }
         catch (Exception silent) when (silent is PeerException or OperationCanceledException && !cancel.IsCancellationRequested)
         {

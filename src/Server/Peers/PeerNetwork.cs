@@ -17,6 +17,10 @@ internal sealed class PeerNetwork(PeerProof proof, Func<PeerIdentity> identity) 
 
     public PeerCounters Counters { get; init; } = new();
 
+    /// <summary>Separate connections that name no cluster UUID, so that another cluster admits them. The caller disposes of them.</summary>
+    public PeerNetwork WithoutCluster() =>
+        new(proof, () => identity() with { ClusterUuid = Guid.Empty }) { Patience = Patience, Counters = Counters };
+
     public async ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel)
     {
         (long began, bool hasFailed) = (Stopwatch.GetTimestamp(), true);

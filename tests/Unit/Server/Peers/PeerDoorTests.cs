@@ -70,6 +70,20 @@ public sealed class PeerDoorTests : IAsyncLifetime
         Assert.Equal(10024, refused.Code);
     }
 
+    [Fact]
+    public async Task A_question_to_another_cluster_admits_none_of_the_instances_own_connections()
+    {
+        services.AddService("echo", static (_, stream, cancel) => stream.CopyToAsync(stream, cancel));
+        await using PeerNetwork own = Network("Cookie1", "shop", Guid.NewGuid()), separate = own.WithoutCluster();
+        Assert.Equal(Arguments("x"), (await separate.CallAsync(address, ".proc_echo", Arguments("x"), default)).ToArray());
+        PeerException[] refusals =
+        [
+            await Assert.ThrowsAsync<PeerException>(() => own.CallAsync(address, ".proc_echo", Arguments("x"), default).AsTask()),
+            await Assert.ThrowsAsync<PeerException>(() => own.OpenAsync(address, "echo", Arguments("x"), default).AsTask()),
+        ];
+        Assert.All(refusals, refusal => Assert.Contains("cluster UUID mismatch", refusal.Message, StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData("Cookie2", "shop", "11111111-2222-4333-8444-555555555555", "credentials")]
     [InlineData("", "shop", "11111111-2222-4333-8444-555555555555", "credentials")]
