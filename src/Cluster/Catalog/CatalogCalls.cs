@@ -12,14 +12,21 @@ namespace Picodata.Cluster;
 /// <param name="SelfId">Its own Raft identity, also while it stands by or opens its log again; null when it has none.</param>
 /// <param name="Index">Index of its image.</param>
 /// <param name="Hash">Hash of its image.</param>
-internal sealed record CatalogDescription(bool IsVoter, bool IsLeader, GroupView Group, ImmutableArray<Guid> VoterIds, Guid? SelfId, long Index, ulong Hash);
+internal sealed record CatalogDescription(bool IsVoter, bool IsLeader, GroupView Group, ImmutableArray<Guid> VoterIds, Guid? SelfId, long Index, ulong Hash)
+{
+    /// <summary>See <see cref="VoterSet.Index"/>.</summary>
+    public long VotersIndex { get; init; }
+
+    public VoterSet Voters => new([.. VoterIds.Zip(Group.Voters, (id, address) => new RaftEndPoint(id, address))], VotersIndex);
+}
 
 /// <summary>
 /// The catalog's procedures, as MessagePack arrays:
 /// <code>
 /// .proc_cas_v2        [command (bin)]         -> [isApplied, index]    at the leader only
 /// .proc_read_index    []                      -> [index]               at the leader only, behind a round to the majority
-/// .proc_raft_info     []                      -> [isVoter, isLeader, term, leader or nil, [voter ...], [id ...], own id or nil, index, hash]
+/// .proc_raft_info     []                      -> [isVoter, isLeader, term, leader or nil, [voter ...], [id ...], own id or nil, index, hash,
+///                                                 index of the voters' entry]; 0.2.0 neither sends nor reads the last
 /// .proc_raft_promote  []                      -> [id (bin), address]   makes Raft files and waits to be admitted; idempotent
 /// .proc_raft_demote   [id (bin)]              -> []                    gives up the Raft files of this identity
 /// </code>
@@ -101,7 +108,7 @@ internal static class CatalogCalls
     public static byte[] Write(CatalogDescription description)
     {
         var writer = new MsgPackWriter();
-        writer.WriteArrayHead(9);
+        writer.WriteArrayHead(10);
         writer.WriteBoolean(description.IsVoter);
         writer.WriteBoolean(description.IsLeader);
         writer.WriteInt64(description.Group.Term);
@@ -116,13 +123,14 @@ internal static class CatalogCalls
             writer.WriteNil();
         writer.WriteInt64(description.Index);
         writer.WriteUInt64(description.Hash);
+        writer.WriteInt64(description.VotersIndex);
         return writer.ToArray();
     }
 
     public static CatalogDescription ReadDescription(ReadOnlyMemory<byte> bytes)
     {
         var reader = new MsgPackReader(bytes.Span);
-        reader.ReadArrayHead();
+        int fields = reader.ReadArrayHead();
         bool isVoter = reader.ReadBoolean(), isLeader = reader.ReadBoolean();
         long term = reader.ReadInt64();
         string? leader = reader.TryReadNil() ? null : reader.ReadString();
@@ -131,6 +139,10 @@ internal static class CatalogCalls
         for (int count = reader.ReadArrayHead(); count > 0; count--)
             ids.Add(CatalogCommand.ReadId(ref reader));
         Guid? self = reader.TryReadNil() ? null : CatalogCommand.ReadId(ref reader);
-        return new CatalogDescription(isVoter, isLeader, new GroupView(term, leader, voters), ids.ToImmutable(), self, reader.ReadInt64(), reader.ReadUInt64());
+        (long index, ulong hash) = (reader.ReadInt64(), reader.ReadUInt64());
+        return new CatalogDescription(isVoter, isLeader, new GroupView(term, leader, voters), ids.ToImmutable(), self, index, hash)
+        {
+            VotersIndex = fields > 9 ? reader.ReadInt64() : 0,
+        };
     }
 }

@@ -23,7 +23,8 @@ public interface ICatalogVoters
 
     /// <summary>
     /// Makes the voters the wanted ones, one change at a time: who is added has answered, and catches up before it counts; a full set loses one before it
-    /// gets another (there are never four, C2); removals follow, the leader itself last. Only on the leader. Idempotent: after an exception the
+    /// gets another (there are never four, C2); removals follow. A leader that is to be removed resigns and throws.
+    /// Only on the leader. Idempotent: after an exception the
     /// set is one of those on the way, call again with what is wanted then. At most three, never none. <see cref="CatalogUnavailableException"/> when this instance does not lead or a step failed.
     /// </summary>
     ValueTask SetVotersAsync(ImmutableArray<string> wanted, CancellationToken cancel);

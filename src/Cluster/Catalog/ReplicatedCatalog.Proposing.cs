@@ -56,7 +56,7 @@ public sealed partial class ReplicatedCatalog
             case CatalogCalls.ReadIndex:
                 return await Leading().BarrierAsync(cancel).ConfigureAwait(false) ? CatalogCalls.WriteIndex(board.Image.Index) : throw NotLeading();
             case CatalogCalls.Describe:
-                return CatalogCalls.Write(Describe());
+                return CatalogCalls.Write(await DescribeSelfAsync(cancel).ConfigureAwait(false));
             case CatalogCalls.Promote:
                 return CatalogCalls.Write(await PromoteAsync(cancel).ConfigureAwait(false));
             case CatalogCalls.Demote:
@@ -77,14 +77,21 @@ public sealed partial class ReplicatedCatalog
         _ => throw new PeerException(PeerFailure.Refused, $"the catalog has no service \"{service}\""),
     };
 
-    internal CatalogDescription Describe()
+    private async ValueTask<CatalogDescription> DescribeSelfAsync(CancellationToken cancel)
     {
         CatalogImage image = board.Image;
         if (voter is not { } voting || !IsAdmitted(voting))
             return new CatalogDescription(false, false, learned, [], environment.Identity.Raft?.Id, image.Index, image.Hash);
-        ImmutableArray<RaftEndPoint> members = voting.Members;
-        var group = new GroupView(voting.Term, voting.Leader?.Address, [.. members.Select(member => member.Address)]);
-        return new CatalogDescription(true, voting.IsLeader, group, [.. members.Select(member => member.Id)], voting.Self.Id, image.Index, image.Hash);
+        // Only a group without a leader needs the index, which is read from the disk.
+        RaftEndPoint? leader = voting.Leader;
+        VoterSet? stored = leader is null ? await voting.ReadVotersAsync(cancel).ConfigureAwait(false) : null;
+        ImmutableArray<RaftEndPoint> members = stored?.Members ?? voting.Members;
+        var group = new GroupView(voting.Term, leader?.Address, [.. members.Select(member => member.Address)]);
+        ImmutableArray<Guid> ids = [.. members.Select(member => member.Id)];
+        return new CatalogDescription(true, voting.IsLeader, group, ids, voting.Self.Id, image.Index, image.Hash)
+        {
+            VotersIndex = stored?.Index ?? 0,
+        };
     }
 
     private static CatalogProposal ReadProposal(ReadOnlyMemory<byte> arguments)

@@ -125,26 +125,16 @@ public sealed partial class ReplicatedCatalog
 
     private async ValueTask RemoveVoterAsync(RaftVoter leading, RaftEndPoint member, CancellationToken cancel)
     {
-        try
-        {
-            if (!await leading.RemoveAsync(member, cancel).ConfigureAwait(false))
-                return;
-            await UntilAsync(() => !leading.Members.Contains(member), cancel).ConfigureAwait(false);
-        }
-        catch (NotLeaderException) when (member.Equals(leading.Self))
-        {
-            // the committed removal takes the lead away, and sometimes ends the library's own wait for it: the set of voters tells
-            await UntilAsync(() => !leading.Members.Contains(member), cancel).ConfigureAwait(false);
-            if (leading.Members.Contains(member))
-                throw;
-        }
-        log.LogInformation("{Address} is no longer a Raft voter", member);
         if (member.Equals(leading.Self))
         {
-            // behind this call: who removes itself does not wait for its own end
-            _ = Task.Run(() => Timing.QuietAsync(DemoteAsync(member.Id, "it removed itself", stopping.Token)), CancellationToken.None);
-            return;
+            // A leader that removes itself stops before the others hear of the commit. One remaining voter would wait for it for ever.
+            await leading.ResignAsync(cancel).ConfigureAwait(false);
+            throw new CatalogUnavailableException($"{options.Address} has resigned, so that the next Raft leader can remove it");
         }
+        if (!await leading.RemoveAsync(member, cancel).ConfigureAwait(false))
+            return;
+        await UntilAsync(() => !leading.Members.Contains(member), cancel).ConfigureAwait(false);
+        log.LogInformation("{Address} is no longer a Raft voter", member);
         using TimeLimit limit = environment.Time.Limit(RestartPause + (options.RoundTrip * 4), cancel);
         try
         {
@@ -328,7 +318,10 @@ public sealed partial class ReplicatedCatalog
         ClearRaftFiles();
     }
 
-    private bool HasRaftFiles() => environment.Files.DirectoryExists(RaftDirectory) && environment.Files.List(RaftDirectory).Count > 0;
+    /// <summary>The empty folders that <see cref="ClearRaftFiles"/> leaves do not count.</summary>
+    private bool HasRaftFiles() => new[] { "", RaftVoter.SnapshotFolder, RaftVoter.LogFolder }
+        .Select(folder => Path.Combine(RaftDirectory, folder))
+        .Any(folder => environment.Files.DirectoryExists(folder) && environment.Files.List(folder).Any(entry => !entry.IsDirectory));
 
     private void ClearRaftFiles()
     {
@@ -519,31 +512,23 @@ public sealed partial class ReplicatedCatalog
                 await DemoteAsync(voting.Self.Id, $"the leader {address} does not list it among the voters", cancel).ConfigureAwait(false);
                 return;
             }
-            if (!isAdmitted && said.IsVoter && isCounted && said.Group.Leader is null && said.VoterIds.Length == said.Group.Voters.Length)
-            {
-                await AdoptAsync(voting, said, cancel).ConfigureAwait(false);
+            if (said.Group.Leader is null && await AdoptAsync(voting, said, cancel).ConfigureAwait(false))
                 return;
-            }
             if (said.IsVoter)
                 environment.Identity.NoteVoters(said.Group.Voters);
         }
     }
 
-    /// <summary>
-    /// A voter counts this one, which was not told, and has no leader: perhaps only because this one does not vote. The set that a voter knows was
-    /// committed by a leader; it is what this one would have heard.
-    /// </summary>
-    private async Task AdoptAsync(RaftVoter voting, CatalogDescription said, CancellationToken cancel)
+    /// <summary>A group may lack a leader only because this voter has missed the commit of a change that another voter knows.</summary>
+    private async Task<bool> AdoptAsync(RaftVoter voting, CatalogDescription said, CancellationToken cancel)
     {
         await roleGate.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            if (voter != voting || IsAdmitted(voting))
-                return;
-            log.LogWarning("{Address} was admitted as a voter but missed the notification; it takes the set of voters from {Voters}", voting.Self, string.Join(", ", said.Group.Voters));
-            await StopVoterAsync().ConfigureAwait(false);
-            await RaftVoter.AdoptAsync(RaftDirectory, said.VoterIds.Zip(said.Group.Voters, (id, address) => new RaftEndPoint(id, address)), cancel).ConfigureAwait(false);
-            await StartVoterAsync(voting.Self, isFounder: false, cancel).ConfigureAwait(false);
+            if (voter != voting || !await voting.AdoptAsync(said.Voters, cancel).ConfigureAwait(false))
+                return false;
+            log.LogWarning("{Address} missed a change of the Raft voters, which are now {Voters}", voting.Self, said.Group.Voters);
+            return true;
         }
         finally
         {

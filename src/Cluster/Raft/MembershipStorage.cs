@@ -12,6 +12,8 @@ namespace Picodata.Cluster;
 /// </summary>
 internal sealed class MembershipStorage(string file) : PersistentClusterConfigurationStorage<EndPoint>(file)
 {
+    private IClusterConfigurationStorage<EndPoint> Typed => this;
+
     protected override void Encode(EndPoint address, ref BufferWriterSlim<byte> output) => output.Write(((RaftEndPoint)address).ToBytes());
 
     protected override EndPoint Decode(ref SequenceReader reader)
@@ -21,5 +23,22 @@ internal sealed class MembershipStorage(string file) : PersistentClusterConfigur
         byte[] text = new byte[System.Buffers.Binary.BinaryPrimitives.ReadUInt16LittleEndian(head[16..])];
         reader.Read(text.AsSpan());
         return new RaftEndPoint(new Guid(head[..16]), Encoding.UTF8.GetString(text));
+    }
+
+    public async ValueTask<VoterSet> ReadAsync(CancellationToken cancel)
+    {
+        // The index is read first, so that a concurrent change can only make it too low.
+        (_, long index) = await ((IClusterConfigurationStorage)this).LoadConfigurationAsync(cancel).ConfigureAwait(false);
+        IClusterConfiguration<EndPoint> stored = await Typed.LoadConfigurationAsync(cancel).ConfigureAwait(false);
+        return new VoterSet(RaftVoter.InOrder(stored.Members.Cast<RaftEndPoint>()), index);
+    }
+
+    /// <summary>Returns false, and stores nothing, unless the index is higher than the stored one.</summary>
+    public async ValueTask<bool> ReplaceAsync(VoterSet voters, CancellationToken cancel)
+    {
+        IClusterConfiguration<EndPoint> set = await Typed.LoadConfigurationAsync(cancel).ConfigureAwait(false);
+        set = set.Members.Aggregate(set, (rest, member) => rest.Remove(member));
+        set = voters.Members.Aggregate(set, (some, member) => some.Add(member));
+        return await Typed.SaveConfigurationAsync(set, voters.Index, cancel).ConfigureAwait(false);
     }
 }

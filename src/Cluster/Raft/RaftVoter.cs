@@ -71,7 +71,8 @@ internal sealed class RaftVoter : IAsyncDisposable
         this.machine = machine;
         this.log = log;
         Transport = transport;
-        cluster = new RaftCluster(Configure(options, membership, transport, logging)) { AuditTrail = log };
+        var watched = new RaftLogging(logging, cause => failure.TrySetResult(cause));
+        cluster = new RaftCluster(Configure(options, membership, transport, watched)) { AuditTrail = log };
         if (options.TimeWhenAlone is { } time)
         {
             signsOfLife = time.CreateTimer(_ => GiveSignOfLife(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
@@ -83,13 +84,14 @@ internal sealed class RaftVoter : IAsyncDisposable
         }
     }
 
-    private static ImmutableArray<RaftEndPoint> InOrder(IEnumerable<RaftEndPoint> members) => [.. members.OrderBy(member => member.Address, StringComparer.Ordinal)];
+    public static ImmutableArray<RaftEndPoint> InOrder(IEnumerable<RaftEndPoint> members) =>
+        [.. members.OrderBy(member => member.Address, StringComparer.Ordinal)];
 
     public RaftEndPoint Self => options.Self;
 
     public RaftTransport Transport { get; }
 
-    /// <summary>Completes with the cause when the log or the applier failed; the voter is dead then.</summary>
+    /// <summary>Completes with the cause when the log, the applier or a change of role failed; the voter is dead then.</summary>
     public Task<Exception> Failure => failure.Task;
 
     public bool IsLeader => !cluster.LeadershipToken.IsCancellationRequested;
@@ -97,9 +99,6 @@ internal sealed class RaftVoter : IAsyncDisposable
     public long Term => cluster.AuditTrail.Term;
 
     public RaftEndPoint? Leader => cluster.Leader?.EndPoint as RaftEndPoint;
-
-    /// <summary>Completes when a leader has made this a voter that has caught up.</summary>
-    public Task Readiness => cluster.Readiness;
 
     /// <summary>The voters as this one knows them, in the order of their addresses.</summary>
     public ImmutableArray<RaftEndPoint> Members => InOrder(cluster.Members.Select(member => (RaftEndPoint)member.EndPoint));
@@ -208,18 +207,27 @@ internal sealed class RaftVoter : IAsyncDisposable
 
     public Task<bool> RemoveAsync(RaftEndPoint member, CancellationToken cancel) => cluster.RemoveMemberAsync(member, cancel);
 
-    /// <summary>
-    /// Writes a set of voters into the folder of a voter that is not running and was never told of its admission. The set must be one that a leader has
-    /// committed; entries of the log override it (its version is 0).
-    /// </summary>
-    public static async ValueTask AdoptAsync(string directory, IEnumerable<RaftEndPoint> voters, CancellationToken cancel)
+    /// <summary>The stored set of voters, which <see cref="Members"/> shows a moment later. Null when this voter has stopped.</summary>
+    public async ValueTask<VoterSet?> ReadVotersAsync(CancellationToken cancel)
     {
-        using var storage = new MembershipStorage(Path.Combine(directory, MembershipFile));
-        IClusterConfigurationStorage<EndPoint> typed = storage;
-        IClusterConfiguration<EndPoint> set = await typed.LoadConfigurationAsync(cancel).ConfigureAwait(false);
-        foreach (RaftEndPoint voter in voters)
-            set = set.Add(voter);
-        await typed.SaveConfigurationAsync(set, 0, cancel).ConfigureAwait(false);
+        try
+        {
+            return await membership.ReadAsync(cancel).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Takes another voter's set if it contains this voter and is newer than the stored one. Returns whether it did.</summary>
+    public async ValueTask<bool> AdoptAsync(VoterSet offered, CancellationToken cancel)
+    {
+        if (!offered.Members.Contains(Self) || await ReadVotersAsync(cancel).ConfigureAwait(false) is not { } own)
+            return false;
+        // 0.2.0 sends no index. To a newcomer, any set that contains it is newer than its own.
+        long index = offered.Index == 0 && !own.Members.Contains(Self) ? own.Index + 1 : offered.Index;
+        return await membership.ReplaceAsync(offered with { Index = index }, cancel).ConfigureAwait(false);
     }
 
     /// <summary>Lets the followers hear of what is committed now, not with the next heartbeat.</summary>
@@ -229,8 +237,12 @@ internal sealed class RaftVoter : IAsyncDisposable
             _ = PushCommitAsync();
     }
 
-    /// <summary>Gives up leading; who is next is chance.</summary>
-    public async ValueTask ResignAsync(CancellationToken cancel) => await ((ICluster)cluster).ResignAsync(cancel).ConfigureAwait(false);
+    /// <summary>Gives up leading, and does not stand in the next election.</summary>
+    public async ValueTask ResignAsync(CancellationToken cancel)
+    {
+        if (await ((ICluster)cluster).ResignAsync(cancel).ConfigureAwait(false))
+            _ = SitOutElectionAsync();
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -299,8 +311,28 @@ internal sealed class RaftVoter : IAsyncDisposable
             ConnectTimeout = options.Timing.Connect,
             AggressiveLeaderStickiness = true,
             IsLeaderLeaseEnabled = false, // its leases look too late when a process was paused; ours are granted by the governor
-            LoggerFactory = new RaftLogging(logging),
+            LoggerFactory = logging,
         };
+
+    /// <remarks>
+    /// The library draws a new timeout only after a lost election, so the same voter could win every time. A standby node still votes.
+    /// The wait is limited, because the others may lack this voter's last entries.
+    /// </remarks>
+    private async Task SitOutElectionAsync()
+    {
+        try
+        {
+            if (!await cluster.EnableStandbyModeAsync().ConfigureAwait(false))
+                return;
+            Task elected = cluster.WaitForLeaderAsync(options.Timing.ElectionMax * 3);
+            await elected.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await cluster.RevertToNormalModeAsync().ConfigureAwait(false);
+        }
+        catch (Exception stopped) when (stopped is ObjectDisposedException or OperationCanceledException)
+        {
+            // The voter was stopped meanwhile.
+        }
+    }
 
     private void GiveSignOfLife()
     {

@@ -3,7 +3,7 @@ using Picodata.Core;
 namespace Picodata.ClusterUnit.Raft;
 
 /// <summary>The network as an instance has it whose machine is too busy to read: what voters answer is read late. All else is as quick as before.</summary>
-internal sealed class BusyNetwork(IPeerNetwork network, Func<TimeSpan> delay) : IPeerNetwork
+internal sealed class BusyNetwork(IPeerNetwork network, Func<TimeSpan> delay, Func<string, bool> losesRequestsTo) : IPeerNetwork
 {
     public ValueTask<ReadOnlyMemory<byte>> CallAsync(string to, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
         network.CallAsync(to, procedure, arguments, cancel);
@@ -11,10 +11,10 @@ internal sealed class BusyNetwork(IPeerNetwork network, Func<TimeSpan> delay) : 
     public async ValueTask<Stream> OpenAsync(string to, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel)
     {
         Stream stream = await network.OpenAsync(to, service, opening, cancel);
-        return service == "raft" ? new LateStream(stream, delay) : stream;
+        return service == "raft" ? new LateStream(stream, delay, () => losesRequestsTo(to)) : stream;
     }
 
-    private sealed class LateStream(Stream stream, Func<TimeSpan> delay) : Stream
+    private sealed class LateStream(Stream stream, Func<TimeSpan> delay, Func<bool> losesRequests) : Stream
     {
         public override bool CanRead => true;
 
@@ -36,7 +36,8 @@ internal sealed class BusyNetwork(IPeerNetwork network, Func<TimeSpan> delay) : 
             return read;
         }
 
-        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) => stream.WriteAsync(buffer, cancellationToken);
+        public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+            losesRequests() ? throw new IOException("the request is lost") : stream.WriteAsync(buffer, cancellationToken);
 
         public override Task FlushAsync(CancellationToken cancellationToken) => stream.FlushAsync(cancellationToken);
 

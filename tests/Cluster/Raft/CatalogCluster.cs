@@ -25,6 +25,9 @@ internal sealed class CatalogCluster : IAsyncDisposable
     /// <summary>So long an answer to a voter waits until it is read: a machine that has too much to do.</summary>
     public TimeSpan Delay { get; set; }
 
+    /// <summary>Given a sender and a receiver, says whether a Raft request is lost now.</summary>
+    public Func<string, string, bool> LosesRequests { get; set; } = (_, _) => false;
+
     public SortedDictionary<string, ReplicatedCatalog> Running { get; } = new(StringComparer.Ordinal);
 
     public Dictionary<string, MemoryImages> Applied { get; } = [];
@@ -55,7 +58,9 @@ internal sealed class CatalogCluster : IAsyncDisposable
             Patience = TimeSpan.FromSeconds(20),
             FeedInterval = TimeSpan.FromMilliseconds(200),
         };
-        var environment = new CatalogEnvironment(Files, new BusyNetwork(Network.From(name), () => Delay), TimeProvider.System, new Chance(new Random()), TestLog.For(name), identity, images);
+        var network = new BusyNetwork(Network.From(name), () => Delay, to => LosesRequests(name, to));
+        var environment = new CatalogEnvironment(
+            Files, network, TimeProvider.System, new Chance(new Random()), TestLog.For(name), identity, images);
         ReplicatedCatalog catalog = await ReplicatedCatalog.StartAsync(options, environment, CancellationToken.None);
         Network.Listen(name, catalog);
         Running[name] = catalog;

@@ -1,4 +1,6 @@
+using DotNext.Net.Cluster.Consensus.Raft;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Cluster;
 using Xunit;
 
@@ -11,7 +13,7 @@ public sealed class RaftLoggingTests
     public void An_ended_connection_is_one_line_and_a_fault_keeps_its_stack()
     {
         var heard = new Heard();
-        using var logging = new RaftLogging(heard);
+        using var logging = new RaftLogging(heard, cause => Assert.Fail(cause.Message));
         ILogger log = logging.CreateLogger("Raft");
         var damaged = new InvalidDataException("torn");
         log.LogError(new IOException("reset"), "Failed to process request from {Peer}", "a:1");
@@ -24,6 +26,23 @@ public sealed class RaftLoggingTests
                 (LogLevel.Warning, "Cluster member b:1 is too far behind the leader", null),
             ],
             heard.Lines);
+    }
+
+    [Theory]
+    [InlineData("Follower")]
+    [InlineData("Candidate")]
+    [InlineData("Leader")]
+    public void A_failed_change_of_role_is_reported_even_without_a_log(string role)
+    {
+        Exception? reported = null;
+        using var logging = new RaftLogging(NullLoggerFactory.Instance, cause => reported = cause);
+        var full = new IOException("no space left on device");
+
+        // The library's own message is used, so that an upgrade that renames it fails here.
+        Type messages = typeof(RaftCluster).Assembly.GetType("DotNext.Net.Cluster.Consensus.Raft.LogMessages", throwOnError: true)!;
+        messages.GetMethod($"TransitionTo{role}StateFailed")!.Invoke(null, [logging.CreateLogger("Raft"), full]);
+
+        Assert.Same(full, reported);
     }
 
     private sealed class Heard : ILoggerFactory, ILogger

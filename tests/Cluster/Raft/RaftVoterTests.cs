@@ -51,15 +51,28 @@ public sealed class RaftVoterTests
         await group.FoundAsync(3);
         await group.ProposeAsync(Put("before"));
         VoterNode leader = await group.LeaderAsync();
-        Assert.True(await VoterGroup.Within(leader.Voter.RemoveAsync(leader.Voter.Self, default)));
-        await group.StopAsync(leader);
-        VoterNode next = await group.LeaderAsync();
-        // a set of voters is shown when its entry is applied, a moment behind the commit
-        await Poll.UntilAsync(() => next.Voter.Members.Length == 2, "the removal is lost");
+        await group.RemoveAsync(leader);
+        Assert.All(group.Nodes.Values, node => Assert.Equal(2, node.Voter.Members.Length));
         Assert.True((await group.ProposeAsync(Put("after"))).IsApplied);
-        VoterNode fresh = await group.StartAsync(new RaftEndPoint(Guid.NewGuid(), leader.Voter.Self.Address), group.NewDirectory(), found: false);
-        Assert.True(await VoterGroup.Within((await group.LeaderAsync()).Voter.AddAsync(fresh.Voter.Self, default)));
+        VoterNode fresh = await group.JoinAsync(leader.Voter.Self.Address);
         await Poll.UntilAsync(() => fresh.Image.Table("t").Count() == 2, "the new voter stays behind");
+    }
+
+    [Fact]
+    public async Task Two_voters_can_hand_the_lead_back_and_forth()
+    {
+        await using var group = new VoterGroup();
+        await group.FoundAsync(2);
+        foreach (string address in new[] { "b:1", "a:1", "b:1" })
+        {
+            // a second attempt is needed only when the machine stalls
+            for (int attempt = 0; await group.LeaderAsync() is var leader && leader != group.Nodes[address]; attempt++)
+            {
+                Assert.True(attempt < 4, $"{address} does not get the lead");
+                await leader.Voter.BarrierAsync(default);
+                await leader.Voter.ResignAsync(default);
+            }
+        }
     }
 
     [Fact]

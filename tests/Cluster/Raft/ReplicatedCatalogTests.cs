@@ -99,12 +99,12 @@ public sealed class ReplicatedCatalogTests
     }
 
     [Fact]
-    public async Task The_leader_can_remove_itself()
+    public async Task The_leader_is_removed_by_its_successor()
     {
         await using var cluster = new CatalogCluster();
         await cluster.FoundAsync(voters: 3, instances: 3);
         string leader = cluster.Running.Single(pair => pair.Value.IsLeader).Key;
-        await cluster[leader].SetVotersAsync([.. cluster.Running.Keys.Where(name => name != leader)], default);
+        await cluster.SetVotersAsync([.. cluster.Running.Keys.Where(name => name != leader)]);
         await Poll.UntilAsync(() => !cluster[leader].IsVoter && cluster.LoadIdentity(leader).Raft is null, "still a voter");
         Assert.True((await cluster[leader].ProposeAsync(Put("after"), default)).IsApplied);
         await cluster.SettleAsync();
@@ -287,23 +287,6 @@ public sealed class ReplicatedCatalogTests
         await Poll.UntilAsync(() => !cluster["b"].IsLeader, "leads alone");
         await cluster.StartAsync("a");
         Assert.True((await cluster["b"].ProposeAsync(Put("y"), default)).IsApplied);
-    }
-
-    [Fact]
-    public async Task A_voter_that_never_heard_of_its_admission_finds_out_when_the_leader_is_gone()
-    {
-        await using var cluster = new CatalogCluster();
-        await cluster.FoundAsync(voters: 1, instances: 2);
-        await cluster["a"].ProposeAsync(Put("x"), default);
-        // the entry that admits b is committed by a; b is told with the next message, which never comes
-        Task changing = cluster["a"].SetVotersAsync(["a", "b"], default).AsTask();
-        await Poll.UntilAsync(() => cluster["a"].Voters.Contains("b"), "not admitted");
-        await cluster.StopAsync("a");
-        await changing.ContinueWith(_ => { }, TaskScheduler.Default);
-        await cluster.StartAsync("a");
-        Assert.True((await cluster["b"].ProposeAsync(Put("y"), default)).IsApplied);
-        await Poll.UntilAsync(() => cluster["b"].IsVoter, "b does not vote");
-        await cluster.SettleAsync();
     }
 
     /// <summary>The others would count on a vote that never comes: the loss of one more ends the service.</summary>

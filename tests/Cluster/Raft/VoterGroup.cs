@@ -44,29 +44,48 @@ internal sealed class VoterGroup : IAsyncDisposable
         VoterNode founder = await StartAsync(new RaftEndPoint(Guid.NewGuid(), "a:1"), NewDirectory(), found: true);
         await Within(founder.Voter.WaitForLeadershipAsync(default));
         for (int i = 1; i < voters; i++)
-        {
-            VoterNode next = await StartAsync(new RaftEndPoint(Guid.NewGuid(), $"{(char)('a' + i)}:1"), NewDirectory(), found: false);
-            while (!await AddAsync(next.Voter.Self))
-            {
-                // on a loaded machine a leader may lose the others for a moment: whoever leads then goes on
-            }
-            await Within(next.Voter.Readiness);
-        }
+            await JoinAsync($"{(char)('a' + i)}:1");
         return founder;
     }
 
-    private async Task<bool> AddAsync(RaftEndPoint member)
+    public async Task<VoterNode> JoinAsync(string address)
     {
-        VoterNode leader = await LeaderAsync();
+        var self = new RaftEndPoint(Guid.NewGuid(), address);
+        VoterNode node = await StartAsync(self, NewDirectory(), found: false);
+        await ChangeAsync(leader => leader.AddAsync(self, default), voter => voter.Members.Contains(self));
+        return node;
+    }
+
+    public async Task RemoveAsync(VoterNode node)
+    {
+        await StopAsync(node);
+        await ChangeAsync(leader => leader.RemoveAsync(node.Voter.Self, default), voter => !voter.Members.Contains(node.Voter.Self));
+    }
+
+    /// <summary>
+    /// Repeats a change of the voters until all know it. On a loaded machine the leader may step down in the middle. The voters then
+    /// exchange their sets, as <see cref="ReplicatedCatalog"/> makes them do.
+    /// </summary>
+    private Task ChangeAsync(Func<RaftVoter, Task<bool>> change, Func<RaftVoter, bool> knows) => Poll.UntilAsync(async () =>
+    {
+        RaftVoter[] voters = [.. Nodes.Values.Select(node => node.Voter)];
+        if (voters.FirstOrDefault(voter => voter.IsLeader) is not { } leader)
+        {
+            foreach ((RaftVoter taker, RaftVoter giver) in voters.SelectMany(taker => voters.Select(giver => (taker, giver))))
+                await taker.AdoptAsync((await giver.ReadVotersAsync(default))!, default);
+            return false;
+        }
         try
         {
-            return await Within(leader.Voter.AddAsync(member, default)) || leader.Voter.Members.Contains(member);
+            if (!knows(leader))
+                await Within(change(leader));
+            return voters.All(knows);
         }
         catch (DotNext.Net.Cluster.Consensus.Raft.NotLeaderException)
         {
             return false;
         }
-    }
+    }, "all voters know the change");
 
     /// <summary>
     /// Every voter loses its power at the same moment, as far as a process can show it: all messages stop, then the files are copied while the voters

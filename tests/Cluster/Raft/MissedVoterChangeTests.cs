@@ -1,0 +1,84 @@
+using Picodata.Cluster;
+using Picodata.Peers;
+using Xunit;
+
+namespace Picodata.ClusterUnit.Raft;
+
+/// <summary>A leader commits a change of the voters, and stops leading before another voter has heard of the commit.</summary>
+public sealed class MissedVoterChangeTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_newcomer_that_missed_its_admission_votes(bool catchesUpBySnapshot)
+    {
+        await using var cluster = new CatalogCluster();
+        ReplicatedCatalog founder = await cluster.StartAsync("a", CatalogStart.Found);
+        await CommitAsync(founder, "before");
+        if (catchesUpBySnapshot)
+        {
+            await cluster.StopAsync("a");
+            founder = await cluster.StartAsync("a", CatalogStart.FoundAgain);
+        }
+
+        ReplicatedCatalog newcomer = await cluster.StartAsync("b", CatalogStart.Resume, "a");
+        cluster.LosesRequests = (from, _) => from == "a" && founder.Voters.Contains("b") && !newcomer.IsVoter;
+        await cluster.SetVotersAsync(["a", "b"]);
+
+        await CommitAsync(newcomer, "after");
+        Assert.True(newcomer.IsVoter);
+    }
+
+    [Fact]
+    public async Task A_voter_that_missed_an_admission_elects_a_leader_with_the_newcomer()
+    {
+        await using var cluster = new CatalogCluster();
+        foreach (string name in new[] { "a", "b", "c" })
+        {
+            // The seeds stand in for the addresses in a real cluster's catalog.
+            await cluster.StartAsync(name, name == "a" ? CatalogStart.Found : CatalogStart.Resume, "a", "b", "c");
+        }
+
+        await cluster.SetVotersAsync(["a", "b"]);
+        ReplicatedCatalog leader = await cluster.LeaderAsync();
+        (string leading, string following) = leader == cluster["a"] ? ("a", "b") : ("b", "a");
+        cluster.LosesRequests = (from, to) => (from, to) == (leading, following) && leader.Voters.Contains("c");
+        await cluster.SetVotersAsync(["a", "b", "c"]);
+        await Poll.UntilAsync(() => cluster["c"].IsVoter, "c votes");
+        await cluster.StopAsync(leading);
+
+        await CommitAsync(cluster[following], "after");
+        Assert.Equal<string>(["a", "b", "c"], cluster[following].Voters);
+    }
+
+    [Fact]
+    public async Task The_leader_of_two_voters_can_be_removed()
+    {
+        await using var cluster = new CatalogCluster();
+        await cluster.FoundAsync(voters: 2, instances: 2);
+        string remaining = await cluster.LeaderAsync() == cluster["a"] ? "b" : "a";
+        await cluster.SetVotersAsync([remaining]);
+
+        await CommitAsync(cluster[remaining], "after");
+        Assert.Equal<string>([remaining], cluster[remaining].Voters);
+    }
+
+    [Fact]
+    public async Task Only_a_newer_set_that_contains_the_voter_is_adopted()
+    {
+        await using var group = new VoterGroup();
+        RaftEndPoint self = new(Guid.NewGuid(), "a"), b = new(Guid.NewGuid(), "b"), c = new(Guid.NewGuid(), "c");
+        RaftVoter voter = (await group.StartAsync(self, group.NewDirectory(), found: false)).Voter;
+
+        Assert.True(await voter.AdoptAsync(new VoterSet([self, b], 0), default));
+        Assert.False(await voter.AdoptAsync(new VoterSet([self, c], 0), default));
+        Assert.True(await voter.AdoptAsync(new VoterSet([self, c], 9), default));
+        Assert.False(await voter.AdoptAsync(new VoterSet([self, b, c], 8), default));
+        Assert.False(await voter.AdoptAsync(new VoterSet([b, c], 10), default));
+
+        await Poll.UntilAsync(() => voter.Members.SequenceEqual([self, c]), "the adopted set is in force");
+    }
+
+    private static async Task CommitAsync(ReplicatedCatalog at, string key) =>
+        Assert.True((await at.ProposeAsync(RaftVoterTests.Put(key), default)).IsApplied);
+}
