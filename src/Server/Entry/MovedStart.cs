@@ -35,7 +35,7 @@ internal sealed class MovedStart(InstanceContext here, Membership member, PeerLo
         RecoveryVoice[] others = await Task.WhenAll(peers.Of(model, member.Self).Select(address => peers.AskAsync(address, cancel)));
         if (others.FirstOrDefault(voice => HasBegunAnew(voice, model.ClusterUuid)) is { } anew)
         {
-            if (!await beginning.IsWantedAsync(anew.Address, model, member.Self, cancel))
+            if (await beginning.FindSuccessorAsync(anew.Address, model, member.Self, cancel) is null)
             {
                 member.GoneOver = anew.Address;
                 return false;

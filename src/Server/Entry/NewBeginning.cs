@@ -92,7 +92,7 @@ internal sealed class NewBeginning(InstanceContext here, Membership member, Peer
     /// <summary>The catalog to come back with: mostly the one that is here.</summary>
     public async Task<ClusterModel> ReturnAsync(InstanceIdentity directory, AppliedCatalog applied, ClusterModel model, InstanceRow self, bool isOwn, CancellationToken stop)
     {
-        if (await AskBeforeReturnAsync(directory, model, self, isOwn, stop) is { } anew)
+        if (await AskBeforeReturnAsync(model, self, isOwn, stop) is { } anew)
         {
             here.Log.LogWarning("cluster {Former} was given up: this instance joins cluster {Uuid} and keeps its rows", model.ClusterUuid, anew.ClusterUuid);
             await applied.SaveAsync(anew.Image, stop);
@@ -115,13 +115,12 @@ internal sealed class NewBeginning(InstanceContext here, Membership member, Peer
     /// What a start has to know from the others before it speaks for a member: refusals that nobody else would make. Gives another catalog when the cluster was given up while the instance was away, and it is wanted in
     /// the new one with its rows.
     /// </summary>
-    private async Task<ClusterModel?> AskBeforeReturnAsync(InstanceIdentity directory, ClusterModel model, InstanceRow self, bool isOwn, CancellationToken stop)
+    private async Task<ClusterModel?> AskBeforeReturnAsync(ClusterModel model, InstanceRow self, bool isOwn, CancellationToken stop)
     {
         // who does not answer within a second says nothing
         if ((await peers.LookAsync(peers.Of(model, self), stop)).FirstOrDefault(look => look.Refusal?.Contains(RescueRules.GivenUp, StringComparison.Ordinal) == true) is { } look)
         {
-            return isOwn && await peers.AskOtherClusterAsync(look.Address, stop) is { } anew
-                && RescueRules.TakesOver(anew, model.ClusterUuid, self.Uuid, directory.Place)
+            return isOwn && await FindSuccessorAsync(look.Address, model, self, stop) is { } anew
                 ? anew
                 : throw new ConfigException($"{look.Address}: {look.Refusal}");
         }
@@ -140,8 +139,8 @@ internal sealed class NewBeginning(InstanceContext here, Membership member, Peer
         return null;
     }
 
-    /// <summary>True when the cluster that has begun anew at this address counts on the instance with its rows. Who asks keeps its own identity.</summary>
-    public async Task<bool> IsWantedAsync(string address, ClusterModel model, InstanceRow self, CancellationToken stop) =>
+    /// <summary>The catalog of the new cluster at this address, if that cluster expects the instance with its rows.</summary>
+    public async Task<ClusterModel?> FindSuccessorAsync(string address, ClusterModel model, InstanceRow self, CancellationToken stop) =>
         await peers.AskOtherClusterAsync(address, stop) is { } anew
-        && RescueRules.TakesOver(anew, model.ClusterUuid, self.Uuid, member.Directory.Place);
+        && RescueRules.TakesOver(anew, model.ClusterUuid, self.Uuid, member.Directory.Place) ? anew : null;
 }

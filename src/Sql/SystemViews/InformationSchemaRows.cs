@@ -203,7 +203,7 @@ internal static class InformationSchemaRows
             yield return scan.Row()
                 .Set("specific_catalog", scan.Database)
                 .Set("specific_schema", routine.Schema.Name)
-                .Set("specific_name", $"{routine.Name}_{routine.Oid}")
+                .Set("specific_name", RoutineRows.SpecificName(routine.Name, routine.Oid))
                 .Set("routine_catalog", scan.Database)
                 .Set("routine_schema", routine.Schema.Name)
                 .Set("routine_name", routine.Name)

@@ -35,7 +35,7 @@ internal static class PrivilegeViewRows
             .Concat(scan.Catalog.Routines.Select(one => (Target: AccessObject.Of(one), Schema: one.Schema.Name, one.Name, one.Oid)))
         from grant in Shown(scan, routine.Target, "X")
         select Row(scan, grant)
-            .Named(scan, "specific", routine.Schema, $"{routine.Name}_{routine.Oid}")
+            .Named(scan, "specific", routine.Schema, RoutineRows.SpecificName(routine.Name, routine.Oid))
             .Named(scan, "routine", routine.Schema, routine.Name)
             .Done();
 

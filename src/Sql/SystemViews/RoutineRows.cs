@@ -215,7 +215,10 @@ internal static class RoutineRows
     private static RowBuilder Specific(SystemScan scan, StoredFunction function) => scan.Row()
         .Set("specific_catalog", scan.Database)
         .Set("specific_schema", scan.Catalog.SchemaName(function.SchemaOid))
-        .Set("specific_name", $"{function.Name}_{function.Oid}");
+        .Set("specific_name", SpecificName(function.Name, function.Oid));
+
+    /// <summary>Identifies one overload in the views of information_schema.</summary>
+    public static string SpecificName(string name, uint oid) => $"{name}_{oid}";
 
     private static RowBuilder WithType(this RowBuilder row, SystemScan scan, uint oid, string prefix)
     {

@@ -71,8 +71,7 @@ internal sealed class SettingCommands(
         "transaction_isolation" => transaction.Modes.IsolationName,
         "transaction_read_only" => transaction.IsReadOnly ? "on" : "off",
         "transaction_deferrable" => transaction.Modes.IsDeferrable ? "on" : "off",
-        NamedTransactions.LimitParameter => engine.Parameter(name).AsInt.ToString(CultureInfo.InvariantCulture),
-        "max_connections" => engine.Parameters.MaxConnections.ToString(CultureInfo.InvariantCulture),
+        NamedTransactions.LimitParameter or "max_connections" => engine.Parameter(name).AsInt.ToString(CultureInfo.InvariantCulture),
         _ => settings.Show(name),
     };
 
