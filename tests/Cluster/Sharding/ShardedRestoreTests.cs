@@ -268,7 +268,7 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
         Assert.Equal(wanted, RowsAt(point));
 
         bank.Places["west"].Network.Mend("home2:1", bank.Places["west"].Address);
-        await Poll.UntilAsync(() => bank.Coordinator.Marks.MarkAsync().Result is { Absent.Count: 0 }, "a mark with west");
+        await Poll.UntilAsync(async () => await bank.Coordinator.Marks.MarkAsync() is { Absent.Count: 0 }, "a mark with west");
         PointInTime proved = await FindAsync(RecoveryTarget.AtLsn(partial.Home.Lsn));
         Assert.Empty(proved.LeftOut);
         Assert.Equal(wanted, RowsAt(proved));
@@ -346,9 +346,12 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
     /// <summary>The home gets a new reign, which cannot reach west and does not wait for it.</summary>
     private async Task LoseWestAsync()
     {
-        bank.AbsentAfter = TimeSpan.FromMilliseconds(300);
         bank.Places["west"].Network.Cut("home2:1", bank.Places["west"].Address);
         await bank.BeginReignAsync(Survival.Everything);
+
+        // A short limit would also leave out a replicaset that is only slow.
+        Assert.Null(await bank.Coordinator.Marks.MarkAsync());
+        bank.CoordinatorTime.Skip(SpreadBank.AbsentAfter);
     }
 
     private Task<BackupManifest> BackUpAsync(bool isIncremental = false) =>
@@ -357,7 +360,7 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
     private async Task<ClusterMark> MarkAsync()
     {
         ClusterMark? mark = null;
-        await Poll.UntilAsync(() => (mark = bank.Coordinator.Marks.MarkAsync().Result) is not null, "a mark");
+        await Poll.UntilAsync(async () => (mark = await bank.Coordinator.Marks.MarkAsync()) is not null, "a mark");
 
         // A test may take the home's power next, and the mark's row has to survive that.
         await bank.Home.WaitDurableAsync(bank.Home.AppliedLsn, Never);

@@ -52,8 +52,9 @@ internal sealed class SpreadBank : IAsyncDisposable
     /// <summary>False: the coordinator takes the places for ones of 0.2.0.</summary>
     public bool KnowsParts { get; set; } = true;
 
-    /// <summary>For coordinators of later reigns.</summary>
-    public TimeSpan AbsentAfter { get; set; } = TimeSpan.FromMinutes(1);
+    public static TimeSpan AbsentAfter => TimeSpan.FromMinutes(1);
+
+    public SkippingTime CoordinatorTime { get; } = new();
 
     /// <summary>Direct blocks that were committed at several owners.</summary>
     public int WideBlocks => wideBlocks;
@@ -320,6 +321,7 @@ internal sealed class SpreadBank : IAsyncDisposable
             PermitTime = PermitTime,
             KnowsParts = () => KnowsParts,
             AbsentAfter = AbsentAfter,
+            Time = CoordinatorTime,
             FateOf = Calls.FateOf,
             MostUnheardWrites = 3,
             HoldTime = TimeSpan.FromMilliseconds(random.Next(2) == 0 ? 0.1 : 20), // the first runs out in most cases
