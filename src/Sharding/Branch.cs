@@ -8,8 +8,8 @@ namespace Picodata.Sharding;
 /// <summary>
 /// A branch directly on a database of this process: what an owner's primary does for the coordinator.
 ///
-/// Nothing leaves it before all that it may tell of is acknowledged (B2): the outcomes of writes too. Locks that are in the way are waited for here; the coordinator holds the locks of all who are alive, so such a
-/// wait is for an end that is on its way, or for a direct statement or block.
+/// Nothing leaves it before all that it may tell of is acknowledged (B2): the outcomes of writes too.
+/// docs/internals/row-locks.md says how it waits for locks.
 /// </summary>
 /// <param name="prepared">Of the owner; one for all branches there.</param>
 public sealed partial class Branch(PreparedBranches prepared, IsolationLevel isolation) : IBranch
@@ -28,12 +28,18 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     private Transaction transaction = prepared.Database.BeginTransaction(isolation, readOnly: false);
     private Dictionary<int, Scan> scans = [];
     private CancellationToken statement;
+    private BranchLocks? locks;
     private int lastScan;
     private Guid preparedAs;
     private bool isOver;
 
     /// <summary>The owner's SQL engine; null where there is none.</summary>
     public IFragments? Fragments { get; init; }
+
+    /// <summary>The writes that were not taken back.</summary>
+    internal int WriteCount => transaction.WriteCount;
+
+    private BranchLocks Locks => locks ?? throw new InvalidDataException("a call that needs a ticket, without one");
 
     public ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel, ReadScope scope = default)
     {
@@ -139,27 +145,56 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
         return default;
     }
 
-    public ValueTask<BranchAnswer> LockAsync(uint spaceId, ReadOnlyMemory<byte> primaryKey, bool asFound) => AnswerAsync(() =>
+    public ValueTask UseTicketAsync(long ticket, bool seizes)
     {
-        given.Clear();
-        WriteResult result = transaction.LockRow(spaceId, primaryKey.Span, isShown: true, out ReadOnlySpan<byte> tuple);
-        if (result.Outcome == WriteOutcome.Done && asFound && !(transaction.TryGet(spaceId, 0, primaryKey.Span, out ReadOnlySpan<byte> found) && found.SequenceEqual(tuple)))
-            return new WriteResult(WriteOutcome.Gone);
-        given.WriteRaw(tuple);
-        return result;
-    });
+        (transaction.Ticket, transaction.RowLockUse) = (ticket, seizes ? RowLockUse.Seize : RowLockUse.Report);
+        locks = new BranchLocks(transaction, prepared.Time);
+        return default;
+    }
 
-    public async ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys)
+    public async ValueTask<BranchAnswer> AwaitLockAsync(RowLockRequest request, TimeSpan limit, CancellationToken stop)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, statement);
+        BranchAnswer answer = await Locks.AwaitAsync(request, limit, either.Token).ConfigureAwait(false);
+        statement.ThrowIfCancellationRequested();
+        return answer;
+    }
+
+    public ValueTask StopWaitingAsync()
+    {
+        transaction.StopWaiting();
+        return default;
+    }
+
+    public ValueTask TrimBatchAsync(int rows)
+    {
+        Locks.TrimBatch(rows);
+        return default;
+    }
+
+    public ValueTask<BranchRows> RowLocksAsync() => BeginScanAsync(new Scan(transaction.OpenRowLocks(), null, []));
+
+    public async ValueTask<BranchAnswer> LockAsync(
+        uint spaceId, ReadOnlyMemory<byte> primaryKey, bool asFound, RowLockMode mode = RowLockMode.NoKeyUpdate)
+    {
+        // this mode does not wait for a wide block that has inserted the row
+        await (mode == RowLockMode.KeyShare && !asFound ? CatchUpAsync(spaceId) : default).ConfigureAwait(false);
+        return await AnswerAsync(() => Lock(spaceId, primaryKey.Span, asFound, mode)).ConfigureAwait(false);
+    }
+
+    public async ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode)
     {
         var rows = new MsgPackWriter();
-        while (!primaryKeys.IsEmpty)
+        bool asFound = mode != RowLockMode.KeyShare;
+        for (int row = 0; !primaryKeys.IsEmpty; row++)
         {
-            int length = LengthOfFirst(primaryKeys.Span);
-            BranchAnswer answer = await LockAsync(spaceId, primaryKeys[..length], asFound: true).ConfigureAwait(false);
+            ReadOnlyMemory<byte> key = primaryKeys[..LengthOfFirst(primaryKeys.Span)];
+            primaryKeys = primaryKeys[key.Length..];
+            locks?.BeginRow(row);
+            BranchAnswer answer = await AnswerAsync(() => Lock(spaceId, key.Span, asFound, mode)).ConfigureAwait(false);
             if (answer.Outcome != WriteOutcome.Done)
-                return answer;
-            rows.WriteRaw(answer.Tuple.Span);
-            primaryKeys = primaryKeys[length..];
+                return answer with { Row = row };
+            rows.WriteRaw(asFound ? answer.Tuple.Span : default);
         }
         return new BranchAnswer(WriteOutcome.Done, 0, rows.WrittenMemory);
     }
@@ -171,20 +206,21 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
         {
             BranchWrite.Insert => transaction.Insert(spaceId, tuple.Span),
             BranchWrite.Update => transaction.Update(spaceId, key.Span, tuple.Span),
-            _ => transaction.Delete(spaceId, key.Span),
+            _ => Delete(spaceId, key.Span),
         });
     }
 
     public async ValueTask<BranchAnswer> WriteAllAsync(BranchWrite write, uint spaceId, ReadOnlyMemory<byte> rows)
     {
         BranchAnswer answer = default;
-        while (!rows.IsEmpty && answer.Outcome == WriteOutcome.Done)
+        for (int number = 0; !rows.IsEmpty && answer.Outcome == WriteOutcome.Done; number++)
         {
             ReadOnlyMemory<byte> row = rows[..LengthOfFirst(rows.Span)];
             rows = rows[row.Length..];
+            locks?.BeginRow(number);
             answer = await WriteAsync(write, spaceId, row, row).ConfigureAwait(false);
             if (answer.Outcome != WriteOutcome.Done)
-                answer = answer with { Tuple = row };
+                answer = answer with { Tuple = row, Row = number };
         }
         return answer;
     }
@@ -197,30 +233,26 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
         {
             ReadOnlyMemory<byte> key = primaryKeys.Slice(end, LengthOfFirst(primaryKeys.Span[end..]));
             end += key.Length;
-            BranchAnswer found = await WaitHereAsync(() => LockAsync(spaceId, key, asFound: false)).ConfigureAwait(false);
+            BranchAnswer found = await LockAsync(spaceId, key, asFound: false).ConfigureAwait(false);
             if (found.Outcome == WriteOutcome.Gone)
                 continue;
             rows.WriteRaw(found.Tuple.Span);
-            if (found.Outcome != WriteOutcome.Done || (await WaitHereAsync(() => WriteAsync(BranchWrite.Delete, spaceId, key, default)).ConfigureAwait(false)).Outcome != WriteOutcome.Done)
+            if (found.Outcome != WriteOutcome.Done || (await WriteAsync(BranchWrite.Delete, spaceId, key, default).ConfigureAwait(false)).Outcome != WriteOutcome.Done)
                 throw new DbException(SqlStates.InternalError, $"unexpected result of moving a row: {found.Outcome}");
         }
         return new BranchRows(rows.WrittenMemory, end < primaryKeys.Length ? end : 0);
     }
 
-    public ValueTask<int> SavepointAsync() => new(transaction.Savepoint());
+    public ValueTask<int> SavepointAsync() => new(locks?.Savepoint() ?? transaction.Savepoint());
 
-    public ValueTask KeepLocksAsync()
-    {
-#if PLANTED_BUGS
-        if (!PlantedBugs.FreesKeptLocks)
-#endif
-        transaction.KeepRowLocks();
-        return default;
-    }
-
-    public ValueTask RollbackToAsync(int savepoint)
+    public ValueTask RollbackToAsync(int savepoint, long ticket = 0)
     {
         EndScans();
+        if (locks is not null)
+        {
+            locks.RollbackTo(savepoint, ticket);
+            return default;
+        }
         transaction.RollbackTo(savepoint);
         transaction.ReleaseLocksBehindWrites();
         return default;
@@ -291,14 +323,31 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
         return ContinueAsync(lastScan, stop);
     }
 
-    /// <summary>Does a write, again after each wait for a lock; a write that has to wait has done nothing.</summary>
+    private WriteResult Lock(uint spaceId, ReadOnlySpan<byte> primaryKey, bool asFound, RowLockMode mode)
+    {
+        given.Clear();
+        WriteResult result = new RowLocking(mode, asFound).Apply(transaction, spaceId, primaryKey, out ReadOnlySpan<byte> tuple);
+        given.WriteRaw(result.Outcome == WriteOutcome.Done ? tuple : default);
+        return result;
+    }
+
+    private WriteResult Delete(uint spaceId, ReadOnlySpan<byte> primaryKey)
+    {
+        WriteResult result = transaction.Delete(spaceId, primaryKey);
+        if (result.Outcome == WriteOutcome.Done && locks is not null)
+            transaction.NoteDeleted(spaceId, primaryKey);
+        return result;
+    }
+
+    /// <summary>Does a write, again after each wait for a lock. A branch with a ticket reports a row's conflict instead.</summary>
     private async ValueTask<BranchAnswer> AnswerAsync(Func<WriteResult> write)
     {
         WriteResult result;
         while ((result = write()).Outcome == WriteOutcome.MustWait)
         {
-            if (await WaitForLockAsync(result.Wait!).ConfigureAwait(false) is { } copied)
-                return new BranchAnswer(WriteOutcome.MustWait, copied.IndexId, Hash: copied.Hash);
+            if (result.Wait is Task<LockConflict> conflict)
+                return new BranchAnswer(WriteOutcome.MustWait) { Conflict = await conflict.ConfigureAwait(false) };
+            await result.Wait!.WaitAsync(statement).ConfigureAwait(false);
         }
         await WaitAcknowledgedAsync().ConfigureAwait(false);
         return new BranchAnswer(result.Outcome, result.Index?.Id ?? 0, given.WrittenMemory);

@@ -192,7 +192,7 @@ internal sealed class BranchStream(
                 commit = await Running.CommitPreparedAsync().ConfigureAwait(false);
                 return default;
             default:
-                return await DoInStatementAsync(call, body).ConfigureAwait(false) with { Savepoint = await Running.SavepointAsync().ConfigureAwait(false) };
+                return await DoInStatementAsync(call, body).ConfigureAwait(false) with { Savepoint = Running.WriteCount };
         }
     }
 
@@ -206,8 +206,7 @@ internal sealed class BranchStream(
             case BranchCall.ConfirmCut:
                 return new BranchReply(0, 0, 0, (await Running.ConfirmCutAsync().ConfigureAwait(false)).Encode());
             case BranchCall.MakePart:
-                making = making.IsCancellationRequested ? new CancellationTokenSource() : making;
-                return new BranchReply(0, 0, 0, await Running.MakePartAsync(body, making.Token).ConfigureAwait(false));
+                return new BranchReply(0, 0, 0, await Running.MakePartAsync(body, NextStop()).ConfigureAwait(false));
             default:
                 LogProgress progress = await Running.ProgressAsync().ConfigureAwait(false);
                 return new BranchReply(progress.Activity, progress.ArchivedLsn ?? -1, 0, default);
@@ -235,17 +234,22 @@ internal sealed class BranchStream(
                 await Running.EndScanAsync((int)new MsgPackReader(body.Span).ReadInt64()).ConfigureAwait(false);
                 return default;
             case BranchCall.KeepLocks:
-                await Running.KeepLocksAsync().ConfigureAwait(false);
                 return default;
-            case BranchCall.RollbackTo:
-                await Running.RollbackToAsync((int)new MsgPackReader(body.Span).ReadInt64()).ConfigureAwait(false);
+            case BranchCall.Savepoint:
+                await Running.SavepointAsync().ConfigureAwait(false);
                 return default;
+            case BranchCall.RollbackTo or BranchCall.Ticket or BranchCall.StopWaiting or BranchCall.TrimBatch:
+                await ChangeLocks(call, new MsgPackReader(body.Span)).ConfigureAwait(false);
+                return default;
+            case BranchCall.AwaitLock:
+                return BranchReply.Of(await AwaitLock(new MsgPackReader(body.Span)).ConfigureAwait(false));
             case BranchCall.Sample:
                 BranchSample sample = await Sample(new MsgPackReader(body.Span)).ConfigureAwait(false);
                 return new BranchReply(sample.Rows, sample.Writes, 0, sample.Tuples);
             case BranchCall.Get:
                 return new BranchReply(0, 0, 0, await Get(body).ConfigureAwait(false));
             case BranchCall.Scan or BranchCall.Find or BranchCall.Take or BranchCall.Continue or BranchCall.Run or BranchCall.Writes:
+            case BranchCall.RowLocks:
                 BranchRows rows = await Scan(call, body).ConfigureAwait(false);
                 return new BranchReply(rows.Scan, 0, 0, rows.Rows);
             case BranchCall.Lock or BranchCall.LockAll or BranchCall.Write or BranchCall.WriteAll:
@@ -267,6 +271,20 @@ internal sealed class BranchStream(
         term = reader.ReadInt64();
     }
 
+    private ValueTask ChangeLocks(BranchCall call, MsgPackReader reader) => call switch
+    {
+        BranchCall.RollbackTo => Running.RollbackToAsync((int)reader.ReadInt64(), reader.AtEnd ? 0 : reader.ReadInt64()),
+        BranchCall.Ticket => Running.UseTicketAsync(reader.ReadInt64(), reader.ReadBoolean()),
+        BranchCall.TrimBatch => Running.TrimBatchAsync((int)reader.ReadInt64()),
+        _ => Running.StopWaitingAsync(),
+    };
+
+    private ValueTask<BranchAnswer> AwaitLock(MsgPackReader reader) =>
+        Running.AwaitLockAsync(LockWire.ReadRequest(ref reader), TimeSpan.FromMicroseconds(reader.ReadInt64()), NextStop());
+
+    /// <summary>The token that the next STOP cancels.</summary>
+    private CancellationToken NextStop() => (making = making.IsCancellationRequested ? new CancellationTokenSource() : making).Token;
+
     private ValueTask<AdoptedBlock> Adopt(MsgPackReader reader) => Running.AdoptAsync(new Guid(reader.ReadBinary()), (int)reader.ReadInt64());
 
     private ValueTask<BranchSample> Sample(MsgPackReader reader) => Running.SampleAsync(reader.ReadUInt32(), (int)reader.ReadInt64());
@@ -280,14 +298,14 @@ internal sealed class BranchStream(
     private ValueTask<BranchRows> Scan(BranchCall call, ReadOnlyMemory<byte> body)
     {
         var reader = new MsgPackReader(body.Span);
-        if (making.IsCancellationRequested)
-            making = new CancellationTokenSource();
         if (call == BranchCall.Continue)
-            return Running.ContinueAsync((int)reader.ReadInt64(), making.Token);
+            return Running.ContinueAsync((int)reader.ReadInt64(), NextStop());
         if (call == BranchCall.Run)
-            return Running.RunAsync(body, making.Token);
+            return Running.RunAsync(body, NextStop());
         if (call == BranchCall.Writes)
             return Running.WritesAsync();
+        if (call == BranchCall.RowLocks)
+            return Running.RowLocksAsync();
         uint space = reader.ReadUInt32();
         if (call == BranchCall.Take)
             return Running.TakeAsync(space, body[reader.Position..]);
@@ -303,9 +321,10 @@ internal sealed class BranchStream(
     {
         var reader = new MsgPackReader(body.Span);
         if (call == BranchCall.Lock)
-            return Running.LockAsync(reader.ReadUInt32(), asFound: reader.ReadBoolean(), primaryKey: body[reader.Position..]);
+            return Running.LockAsync(
+                reader.ReadUInt32(), asFound: reader.ReadBoolean(), mode: LockWire.ReadMode(ref reader), primaryKey: body[reader.Position..]);
         if (call == BranchCall.LockAll)
-            return Running.LockAllAsync(reader.ReadUInt32(), body[reader.Position..]);
+            return Running.LockAllAsync(reader.ReadUInt32(), mode: LockWire.ReadMode(ref reader), primaryKeys: body[reader.Position..]);
         var write = (BranchWrite)reader.ReadInt64();
         uint space = reader.ReadUInt32();
         if (call == BranchCall.WriteAll)

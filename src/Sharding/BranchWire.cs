@@ -37,7 +37,8 @@ internal static class BranchWire
     public static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(1), Silence = TimeSpan.FromSeconds(4);
 
     /// <summary>True for calls that somebody waits for.</summary>
-    public static bool IsAnswered(BranchCall call) => call >= BranchCall.View;
+    public static bool IsAnswered(BranchCall call) =>
+        call is >= BranchCall.View and not (>= BranchCall.Ticket and <= BranchCall.TrimBatch);
 }
 
 /// <summary>Kinds of frames: calls, with what is in them.</summary>
@@ -55,12 +56,12 @@ internal enum BranchCall : byte
     /// <summary>Number of the scan.</summary>
     EndScan = 4,
 
-    /// <summary>Savepoint.</summary>
+    /// <summary>Savepoint; since 0.3.0 the new ticket follows.</summary>
     RollbackTo = 5,
 
     Rollback = 6,
 
-    /// <summary>Sent while RUN or CONTINUE of a fragment is on its way: nobody wants the rows, so that call is to fail soon. Nothing when it has ended.</summary>
+    /// <summary>Sent while RUN or CONTINUE of a fragment, or AWAIT LOCK, is on its way: that call is to end soon. Nothing when it has ended.</summary>
     Stop = 7,
 
     /// <summary>Other statements run inside of the running one, until RESUME. Since 0.2.0, as the functions that need it.</summary>
@@ -76,7 +77,7 @@ internal enum BranchCall : byte
 
     Release = 12,
 
-    /// <summary>Nothing. Since 0.2.0.</summary>
+    /// <summary>Sent by 0.2.0, and ignored: no direct statement runs under its coordinator.</summary>
     KeepLocks = 13,
 
     /// <summary>As <see cref="Statement"/>, with a view; since 0.2.0 the fields of a <see cref="ReadScope"/> follow. From here on calls are answered.</summary>
@@ -94,7 +95,7 @@ internal enum BranchCall : byte
     /// <summary>Number of the scan.</summary>
     Continue = 20,
 
-    /// <summary>Space, true for as found, primary key.</summary>
+    /// <summary>Space, true for as found, with a ticket the mode, primary key.</summary>
     Lock = 21,
 
     /// <summary>Kind of write, space, key and tuple (binary).</summary>
@@ -115,7 +116,7 @@ internal enum BranchCall : byte
     /// <summary>A fragment.</summary>
     Run = 28,
 
-    /// <summary>Space, then primary keys.</summary>
+    /// <summary>Space, with a ticket the mode, then primary keys.</summary>
     LockAll = 29,
 
     /// <summary>Space, then primary keys.</summary>
@@ -136,7 +137,7 @@ internal enum BranchCall : byte
     /// <summary>Space, most tuples. The answer's numbers are the table's rows and writes. Since 0.2.0.</summary>
     Sample = 35,
 
-    /// <summary>UUID of a direct block, its statements. The answer has its writes as first number, and its locks. Since 0.2.0, as the blocks.</summary>
+    /// <summary>UUID of a direct block, its statements. The answer has its writes as first number, and its table locks. Since 0.2.0, as the blocks.</summary>
     Adopt = 36,
 
     ConfirmAdoption = 37,
@@ -152,6 +153,22 @@ internal enum BranchCall : byte
 
     /// <summary>Nothing. The answer's numbers are the activity and the archived LSN, or -1.</summary>
     Progress = 51,
+
+    /// <summary>A request (<see cref="LockWire"/>), then microseconds. Since 0.3.0, as the next five.</summary>
+    AwaitLock = 52,
+
+    /// <summary>Nothing; answered as a scan.</summary>
+    RowLocks = 53,
+
+    /// <summary>The ticket, true when it seizes locks. This and the next three have no answer.</summary>
+    Ticket = 56,
+
+    /// <summary>Nothing. Both ends count the savepoints.</summary>
+    Savepoint = 57,
+    StopWaiting = 58,
+
+    /// <summary>The rows that stay.</summary>
+    TrimBatch = 59,
 
     Prepared = 64,
 
@@ -174,18 +191,20 @@ internal enum BranchCall : byte
 /// <summary>What DONE says.</summary>
 /// <param name="First">A scan's number, where to go on taking, or the outcome of a lock or a write.</param>
 /// <param name="Second">The index of a duplicate.</param>
-/// <param name="Savepoint">What <see cref="IBranch.SavepointAsync"/> would give behind this call.</param>
+/// <param name="Savepoint">What <see cref="IBranch.SavepointAsync"/> would give behind this call, for a branch without a ticket.</param>
 /// <param name="Bytes">Rows.</param>
 internal readonly record struct BranchReply(long First, long Second, long Savepoint, ReadOnlyMemory<byte> Bytes)
 {
-    /// <summary>Of a lock or a write. With MustWait the index is in the upper half of the first number, and the second one is the key's hash.</summary>
-    public BranchAnswer Answer => (WriteOutcome)(int)First == WriteOutcome.MustWait
-        ? new BranchAnswer(WriteOutcome.MustWait, (uint)(First >> 32), Bytes, (ulong)Second)
-        : new BranchAnswer((WriteOutcome)First, (uint)Second, Bytes);
+    /// <summary>Of a lock or a write. The upper half of the first number is the row. With MustWait the bytes are the conflict.</summary>
+    public BranchAnswer Answer => new((WriteOutcome)(int)First, (uint)Second, Bytes)
+    {
+        Row = (int)(First >> 32),
+        Conflict = (WriteOutcome)(int)First == WriteOutcome.MustWait ? LockWire.Decode(Bytes.Span) : null,
+    };
 
-    public static BranchReply Of(BranchAnswer answer) => answer.Outcome == WriteOutcome.MustWait
-        ? new BranchReply((long)answer.Outcome | ((long)answer.IndexId << 32), (long)answer.Hash, 0, answer.Tuple)
-        : new BranchReply((long)answer.Outcome, answer.IndexId, 0, answer.Tuple);
+    public static BranchReply Of(BranchAnswer answer) => new(
+        (long)answer.Outcome | ((long)answer.Row << 32), answer.IndexId, 0,
+        answer.Conflict is { } conflict ? LockWire.Encode(conflict) : answer.Tuple);
 }
 
 /// <summary>What the coordinator says when it opens a stream.</summary>

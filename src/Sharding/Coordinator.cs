@@ -24,7 +24,7 @@ public sealed record CoordinatorEnvironment
     /// <summary>False while a member of the cluster runs 0.1.0, which knows neither permits nor samples. It may be the next primary anywhere.</summary>
     public Func<bool> AreMembersCurrent { get; init; } = () => true;
 
-    /// <summary>False while a member runs a version before 0.3.0, which knows neither marks nor parts of backups.</summary>
+    /// <summary>False while a member runs a version before 0.3.0, which knows no marks, parts of backups or tickets.</summary>
     public Func<bool> KnowsParts { get; init; } = () => true;
 
     /// <summary>Marks leave out a replicaset that has been silent for so long.</summary>
@@ -94,6 +94,7 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
         this.owners = owners;
         this.environment = environment;
         Maps = new ShardMaps(home);
+        Locks = new LockHolders(new LockUpgrade(() => environment.KnowsParts() && environment.AreMembersCurrent()));
         Marks = new Marker(this, environment, life.Token);
         samples = new OwnerSamples(this, environment.AreMembersCurrent, life.Token);
         Decisions = new Decisions(database, environment.Random.NextInt64(), environment.Log);
@@ -135,6 +136,8 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
 
     internal Permits Permits { get; }
 
+    internal LockHolders Locks { get; }
+
     internal CertifiedCommits CertifiedCommits { get; } = new();
 
     /// <summary>Keeps commits from being applied while views of one moment are opened.</summary>
@@ -171,6 +174,9 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
 
     /// <inheritdoc/>
     public IReadOnlyCollection<string> PlacesOf(Transaction home, IReadOnlyList<ShardAccess> accesses) => [.. accesses.SelectMany(access => Maps.Newest(home, access.Table).OwnersOf(access)).Distinct()];
+
+    /// <inheritdoc/>
+    public IReadOnlyList<Transaction> BlockersOf(Transaction home) => [.. Locks.Of(Locks.WaitOf(home)?.Holders ?? [])];
 
     /// <inheritdoc/>
     public IShardedTransaction Begin(Transaction home, IsolationLevel isolation) => new ShardedTransaction(this, home, isolation);

@@ -17,6 +17,9 @@ internal sealed class Decision(Guid id, Dictionary<string, long> owners)
     /// <summary>Set when the coordinator is about to write the decision: from then on <see cref="Outcome"/> tells.</summary>
     public bool IsDeciding { get; set; }
 
+    /// <summary>Its row is acknowledged. The home tells <see cref="Outcome"/> a moment later.</summary>
+    public bool IsAcknowledged { get; set; }
+
     /// <summary>An owner was told that it will not be committed.</summary>
     public bool IsRefused { get; set; }
 

@@ -12,15 +12,21 @@ public enum BranchWrite : byte
 }
 
 /// <summary>Answer of an owner to a lock or a write.</summary>
-/// <param name="Outcome">MustWait only for a lock of an adopted block, which has to be waited for at home. Whatever else is in the way is waited for by the owner.</param>
-/// <param name="IndexId">For Duplicate and MustWait: the unique index.</param>
+/// <param name="Outcome">MustWait only for a branch with a ticket. For others the owner waits.</param>
+/// <param name="IndexId">For Duplicate: the unique index.</param>
 /// <param name="Tuple">For a lock that is Done: the newest version.</param>
-/// <param name="Hash">For MustWait: of the key.</param>
-public readonly record struct BranchAnswer(WriteOutcome Outcome, uint IndexId = 0, ReadOnlyMemory<byte> Tuple = default, ulong Hash = 0);
+public readonly record struct BranchAnswer(WriteOutcome Outcome, uint IndexId = 0, ReadOnlyMemory<byte> Tuple = default)
+{
+    /// <summary>For MustWait. The branch is not queued for the lock.</summary>
+    public LockConflict? Conflict { get; init; }
+
+    /// <summary>For a batch that is not Done: the number of the row at which it has stopped.</summary>
+    public int Row { get; init; }
+}
 
 /// <summary>What a direct block has done until it was adopted.</summary>
 /// <param name="Writes">Its writes and row locks; 0 when nothing depends on it.</param>
-/// <param name="Locks">As <see cref="Transaction.WriteLocks"/> gives them.</param>
+/// <param name="Locks">As <see cref="Transaction.WriteTableLocks"/> gives them.</param>
 public readonly record struct AdoptedBlock(int Writes, ReadOnlyMemory<byte> Locks);
 
 /// <summary>The rows that a view is opened for. The default is all.</summary>
@@ -85,7 +91,7 @@ public interface IBranch : IAsyncDisposable
     /// <summary>As the first call: the branch goes on with the transaction of a direct block. 40001 when that is lost, or has run another number of statements.</summary>
     ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements);
 
-    /// <summary>The home holds the block's locks now. 40001 when the permit has not stood for them until now.</summary>
+    /// <summary>The home holds the block's table locks now. 40001 when the permit has not stood for them until now.</summary>
     ValueTask ConfirmAdoptionAsync();
 
     /// <summary>Ends the running statement.</summary>
@@ -131,13 +137,36 @@ public interface IBranch : IAsyncDisposable
     /// <summary>Ends a scan that still had rows.</summary>
     ValueTask EndScanAsync(int scan);
 
-    /// <summary>As <see cref="Transaction.LockRow(uint, ReadOnlySpan{byte}, bool, out ReadOnlySpan{byte})"/>, the row being shown.</summary>
+    /// <summary>As <see cref="Transaction.LockRow(uint, ReadOnlySpan{byte}, bool, out ReadOnlySpan{byte}, RowLockMode)"/>, the row being shown.</summary>
     /// <param name="asFound">Done only when the newest version is that of the statement's view still; else Gone.</param>
-    ValueTask<BranchAnswer> LockAsync(uint spaceId, ReadOnlyMemory<byte> primaryKey, bool asFound);
+    /// <param name="mode">Others need a ticket. KeyShare, unless as found, stands for <see cref="Transaction.ShareKey"/>.</param>
+    ValueTask<BranchAnswer> LockAsync(
+        uint spaceId, ReadOnlyMemory<byte> primaryKey, bool asFound, RowLockMode mode = RowLockMode.NoKeyUpdate);
 
     /// <summary>As <see cref="LockAsync"/>, as found, for many rows. Stops at the first that is not Done, and gives its answer; else the newest versions, one after the other.</summary>
     /// <param name="primaryKeys">One after the other.</param>
-    ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys);
+    /// <param name="mode">KeyShare stands for <see cref="Transaction.ShareKey"/>: no row is compared or returned.</param>
+    ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode);
+
+    /// <summary>Before the first lock, or after an adoption: the branch's row locks are the transaction's only ones.</summary>
+    /// <param name="ticket">Names the branch in the conflicts of others.</param>
+    /// <param name="seizes">See <see cref="RowLockUse.Seize"/>.</param>
+    ValueTask UseTicketAsync(long ticket, bool seizes);
+
+    /// <summary>
+    /// Queues for a lock. Done: it is held. Gone: it is held, and an earlier holder has deleted the row. MustWait: the time is over or
+    /// the call was stopped, and the branch stays in the queue. 40P01 for a deadlock within this owner.
+    /// </summary>
+    ValueTask<BranchAnswer> AwaitLockAsync(RowLockRequest request, TimeSpan limit, CancellationToken stop);
+
+    /// <summary>Leaves the queue of a lock.</summary>
+    ValueTask StopWaitingAsync();
+
+    /// <summary>Undoes the last batch of locks or inserts, except for so many rows at its beginning.</summary>
+    ValueTask TrimBatchAsync(int rows);
+
+    /// <summary>Begins a scan of the branch's row locks (<see cref="RemoteLocking.OpenRowLocks"/>).</summary>
+    ValueTask<BranchRows> RowLocksAsync();
 
     /// <summary>One write.</summary>
     /// <param name="key">Primary key of the row to update or delete.</param>
@@ -151,11 +180,11 @@ public interface IBranch : IAsyncDisposable
     /// <summary>A number for <see cref="RollbackToAsync"/>.</summary>
     ValueTask<int> SavepointAsync();
 
-    /// <summary><see cref="RollbackToAsync"/> frees none of the locks that are held now.</summary>
-    ValueTask KeepLocksAsync();
-
-    /// <summary>Takes back the writes since a savepoint, and frees the locks that were taken behind the last write before it.</summary>
-    ValueTask RollbackToAsync(int savepoint);
+    /// <summary>
+    /// Takes back the writes and locks since a savepoint. Without a ticket it frees all locks after the last write that stays.
+    /// </summary>
+    /// <param name="ticket">Replaces the branch's ticket.</param>
+    ValueTask RollbackToAsync(int savepoint, long ticket = 0);
 
     /// <summary>SERIALIZABLE, before the branch is committed or prepared: as <see cref="Transaction.CertifyPart"/>.</summary>
     ValueTask CertifyAsync();

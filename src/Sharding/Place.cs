@@ -3,6 +3,13 @@ using Picodata.Storage;
 
 namespace Picodata.Sharding;
 
+/// <summary>The state of a <see cref="Place"/> at a savepoint.</summary>
+/// <param name="Savepoint">The branch's number for it.</param>
+internal sealed record PlaceMark(Task<int> Savepoint, int Writes, bool KeepsLocks)
+{
+    public static PlaceMark Start { get; } = new(Task.FromResult(0), 0, false);
+}
+
 /// <summary>
 /// One transaction's branch at one owner. Calls are made in the order in which they are asked for, each behind the end of the one before, whoever waits for it. Used by one thread.
 /// </summary>
@@ -15,7 +22,9 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     private int writesBefore;
     private bool isPrepared;
     private Task? opening;
-    private (int Writes, Task<int> Savepoint) marked = (0, Task.FromResult(0));
+
+    /// <summary>The savepoint at which the branch stands; null when it may have changed since.</summary>
+    private PlaceMark? marked = PlaceMark.Start;
 
     public Owner Owner => owner;
 
@@ -36,8 +45,14 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     /// <summary>A statement has read, locked or written here.</summary>
     public bool IsUsed { get; set; }
 
-    /// <summary>A row was locked here since <see cref="KeepLocks"/>.</summary>
-    public bool HasNewLocks { get; set; }
+    /// <summary>See <see cref="LockHolders"/>; 0 for none.</summary>
+    public long Ticket { get; set; }
+
+    /// <summary>The transaction relies on a row lock that only this branch holds.</summary>
+    public bool KeepsLocks { get; private set; }
+
+    /// <summary>The transaction cannot commit without this branch.</summary>
+    public bool IsNeeded => Writes > 0 || KeepsLocks;
 
     /// <summary>Writes that were not taken back.</summary>
     public int Writes { get; private set; }
@@ -49,6 +64,13 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
         last = task;
         return task;
     }
+
+    /// <summary>As <see cref="AskAsync"/>, and copies the answer's rows.</summary>
+    public Task<BranchAnswer> AnswerAsync(Func<IBranch, ValueTask<BranchAnswer>> call) => AskAsync(async branch =>
+    {
+        BranchAnswer answer = await call(branch).ConfigureAwait(false);
+        return answer with { Tuple = answer.Tuple.ToArray() };
+    });
 
     /// <summary>Makes a call whose end nobody waits for; if it fails, so does what follows.</summary>
     public void Send(Func<IBranch, ValueTask> call) => _ = AskAsync(async branch =>
@@ -86,8 +108,8 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
 
     public void EndStatement(bool takesBack)
     {
-        if (takesBack)
-            TakeBackTo(writesBefore);
+        if (takesBack && Writes != writesBefore)
+            (Writes, marked) = (writesBefore, null);
         Statement = 0;
         Send(branch => branch.EndStatementAsync(takesBack));
     }
@@ -105,37 +127,32 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
         Send(branch => branch.ResumeAsync());
     }
 
-    public void CountWrites(int count) => Writes += count;
+    public void CountWrites(int count) => (Writes, marked) = (Writes + count, null);
 
-    /// <inheritdoc cref="Sql.IShardedTransaction.KeepLocks"/>
-    public void KeepLocks()
+    /// <summary>Call this before a request that may take a lock.</summary>
+    public void ExpectLocks() => marked = null;
+
+    /// <summary>A row was locked here. Without a ticket the home holds that lock too.</summary>
+    public void NoteLocked()
     {
-        if (!HasNewLocks)
-            return;
-        HasNewLocks = false;
 #if PLANTED_BUGS
         if (!PlantedBugs.CommitsWithLostLocks)
 #endif
-        CountWrites(1);
-        Send(branch => branch.KeepLocksAsync());
+        KeepsLocks = Ticket != 0;
     }
 
-    /// <summary>A number for <see cref="RollbackTo"/>, that comes when the branch has told it.</summary>
-    public Task<int> Savepoint()
-    {
-        if (marked.Writes != Writes)
-            marked = (Writes, AskAsync(branch => branch.SavepointAsync()));
-        return marked.Savepoint;
-    }
+    /// <summary>Returns the same mark as long as nothing changes.</summary>
+    public PlaceMark Savepoint() => marked ??= new PlaceMark(AskAsync(branch => branch.SavepointAsync()), Writes, KeepsLocks);
 
-    /// <param name="savepoint">What <see cref="Savepoint"/> gave.</param>
-    /// <param name="writes"><see cref="Writes"/> of then.</param>
-    public void RollbackTo(Task<int> savepoint, int writes)
+    public bool StandsAt(PlaceMark mark) => ReferenceEquals(marked, mark);
+
+    /// <summary>Also tells the branch its present <see cref="Ticket"/>.</summary>
+    public void RollbackTo(PlaceMark mark)
     {
-        if (Writes == writes && !IsUsed)
-            return;
-        TakeBackTo(writes);
-        Send(async branch => await branch.RollbackToAsync(await savepoint.ConfigureAwait(false)).ConfigureAwait(false));
+        (Writes, KeepsLocks, writesBefore) = (mark.Writes, mark.KeepsLocks, Math.Min(writesBefore, mark.Writes));
+        marked = suspended.Count == 0 ? mark : null; // the locks stay while a statement is suspended
+        long ticket = Ticket;
+        Send(async branch => await branch.RollbackToAsync(await mark.Savepoint.ConfigureAwait(false), ticket).ConfigureAwait(false));
     }
 
     /// <summary>From the beginning of this call on the branch may be prepared, and is no longer ended by <see cref="RollbackAsync"/>.</summary>
@@ -189,14 +206,6 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
         Statement = statement;
         HasView = hasView;
         writesBefore = Writes;
-    }
-
-    private void TakeBackTo(int writes)
-    {
-        Writes = writes;
-        writesBefore = Math.Min(writesBefore, writes);
-        if (marked.Writes > writes)
-            marked = (-1, marked.Savepoint);
     }
 
     private async Task<T> NextAsync<T>(Task before, Func<IBranch, ValueTask<T>> call)

@@ -57,7 +57,12 @@ public sealed class PreparedBranches
         Buckets.Add(id, Buckets.Of(transaction));
         try
         {
-            number = transaction.Prepare(id);
+            // the record of a part with locks alone makes the next primary wait for the decision
+            bool always = transaction.Ticket != 0;
+#if PLANTED_BUGS
+            always &= !PlantedBugs.PreparesLocksInMemory;
+#endif
+            number = transaction.Prepare(id, always);
         }
         catch
         {
@@ -74,10 +79,10 @@ public sealed class PreparedBranches
     {
         long number = Database.EndPrepared(id, commits);
         if (!commits)
-            Free(id); // should its record come back, it is not committed either
+            Free(id, commits); // should its record come back, it is not committed either
         lock (gate)
             holders.GetValueOrDefault(id)?.NoteCommitted(isKnown: true);
-        return EndAsync(id, number);
+        return EndAsync(id, number, commits);
     }
 
     /// <summary>Ends all that is prepared, when no branch is open. When the call ends, that and all that was committed here before is acknowledged.</summary>
@@ -106,19 +111,19 @@ public sealed class PreparedBranches
     /// <summary>A record with a note is the part of a wide block, and waits for another owner.</summary>
     private IEnumerable<Guid> OfTheHome() => Database.PreparedTransactions().Where(id => Database.NoteOfPrepared(id) is null);
 
-    private async Task EndAsync(Guid id, long number)
+    private async Task EndAsync(Guid id, long number, bool commits)
     {
         await Database.WaitDurableAsync(number, CancellationToken.None).ConfigureAwait(false);
-        Free(id);
+        Free(id, commits);
     }
 
-    private void Free(Guid id)
+    private void Free(Guid id, bool wasCommitted)
     {
         Buckets.Remove(id);
         lock (gate)
         {
             if (holders.Remove(id, out Transaction? holder))
-                holder.Rollback();
+                holder.EndKept(wasCommitted);
         }
     }
 }

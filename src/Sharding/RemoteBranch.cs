@@ -15,8 +15,8 @@ internal sealed class RemoteBranch : IBranch
     private readonly bool keepsView;
     private readonly Stack<(CancellationToken Statement, int Before, bool HasView)> suspended = [];
     private CancellationToken statement;
-    private int savepoint, before;
-    private bool mayBePrepared, hasView, isOver;
+    private int savepoint, before, savepoints;
+    private bool mayBePrepared, hasView, hasTicket, isOver;
 
     public RemoteBranch(BranchLink link, IsolationLevel isolation, OwnersOptions options, Action<BranchLink> free)
     {
@@ -198,19 +198,23 @@ internal sealed class RemoteBranch : IBranch
         return default;
     }
 
-    public ValueTask<BranchAnswer> LockAsync(uint spaceId, ReadOnlyMemory<byte> primaryKey, bool asFound)
+    public ValueTask<BranchAnswer> LockAsync(uint spaceId, ReadOnlyMemory<byte> primaryKey, bool asFound, RowLockMode mode)
     {
         MsgPackWriter call = link.Open(BranchCall.Lock);
         call.WriteUInt64(spaceId);
         call.WriteBoolean(asFound);
+        if (hasTicket)
+            call.WriteInt64((long)mode);
         call.WriteRaw(primaryKey.Span);
         return AnswerAsync();
     }
 
-    public ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys)
+    public ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode)
     {
         MsgPackWriter call = link.Open(BranchCall.LockAll);
         call.WriteUInt64(spaceId);
+        if (hasTicket)
+            call.WriteInt64((long)mode);
         call.WriteRaw(primaryKeys.Span);
         return AnswerAsync();
     }
@@ -225,28 +229,72 @@ internal sealed class RemoteBranch : IBranch
         return AnswerAsync();
     }
 
-    public ValueTask<BranchAnswer> WriteAllAsync(BranchWrite write, uint spaceId, ReadOnlyMemory<byte> rows)
+    public async ValueTask<BranchAnswer> WriteAllAsync(BranchWrite write, uint spaceId, ReadOnlyMemory<byte> rows)
     {
         MsgPackWriter call = link.Open(BranchCall.WriteAll);
         call.WriteInt64((long)write);
         call.WriteUInt64(spaceId);
         call.WriteRaw(rows.Span);
-        return AnswerAsync();
+        BranchAnswer answer = await AnswerAsync().ConfigureAwait(false);
+        if (hasTicket || answer.Outcome == WriteOutcome.Done)
+            return answer;
+        // 0.2.0 names the row by its bytes only
+        int refused = ShardedTransaction.RowsOf(rows.Span).FindIndex(row => rows.Span[row].SequenceEqual(answer.Tuple.Span));
+        return answer with { Row = refused };
     }
 
-    public ValueTask<int> SavepointAsync() => new(savepoint);
-
-    public ValueTask KeepLocksAsync()
+    public ValueTask UseTicketAsync(long ticket, bool seizes)
     {
-        link.Open(BranchCall.KeepLocks);
+        hasTicket = true;
+        MsgPackWriter call = link.Open(BranchCall.Ticket);
+        call.WriteInt64(ticket);
+        call.WriteBoolean(seizes);
         return default;
     }
 
-    public ValueTask RollbackToAsync(int savepoint)
+    /// <remarks>The statement's cancel would end the stream, and the transaction may go on after a savepoint.</remarks>
+    public async ValueTask<BranchAnswer> AwaitLockAsync(RowLockRequest request, TimeSpan limit, CancellationToken stop)
     {
-        this.savepoint = savepoint;
+        MsgPackWriter call = link.Open(BranchCall.AwaitLock);
+        LockWire.Write(call, request);
+        call.WriteInt64((long)limit.TotalMicroseconds);
+        return (await link.CallAsync(CancellationToken.None, stop).ConfigureAwait(false)).Answer;
+    }
+
+    public ValueTask StopWaitingAsync()
+    {
+        link.Open(BranchCall.StopWaiting);
+        return link.SendAsync();
+    }
+
+    public ValueTask TrimBatchAsync(int rows)
+    {
+        link.Open(BranchCall.TrimBatch).WriteInt64(rows);
+        return link.SendAsync();
+    }
+
+    public ValueTask<BranchRows> RowLocksAsync()
+    {
+        link.Open(BranchCall.RowLocks);
+        return RowsAsync();
+    }
+
+    public ValueTask<int> SavepointAsync()
+    {
+        if (!hasTicket)
+            return new(savepoint);
+        link.Open(BranchCall.Savepoint);
+        return new(++savepoints);
+    }
+
+    public ValueTask RollbackToAsync(int savepoint, long ticket)
+    {
+        savepoints = this.savepoint = savepoint;
         before = Math.Min(before, savepoint);
-        link.Open(BranchCall.RollbackTo).WriteInt64(savepoint);
+        MsgPackWriter call = link.Open(BranchCall.RollbackTo);
+        call.WriteInt64(savepoint);
+        if (hasTicket)
+            call.WriteInt64(ticket);
         return link.SendAsync(); // others may wait for its locks
     }
 

@@ -19,17 +19,25 @@ internal sealed partial class ShardedTransaction
     public async ValueTask<long> CommitAsync()
     {
         CheckNotOver();
+        locks.StopWaiting();
         EndStatement();
         isOver = true;
-        Place[] written = [.. places.Values.Where(place => place.Writes > 0)];
+        Place[] written = [.. places.Values.Where(place => place.IsNeeded)];
         try
         {
             if (Array.Find(written, place => place.IsLost) is { } lost)
                 throw Owner.Away(lost.Owner.Name, null);
+            if (written.Length > 0 && !HasWrites && !home.HasWrites)
+            {
+                // nothing is to be decided: an answer proves that the locks were held until now
+                await Task.WhenAll(written.Select(place => place.AskAsync(branch => branch.ProgressAsync()))).ConfigureAwait(false);
+                written = [];
+            }
             return await (IsSerializable ? CommitSerializableAsync(written) : CommitWritesAsync(written)).ConfigureAwait(false);
         }
         finally
         {
+            locks.End();
             foreach (Place place in places.Values)
                 _ = place.RollbackAsync(); // what is not over yet
             home.Rollback();
@@ -145,6 +153,8 @@ internal sealed partial class ShardedTransaction
                     place.Owner.Applying(applied.Task);
                 if (isSeenAtHome)
                     await DecideAsync(decision).ConfigureAwait(false);
+                // not earlier: a handshake would free one part's locks while readers do not wait for the other parts yet
+                coordinator.Decisions.Committed(decision);
                 applying = Task.WhenAll(parts.Select(part => ApplyAsync(decision, part.Place, part.Applied)));
                 await coordinator.EndsSoonAsync(applying).ConfigureAwait(false);
             }
@@ -158,6 +168,8 @@ internal sealed partial class ShardedTransaction
         {
             foreach ((_, TaskCompletionSource applied) in parts)
                 applied.TrySetResult();
+            if (decision.IsAcknowledged)
+                decision.Outcome.TrySetResult(true); // also after an unexpected failure
             coordinator.Cut.Leave();
         }
     }
@@ -182,7 +194,7 @@ internal sealed partial class ShardedTransaction
             if (!PlantedBugs.AppliesUndecided)
 #endif
             await coordinator.Database.WaitDurableAsync(number, CancellationToken.None).ConfigureAwait(false);
-            isKnown = true;
+            isKnown = decision.IsAcknowledged = true;
         }
         catch (DbException failure) when (failure.SqlState is SqlStates.DiskFull or SqlStates.IoError)
         {
@@ -194,7 +206,6 @@ internal sealed partial class ShardedTransaction
             if (!isKnown)
                 Decisions.Lost(decision); // the next reign will see whether the row survives, and the owners wait for its word
         }
-        coordinator.Decisions.Committed(decision);
     }
 
     /// <summary>Applies a decided transaction at an owner. When the owner is lost its next handshake does that, before anybody looks there.</summary>

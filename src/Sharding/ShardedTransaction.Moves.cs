@@ -19,7 +19,7 @@ internal sealed partial class ShardedTransaction
         if (IsForLife)
             throw new DbException(SqlStates.FeatureNotSupported, "a table that is sharded over several replicasets cannot be changed in REPEATABLE READ", hint: "run the statement in READ COMMITTED");
         foreach (string owner in coordinator.Maps.Newest(home, table).Owners.Where(owner => owner != coordinator.Home))
-            BringHomeAsync(table, PlaceOf(owner, needsView: false)).GetAwaiter().GetResult();
+            BringHomeAsync(table, locks.Admit(PlaceOf(owner, needsView: false))).GetAwaiter().GetResult();
         Forget(table);
         return null;
     }
@@ -225,10 +225,11 @@ internal sealed partial class ShardedTransaction
     {
         place.CountWrites(1);
         BranchAnswer answer = await place.AskAsync(branch => branch.WriteAllAsync(write, table.SpaceId, rows)).ConfigureAwait(false);
-        while (answer.Outcome == WriteOutcome.MustWait)
+        while (answer.Conflict is { } conflict)
         {
-            // nobody else may write the table: a rollback is on its way
-            rows = rows[RowsOf(rows.Span).Find(row => rows.Span[row].SequenceEqual(answer.Tuple.Span)).Start..];
+            // nobody else may write the table: the end of a transaction is on its way
+            rows = rows[RowsOf(rows.Span)[answer.Row].Start..];
+            await place.AskAsync(branch => branch.AwaitLockAsync(conflict.Request, BranchWire.Heartbeat, default)).ConfigureAwait(false);
             answer = await place.AskAsync(branch => branch.WriteAllAsync(write, table.SpaceId, rows)).ConfigureAwait(false);
         }
         Expect(new WriteResult(answer.Outcome));

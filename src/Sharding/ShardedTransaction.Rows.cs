@@ -17,14 +17,11 @@ internal sealed partial class ShardedTransaction
     /// <summary>What owners compute for the running statement; they stop when it ends, however it does.</summary>
     private readonly List<PlaceCursor> fragments = [];
 
-    /// <summary>What <see cref="LockAllFound"/> has locked last, and how many of them were changed.</summary>
-    private (uint SpaceId, IReadOnlyList<ReadOnlyMemory<byte>> Keys, int Next) locked = (0, [], 0);
-
     /// <summary>Writes that were sent and not waited for.</summary>
-    private readonly List<(SpreadTable Table, Task<BranchAnswer> Answer)> unheard = [];
+    private readonly List<Task<BranchAnswer>> unheard = [];
 
-    /// <summary>The row elsewhere that was locked last, with its key: a change of it needs no second question.</summary>
-    private (uint SpaceId, byte[] Key, ReadOnlyMemory<byte> Tuple)? found;
+    /// <summary>What <see cref="LockAllFound"/> has locked last.</summary>
+    private LockBatch? locked;
 
     public bool TryGet(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple)
     {
@@ -74,82 +71,38 @@ internal sealed partial class ShardedTransaction
         return cursors.Count == 1 ? cursors[0] : new PlacesCursor(home.OrderOf(table.SpaceId, indexId), cursors, descending);
     }
 
-    public WriteResult LockRow(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> tuple)
+    public WriteResult LockRow(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> tuple) =>
+        Lock(table, primaryKey, new RowLocking(RowLockMode.NoKeyUpdate, AsFound: false), waits: true, out tuple);
+
+    public WriteResult LockFound(
+        SpreadTable table, ReadOnlySpan<byte> primaryKey, RowLockMode mode, bool waits, out ReadOnlySpan<byte> tuple) =>
+        Lock(table, primaryKey, new RowLocking(mode, AsFound: true), waits, out tuple);
+
+    public Task? ShareKey(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> latest) =>
+        Lock(table, primaryKey, RowLocking.ForKey, waits: true, out latest).Wait;
+
+    public Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys) => new LockBatch(
+        home, table.SpaceId, keys, RowLocking.ForKey).Run(locks, RouterOf(table, table.KeyInPrimary, RowLocking.ForKey), cancel).Wait;
+
+    public WriteResult LockAllFound(
+        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples)
     {
-        tuple = default;
-        WriteResult result = OwnerToWrite(table, primaryKey, table.KeyInPrimary, out string? owner);
-        if (owner is null)
-            return result;
-        return owner == coordinator.Home ? home.LockRow(table.SpaceId, primaryKey, isShown: true, out tuple) : LockElsewhere(table, owner, primaryKey, asFound: false, out tuple);
+        var locking = new RowLocking(mode, AsFound: true);
+        var batch = new LockBatch(home, table.SpaceId, [.. keys], locking);
+        WriteResult result = batch.Run(locks, RouterOf(table, table.KeyInPrimary, locking), cancel);
+        (tuples, locked) = (batch.Tuples, result.Outcome == WriteOutcome.Done ? batch : null);
+        return result;
     }
 
-    public WriteResult LockFound(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> tuple)
+    public void Settle()
     {
-        tuple = default;
-        WriteResult result = OwnerToWrite(table, primaryKey, table.KeyInPrimary, out string? owner);
-        if (owner is null)
-            return result;
-        if (owner != coordinator.Home)
-            return LockElsewhere(table, owner, primaryKey, asFound: true, out tuple);
-        result = home.LockRow(table.SpaceId, primaryKey, isShown: true, out tuple);
-        return result.Outcome != WriteOutcome.Done || (home.TryGet(table.SpaceId, 0, primaryKey, out ReadOnlySpan<byte> seen) && tuple.SequenceEqual(seen)) ? result : new WriteResult(WriteOutcome.Gone);
-    }
-
-    public WriteResult LockAllFound(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> primaryKeys, out IReadOnlyList<ReadOnlyMemory<byte>> tuples)
-    {
-        var newest = new ReadOnlyMemory<byte>[primaryKeys.Count];
-        tuples = newest;
-        var elsewhere = new Dictionary<string, List<int>>();
-        for (int i = 0; i < newest.Length; i++)
-        {
-            ReadOnlySpan<byte> key = primaryKeys[i].Span, tuple = default;
-            WriteResult result = OwnerToWrite(table, key, table.KeyInPrimary, out string? owner);
-            if (owner is not null)
-                result = owner == coordinator.Home ? LockFound(table, key, out tuple) : home.LockRow(table.SpaceId, key);
-            if (result.Outcome != WriteOutcome.Done)
-                return result;
-            newest[i] = tuple.ToArray();
-            if (owner == coordinator.Home)
-                continue;
-            if (!elsewhere.TryGetValue(owner!, out List<int>? rows))
-                elsewhere.Add(owner!, rows = []);
-            rows.Add(i);
-        }
-        foreach ((List<int> rows, Task<BranchAnswer> asked) in elsewhere.Select(pair => (pair.Value, LockAllAsync(table, pair.Key, pair.Value, primaryKeys))).ToList())
-        {
-            BranchAnswer answer = Wait(asked);
-            if (answer.Outcome != WriteOutcome.Done)
-                return ResultOf(answer, table);
-            List<Range> found = RowsOf(answer.Tuple.Span);
-            for (int i = 0; i < rows.Count; i++)
-                newest[rows[i]] = answer.Tuple[found[i]];
-        }
-        locked = (table.SpaceId, primaryKeys, 0);
-        return default;
-    }
-
-    public Task? Settle()
-    {
-        List<(SpreadTable Table, Task<BranchAnswer> Answer)> all = [.. unheard];
+        Task<BranchAnswer>[] all = [.. unheard];
         unheard.Clear();
-        foreach ((SpreadTable table, Task<BranchAnswer> write) in all)
+        foreach (Task<BranchAnswer> write in all)
         {
-            if (ResultOf(Wait(write), table) is { Outcome: not WriteOutcome.Done } result)
-                return result.Wait ?? throw new DbException(SqlStates.InternalError, $"unexpected result of writing a locked row: {result.Outcome}");
+            if (Wait(write).Outcome is not WriteOutcome.Done and var outcome)
+                throw new DbException(SqlStates.InternalError, $"unexpected result of writing a locked row: {outcome}");
         }
-        return null;
-    }
-
-    private Task<BranchAnswer> LockAllAsync(SpreadTable table, string owner, List<int> rows, IReadOnlyList<ReadOnlyMemory<byte>> primaryKeys)
-    {
-        var keys = new MsgPackWriter();
-        foreach (int row in rows)
-            keys.WriteRaw(primaryKeys[row].Span);
-        return PlaceOf(owner, needsView: true).AskAsync(async branch =>
-        {
-            BranchAnswer answer = await branch.LockAllAsync(table.SpaceId, keys.WrittenMemory).ConfigureAwait(false);
-            return answer with { Tuple = answer.Tuple.ToArray() };
-        });
     }
 
     public WriteResult Insert(SpreadTable table, ReadOnlySpan<byte> tuple)
@@ -157,7 +110,11 @@ internal sealed partial class ShardedTransaction
         WriteResult result = OwnerToWrite(table, tuple, table.KeyFields, out string? owner);
         if (owner is null)
             return result;
-        return InsertAt(owner, table, tuple);
+        if (owner == coordinator.Home)
+            return home.Insert(table.SpaceId, tuple);
+        using LockClient.Operation operation = locks.Begin(table.SpaceId);
+        result = locks.AtHome.LockKeys(tuple, default);
+        return result.Outcome == WriteOutcome.Done ? Write(table, owner, BranchWrite.Insert, default, tuple) : result;
     }
 
     public WriteResult Update(SpreadTable table, ReadOnlySpan<byte> oldPrimaryKey, ReadOnlySpan<byte> newTuple)
@@ -170,15 +127,11 @@ internal sealed partial class ShardedTransaction
             return result;
         if (from == coordinator.Home && to == from)
             return home.Update(table.SpaceId, oldPrimaryKey, newTuple);
-        if (!KeepsKey(table, oldPrimaryKey, newTuple) && (result = home.LockRow(table.SpaceId, oldPrimaryKey, RowLockMode.Update)).Outcome != WriteOutcome.Done)
-            return result;
-        result = LockToChange(table, from, oldPrimaryKey, isMoved: from != to, out ReadOnlySpan<byte> old);
-        if (result.Outcome != WriteOutcome.Done || (result = home.LockKeys(table.SpaceId, newTuple, old)).Outcome != WriteOutcome.Done)
-            return result;
         if (from == to)
-            return Write(table, from, BranchWrite.Update, oldPrimaryKey, newTuple);
-        result = InsertAt(to, table, newTuple);
-        return result.Outcome == WriteOutcome.Done ? DeleteAt(from, table, oldPrimaryKey) : result;
+            return Change(table, from, oldPrimaryKey, newTuple);
+        result = Lock(table, oldPrimaryKey, new RowLocking(RowLockMode.Update, AsFound: false), waits: true, out _);
+        result = result.Outcome == WriteOutcome.Done ? Insert(table, newTuple) : result;
+        return result.Outcome == WriteOutcome.Done ? Delete(table, oldPrimaryKey) : result;
     }
 
     public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey)
@@ -186,22 +139,17 @@ internal sealed partial class ShardedTransaction
         WriteResult result = OwnerToWrite(table, primaryKey, table.KeyInPrimary, out string? owner);
         if (owner is null)
             return result;
-        if (owner == coordinator.Home)
-            return home.Delete(table.SpaceId, primaryKey);
-        if ((result = home.LockRow(table.SpaceId, primaryKey, RowLockMode.Update)).Outcome != WriteOutcome.Done)
-            return result;
-        result = LockToChange(table, owner, primaryKey, isMoved: false, out ReadOnlySpan<byte> old);
-        if (result.Outcome != WriteOutcome.Done || (!old.IsEmpty && (result = home.LockKeys(table.SpaceId, default, old)).Outcome != WriteOutcome.Done))
-            return result;
-        return DeleteAt(owner, table, primaryKey);
+        return owner == coordinator.Home ? home.Delete(table.SpaceId, primaryKey) : Change(table, owner, primaryKey, default);
     }
 
     /// <summary>
-    /// Who has the row now (T3); null when the answer is the result: to wait for the table's lock, or, in REPEATABLE READ, that the row is no longer where the view has it.
+    /// Who has the row now (T3); null when the answer is the result: to wait for the table's lock, or that the row is no longer where the view has it.
     /// </summary>
     /// <param name="row">A tuple or a primary key.</param>
     /// <param name="places">Where in it the distribution key is; of a tuple the table's <see cref="SpreadTable.KeyFields"/> themselves.</param>
-    private WriteResult OwnerToWrite(SpreadTable table, ReadOnlySpan<byte> row, IReadOnlyList<int> places, out string? owner)
+    /// <param name="locking">How the row is to be locked; the default for a write.</param>
+    private WriteResult OwnerToWrite(
+        SpreadTable table, ReadOnlySpan<byte> row, IReadOnlyList<int> places, out string? owner, RowLocking locking = default)
     {
         owner = null;
         if (!newest.TryGetValue(table.SpaceId, out ShardMap? map))
@@ -217,8 +165,8 @@ internal sealed partial class ShardedTransaction
         if (ReferenceEquals(places, table.KeyFields))
             coordinator.KeysOf(table.SpaceId)?.Note(bucket, row);
         string now = map.OwnerOf(bucket);
-        if (IsForLife && ReachOf(table).Map.OwnerOf(bucket) != now)
-            return new WriteResult(WriteOutcome.Conflict);
+        if ((locking.AsFound || (IsForLife && locking != RowLocking.ForKey)) && ReachOf(table).Map.OwnerOf(bucket) != now)
+            return new WriteResult(IsForLife ? WriteOutcome.Conflict : WriteOutcome.Gone);
         owner = now;
         return default;
     }
@@ -227,96 +175,98 @@ internal sealed partial class ShardedTransaction
         SqlStates.ObjectNotInPrerequisiteState, $"Failed to get replicaset from bucket {bucket}: no replicaset of tier '{table.Tier}' is filled yet",
         hint: $"a tier's first replicaset gets the buckets when it has replication_factor instances: start them with --tier {table.Tier}; `picodata status` shows how many there are");
 
-    private WriteResult InsertAt(string owner, SpreadTable table, ReadOnlySpan<byte> tuple)
+    private RowRouter RouterOf(SpreadTable table, IReadOnlyList<int> keyPlaces, RowLocking locking) => (row, out place) =>
     {
-        if (owner == coordinator.Home)
-            return home.Insert(table.SpaceId, tuple);
-        WriteResult result = home.LockKeys(table.SpaceId, tuple, default);
-        return result.Outcome == WriteOutcome.Done ? Write(table, owner, BranchWrite.Insert, default, tuple) : result;
-    }
+        WriteResult result = OwnerToWrite(table, row, keyPlaces, out string? owner, locking);
+        place = owner is null || owner == coordinator.Home ? null : locks.Admit(PlaceOf(owner, locking.AsFound));
+        return result;
+    };
 
-    private WriteResult DeleteAt(string owner, SpreadTable table, ReadOnlySpan<byte> primaryKey) =>
-        owner == coordinator.Home ? home.Delete(table.SpaceId, primaryKey) : Write(table, owner, BranchWrite.Delete, primaryKey, default);
-
-    /// <summary>Locks a row that is going to be changed. Gives it when unique keys of its own are given up with it, or it goes elsewhere; else it stays where it is, unseen.</summary>
-    private WriteResult LockToChange(SpreadTable table, string owner, ReadOnlySpan<byte> primaryKey, bool isMoved, out ReadOnlySpan<byte> old)
-    {
-        old = default;
-        if (owner == coordinator.Home)
-            return home.LockRow(table.SpaceId, primaryKey, isShown: false, out old);
-        if (!isMoved && !HasOtherUniqueKeys(table))
-            return home.LockRow(table.SpaceId, primaryKey);
-        if (found is { } known && known.SpaceId == table.SpaceId && primaryKey.SequenceEqual(known.Key))
-        {
-            old = known.Tuple.Span;
-            return default;
-        }
-        return LockElsewhere(table, owner, primaryKey, asFound: false, out old);
-    }
-
-    private WriteResult LockElsewhere(SpreadTable table, string owner, ReadOnlySpan<byte> primaryKey, bool asFound, out ReadOnlySpan<byte> tuple)
+    private WriteResult Lock(SpreadTable table, ReadOnlySpan<byte> primaryKey, RowLocking locking, bool waits, out ReadOnlySpan<byte> tuple)
     {
         tuple = default;
-        WriteResult locked = home.LockRow(table.SpaceId, primaryKey);
-        if (locked.Outcome != WriteOutcome.Done)
-            return locked;
-        byte[] key = primaryKey.ToArray();
-        Place place = PlaceOf(owner, needsView: asFound);
-        place.HasNewLocks = true;
-        BranchAnswer answer = Wait(place.AskAsync(async branch =>
-        {
-            BranchAnswer given = await branch.LockAsync(table.SpaceId, key, asFound).ConfigureAwait(false);
-            return given with { Tuple = given.Tuple.ToArray() };
-        }));
-        if (answer.Outcome == WriteOutcome.Done)
-        {
-            tuple = answer.Tuple.Span;
-            found = (table.SpaceId, key, answer.Tuple);
-        }
-        return ResultOf(answer, table);
+        WriteResult result = OwnerToWrite(table, primaryKey, table.KeyInPrimary, out string? owner, locking);
+        if (owner is null)
+            return result;
+        if (owner == coordinator.Home)
+            return locking.Apply(home, table.SpaceId, primaryKey, out tuple);
+        using LockClient.Operation operation = locks.Begin(table.SpaceId);
+        result = locks.AtHome.LockRow(primaryKey, locking.Mode);
+        return result.Outcome == WriteOutcome.Done ? LockAt(owner, table, primaryKey.ToArray(), locking, waits, out tuple) : result;
+    }
+
+    private WriteResult LockAt(string owner, SpreadTable table, byte[] key, RowLocking locking, bool waits, out ReadOnlySpan<byte> tuple)
+    {
+        Place place = locks.Admit(PlaceOf(owner, needsView: locking.AsFound));
+        Func<IBranch, ValueTask<BranchAnswer>> call = place.Ticket == 0 && locking.Mode < RowLockMode.NoKeyUpdate
+            ? branch => LockUpgrade.ReadSharedAsync(branch, table.SpaceId, key, locking.AsFound, IsForLife)
+            : branch => branch.LockAsync(table.SpaceId, key, locking.AsFound, locking.Mode);
+        WriteResult result = Ask(place, table, call, waits, out tuple);
+        if (!tuple.IsEmpty)
+            place.NoteLocked();
+        return result;
+    }
+
+    /// <summary>Updates a row at its owner, or deletes it when the tuple is empty.</summary>
+    private WriteResult Change(SpreadTable table, string owner, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
+    {
+        using LockClient.Operation operation = locks.Begin(table.SpaceId);
+        if (locks.AtHome.AreAsked && LockChangeAtHome(table, owner, key, tuple) is { Outcome: not WriteOutcome.Done } obstacle)
+            return obstacle;
+        return Write(table, owner, tuple.IsEmpty ? BranchWrite.Delete : BranchWrite.Update, key, tuple);
+    }
+
+    private WriteResult LockChangeAtHome(SpreadTable table, string owner, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
+    {
+        RowLockMode mode = !tuple.IsEmpty && KeepsKey(table, key, tuple) ? RowLockMode.NoKeyUpdate : RowLockMode.Update;
+        WriteResult result = locks.AtHome.LockRow(key, mode);
+        ReadOnlySpan<byte> old = default;
+        if (result.Outcome == WriteOutcome.Done && HasOtherUniqueKeys(table))
+            result = LockAt(owner, table, key.ToArray(), new RowLocking(mode, AsFound: false), waits: true, out old);
+        return result.Outcome == WriteOutcome.Done ? locks.AtHome.LockKeys(tuple, old) : result;
     }
 
     private WriteResult Write(SpreadTable table, string owner, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
     {
         (byte[] keyCopy, byte[] tupleCopy) = (key.ToArray(), tuple.ToArray());
-        found = null;
-        Place place = PlaceOf(owner, needsView: false);
-        Task<BranchAnswer> asked = place.AskAsync(branch => branch.WriteAsync(write, table.SpaceId, keyCopy, tupleCopy));
+        Place place = locks.Admit(PlaceOf(owner, needsView: false));
+        ValueTask<BranchAnswer> Call(IBranch branch) => branch.WriteAsync(write, table.SpaceId, keyCopy, tupleCopy);
+        WriteResult result = default;
         if (IsCertain(table, write, key, tuple))
-        {
+            unheard.Add(place.AskAsync(Call));
+        else
+            result = Ask(place, table, Call, waits: true, out _);
+        if (result.Outcome == WriteOutcome.Done)
             place.CountWrites(1);
-            unheard.Add((table, asked));
-            return unheard.Count >= coordinator.MostUnheardWrites && Settle() is { } wait
-                ? new WriteResult(WriteOutcome.MustWait, Wait: wait) : default;
-        }
-        BranchAnswer answer = Wait(asked);
-        if (answer.Outcome == WriteOutcome.Done)
-            place.CountWrites(1);
-        return ResultOf(answer, table);
+        if (unheard.Count >= coordinator.MostUnheardWrites)
+            Settle();
+        return result;
     }
 
-    /// <summary>The row is locked, and no unique key changes: only an error can come of it, or the lock of an adopted block.</summary>
+    /// <summary>Sends a request for one row, again after each brief wait for a lock.</summary>
+    private WriteResult Ask(
+        Place place, SpreadTable table, Func<IBranch, ValueTask<BranchAnswer>> call, bool waits, out ReadOnlySpan<byte> tuple)
+    {
+        while (true)
+        {
+            BranchAnswer answer = Wait(place.AnswerAsync(call));
+            tuple = answer.Outcome == WriteOutcome.Done ? answer.Tuple.Span : default;
+            if (locks.ResultOf(answer, place, table.SpaceId, waits, cancel) is { } result)
+                return result;
+        }
+    }
+
+    /// <summary>The row is locked, and the write needs no other lock: only an error can come of it.</summary>
     private bool IsCertain(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple) =>
-        write != BranchWrite.Insert && WasLockedAsFound(table, key) && (write == BranchWrite.Delete || (!HasOtherUniqueKeys(table) && KeepsKey(table, key, tuple)));
+        write != BranchWrite.Insert && locked?.SpaceId == table.SpaceId && !HasOtherUniqueKeys(table)
+        && (write == BranchWrite.Delete ? locked.Covers(key, RowLockMode.Update)
+            : KeepsKey(table, key, tuple) && locked.Covers(key, RowLockMode.NoKeyUpdate));
 
     private static bool KeepsKey(SpreadTable table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
     {
         var own = new MsgPackWriter(32);
         BucketKeys.WriteKey(own, table, tuple);
         return key.SequenceEqual(own.WrittenSpan);
-    }
-
-    /// <summary>Changes come in the order in which their rows were locked.</summary>
-    private bool WasLockedAsFound(SpreadTable table, ReadOnlySpan<byte> key)
-    {
-        for (int i = locked.Next; locked.SpaceId == table.SpaceId && i < locked.Keys.Count; i++)
-        {
-            if (!key.SequenceEqual(locked.Keys[i].Span))
-                continue;
-            locked.Next = i + 1;
-            return true;
-        }
-        return false;
     }
 
     private bool HasOtherUniqueKeys(SpreadTable table) => home.Schema.Space(table.SpaceId)!.Indexes.Any(index => index.IsUnique && index.Id != 0);

@@ -21,16 +21,17 @@ internal sealed partial class ShardedTransaction
         });
         unheard.Clear();
         fragments.Clear();
-        (isRunning, found) = (false, null);
+        isRunning = false;
     }
 
     public void Resume()
     {
+        locks.StopWaiting();
         EndStatement();
         SuspendedStatement outer = suspended[^1];
         suspended.RemoveAt(suspended.Count - 1);
         outer.Places.ForEach(place => place.Resume());
-        (statement, isRunning, cancel, meters, locked, found) = (outer.Number, true, outer.Cancel, outer.Meters, outer.Locked, null);
+        (statement, isRunning, cancel, meters, locked) = (outer.Number, true, outer.Cancel, outer.Meters, outer.Locked);
         newest.Clear();
         keyPlaces.Clear();
         reach.Clear();
@@ -64,11 +65,11 @@ internal sealed partial class ShardedTransaction
 
     /// <param name="Number">One that needs no other place gets a number too: what runs inside of it may.</param>
     private sealed record SuspendedStatement(
-        int Number, CancellationToken Cancel, SortedDictionary<string, PlaceMeter>? Meters, (uint, IReadOnlyList<ReadOnlyMemory<byte>>, int) Locked)
+        int Number, CancellationToken Cancel, SortedDictionary<string, PlaceMeter>? Meters, LockBatch? Locked)
     {
         public required List<KeyValuePair<uint, Reach>> Reach { get; init; }
 
-        public required (SpreadTable, Task<BranchAnswer>)[] Unheard { get; init; }
+        public required Task<BranchAnswer>[] Unheard { get; init; }
 
         public required PlaceCursor[] Fragments { get; init; }
 

@@ -7,7 +7,7 @@ namespace Picodata.Sharding;
 /// <summary>
 /// One transaction over the home and other replicasets (docs/internals/sharding.md, "A statement"): which places it uses, and its statements.
 ///
-/// T1 Rows and unique keys are locked at home before an owner is asked, and until what was written is applied everywhere: who gets a lock finds the newest version, and owners make nobody wait.
+/// T1 Rows and unique keys are locked where the rows are (docs/internals/row-locks.md).
 /// T2 A place is read in a view of the statement's moment only. T3 Where a row is written is told by the newest map, which stays while the table's Write lock is held; in REPEATABLE READ it must be that of the view too.
 /// </summary>
 internal sealed partial class ShardedTransaction(Coordinator coordinator, Transaction home, IsolationLevel isolation) : IShardedTransaction
@@ -17,7 +17,8 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
 
     private readonly Dictionary<string, Place> places = [];
     private readonly Dictionary<uint, Reach> reach = [];
-    private readonly List<Dictionary<Place, (Task<int> Savepoint, int Writes)>> savepoints = [[]];
+    private readonly List<Dictionary<Place, PlaceMark>> savepoints = [[]];
+    private readonly LockClient locks = new(coordinator, home);
     private CancellationToken cancel;
     private int statement;
     private bool isRunning;
@@ -36,11 +37,12 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
     public async ValueTask BeginStatementAsync(IReadOnlyList<ShardAccess> accesses, bool readsHome, CancellationToken cancel)
     {
         CheckNotOver();
+        locks.StopWaiting();
         EndStatement();
         reach.Clear();
         newest.Clear();
         unheard.Clear();
-        locked = (0, [], 0);
+        locked = null;
         keyPlaces.Clear();
         meters = null;
         statement = ++lastStatement;
@@ -63,31 +65,23 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
 
     public void RollbackStatement() => EndStatement(takesBack: true);
 
-    public void KeepLocks()
-    {
-        foreach (Place place in places.Values)
-            place.KeepLocks();
-    }
-
     public int Savepoint()
     {
-        Dictionary<Place, (Task<int> Savepoint, int Writes)> newestMark = savepoints[^1];
-        Place[] written = [.. places.Values.Where(place => place.Writes > 0)];
-        if (written.Length != newestMark.Count || written.Any(place => !newestMark.TryGetValue(place, out (Task<int> Savepoint, int Writes) mark) || mark.Savepoint != place.Savepoint()))
-            savepoints.Add(written.ToDictionary(place => place, place => (place.Savepoint(), place.Writes)));
+        if (!places.Values.All(place => place.StandsAt(savepoints[^1].GetValueOrDefault(place, PlaceMark.Start))))
+            savepoints.Add(places.Values.ToDictionary(place => place, place => place.Savepoint()));
         return savepoints.Count - 1;
     }
 
     public void RollbackTo(int savepoint)
     {
-        Dictionary<Place, (Task<int> Savepoint, int Writes)> marks = savepoints[savepoint];
+        locks.StopWaiting();
         savepoints.RemoveRange(savepoint + 1, savepoints.Count - savepoint - 1);
         foreach (Place place in places.Values)
         {
-            (Task<int> mark, int writes) = marks.TryGetValue(place, out (Task<int>, int) known) ? known : (Task.FromResult(0), 0);
-            Entered(place).RollbackTo(mark, writes);
+            PlaceMark mark = savepoints[savepoint].GetValueOrDefault(place, PlaceMark.Start);
+            if (!place.StandsAt(mark))
+                locks.RollbackTo(Entered(place), mark);
         }
-        found = null;
     }
 
     public void Rollback()
@@ -95,6 +89,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         if (isOver)
             return;
         isOver = true;
+        locks.End();
         foreach (Place place in places.Values)
             _ = place.RollbackAsync();
         home.Rollback();
@@ -107,9 +102,6 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         if (!isRunning)
             return;
         isRunning = false;
-        found = null;
-        if (takesBack)
-            insertedEarly.Clear();
         fragments.ForEach(fragment => fragment.Stop());
         fragments.Clear();
         foreach (Place place in places.Values)
@@ -319,7 +311,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         {
             if (!place.IsLost)
                 return place;
-            if (IsForLife || place.Writes > 0)
+            if (IsForLife || place.IsNeeded)
                 throw Owner.Away(owner, null);
             _ = place.RollbackAsync();
             places.Remove(owner);
@@ -330,6 +322,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
     /// <summary>The branch at an owner, in the running statement.</summary>
     private Place PlaceOf(string owner, bool needsView)
     {
+        locks.StopWaiting();
         if (IsForLife && !places.ContainsKey(owner))
         {
             throw isLate
@@ -337,7 +330,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
                 : Owner.Away(owner, null);
         }
         if (places.TryGetValue(owner, out Place? known) && known.IsLost && known.Statement == statement)
-            throw Owner.Away(owner, null); // another view would be of another moment, and a direct statement may have changed what this one had locked
+            throw Owner.Away(owner, null); // another view would be of another moment, and another transaction may have changed what this one had locked
         Place place = known is { IsLost: false } ? known : PlaceAsync(owner).AsTask().GetAwaiter().GetResult();
         place.IsUsed = true;
         if (place.Statement != statement)

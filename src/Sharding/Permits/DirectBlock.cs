@@ -111,20 +111,13 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
         }
     }
 
-    /// <summary>Behind the home's taking of its locks. True when the permit has held until now. From here on the permit does not wait for it.</summary>
+    /// <summary>Behind the home's taking of its table locks. True when the permit has held until now. From here on the permit does not wait for it.</summary>
     public bool Confirm()
     {
         lock (Turn)
         {
             bool hasHeld = IsAlive;
             GiveUp();
-#if PLANTED_BUGS
-            if (PlantedBugs.HidesWaiters)
-            {
-                return hasHeld;
-            }
-#endif
-            transaction.NoteLocksCopied();
             return hasHeld;
         }
     }

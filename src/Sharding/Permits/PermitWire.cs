@@ -21,7 +21,8 @@ internal static class PermitWire
 {
     public const string Service = "permit";
 
-    private const int Version = 3;
+    /// <summary>0.2.0 has 3. Its blocks need row locks at the home, so the releases refuse each other's streams.</summary>
+    private const int Version = 4;
 
     /// <summary>How long an owner may use a grant. It lasts through a failover of the home.</summary>
     public static TimeSpan LifeOf(TimeSpan permitTime) => permitTime * 2.5;

@@ -50,6 +50,9 @@ public interface IShards
     /// <summary>Logs a point in time of all replicasets. It never fails, and does not wait long for a replicaset that is away.</summary>
     ValueTask MarkAsync() => default;
 
+    /// <summary>The transactions that one waits for at another replicaset, each by its part at the home.</summary>
+    IReadOnlyList<Transaction> BlockersOf(Transaction home) => [];
+
     /// <summary>Begins the part of a transaction that concerns other replicasets; nothing is sent yet.</summary>
     /// <param name="home">The transaction at home. Its statements are begun and ended by the session; it is committed and rolled back through the result.</param>
     /// <param name="isolation">As that of <paramref name="home"/>.</param>
@@ -136,22 +139,30 @@ public interface IShardedTransaction : IDisposable
     /// <inheritdoc cref="Transaction.OpenCursor"/>
     IndexCursor OpenCursor(SpreadTable table, uint indexId, in KeyRange range, bool descending);
 
-    /// <inheritdoc cref="Transaction.LockRow(uint, ReadOnlySpan{byte}, bool, out ReadOnlySpan{byte})"/>
+    /// <inheritdoc cref="Transaction.LockRow(uint, ReadOnlySpan{byte}, bool, out ReadOnlySpan{byte}, RowLockMode)"/>
     WriteResult LockRow(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> tuple);
 
     /// <summary>
     /// Locks a row that the statement found in its view: Done when that is the newest version still, which <paramref name="tuple"/> gives; Gone when it is not, and the statement has to be run again.
     /// </summary>
-    WriteResult LockFound(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> tuple);
+    /// <param name="waits">False when the caller goes on without a lock that is taken. Only the home's part is queued then.</param>
+    WriteResult LockFound(SpreadTable table, ReadOnlySpan<byte> primaryKey, RowLockMode mode, bool waits, out ReadOnlySpan<byte> tuple);
 
     /// <summary>As <see cref="LockFound"/> for many rows, with one question to each place. Gives what came of the first that is not Done; else <paramref name="tuples"/> has the newest version of each.</summary>
-    WriteResult LockAllFound(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> primaryKeys, out IReadOnlyList<ReadOnlyMemory<byte>> tuples);
+    WriteResult LockAllFound(
+        SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples);
+
+    /// <inheritdoc cref="Transaction.ShareKey"/>
+    Task? ShareKey(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> latest);
+
+    /// <summary>As <see cref="Transaction.ShareKey"/> for many rows, with one request to each place.</summary>
+    Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys);
 
     /// <summary>
-    /// Waits for writes that were only sent: changes of rows that <see cref="LockAllFound"/> has locked, when no unique key changes. Throws what an owner says against one. To be called at the end of a statement that
-    /// has written. Not null: one has met a lock, and the statement is to be run again behind that.
+    /// Waits for writes that were only sent: changes of rows that <see cref="LockAllFound"/> has locked, when they need no other lock.
+    /// Throws what an owner says against one. To be called at the end of a statement that has written.
     /// </summary>
-    Task? Settle();
+    void Settle();
 
     /// <inheritdoc cref="Transaction.TryGetLatest(uint, uint, ReadOnlySpan{byte}, out ReadOnlySpan{byte})"/>
     bool TryGetLatest(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple);
@@ -181,19 +192,13 @@ public interface IShardedTransaction : IDisposable
     /// <summary>As <see cref="BringHome"/>, for DDL that removes all rows: they are not brought, but go at the owners when these learn of that. Nothing may have been written elsewhere by this transaction.</summary>
     void Forget(SpreadTable table);
 
-    /// <summary>
-    /// Owners keep the row locks that were taken so far until the end, and count as written: the commit fails when one has lost them.
-    /// Only while there is no savepoint, and no member runs 0.1.0. Never waits.
-    /// </summary>
-    void KeepLocks();
-
-    /// <summary>A number for <see cref="RollbackTo"/>: of the writes elsewhere, beside <see cref="Transaction.Savepoint"/>. 0 stands before all of them.</summary>
+    /// <summary>A number for <see cref="RollbackTo"/>: of the writes and locks elsewhere, beside <see cref="Transaction.Savepoint"/>. 0 stands before all of them.</summary>
     int Savepoint();
 
     /// <summary>True when something was written at another replicaset.</summary>
     bool HasWrites { get; }
 
-    /// <summary>Takes back all writes elsewhere since the savepoint.</summary>
+    /// <summary>Takes back all writes elsewhere since the savepoint, and frees the row locks that were taken since.</summary>
     void RollbackTo(int savepoint);
 
     /// <summary>
@@ -210,7 +215,7 @@ public interface IShardedTransaction : IDisposable
     Task GiveUpWritesAsync(Action<ReadOnlyMemory<byte>> take, CancellationToken cancel);
 
     /// <summary>
-    /// Makes a direct block this transaction's part at its owner, before anything else. The home's part gets its locks. Waits for no lock.
+    /// Makes a direct block this transaction's part at its owner, before anything else. The home's part gets its table locks. Waits for no lock.
     /// 40001 when the owner has lost the block, 08006 when it is away; then this is to be rolled back.
     /// </summary>
     /// <param name="statements">Those that its client knows of.</param>

@@ -30,14 +30,9 @@ internal sealed class KeyedPlan
     /// <summary>Of its tables, and of the parents that it looks for.</summary>
     public uint[] Spaces { get; private init; } = [];
 
-    /// <summary>
-    /// True for a plan whose row locks can all be kept at the rows' owners. Shared locks cannot. Nor can FOR UPDATE of a parent: the home's checks of
-    /// foreign keys share rows at home alone, and its FOR UPDATE is a weaker lock at an owner.
-    /// </summary>
-    public static bool LocksAtOwners(BoundStatement bound, PlanNode root) =>
-        root is LockRowsNode { Mode: >= RowLockMode.NoKeyUpdate } rows
-        && bound.Accesses.Where(access => access.Locks).Select(access => access.Relation).OfType<TableDef>().ToArray() is var locked
-        && locked.Length == rows.Targets.Count && (rows.Mode == RowLockMode.NoKeyUpdate || Array.TrueForAll(locked, table => table.ReferringKeys.Count == 0));
+    /// <summary>True when no subquery locks rows.</summary>
+    private static bool LocksAtTopLevel(BoundStatement bound, PlanNode root) =>
+        root is LockRowsNode rows && bound.Accesses.Count(access => access is { Locks: true, Relation: TableDef }) == rows.Targets.Count;
 
     /// <summary>Null for any other plan.</summary>
     /// <param name="root">As the planner has made it, without fragments.</param>
@@ -45,7 +40,7 @@ internal sealed class KeyedPlan
     {
         Relation[] tables = [.. bound.Accesses.Select(access => access.Relation).Where(relation => relation is not ViewDef).Distinct()];
         if (tables is not [TableDef { Spread.Tier: var tier }, ..] || !Array.TrueForAll(tables, table => MayBeKeyed(table, tier))
-            || (bound.Accesses.Any(access => access.Locks) && !LocksAtOwners(bound, root))
+            || (bound.Accesses.Any(access => access.Locks) && !LocksAtTopLevel(bound, root))
             || (root is WriteNode write && !StaysInBucket(write, catalog)))
         {
             return null;

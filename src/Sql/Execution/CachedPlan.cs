@@ -59,9 +59,6 @@ internal sealed class CachedPlan
     /// <summary>So many direct runs are left to the home at once: the last one was too long or too large. Races cost a run.</summary>
     public int DirectRunsToSkip { get; set; }
 
-    /// <summary>It locks rows, and each of these locks is taken at the row's owner too.</summary>
-    public bool LocksAtOwners { get; init; }
-
     /// <summary>For whom it was made, where policies of tables were asked for; null when it is everybody's.</summary>
     public RowPolicies? Reader { get; init; }
 

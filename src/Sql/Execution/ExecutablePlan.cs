@@ -59,9 +59,9 @@ public sealed class ExecutablePlan
 
         WriteRun run = program.Write!(context);
         Task? wait = context.Statistics is null ? run.Run() : Measured(run, Root, context.Statistics);
-        wait ??= context.Spread?.Transaction.Settle();
         if (wait is null)
         {
+            context.Spread?.Transaction.Settle();
             context.WidenOutgrown();
         }
 

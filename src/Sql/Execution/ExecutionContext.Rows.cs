@@ -52,25 +52,36 @@ public sealed partial class ExecutionContext
         : Transaction.LockRow(spaceId, primaryKey, isShown, out tuple);
 
     /// <summary>Locks a row that the statement found in its view. Gone when its newest version, which <paramref name="latest"/> is, is not that of the view.</summary>
-    internal WriteResult LockFound(uint spaceId, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> latest)
+    /// <param name="waits">False when the caller goes on without a lock that is taken.</param>
+    internal WriteResult LockFound(uint spaceId, ReadOnlySpan<byte> primaryKey, RowLockMode mode, bool waits, out ReadOnlySpan<byte> latest)
     {
         RequireUnchanged(spaceId, primaryKey);
-        if (Spread?.Find(spaceId) is { } table)
+        WriteResult result = Spread?.Find(spaceId) is { } table
+            ? Spread.Transaction.LockFound(table, primaryKey, mode, waits, out latest)
+            : Transaction.LockFound(spaceId, primaryKey, mode, out latest);
+        if (!waits)
         {
-            return Spread.Transaction.LockFound(table, primaryKey, out latest);
+            Transaction.StopWaiting();
         }
 
-        WriteResult result = Transaction.LockRow(spaceId, primaryKey, isShown: true, out latest);
-        return result.Outcome != WriteOutcome.Done || (Transaction.TryGet(spaceId, 0, primaryKey, out ReadOnlySpan<byte> seen) && latest.SequenceEqual(seen))
-            ? result
-            : new WriteResult(WriteOutcome.Gone);
+        return result;
     }
 
-    /// <summary>As <see cref="LockFound"/>, for a row that is locked in a shared mode already. Such locks are held at home alone.</summary>
-    internal WriteResult CheckFound(uint spaceId, ReadOnlySpan<byte> primaryKey) =>
-        TryGetLatest(spaceId, 0, primaryKey, out ReadOnlySpan<byte> latest) && TryGet(spaceId, 0, primaryKey, out ReadOnlySpan<byte> seen) && latest.SequenceEqual(seen)
-            ? default
-            : new WriteResult(Transaction.KeepsView ? WriteOutcome.Conflict : WriteOutcome.Gone);
+    /// <inheritdoc cref="IShardedTransaction.ShareKey"/>
+    internal Task? ShareKey(uint spaceId, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> latest)
+    {
+        if (Spread?.Find(spaceId) is { } table)
+        {
+            return Spread.Transaction.ShareKey(table, primaryKey, out latest);
+        }
+
+        return Transaction.ShareKey(spaceId, primaryKey, out latest);
+    }
+
+    /// <inheritdoc cref="IShardedTransaction.ShareKeys"/>
+    internal Task? ShareKeys(uint spaceId, IReadOnlyList<ReadOnlyMemory<byte>> keys) => Spread?.Find(spaceId) is { } table
+        ? Spread.Transaction.ShareKeys(table, keys)
+        : keys.Select(key => Transaction.ShareKey(spaceId, key.Span, out _)).FirstOrDefault(wait => wait is not null);
 
     /// <summary>Keys of the rows that the statement has updated or deleted, by space; null unless several of its parts may come to one row.</summary>
     internal Dictionary<uint, FoundKeys>? ChangedRows { get; set; }

@@ -134,7 +134,7 @@ internal sealed class SessionParts
             OwnerBackups = new OwnerBackupCommands(core.Engine, core.Login, core.Transaction, core.Notices, Rights, Runner),
             Restore = new RestoreCommand(core.Engine, core.Transaction, Rights, Runner, Ddl, users),
             TwoPhase = new TwoPhaseCommands(
-                core.Engine, core.Login, core.Transaction, core.Evaluation, core.Notices, Rights, Spread, Runner, Control),
+                core.Engine, core.Login, core.Transaction, core.Evaluation, core.Notices, Rights, Runner, Control),
             Blocks = new TransactionalBlocks(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.Notices, core.Frame,
                 Rights, Limits, Spread, Plans, Runner, explainer),
             Calls = new ProcedureCalls(core.Transaction, core.Settings, core.Evaluation, core.Frame, Rights, Spread, Plans, Runner),

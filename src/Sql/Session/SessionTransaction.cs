@@ -333,10 +333,11 @@ internal sealed class SessionTransaction(
         RollbackStatement();
         block.Modes = entry.Modes;
 
+        Elsewhere?.RollbackTo(entry.Elsewhere);
+
         // an older owner keeps its locks, and only here are circles of waiters found
         Storage!.RollbackTo(entry.Storage, keepsLocks: Elsewhere is not null && HasOlderMembers());
         Storage.KeepSequenceValues();
-        Elsewhere?.RollbackTo(entry.Elsewhere);
         settings.RollbackTo(entry.Settings);
         Channels.RollbackTo(entry.Channels);
         changes.Audited.RemoveRange(entry.AuditedChanges, changes.Audited.Count - entry.AuditedChanges);

@@ -25,16 +25,13 @@ internal sealed class HeldRows
 
     public int PrivateCount { get; private set; }
 
-    /// <summary>The keys of all steps. That of a yielded lock is the default.</summary>
-    public IEnumerable<LockKey> Keys => Enumerable.Range(0, Count).Select(position => steps[position].Key);
-
-    /// <summary>False for a private step, and for one whose lock was yielded.</summary>
+    /// <summary>False for a private step.</summary>
     /// <param name="before">The mode that the transaction held until this step.</param>
     public bool IsListed(int position, out LockKey key, out RowLockMode before)
     {
         ref readonly Step step = ref steps[position];
         (key, before) = (step.Key, step.Before);
-        return step.PrivateMode == RowLockMode.None && key != default;
+        return step.PrivateMode == RowLockMode.None;
     }
 
     /// <summary>The number of steps up to the last one that was taken before the transaction had so many writes.</summary>
@@ -79,25 +76,6 @@ internal sealed class HeldRows
 
     /// <summary>Turns the private steps of a lock into listed ones. The caller has made the entry of the lock table.</summary>
     public void NoteListed(in LockKey key) => Unlink(key, from: 0);
-
-    /// <summary>
-    /// Takes out the steps by which a listed lock became one for a change, and returns the mode before them. The other steps keep their
-    /// positions, because savepoints count them.
-    /// </summary>
-    public RowLockMode ForgetChange(in LockKey key, RowLockMode mode)
-    {
-        for (int position = Count - 1; mode >= RowLockMode.NoKeyUpdate; position--)
-        {
-            ref Step step = ref steps[position];
-            if (step.Key == key)
-            {
-                mode = step.Before;
-                step = new Step(default, step.Before, step.Writes);
-            }
-        }
-
-        return mode;
-    }
 
     /// <summary>Keeps the first steps. That frees the private locks of the others.</summary>
     public void Truncate(int kept)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using Picodata.Core;
 
@@ -38,8 +39,13 @@ internal sealed class LockTable
     }
 
     /// <summary>Takes a row lock; the task to wait for, or null when the lock is held.</summary>
-    public Task? AcquireRow(Transaction transaction, in LockKey key, RowLockMode mode)
+    public Task? AcquireRow(Transaction transaction, in LockKey key, RowLockMode mode, RowLockUse use)
     {
+        if (use == RowLockUse.Pass)
+        {
+            return Pass(transaction, key, mode);
+        }
+
         if ((privateHolders.Count > 0 || transaction.HeldRows.Count >= Engine.LargeCommit) && TryAcquirePrivately(transaction, key, mode))
         {
             return null;
@@ -48,7 +54,7 @@ internal sealed class LockTable
         ref RowLock slot = ref CollectionsMarshal.GetValueRefOrAddDefault(RowsAround(key), key, out _);
         return slot.ModeOf(transaction) >= mode || TryGrant(ref slot, in key, transaction, mode)
             ? null
-            : Enqueue(new LockWait(transaction, key, null, null, default) { RowMode = mode }, slot.Waiters ??= []);
+            : MeetConflict(ref slot, key, transaction, mode, use);
     }
 
     /// <summary>Takes a table lock; the task to wait for, or null when the lock is held.</summary>
@@ -97,26 +103,6 @@ internal sealed class LockTable
         {
             Grant(transaction, space, mode);
         }
-    }
-
-    /// <summary>When another was given a row lock that the transaction holds for a change, it keeps what goes with that, and waits. The task to wait for, or null.</summary>
-    public Task? Yield(Transaction transaction, in LockKey key)
-    {
-        ListPrivateLock(key, except: null);
-        RowLockMode mode = ModeOf(transaction, key);
-        if (mode < RowLockMode.NoKeyUpdate || RowsAround(key)[key].CanGrant(transaction, mode))
-        {
-            return null;
-        }
-
-        ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(RowsAround(key), key);
-        slot.Set(transaction, slot.CanGrant(transaction, RowLockMode.NoKeyUpdate) ? RowLockMode.NoKeyUpdate : transaction.HeldRows.ForgetChange(key, mode));
-        if (slot.Waiters is not null)
-        {
-            GrantRow(key);
-        }
-
-        return AcquireRow(transaction, key, mode);
     }
 
     /// <summary>Who is in the way of the request that has this task; nobody when it is not waited for any more.</summary>
@@ -194,7 +180,7 @@ internal sealed class LockTable
         HeldRows held = transaction.HeldRows;
 
         // waiters are looked at when the last step is undone, so that they are served in their order
-        List<LockKey>? wanted = null;
+        HashSet<LockKey>? wanted = null;
         for (int i = held.Count - 1; i >= kept; i--)
         {
             if (!held.IsListed(i, out LockKey key, out RowLockMode before))
@@ -221,7 +207,7 @@ internal sealed class LockTable
             privateHolders.Remove(transaction);
         }
 
-        wanted?.ForEach(GrantRow);
+        wanted?.ToList().ForEach(GrantRow);
         if (wereMany)
         {
             Array.ForEach(rows, table => table?.TrimExcess(Math.Max(table.Count, KeptCapacity)));
@@ -285,6 +271,31 @@ internal sealed class LockTable
         return true;
     }
 
+    private Task? MeetConflict(ref RowLock slot, in LockKey key, Transaction transaction, RowLockMode mode, RowLockUse use)
+    {
+        switch (use)
+        {
+            case RowLockUse.Seize:
+                Give(transaction, key, mode);
+                return null;
+            case RowLockUse.Report:
+                List<long> tickets = slot.BlockersOf(transaction, mode).ConvertAll(holder => holder.Ticket);
+                return Task.FromResult(new LockConflict(new RowLockRequest(key.Space, key.Index, key.Hash, mode), tickets));
+            default:
+                var wait = new LockWait(transaction, key, null, null, default) { RowMode = mode, OnlyPasses = use == RowLockUse.Pass };
+                return Enqueue(wait, slot.Waiters ??= []);
+        }
+    }
+
+    private Task? Pass(Transaction transaction, in LockKey key, RowLockMode mode)
+    {
+        ListPrivateLock(key, except: transaction);
+        ref RowLock slot = ref CollectionsMarshal.GetValueRefOrNullRef(RowsAround(key), key);
+        return Unsafe.IsNullRef(ref slot) || slot.CanGrant(transaction, mode)
+            ? null
+            : MeetConflict(ref slot, key, transaction, mode, RowLockUse.Pass);
+    }
+
     /// <summary>False when the lock needs an entry. It has one then if anybody holds it (L5).</summary>
     private bool TryAcquirePrivately(Transaction transaction, in LockKey key, RowLockMode mode)
     {
@@ -338,12 +349,18 @@ internal sealed class LockTable
         for (int i = 0; i < waiters.Count; i++)
         {
             LockWait next = waiters[i];
-            if (TryGrant(ref slot, in key, next.Transaction, next.RowMode))
+            (Transaction waiter, RowLockMode mode) = (next.Transaction, next.RowMode);
+            if (next.OnlyPasses ? slot.CanGrant(waiter, mode) : TryGrant(ref slot, in key, waiter, mode))
             {
                 waiters.RemoveAt(i--);
-                next.Transaction.Waiting = null;
+                waiter.Waiting = null;
                 next.Source.TrySetResult();
             }
+        }
+
+        if (slot.IsFree)
+        {
+            RowsAround(key).Remove(key);
         }
     }
 

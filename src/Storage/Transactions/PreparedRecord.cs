@@ -41,6 +41,9 @@ internal static class PreparedRecord
         return rows;
     }
 
+    /// <summary>The only row of a record that stands for locks alone.</summary>
+    public static RecoveredRow Empty(Guid transaction) => Row(transaction, $"{0:D8}", default);
+
     /// <summary>The row of a note.</summary>
     public static RecoveredRow Note(Guid transaction, ReadOnlySpan<byte> note) => Row(transaction, NotePart, note);
 

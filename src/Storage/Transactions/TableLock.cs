@@ -16,8 +16,8 @@ internal sealed class TableLock
         TableLockMode.Shared => Bit(TableLockMode.Exclusive),
         TableLockMode.Write => Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive),
         TableLockMode.ShareWrite => Bit(TableLockMode.Write) | Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive) | Bit(TableLockMode.Permit),
-        TableLockMode.Permit => Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive) | Bit(TableLockMode.RowLocks),
-        TableLockMode.RowLocks => Bit(TableLockMode.Permit) | Bit(TableLockMode.Exclusive),
+        TableLockMode.Permit => Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive) | Bit(TableLockMode.Prepared),
+        TableLockMode.Prepared => Bit(TableLockMode.Permit) | Bit(TableLockMode.Exclusive),
         _ => (1 << Modes) - 1,
     };
 
@@ -37,6 +37,8 @@ internal sealed class TableLock
 
         return true;
     }
+
+    public bool IsHeldIn(TableLockMode mode) => holders[(int)mode] > 0;
 
     public void Add(TableLockMode mode) => holders[(int)mode]++;
 
@@ -64,6 +66,9 @@ internal sealed class LockWait(Transaction transaction, LockKey row, TableLock? 
     public TableLockMode Mode { get; } = mode;
 
     public RowLockMode RowMode { get; init; }
+
+    /// <summary>See <see cref="RowLockUse.Pass"/>.</summary>
+    public bool OnlyPasses { get; init; }
 
     /// <summary>Completes when the lock has been given to the transaction.</summary>
     public TaskCompletionSource Source { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);

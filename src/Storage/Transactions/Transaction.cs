@@ -43,11 +43,11 @@ public enum TableLockMode
     /// <summary>DDL; conflicts with all.</summary>
     Exclusive,
 
-    /// <summary>Another replicaset may write its rows of the table without asking. Conflicts with ShareWrite, Exclusive and RowLocks.</summary>
+    /// <summary>Another replicaset may write its rows of the table without asking. Conflicts with ShareWrite, Exclusive and Prepared.</summary>
     Permit,
 
-    /// <summary>Locks that are held here alone protect rows that are elsewhere. Conflicts with Permit and Exclusive.</summary>
-    RowLocks,
+    /// <summary>PREPARE TRANSACTION keeps locks here for rows that may be elsewhere. Conflicts with Permit and Exclusive.</summary>
+    Prepared,
 }
 
 /// <summary>

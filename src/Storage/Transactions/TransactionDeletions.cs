@@ -14,7 +14,7 @@ public sealed unsafe partial class Transaction
 
     internal ChunkedList<LockKey>? CommittedDeletions => isCommitted ? deletions : null;
 
-    /// <summary>The running statement has deleted a row, here or in another database, whose lock is held here.</summary>
+    /// <summary>The running statement has deleted a row, here or in another database.</summary>
     public void NoteDeleted(uint spaceId, ReadOnlySpan<byte> primaryKey) => (deletions ??= new()).Add(LockKeyOf(spaceId, primaryKey));
 
     /// <summary>READ COMMITTED: an earlier run of this statement waited for the row, and who held it has deleted it and committed.</summary>
@@ -28,6 +28,8 @@ public sealed unsafe partial class Transaction
             deletedMeanwhile = [.. deletedMeanwhile ?? [], key];
         }
     }
+
+    internal bool TakeDeletedMeanwhile(LockKey key) => deletedMeanwhile?.Remove(key) == true;
 
     private void ForgetDeletions(int kept)
     {

@@ -45,8 +45,8 @@ public sealed unsafe partial class Transaction
     /// <param name="first">A <see cref="Savepoint"/>: the writes before it are left out.</param>
     public IndexCursor OpenWrites(int first = 0) => new JournalCursor(this, first);
 
-    /// <summary>Appends the locks that are held, for <see cref="TakeLocks"/>: <c>[space, modes]</c> of tables, <c>[space, index, hash, mode]</c> of rows.</summary>
-    public void WriteLocks(MsgPackWriter target)
+    /// <summary>Appends the table locks, each as <c>[space, modes]</c>, for <see cref="TakeLocks"/>.</summary>
+    public void WriteTableLocks(MsgPackWriter target)
     {
         StopWaiting();
         foreach ((SpaceState space, int modes) in HeldTables.Where(held => held.Modes != 0))
@@ -55,24 +55,9 @@ public sealed unsafe partial class Transaction
             target.WriteUInt64(space.Id);
             target.WriteInt64(modes);
         }
-
-        foreach (LockKey[] keys in HeldRows.Keys.Distinct().Chunk(1024))
-        {
-            lock (engine.Gate)
-            {
-                foreach (LockKey key in keys)
-                {
-                    target.WriteArrayHead(4);
-                    target.WriteUInt64(key.Space);
-                    target.WriteUInt64(key.Index);
-                    target.WriteUInt64(key.Hash);
-                    target.WriteInt64((long)engine.Locks.ModeOf(this, key));
-                }
-            }
-        }
     }
 
-    /// <summary>Takes locks that <see cref="WriteLocks"/> took down, without asking who else has them. Those of tables that are gone are left out.</summary>
+    /// <summary>Takes locks of tables and rows that were written down, without asking who else has them. Those of tables that are gone are left out.</summary>
     /// <param name="isWanted">Tells by the id of the space which locks to take.</param>
     public void TakeLocks(ReadOnlySpan<byte> locks, Predicate<uint> isWanted)
     {
@@ -97,6 +82,8 @@ public sealed unsafe partial class Transaction
                 }
                 else
                 {
+                    // after a restore the rows may be on other replicasets than at PREPARE TRANSACTION
+                    Storage.LockTable.Give(this, space.State, TableLock.Bit(TableLockMode.Prepared));
                     engine.Locks.Give(this, row, (RowLockMode)mode);
                 }
             }
@@ -115,7 +102,7 @@ public sealed unsafe partial class Transaction
             foreach ((SpaceState space, int modes) in HeldTables)
             {
                 readWriteSet.Reads[space.Id] = new TableReads(null);
-                if (modes != TableLock.Bit(TableLockMode.Shared))
+                if ((modes & ~TableLock.Bit(TableLockMode.Prepared)) != TableLock.Bit(TableLockMode.Shared))
                 {
                     readWriteSet.Writes[space.Id] = TableWrites.Whole;
                 }

@@ -28,6 +28,13 @@ public sealed unsafe partial class Transaction
     /// <summary>Gets the id of the first table that another transaction waits for because of this one. Its continuations must run asynchronously.</summary>
     public TaskCompletionSource<uint>? InTheWay { get; set; }
 
+    public RowLockUse RowLockUse { get; set; }
+
+    /// <summary>The number by which a coordinator knows this holder of locks; 0 for none.</summary>
+    public long Ticket { get; set; }
+
+    internal Engine Engine => engine;
+
     private long MemoryNeeded => TransactionMemory.Needed(journal, heldRows?.Count ?? 0);
 
     private bool HoldsTablesOnly => !HasWaited && heldRows is not { Count: > 0 } && deletions is null;
@@ -67,7 +74,9 @@ public sealed unsafe partial class Transaction
     /// that it made of it: then nothing waits for the durability of the version that was read.
     /// </param>
     /// <param name="tuple">The newest version; valid until the next call of TryGetLatest or LockRow, or a write.</param>
-    public WriteResult LockRow(uint spaceId, ReadOnlySpan<byte> primaryKey, bool isShown, out ReadOnlySpan<byte> tuple)
+    /// <param name="mode">The lock's strength.</param>
+    public WriteResult LockRow(
+        uint spaceId, ReadOnlySpan<byte> primaryKey, bool isShown, out ReadOnlySpan<byte> tuple, RowLockMode mode = RowLockMode.NoKeyUpdate)
     {
         tuple = default;
         MakeRoom();
@@ -82,7 +91,7 @@ public sealed unsafe partial class Transaction
             fixed (byte* bytes = primaryKey)
             {
                 byte* first = FullKey(overlay.Space, primaryKey, bytes, out Probe probe);
-                WriteResult result = LockExisting(overlay, first, in probe, isShown, out nint row);
+                WriteResult result = LockExisting(overlay, first, in probe, isShown, out nint row, mode);
                 if (result.Outcome == WriteOutcome.Done)
                 {
                     tuple = CopyOf(RowArena.Span(row));
@@ -91,6 +100,15 @@ public sealed unsafe partial class Transaction
                 return result;
             }
         }
+    }
+
+    /// <summary>Locks a row that the statement found in its view. Gone when the newest version is another one.</summary>
+    public WriteResult LockFound(uint spaceId, ReadOnlySpan<byte> primaryKey, RowLockMode mode, out ReadOnlySpan<byte> tuple)
+    {
+        WriteResult result = LockRow(spaceId, primaryKey, isShown: true, out tuple, mode);
+        bool isChanged = result.Outcome == WriteOutcome.Done
+            && !(TryGet(spaceId, 0, primaryKey, out ReadOnlySpan<byte> seen) && tuple.SequenceEqual(seen));
+        return isChanged ? new WriteResult(WriteOutcome.Gone) : result;
     }
 
     /// <summary>
@@ -155,14 +173,22 @@ public sealed unsafe partial class Transaction
     /// Keeps others from deleting a row, or changing its unique keys, here or in another database; what to wait for, or null when the lock is held.
     /// It is no write: the caller holds any lock on the table, and a change behind the transaction's view is no conflict.
     /// </summary>
-    public Task? ShareKey(uint spaceId, ReadOnlySpan<byte> primaryKey)
+    /// <param name="latest">The row's newest version; empty when there is none.</param>
+    public Task? ShareKey(uint spaceId, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> latest)
     {
+        latest = default;
         MakeRoom();
         lock (engine.Gate)
         {
             BeginChange();
-            return LockKey(CurrentSpace(spaceId)!, 0, LockKeyOf(spaceId, primaryKey).Hash, RowLockMode.KeyShare);
+            if (LockKey(CurrentSpace(spaceId)!, 0, LockKeyOf(spaceId, primaryKey).Hash, RowLockMode.KeyShare) is { } wait)
+            {
+                return wait;
+            }
         }
+
+        TryGetLatest(spaceId, primaryKey, out latest);
+        return null;
     }
 
     /// <summary>Takes a lock on a whole table until the transaction ends.</summary>
@@ -283,7 +309,7 @@ public sealed unsafe partial class Transaction
         Register();
         return IsUnderOthersLocks || (TableModes(space.State) & TableLock.Bit(TableLockMode.Exclusive)) != 0
             ? null
-            : engine.Locks.AcquireRow(this, new LockKey(space.Id, indexId, hash), mode);
+            : engine.Locks.AcquireRow(this, new LockKey(space.Id, indexId, hash), mode, RowLockUse);
     }
 
     private void Register()

@@ -10,9 +10,10 @@ public sealed unsafe partial class Transaction
     /// Promises to commit: writes the record, by a commit of its own, and gives its number (0 when there was nothing to write). The promise holds when that is acknowledged. From here on the transaction only
     /// holds its locks; <see cref="Rollback"/> frees them. When this throws, nothing has happened, and the transaction is to be rolled back.
     /// </summary>
-    public long Prepare(Guid id)
+    /// <param name="always">As for <see cref="Promise"/>.</param>
+    public long Prepare(Guid id, bool always = false)
     {
-        long number = Promise(id, note: default);
+        long number = Promise(id, note: default, always);
         if (number != 0)
         {
             FreeWrites(rowsWereApplied: false);
@@ -27,7 +28,7 @@ public sealed unsafe partial class Transaction
 
     /// <summary>As <see cref="Prepare"/>, but the transaction stays as it is, also when this throws. It can go on when its record was ended without a commit.</summary>
     /// <param name="note">Kept with the record (<see cref="Database.NoteOfPrepared"/>); empty for none.</param>
-    /// <param name="always">A transaction without writes gets a record too: its note alone.</param>
+    /// <param name="always">A transaction without writes gets a record too: its note alone, or one empty part.</param>
     public long Promise(Guid id, ReadOnlySpan<byte> note, bool always = false)
     {
         CheckNotOver();
@@ -39,9 +40,9 @@ public sealed unsafe partial class Transaction
 
         bool addsRows = journal.Entries.Any(entry => entry.Kind != JournalKind.Delete);
         List<RecoveredRow> record = PreparedRecord.Rows(id, WritesToKeep(), engine.MaxTupleSize);
-        if (!note.IsEmpty)
+        if (!note.IsEmpty || record.Count == 0)
         {
-            record.Add(PreparedRecord.Note(id, note));
+            record.Add(note.IsEmpty ? PreparedRecord.Empty(id) : PreparedRecord.Note(id, note));
         }
 
         lock (engine.Gate)
@@ -95,7 +96,8 @@ public sealed unsafe partial class Transaction
 
     private void LockOrPass(Space space, uint indexId, ulong hash)
     {
-        if (LockKey(space, indexId, hash) is not null)
+        // the record does not say whether a write changes a key
+        if (LockKey(space, indexId, hash, RowLockMode.Update) is not null)
         {
             engine.Locks.StopWaiting(this);
         }

@@ -15,8 +15,6 @@ public sealed class TransactionMark
 /// <summary>Savepoints of SQL: the locks that were taken behind one go with it.</summary>
 public sealed partial class Transaction
 {
-    private int keptRows;
-
     /// <summary>For <see cref="RollbackTo(TransactionMark, bool)"/>; valid until an earlier mark is rolled back to.</summary>
     public TransactionMark Mark()
     {
@@ -74,12 +72,9 @@ public sealed partial class Transaction
         lock (engine.Gate)
         {
             engine.Locks.StopWaiting(this);
-            engine.Locks.ReleaseRows(this, Math.Max(keptRows, HeldRows.CountBefore(journal.Count)));
+            engine.Locks.ReleaseRows(this, HeldRows.CountBefore(journal.Count));
         }
     }
-
-    /// <summary><see cref="ReleaseLocksBehindWrites"/> frees none of the row locks that are held now. Gives how many were taken.</summary>
-    public int KeepRowLocks() => keptRows = HeldRows.Count;
 
     /// <summary>An overlay stands for the Write lock of its table, and for the version that this lock keeps.</summary>
     private void DropEmptyOverlays()

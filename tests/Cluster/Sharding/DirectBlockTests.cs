@@ -37,7 +37,7 @@ public sealed class DirectBlockTests
     }
 
     [Fact]
-    public async Task The_home_has_the_locks_of_a_block_that_it_has_adopted()
+    public async Task The_home_has_the_table_locks_of_a_block_that_it_has_adopted()
     {
         await using SpreadBank bank = await StartAsync();
         using TestBlock block = await OpenAsync(bank);
@@ -48,7 +48,6 @@ public sealed class DirectBlockTests
 
         using IDisposable recalled = await bank.Coordinator.RecallPermitsAsync().AsTask().WaitAsync(Patience);
         Assert.False(other.TryLockTable(Table.SpaceId, TableLockMode.ShareWrite));
-        Assert.Equal(WriteOutcome.MustWait, other.LockRow(Table.SpaceId, TestTables.Tuple(Keys[0])).Outcome);
         Assert.False(await block.TryCommitAsync());
         await adopted.CommitAsync();
         Assert.Equal(Keys[..1], RowsOf(bank));
@@ -80,15 +79,14 @@ public sealed class DirectBlockTests
         using Transaction home = Begin(bank), otherHome = Begin(bank);
         using IShardedTransaction adopted = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted), other = bank.Coordinator.Begin(otherHome, IsolationLevel.ReadCommitted);
         await other.BeginStatementAsync([], readsHome: false, CancellationToken.None);
-        TestTables.Done(other.Insert(Table, TestTables.Tuple(Keys[1], 0)));
-        TestTables.Done(otherHome.LockRow(Table.SpaceId, TestTables.Tuple(Keys[0])));
+        TestTables.Done(otherHome.LockRow(SpreadLists.Whole, TestTables.Tuple(1)));
         Task<WriteResult> meeting = Task.Run(() => other.Insert(Table, TestTables.Tuple(Keys[0], 0)));
 
         await block.HandOverAsync(adopted);
 
         Task waiting = (await meeting.WaitAsync(Patience)).Wait!;
         Assert.False(waiting.IsCompleted);
-        DbException circle = await Assert.ThrowsAsync<DbException>(() => home.LockRow(Table.SpaceId, TestTables.Tuple(Keys[1])).Wait!.WaitAsync(Patience));
+        DbException circle = await Assert.ThrowsAsync<DbException>(() => home.LockRow(SpreadLists.Whole, TestTables.Tuple(1)).Wait!.WaitAsync(Patience));
         Assert.Equal(SqlStates.DeadlockDetected, circle.SqlState);
         adopted.Rollback();
         await waiting.WaitAsync(Patience);
@@ -104,7 +102,6 @@ public sealed class DirectBlockTests
         long[] keys = [200, 201, Keys[0], .. Enumerable.Range(202, 20)];
         ReadOnlyMemory<byte>[] rows = [.. keys.Select(key => TestTables.Tuple(key, 0))];
         await other.BeginStatementAsync([], readsHome: false, CancellationToken.None);
-        TestTables.Done(otherHome.LockRow(Table.SpaceId, TestTables.Tuple(Keys[0])));
         await block.HandOverAsync(adopted);
 
         Task waiting = other.InsertAll(Table, rows, out int done).Wait!;

@@ -12,8 +12,8 @@ using Xunit;
 namespace Picodata.ClusterUnit.Sharding;
 
 /// <summary>
-/// A decided transaction keeps its locks at the home until the owners have applied it. Writers would do without: they meet the prepared branch's lock at the owner.
-/// The check of a foreign key does not. It locks the parent's key at the home alone, and then reads the newest row at the owner.
+/// A transaction that has locked a parent keeps that lock until the parent's deleter can see the children. One table stands
+/// for both: the parent is in bucket 1, and the children in buckets 2 and 3.
 /// </summary>
 [Collection(nameof(PlantsBugs))]
 public sealed class KeptLocksTests
@@ -22,15 +22,18 @@ public sealed class KeptLocksTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task A_foreign_key_does_not_find_a_parent_whose_deletion_is_decided() => Assert.False(await FindsParentAsync());
+    public async Task A_parent_at_the_home_stays_locked_after_the_decision() => Assert.False(await IsFreeAfterDecisionAsync("home", 0.2));
 
     [Fact]
-    public async Task It_finds_the_parent_when_locks_are_freed_early()
+    public async Task A_parent_stays_locked_through_a_restart_of_its_owner() => Assert.False(await IsFreeAfterDecisionAsync("r2", 1));
+
+    [Fact]
+    public async Task The_parent_can_be_deleted_when_locks_are_freed_early()
     {
         PlantedBugs.FreesLocksEarly = true;
         try
         {
-            Assert.True(await FindsParentAsync());
+            Assert.True(await IsFreeAfterDecisionAsync("home", Patience.TotalSeconds));
         }
         finally
         {
@@ -38,58 +41,62 @@ public sealed class KeptLocksTests
         }
     }
 
-    private static async Task<bool> FindsParentAsync()
+    private static async Task<bool> IsFreeAfterDecisionAsync(string placeOfParent, double seconds)
     {
         var network = new MemoryNetwork();
         await using TestOwner r2 = await TestOwner.StartAsync("r2", network), r3 = await TestOwner.StartAsync("r3", network);
         await using Database home = await OpenHomeAsync();
-        var options = new OwnersOptions { Cluster = TestOwner.Cluster, Name = "home", Term = () => 1, Process = new Guid(1, 0, 0, new byte[8]), AddressOf = name => $"{name}:1", Definitions = () => 0 };
+        var options = new OwnersOptions
+        {
+            Cluster = TestOwner.Cluster,
+            Name = "home",
+            Term = () => 1,
+            Process = new Guid(1, 0, 0, new byte[8]),
+            AddressOf = name => $"{name}:1",
+            Definitions = () => 0,
+        };
         await using var owners = new Owners(network.From("home:1"), options, NullLogger.Instance);
         await using var coordinator = new Coordinator(home, "home", owners, new CoordinatorEnvironment { Random = new Random(1) });
-        await coordinator.MoveAsync(Parents, [.. Enumerable.Range(1, 15)], "r2", CancellationToken.None);
-        await coordinator.MoveAsync(Parents, [.. Enumerable.Range(16, 15)], "r3", CancellationToken.None);
-        long[] keys = [KeyIn(bucket: 1), KeyIn(bucket: 16)];
-        await WriteAsync(coordinator, keys, (rows, key) => rows.Insert(Parents, TestTables.Tuple(key, 0)));
+        await coordinator.MoveAsync(Parents, [1], placeOfParent, CancellationToken.None);
+        await coordinator.MoveAsync(Parents, [2], "r3", CancellationToken.None);
+        await coordinator.MoveAsync(Parents, [3], placeOfParent == "home" ? "r2" : "r3", CancellationToken.None);
+        byte[] parent = TestTables.Tuple(KeyIn(1));
+        await RunAsync(coordinator, rows => TestTables.Done(rows.Insert(Parents, TestTables.Tuple(KeyIn(1), 0))), commits: true);
         await Poll.UntilAsync(() => !DecisionRows.AreIn(home));
 
-        // somebody opens views: the deletion is decided, and waits to be applied
+        // somebody opens views: the children are decided, and wait to be applied
         await coordinator.Gate.EnterAsync(GateSide.Views, CancellationToken.None);
-        Task deleting = Task.Run(() => WriteAsync(coordinator, keys, (rows, key) => rows.Delete(Parents, TestTables.Tuple(key))));
+        Task inserting = Task.Run(() => RunAsync(coordinator, InsertChildren, commits: true));
         await Poll.UntilAsync(() => DecisionRows.AreIn(home));
+        await (placeOfParent == "r2" ? r2.LosePowerAsync() : Task.CompletedTask);
+        Task deleting = Task.Run(() => Poll.UntilAsync(() => CanDeleteAsync(coordinator, parent), "the parent is free"));
 
-        bool isFound = await CheckKeyAsync(coordinator, TestTables.Tuple(keys[0]));
-        await deleting.WaitAsync(Patience);
-        Assert.Empty(r2.Rows());
-        return isFound;
+        bool isFree = await Poll.TryUntilAsync(() => deleting.IsCompleted, seconds);
+        coordinator.Gate.Leave();
+        await Task.WhenAll(inserting, deleting).WaitAsync(Patience);
+        Assert.NotEmpty(r3.Rows());
+        return isFree;
+
+        void InsertChildren(IShardedTransaction rows)
+        {
+            Assert.Null(rows.ShareKey(Parents, parent, out _));
+            TestTables.Done(rows.InsertAll(Parents, [TestTables.Tuple(KeyIn(2), 0), TestTables.Tuple(KeyIn(3), 0)], out _));
+        }
     }
 
-    /// <summary>Does what the check of a foreign key does. Leaves the gate when the check has to wait for that, else behind it.</summary>
-    private static async Task<bool> CheckKeyAsync(Coordinator coordinator, byte[] key)
+    private static async Task<bool> CanDeleteAsync(Coordinator coordinator, byte[] key)
     {
-        using Transaction child = coordinator.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
-        using IShardedTransaction rows = coordinator.Begin(child, IsolationLevel.ReadCommitted);
-        child.BeginStatement();
-        await rows.BeginStatementAsync([new ShardAccess(Parents, default, NeedsView: false)], readsHome: false, CancellationToken.None);
-        bool isInGate = true;
-        while (child.ShareKey(Parents.SpaceId, key) is { } wait)
+        bool isDeleted = false;
+        try
         {
-            // a lock that is freed early goes an instant behind the decision
-            if (isInGate && !PlantedBugs.FreesLocksEarly)
-            {
-                isInGate = false;
-                coordinator.Gate.Leave();
-            }
-
-            await wait.WaitAsync(Patience);
+            await RunAsync(coordinator, rows => isDeleted = rows.Delete(Parents, key).Outcome == WriteOutcome.Done, commits: false);
+        }
+        catch (DbException away) when (away.SqlState == SqlStates.ConnectionFailure)
+        {
+            // the stream was one to the owner's earlier process
         }
 
-        bool isFound = rows.TryGetLatest(Parents, 0, key, out _);
-        if (isInGate)
-        {
-            coordinator.Gate.Leave();
-        }
-
-        return isFound;
+        return isDeleted;
     }
 
     private static async Task<Database> OpenHomeAsync()
@@ -104,19 +111,15 @@ public sealed class KeptLocksTests
 
     private static long KeyIn(int bucket) => Enumerable.Range(1, int.MaxValue).First(key => BucketHash.Of(TestTables.Tuple(key), [0], Parents.BucketCount) == bucket);
 
-    private static async Task WriteAsync(Coordinator coordinator, long[] keys, Func<IShardedTransaction, long, WriteResult> write)
+    private static async Task RunAsync(Coordinator coordinator, Action<IShardedTransaction> statement, bool commits)
     {
         using Transaction transaction = coordinator.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         using IShardedTransaction rows = coordinator.Begin(transaction, IsolationLevel.ReadCommitted);
         transaction.BeginStatement();
         await rows.BeginStatementAsync([new ShardAccess(Parents, default, NeedsView: false)], readsHome: false, CancellationToken.None);
-        foreach (long key in keys)
-        {
-            TestTables.Done(write(rows, key));
-        }
-
+        statement(rows);
         rows.EndStatement();
         transaction.EndStatement();
-        await rows.CommitAsync();
+        await (commits ? rows.CommitAsync() : default);
     }
 }

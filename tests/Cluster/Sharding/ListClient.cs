@@ -74,10 +74,13 @@ internal sealed class ListClient(SpreadBank bank, History history, HistoryTransa
     {
         reads.AddRange(SpreadLists.ReadAll(home, Sharded));
         SeenList[] found = [.. reads.Where(list => list.Key <= last && list.Key < SpreadLists.FirstWhole)];
-        WriteResult result = Sharded.LockAllFound(Spread, [.. found.Select(list => (ReadOnlyMemory<byte>)TestTables.Tuple(list.Key))], out IReadOnlyList<ReadOnlyMemory<byte>> rows);
+        WriteResult result = Sharded.LockAllFound(
+            Spread, [.. found.Select(list => (ReadOnlyMemory<byte>)TestTables.Tuple(list.Key))], RowLockMode.NoKeyUpdate,
+            out IReadOnlyList<ReadOnlyMemory<byte>> rows);
         for (int i = 0; i < found.Length && result.Outcome == WriteOutcome.Done; i++)
             result = Sharded.Update(Spread, TestTables.Tuple(found[i].Key), Longer(SpreadLists.Read(rows[i].Span)));
-        return result.Outcome == WriteOutcome.Done && Sharded.Settle() is { } wait ? new WriteResult(WriteOutcome.MustWait, Wait: wait) : result;
+        Sharded.Settle();
+        return result;
     });
 
     public async Task CommitAsync()

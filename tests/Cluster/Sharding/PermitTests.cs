@@ -43,7 +43,7 @@ public sealed class PermitTests
 
     [Theory]
     [InlineData(TableLockMode.ShareWrite)]
-    [InlineData(TableLockMode.RowLocks)]
+    [InlineData(TableLockMode.Prepared)]
     public async Task A_statement_that_began_before_a_lock_was_granted_does_not_commit_although_the_owner_heard_nothing(TableLockMode mode)
     {
         await using SpreadBank bank = await StartAsync();
@@ -110,7 +110,11 @@ public sealed class PermitTests
         await using SpreadBank bank = await StartAsync();
         using Transaction home = bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         using IShardedTransaction locker = await LockAsync(bank, home);
-        locker.RollbackTo(locker.Savepoint());
+        int savepoint = locker.Savepoint();
+        await locker.BeginStatementAsync([], readsHome: false, CancellationToken.None);
+        TestTables.Done(locker.Delete(Table, TestTables.Tuple(Key)));
+        locker.EndStatement();
+        locker.RollbackTo(savepoint);
 
         // behind an answer the owner has done all that came before
         await locker.BeginStatementAsync([], readsHome: false, CancellationToken.None);
@@ -137,10 +141,10 @@ public sealed class PermitTests
     /// <summary>As FOR UPDATE does.</summary>
     private static async Task<IShardedTransaction> LockAsync(SpreadBank bank, Transaction home)
     {
+        await Poll.UntilAsync(() => bank.TryDirectlyAsync(Table, Key, rows => rows.Insert(Table.SpaceId, TestTables.Tuple(Key, 0))));
         IShardedTransaction locker = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
         await locker.BeginStatementAsync([], readsHome: false, CancellationToken.None);
-        locker.LockRow(Table, TestTables.Tuple(Key), out _);
-        locker.KeepLocks();
+        TestTables.Done(locker.LockRow(Table, TestTables.Tuple(Key), out _));
         locker.EndStatement();
         return locker;
     }

@@ -52,6 +52,9 @@ internal sealed class SpreadBank : IAsyncDisposable
     /// <summary>False: the coordinator takes the places for ones of 0.2.0.</summary>
     public bool KnowsParts { get; set; } = true;
 
+    /// <summary>False: a coordinator that has not locked rows at owners yet locks them at the home.</summary>
+    public bool KnowsTickets { get; set; } = true;
+
     public static TimeSpan AbsentAfter => TimeSpan.FromMinutes(1);
 
     public SkippingTime CoordinatorTime { get; } = new();
@@ -320,6 +323,7 @@ internal sealed class SpreadBank : IAsyncDisposable
             Random = new Random(random.Next()),
             PermitTime = PermitTime,
             KnowsParts = () => KnowsParts,
+            AreMembersCurrent = () => KnowsTickets,
             AbsentAfter = AbsentAfter,
             Time = CoordinatorTime,
             FateOf = Calls.FateOf,

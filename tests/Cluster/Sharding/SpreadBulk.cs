@@ -85,15 +85,15 @@ internal sealed class SpreadBulk(SpreadBank bank)
 
     private static WriteResult Change(IShardedTransaction sharded, long[] ids, bool deletes)
     {
-        WriteResult result = sharded.LockAllFound(Table, [.. ids.Select(id => (ReadOnlyMemory<byte>)TestTables.Tuple(id))], out _);
+        WriteResult result = sharded.LockAllFound(
+            Table, [.. ids.Select(id => (ReadOnlyMemory<byte>)TestTables.Tuple(id))], RowLockMode.Update, out _);
         for (int i = 0; i < ids.Length && result.Outcome == WriteOutcome.Done; i++)
         {
             byte[] key = TestTables.Tuple(ids[i]);
             result = deletes ? sharded.Delete(Table, key) : sharded.Update(Table, key, TestTables.Tuple(ids[i], 0));
         }
 
-        return result.Outcome == WriteOutcome.Done && sharded.Settle() is { } wait
-            ? new WriteResult(WriteOutcome.MustWait, Wait: wait)
-            : result;
+        sharded.Settle();
+        return result;
     }
 }

@@ -96,6 +96,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         {
             await Task.Delay(random.Next(MostPause));
             await TroubleAsync();
+            bank.KnowsTickets = true;
         }
         await Task.Delay(random.Next(MostPause));
         if (losesHome)
@@ -106,6 +107,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         else
             await MoveAsync(LastMoveTries); // under full load few moves get their turn; this one competes with the last transactions
         await Task.WhenAll(clients).WaitAsync(TimeSpan.FromSeconds(60));
+        bank.KnowsTickets = seed % 4 != 0; // the next reign then begins as a rolling upgrade, which ends under load
         if (losesHome)
             await bank.BeginReignAsync(random.Next(2) == 0 ? Survival.Nothing : Survival.Everything);
         return losesHome;

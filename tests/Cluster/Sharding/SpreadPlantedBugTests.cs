@@ -21,7 +21,7 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.WritesOtherBucket)] = new PermitTests().A_row_of_another_bucket_is_never_committed,
         [nameof(PlantedBugs.FreesKeptLocks)] = new PermitTests().Not_on_a_row_whose_lock_is_kept_behind_a_rollback_to_a_savepoint,
         [nameof(PlantedBugs.CommitsWithLostLocks)] = new PermitTests().A_transaction_whose_kept_lock_is_lost_does_not_commit,
-        [nameof(PlantedBugs.AdoptsWithoutLocks)] = new DirectBlockTests().The_home_has_the_locks_of_a_block_that_it_has_adopted,
+        [nameof(PlantedBugs.AdoptsWithoutLocks)] = new DirectBlockTests().The_home_has_the_table_locks_of_a_block_that_it_has_adopted,
         [nameof(PlantedBugs.KeepsDecisionInMemory)] = () => new WideBlockTests().A_decided_block_is_whole_whoever_loses_its_power_before_the_part_has_heard_of_it("east"),
         [nameof(PlantedBugs.PromisesUnsynced)] = new WideBlockTests().A_part_that_has_promised_keeps_that_when_its_power_goes,
         [nameof(PlantedBugs.DecidesRefused)] = new WideBlockTests().A_block_is_not_decided_behind_a_view_that_its_permit_has_not_kept_away,
@@ -35,6 +35,8 @@ public sealed class SpreadPlantedBugTests
             new DirectBlockTests().A_block_with_a_statement_that_its_client_has_not_heard_of_is_not_adopted,
         [nameof(PlantedBugs.TellsUnsyncedDecision)] =
             new WideBlockTests().A_block_whose_decider_is_lost_before_it_has_decided_is_rolled_back_and_frees_its_row,
+        [nameof(PlantedBugs.PreparesLocksInMemory)] = new KeptLocksTests().A_parent_stays_locked_through_a_restart_of_its_owner,
+        [nameof(PlantedBugs.RepeatsFailedBatch)] = new FailedBatchTests().A_failed_batch_does_not_meet_its_own_rows,
         [nameof(PlantedBugs.HidesWaiters)] = new DirectBlockTests().A_circle_that_began_at_the_owner_is_found_at_home,
     };
 

@@ -1,3 +1,5 @@
+using Npgsql;
+using Picodata.EndToEnd.Cluster;
 using Xunit;
 
 namespace Picodata.EndToEnd.Released;
@@ -15,7 +17,8 @@ public sealed class ShardedUpgradeTests
         await using var cluster = new ArchivedCluster();
         await cluster.StartAsync(server: await ReleasedBuild.RequireAsync(ReleasedBuild.Second));
         await using BankClients bank = await BankClients.StartAsync(() => [.. cluster.Processes.Running], writers: 4, accounts: 200);
-        await cluster.UntilSpreadAsync("account", "ledger");
+        await cluster.Home.ScalarAsync("CREATE TABLE locked (id int PRIMARY KEY); INSERT INTO locked SELECT generate_series(1, 40)");
+        await cluster.UntilSpreadAsync("account", "ledger", "locked");
 
         await UpgradeAsync(first);
         IReadOnlyCollection<long> mixed = bank.Transfers;
@@ -37,6 +40,21 @@ public sealed class ShardedUpgradeTests
             cluster.Processes[name].Server = InstanceProcess.Program;
             await cluster.Processes.StartAgainAsync(name);
             await bank.GoOnAsync(50);
+            await CheckLocksAsync();
+        }
+
+        async Task CheckLocksAsync()
+        {
+            await using NpgsqlConnection holder = await cluster.Home.OpenAsync();
+            await DirectCluster.RunAsync(
+                holder, "BEGIN; SELECT id FROM locked WHERE id <= 15 FOR SHARE; SAVEPOINT s; DELETE FROM locked; ROLLBACK TO s");
+            Assert.Equal(25L, await cluster.Home.ScalarAsync("SELECT count(*) FROM (SELECT id FROM locked FOR UPDATE SKIP LOCKED) free"));
+            for (int taken = 30; taken <= 40; taken++)
+            {
+                PostgresException duplicate = await Assert.ThrowsAsync<PostgresException>(
+                    () => cluster.Home.ScalarAsync($"INSERT INTO locked SELECT generate_series(41, 60) UNION ALL SELECT {taken}"));
+                Assert.Equal("23505", duplicate.SqlState);
+            }
         }
     }
 

@@ -71,7 +71,10 @@ internal static class PlantedBugs
     /// <summary>A transaction commits although an owner has lost the locks of its FOR UPDATE.</summary>
     public static bool CommitsWithLostLocks { get; set; }
 
-    /// <summary>Who waits at an owner for an adopted block goes on waiting there, where no circle is found.</summary>
+    /// <summary>A part that only holds locks is prepared without a record.</summary>
+    public static bool PreparesLocksInMemory { get; set; }
+
+    /// <summary>The search for deadlocks does not see waits at owners.</summary>
     public static bool HidesWaiters { get; set; }
 
     /// <summary>The home adopts a block and takes none of its locks.</summary>

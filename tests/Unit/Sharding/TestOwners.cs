@@ -144,6 +144,7 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
     private readonly SemaphoreSlim calling = new(1);
     private readonly CancellationTokenSource ending = new();
     private CancellationTokenSource? statement;
+    private bool hasTicket;
     private bool isBroken;
     private bool isEnded;
 
@@ -195,9 +196,26 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask EndScanAsync(int scan) => CallAsync("end", () => branch.EndScanAsync(scan));
 
-    public ValueTask<BranchAnswer> LockAsync(uint spaceId, ReadOnlyMemory<byte> primaryKey, bool asFound) => CallAsync("lock", () => branch.LockAsync(spaceId, primaryKey, asFound));
+    public ValueTask<BranchAnswer> LockAsync(uint spaceId, ReadOnlyMemory<byte> primaryKey, bool asFound, RowLockMode mode) =>
+        CallAsync("lock", () => branch.LockAsync(spaceId, primaryKey, asFound, OnTheWire(mode)));
 
-    public ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys) => CallAsync("lock", () => branch.LockAllAsync(spaceId, primaryKeys));
+    public ValueTask<BranchAnswer> LockAllAsync(uint spaceId, ReadOnlyMemory<byte> primaryKeys, RowLockMode mode) =>
+        CallAsync("lock", () => branch.LockAllAsync(spaceId, primaryKeys, OnTheWire(mode)));
+
+    public ValueTask UseTicketAsync(long ticket, bool seizes)
+    {
+        hasTicket = true;
+        return CallAsync("ticket", () => branch.UseTicketAsync(ticket, seizes));
+    }
+
+    public ValueTask<BranchAnswer> AwaitLockAsync(RowLockRequest request, TimeSpan limit, CancellationToken stop) =>
+        CallAsync("await", () => branch.AwaitLockAsync(request, limit, stop));
+
+    public ValueTask StopWaitingAsync() => CallAsync("stop", branch.StopWaitingAsync);
+
+    public ValueTask TrimBatchAsync(int rows) => CallAsync("trim", () => branch.TrimBatchAsync(rows));
+
+    public ValueTask<BranchRows> RowLocksAsync() => CallAsync("locks", branch.RowLocksAsync);
 
     public ValueTask<BranchAnswer> WriteAsync(BranchWrite write, uint spaceId, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> tuple) => CallAsync("write", () => branch.WriteAsync(write, spaceId, key, tuple));
 
@@ -205,9 +223,7 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask<int> SavepointAsync() => CallAsync("savepoint", branch.SavepointAsync);
 
-    public ValueTask KeepLocksAsync() => CallAsync("savepoint", branch.KeepLocksAsync);
-
-    public ValueTask RollbackToAsync(int savepoint) => CallAsync("savepoint", () => branch.RollbackToAsync(savepoint));
+    public ValueTask RollbackToAsync(int savepoint, long ticket) => CallAsync("savepoint", () => branch.RollbackToAsync(savepoint, ticket));
 
     public ValueTask CertifyAsync() => CallAsync("certify", branch.CertifyAsync);
 
@@ -234,6 +250,8 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
         calling.Release();
         owners.Forget(owner, this);
     }
+
+    private RowLockMode OnTheWire(RowLockMode mode) => hasTicket ? mode : RowLockMode.NoKeyUpdate;
 
     private async ValueTask CallAsync(string name, Func<ValueTask> call) => await CallAsync(name, async () =>
     {

@@ -13,7 +13,4 @@ internal interface ISpreadStatements
 
     /// <summary>True when the transaction may find rows of the table on other replicasets.</summary>
     bool IsSpread(IShards shards, TableDef table);
-
-    /// <summary>Keeps direct statements away from a table until the transaction ends. Returns what to wait for, or null.</summary>
-    Task? KeepRowLocksHere(Transaction current, uint spaceId);
 }

@@ -57,7 +57,7 @@ internal sealed class NamedEnd : IDisposable
         }
 
         SendBatch();
-        Expect(elsewhere?.Settle() is null ? default : new WriteResult(WriteOutcome.MustWait));
+        elsewhere?.Settle();
         elsewhere?.EndStatement();
     }
 

@@ -9,7 +9,7 @@ namespace Picodata.Sql.Commands;
 /// What is stored of a prepared transaction: rows of the home's <c>_schema</c>, written by one commit and deleted by the one that ends it.
 ///
 /// <c>["pico:xact:NAME", xid, time, owner, database, serializable]</c>; then, cut into rows <c>["pico:xact_SECTION:NAME IN HEX:PART", bytes]</c>, the sections
-/// <c>writes</c> (<see cref="KeptWrite"/>), <c>locks</c> (<see cref="Transaction.WriteLocks"/>) and <c>advisory</c> (<c>[number, is a pair, is shared]</c>).
+/// <c>writes</c> (<see cref="KeptWrite"/>), <c>locks</c> (<see cref="Transaction.TakeLocks"/>) and <c>advisory</c> (<c>[number, is a pair, is shared]</c>).
 /// Nothing in it names a replicaset, so it holds in a cluster of any shape that is begun with a backup.
 /// </summary>
 /// <param name="PreparedAt">Microseconds since 2000.</param>

@@ -11,7 +11,7 @@ namespace Picodata.Sql.Commands;
 /// <summary>Runs PREPARE TRANSACTION, COMMIT PREPARED and ROLLBACK PREPARED (docs/internals/transactions.md).</summary>
 internal sealed class TwoPhaseCommands(
     IInstance instance, ISessionLogin login, ICommandTransaction transaction, EvaluationContext evaluation, PendingNotices notices,
-    IStatementRights rights, ISpreadStatements spread, IStatementRunner runner, ITransactionEnd control)
+    IStatementRights rights, IStatementRunner runner, ITransactionEnd control)
 {
     /// <summary>PostgreSQL's limit, in bytes of UTF-8.</summary>
     private const int LongestTransactionName = 199;
@@ -63,7 +63,8 @@ internal sealed class TwoPhaseCommands(
         foreach ((uint spaceId, _, _) in current.TableLocks().Where(held => held is { Mode: TableLockMode.Write, IsGranted: true }))
         {
             // The other replicasets will forget their locks.
-            await runner.WaitLockAsync(spread.KeepRowLocksHere(current, spaceId) ?? Task.CompletedTask);
+            Task? recall = instance.Shards?.IsSpread(spaceId) == true ? current.LockTable(spaceId, TableLockMode.Prepared).Wait : null;
+            await runner.WaitLockAsync(recall ?? Task.CompletedTask);
         }
 
         var record = new NamedRecord(
@@ -146,7 +147,15 @@ internal sealed class TwoPhaseCommands(
 
         List<ReadOnlyMemory<byte>> rows = [record.HeadRow(), .. record.RowsOf(NamedRecord.Writes, bytes.WrittenSpan, current.MaxTupleSize)];
         bytes.Clear();
-        current.WriteLocks(bytes);
+        current.WriteTableLocks(bytes);
+        using (IndexCursor locks = current.OpenRowLocks())
+        {
+            while (locks.MoveNext())
+            {
+                bytes.WriteRaw(locks.Current);
+            }
+        }
+
         runner.Memory.Charge(bytes.Length);
         rows.AddRange(record.RowsOf(NamedRecord.Locks, bytes.WrittenSpan, current.MaxTupleSize));
         bytes.Clear();

@@ -98,8 +98,8 @@ internal sealed class KeyLink
         return wait is null && !isFound && keepsView ? throw WriteTarget.SerializationFailure() : wait;
     }
 
-    /// <summary>Locks a row of a query of <see cref="Parents"/> FOR KEY SHARE. Not null: to be called again behind that.</summary>
-    public Task? ShareParent(Datum[] row, Transaction transaction) => transaction.ShareKey(Parent.SpaceId, primary.WriteRow(parentKeyCodecs, row.AsSpan(places.Length)));
+    /// <summary>The primary key of a row of a query of <see cref="Parents"/>.</summary>
+    public ReadOnlyMemory<byte> KeyOfParent(Datum[] row) => primary.WriteRow(parentKeyCodecs, row.AsSpan(places.Length)).ToArray();
 
     /// <summary>Locks a child FOR KEY SHARE. Not null: to be called again behind that.</summary>
     /// <param name="row">As <see cref="KeyStatements.Find"/> gives it.</param>
@@ -167,7 +167,7 @@ internal sealed class KeyLink
                 break;
             }
 
-            if (context.Transaction.ShareKey(Parent.SpaceId, locked = key) is { } wait)
+            if (context.ShareKey(Parent.SpaceId, locked = key, out _) is { } wait)
             {
                 return wait;
             }
@@ -178,11 +178,8 @@ internal sealed class KeyLink
 
     private static Task? Lock(TableDef table, ReadOnlySpan<byte> key, ExecutionContext context, out bool isFound, out ReadOnlySpan<byte> latest)
     {
-        latest = default;
-        Task? wait = context.Transaction.ShareKey(table.SpaceId, key);
-
-        // a read by the primary key waits only for the durability of that row's commit
-        isFound = wait is null && (context.Spread is null ? context.Transaction.TryGetLatest(table.SpaceId, key, out latest) : context.TryGetLatest(table.SpaceId, 0, key, out latest));
+        Task? wait = context.ShareKey(table.SpaceId, key, out latest);
+        isFound = !latest.IsEmpty;
         return wait;
     }
 }

@@ -112,7 +112,8 @@ internal sealed class ChangeRun : WriteRun
     private Task? Change(SpreadTable table, List<Datum[]> rows, List<ReadOnlyMemory<byte>> keys)
     {
         keys.ForEach(found => Context.RequireUnchanged(table.SpaceId, found.Span));
-        WriteResult locked = Context.Spread!.Transaction.LockAllFound(table, keys, out IReadOnlyList<ReadOnlyMemory<byte>> latest);
+        RowLockMode mode = isDelete ? RowLockMode.Update : RowLockMode.NoKeyUpdate;
+        WriteResult locked = Context.Spread!.Transaction.LockAllFound(table, keys, mode, out IReadOnlyList<ReadOnlyMemory<byte>> latest);
         Task? wait = Unless(locked, shape.Target, null);
         for (int i = 0; i < rows.Count && wait is null; i++)
         {
@@ -362,15 +363,10 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
                 return null;
             }
 
-            WriteResult result = Context.Transaction.LockRow(space, key, shape.Mode);
-            if (result.Outcome == WriteOutcome.Done)
+            bool waits = shape.Waiting == RowLockWait.Wait;
+            WriteResult result = Context.LockFound(space, key, shape.Mode, waits, out _);
+            if (result.Outcome == WriteOutcome.MustWait && !waits)
             {
-                result = shape.Mode < RowLockMode.NoKeyUpdate ? Context.CheckFound(space, key) : Context.LockFound(space, key, out _);
-            }
-
-            if (result.Outcome == WriteOutcome.MustWait && shape.Waiting != RowLockWait.Wait)
-            {
-                Context.Transaction.StopWaiting();
                 skip = true;
                 return shape.Waiting == RowLockWait.SkipLocked
                     ? null

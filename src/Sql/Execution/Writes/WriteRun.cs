@@ -71,7 +71,7 @@ internal abstract partial class WriteRun(ExecutionContext context, Evaluator[] r
     /// when it is another, the statement must run again.
     /// </summary>
     protected Task? LockFound(WriteTarget target, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> latest) =>
-        Unless(Context.LockFound(target.SpaceId, key, out latest), target, null);
+        Unless(Context.LockFound(target.SpaceId, key, RowLockMode.NoKeyUpdate, waits: true, out latest), target, null);
 }
 
 /// <summary>Keys of rows found by a statement, each once when asked to.</summary>

@@ -14,6 +14,8 @@ internal sealed class KeyRows(
     /// <summary>This many parents are found within microseconds.</summary>
     private const int BriefKeys = 8;
 
+    private const int KeysAtATime = 1000;
+
     /// <summary>Locks the parents of the values. Returns the values without a parent, or null when there are none.</summary>
     /// <param name="areOfChild">The values have the child's types.</param>
     public async ValueTask<List<Datum[]>?> WithoutParentAsync(KeyLink link, List<Datum[]> all, bool areOfChild)
@@ -90,15 +92,17 @@ internal sealed class KeyRows(
         {
             var locked = new HashSet<Datum[]>(
                 (await runner.CollectAsync(query.Planned, query.Parameters).ConfigureAwait(false)).Rows, RowEquality.Instance);
-            foreach (Datum[] row in locked)
+            ExecutionContext context = await runner.BeginByKeyAsync(link.Parent, areMany: true);
+            foreach (ReadOnlyMemory<byte>[] keys in locked.Select(link.KeyOfParent).Chunk(KeysAtATime))
             {
                 evaluation.ThrowIfCancelled();
-                while (link.ShareParent(row, transaction.Storage!) is { } wait)
+                while (context.ShareKeys(link.Parent.SpaceId, keys) is { } wait)
                 {
                     await runner.WaitLockAsync(wait);
                 }
             }
 
+            transaction.EndStatement();
             proved.UnionWith((await runner.CollectAsync(query.Planned, query.Parameters).ConfigureAwait(false)).Rows.Where(locked.Contains)
                 .Select(row => row[..link.Key.Columns.Count]));
         }

@@ -257,7 +257,6 @@ internal sealed class SessionPlans(
                 access => access is { Writes: true, Relation: TableDef { IsSystem: false, Distribution.Kind: DistributionKind.Global } }),
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
             Keyed = isOfKey || (variables is not null && !transaction.IsDirect) ? null : KeyedPlan.Of(bound, whole, catalog.Catalog),
-            LocksAtOwners = !callsRoutines && KeyedPlan.LocksAtOwners(bound, whole),
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
             Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>()

@@ -106,42 +106,6 @@ internal sealed class SpreadStatements(
     }
 
     /// <summary>
-    /// Keeps direct statements away from a sharded table until the transaction ends: they would not see row locks that only the home has.
-    /// Returns what to wait for, or null.
-    /// </summary>
-    public Task? KeepRowLocksHere(Transaction current, uint spaceId) =>
-        engine.Options.Shards?.IsSpread(spaceId) == true ? current.LockTable(spaceId, TableLockMode.RowLocks).Wait : null;
-
-    /// <summary>
-    /// Does the same for each table of a plan whose row locks the other replicasets do not keep. They do keep the locks of a write that
-    /// is suspended for a function, whatever that function rolls back.
-    /// </summary>
-    public Task? KeepRowLocksHere(Transaction current, CachedPlan plan)
-    {
-        IReadOnlyList<RelationAccess> accesses = plan.Bound.Accesses;
-        for (int i = 0; i < accesses.Count; i++)
-        {
-            if (accesses[i] is { Relation: TableDef table, Locks: true }
-                && engine.Options.Shards?.IsSpread(table.SpaceId) == true && !DoOwnersKeepLocks(plan)
-                && KeepRowLocksHere(current, table.SpaceId) is { } wait)
-            {
-                return wait;
-            }
-        }
-
-        return null;
-    }
-
-    /// <summary>Tells the other replicasets to keep the row locks of the statement that has just run, if they can.</summary>
-    public void KeepOwnersLocks(CachedPlan plan, ExecutionContext context)
-    {
-        if (context.Spread is { } spread && DoOwnersKeepLocks(plan))
-        {
-            spread.Transaction.KeepLocks();
-        }
-    }
-
-    /// <summary>
     /// Moves all rows of a table to the home, in a statement that replaces the open one. Returns what the caller must wait for before it
     /// runs its own statement again.
     /// </summary>
@@ -178,7 +142,7 @@ internal sealed class SpreadStatements(
         transaction.WaitsForOwners = true;
         await threads.Reach;
         Task? wait = null;
-        if (dropsRows && elsewhere.Savepoint() == 0)
+        if (dropsRows && !elsewhere.HasWrites)
         {
             elsewhere.Forget(table);
         }
@@ -225,12 +189,6 @@ internal sealed class SpreadStatements(
             && transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false }
         && keyed.BucketOf(parameters, evaluation) is { } bucket
         && engine.Options.Shards!.IsAtHome(transaction.Storage!, table, bucket, keyed.Writes);
-
-    /// <summary>
-    /// True for FOR UPDATE whose locks last until the transaction ends. Another replicaset cannot tell which locks a savepoint frees.
-    /// </summary>
-    private bool DoOwnersKeepLocks(CachedPlan plan) =>
-        plan.LocksAtOwners && frame.Call is null && transaction.LastSavepoint is null && !transaction.HasOlderMembers();
 
     /// <summary>True when other replicasets do not have the definition that the transaction uses.</summary>
     private bool IsAltered(Transaction current, SpreadTable table) =>

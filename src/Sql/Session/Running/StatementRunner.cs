@@ -321,7 +321,6 @@ internal sealed class StatementRunner(
             StatementOutcome outcome = plan.Plan.Execute(context);
             if (outcome.Wait is null)
             {
-                spread.KeepOwnersLocks(plan, context);
                 await Checks.CheckWritesAsync(planned, context).ConfigureAwait(false);
                 await triggers.FireAfterAsync(plan, context).ConfigureAwait(false);
                 if (plan.ClusterTable is not { } table || await clusterRows.PassOnAsync(table, outcome).ConfigureAwait(false))
@@ -358,7 +357,7 @@ internal sealed class StatementRunner(
     /// </summary>
     private Task? LockTables(Transaction current, CachedPlan plan)
     {
-        if ((LockRelations(current, plan) ?? spread.KeepRowLocksHere(current, plan)) is { } wait)
+        if (LockRelations(current, plan) is { } wait)
         {
             return wait;
         }

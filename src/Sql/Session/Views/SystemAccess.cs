@@ -210,7 +210,9 @@ internal sealed class SystemAccess(
 
     IEnumerable<int> ISystemAccess.BlockersOf(int processId)
     {
-        IReadOnlyList<Transaction> blockers = engine.Sessions.Find(processId)?.Activity.Storage?.Blockers() ?? [];
+        IReadOnlyList<Transaction> blockers = engine.Sessions.Find(processId)?.Activity.Storage is { } waiter
+            ? [.. waiter.Blockers(), .. engine.Options.Shards?.BlockersOf(waiter) ?? []]
+            : [];
         List<int> advisory = engine.AdvisoryLocks.BlockersOf(processId);
         if (blockers.Count == 0 && advisory.Count == 0)
         {

@@ -168,7 +168,8 @@ public sealed class DirectBlockTests(DirectCluster cluster)
             string t = await cluster.TableAsync();
             await using NpgsqlConnection client = await cluster.BeginAsync(t);
             await cluster.Processes["i3"].PauseAsync();
-            Exception? kept = await Record.ExceptionAsync(() => cluster.AtHomeAsync($"SET lock_timeout = 100; UPDATE {t} SET n = n + 10 WHERE id = {Key}"));
+            Exception? kept = await Record.ExceptionAsync(
+                () => cluster.AtHomeAsync($"SET lock_timeout = '4s'; UPDATE {t} SET n = n + 10 WHERE id = {Key}"));
             await cluster.Processes["i3"].ResumeAsync();
             if (kept is null)
             {

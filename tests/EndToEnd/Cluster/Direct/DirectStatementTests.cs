@@ -44,7 +44,6 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     [InlineData("SELECT n FROM {t} WHERE id = {key} OR id = 1")]
     [InlineData("SELECT repeat('x', 100000) FROM {t} WHERE id = {key}")]
     [InlineData("UPDATE {t} SET id = id WHERE id = {key}")]
-    [InlineData("SELECT n FROM {t} WHERE id = {key} FOR SHARE")]
     public async Task What_needs_more_than_one_bucket_runs_at_the_home(string sql)
     {
         string t = await cluster.TableAsync();

@@ -70,6 +70,8 @@ internal sealed class SqlClient(ISqlSession session) : ISessionOutput, IAsyncDis
     private readonly List<string> lines = [];
     private IReadOnlyList<ResultColumn> columns = [];
 
+    public int ProcessId => session.ProcessId;
+
     /// <summary>Completion tag of the last statement.</summary>
     public string Tag { get; private set; } = "";
 

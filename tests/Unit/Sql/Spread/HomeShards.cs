@@ -125,19 +125,18 @@ internal sealed class HomeShards(Database database) : IShards
 
         public WriteResult LockRow(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> tuple) => Use(table, false).LockRow(table.SpaceId, primaryKey, true, out tuple);
 
-        public WriteResult LockFound(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> tuple)
-        {
-            WriteResult result = Use(table, true).LockRow(table.SpaceId, primaryKey, true, out tuple);
-            return result.Outcome != WriteOutcome.Done || (home.TryGet(table.SpaceId, 0, primaryKey, out ReadOnlySpan<byte> seen) && seen.SequenceEqual(tuple)) ? result : new WriteResult(WriteOutcome.Gone);
-        }
+        public WriteResult LockFound(
+            SpreadTable table, ReadOnlySpan<byte> primaryKey, RowLockMode mode, bool waits, out ReadOnlySpan<byte> tuple) =>
+            Use(table, true).LockFound(table.SpaceId, primaryKey, mode, out tuple);
 
-        public WriteResult LockAllFound(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> primaryKeys, out IReadOnlyList<ReadOnlyMemory<byte>> tuples)
+        public WriteResult LockAllFound(
+            SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLockMode mode, out IReadOnlyList<ReadOnlyMemory<byte>> tuples)
         {
             var newest = new List<ReadOnlyMemory<byte>>();
             tuples = newest;
-            foreach (ReadOnlyMemory<byte> key in primaryKeys)
+            foreach (ReadOnlyMemory<byte> key in keys)
             {
-                if (LockFound(table, key.Span, out ReadOnlySpan<byte> tuple) is { Outcome: not WriteOutcome.Done } result)
+                if (LockFound(table, key.Span, mode, true, out ReadOnlySpan<byte> tuple) is { Outcome: not WriteOutcome.Done } result)
                 {
                     return result;
                 }
@@ -148,16 +147,20 @@ internal sealed class HomeShards(Database database) : IShards
             return default;
         }
 
-        public void KeepLocks()
-        {
-            // all locks are the home's here
-        }
+        public Task? ShareKey(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> latest) =>
+            Use(table, false).ShareKey(table.SpaceId, primaryKey, out latest);
+
+        public Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
+            keys.Select(key => ShareKey(table, key.Span, out _)).FirstOrDefault(wait => wait is not null);
 
         public Task AdoptAsync(string owner, Guid block, int statements, CancellationToken cancel) => throw new NotSupportedException();
 
         public Task GiveUpWritesAsync(Action<ReadOnlyMemory<byte>> take, CancellationToken cancel) => Task.CompletedTask;
 
-        public Task? Settle() => null;
+        public void Settle()
+        {
+            // every write is done at once here
+        }
 
         public bool TryGetLatest(SpreadTable table, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple) => Use(table, false).TryGetLatest(table.SpaceId, indexId, key, out tuple);
 

@@ -54,6 +54,9 @@ internal sealed class SpreadPlaces : IAsyncDisposable
     /// <summary>What the coordinator is told of the members' versions.</summary>
     public bool AreMembersCurrent { get; set; } = true;
 
+    /// <summary>False: a member runs 0.2.0.</summary>
+    public bool IsUpgraded { get; set; } = true;
+
     /// <summary>The owners' memory for clients. To be set before the first table is spread.</summary>
     public MemoryShare OwnerMemory { get; set; } = MemoryShare.Free;
 
@@ -186,7 +189,12 @@ internal sealed class SpreadPlaces : IAsyncDisposable
             FateOf = (owner, call) => FateOf(owner, call),
             Fragments = owner => new WatchedFragments(engines[owner], CountComputing),
         };
-        return Coordinator = new Coordinator(database, Home, way, new CoordinatorEnvironment { Random = new Random(1), AreMembersCurrent = () => AreMembersCurrent });
+        return Coordinator = new Coordinator(database, Home, way, new CoordinatorEnvironment
+        {
+            Random = new Random(1),
+            AreMembersCurrent = () => AreMembersCurrent,
+            KnowsParts = () => IsUpgraded,
+        });
     }
 
     /// <summary>S6: the owner has the definitions that the home has.</summary>

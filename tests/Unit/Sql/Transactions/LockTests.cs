@@ -10,9 +10,10 @@ public sealed class LockTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task Modes_conflict_as_in_PostgreSQL(int replicasets)
+    [InlineData(3, false)]
+    public async Task Modes_conflict_as_in_PostgreSQL(int replicasets, bool isUpgraded = true)
     {
-        await using Sessions s = await OpenAsync(replicasets);
+        await using Sessions s = await OpenAsync(replicasets, isUpgraded);
         string[] modes = ["key share", "share", "no key update", "update"];
         (string Sql, int FreeModes)[] holders =
         [
@@ -51,9 +52,10 @@ public sealed class LockTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task Locks_go_with_their_savepoint(int replicasets)
+    [InlineData(3, false)]
+    public async Task Locks_go_with_their_savepoint(int replicasets, bool isUpgraded = true)
     {
-        await using Sessions s = await OpenAsync(replicasets);
+        await using Sessions s = await OpenAsync(replicasets, isUpgraded);
         foreach (string locks in (string[])["update t set v = 0", "select * from t for update", "delete from t", "lock table t"])
         {
             await s.A.RunAsync($"begin; update t set v = v + 1 where k = 1; select * from t where k = 2 for share; savepoint p; {locks}");
@@ -97,9 +99,10 @@ public sealed class LockTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
-    public async Task Who_waited_for_a_deleted_row_leaves_its_successor_alone(int replicasets)
+    [InlineData(3, false)]
+    public async Task Who_waited_for_a_deleted_row_leaves_its_successor_alone(int replicasets, bool isUpgraded = true)
     {
-        await using Sessions s = await OpenAsync(replicasets);
+        await using Sessions s = await OpenAsync(replicasets, isUpgraded);
         for (int k = 1; k <= 9; k++)
         {
             foreach ((string end, string tag) in ((string, string)[])[("commit", "UPDATE 0"), ("rollback", "UPDATE 1"), ("rollback to p; commit", "UPDATE 1")])

@@ -20,9 +20,10 @@ internal sealed class Sessions(SpreadPlaces places) : IAsyncDisposable
 
     public SqlClient C => All[2];
 
-    public static async Task<Sessions> OpenAsync(int replicasets)
+    public static async Task<Sessions> OpenAsync(int replicasets, bool isUpgraded = true)
     {
         var sessions = new Sessions(await SpreadPlaces.OpenAsync(replicasets));
+        sessions.Places.IsUpgraded = isUpgraded;
         await sessions.A.RunAsync("create table t (k int primary key, v int); create index tv on t (v); insert into t select i, i * 10 from generate_series(1, 9) i");
         if (replicasets > 1)
         {
@@ -48,9 +49,9 @@ internal sealed class Sessions(SpreadPlaces places) : IAsyncDisposable
     public async Task<Task<string>> BlockAsync(SqlClient client, string sql)
     {
         Task<string> running = client.RunAsync(sql);
-        const string Waiters = "select count(*) from pg_stat_activity where wait_event_type = 'Lock'";
+        string waiters = $"select count(*) from pg_stat_activity where wait_event_type = 'Lock' and pid = {client.ProcessId}";
         bool waits = false;
-        await Poll.UntilAsync(async () => (waits = await All[^1].RunAsync(Waiters) != "(0)") || running.IsCompleted, sql, pauseMs: 1);
+        await Poll.UntilAsync(async () => (waits = await All[^1].RunAsync(waiters) != "(0)") || running.IsCompleted, sql, pauseMs: 1);
         Assert.True(waits, $"did not wait: {sql}");
 
         return running;

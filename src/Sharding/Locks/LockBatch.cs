@@ -1,0 +1,55 @@
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>A batch of locks, either of found rows that are to be changed or <see cref="RowLocking.ForKey"/>.</summary>
+internal sealed class LockBatch(Transaction home, uint spaceId, IReadOnlyList<ReadOnlyMemory<byte>> keys, RowLocking locking)
+    : RowBatch(spaceId, keys)
+{
+    private int nextChanged;
+
+    /// <summary>The newest versions of found rows.</summary>
+    public ReadOnlyMemory<byte>[] Tuples { get; } = new ReadOnlyMemory<byte>[keys.Count];
+
+    /// <summary>An owner that refuses one row returns none.</summary>
+    protected override bool RepeatsRows => true;
+
+    /// <summary>True when the batch has locked a row in this mode or a stronger one. Ask once for each row, in their order.</summary>
+    public bool Covers(ReadOnlySpan<byte> key, RowLockMode mode)
+    {
+        for (int i = nextChanged; i < Done && mode <= locking.Mode; i++)
+        {
+            if (key.SequenceEqual(Rows[i].Span))
+            {
+                nextChanged = i + 1;
+                return true;
+            }
+        }
+
+        return false;
+    }
+
+    protected override WriteResult Check(HomeLocks locks, ReadOnlySpan<byte> row) => locks.LockRow(row, locking.Mode);
+
+    protected override WriteResult DoAtHome(int number, ReadOnlySpan<byte> row)
+    {
+        WriteResult result = locking.Apply(home, SpaceId, row, out ReadOnlySpan<byte> tuple);
+        Tuples[number] = locking.AsFound ? tuple.ToArray() : default;
+        return result;
+    }
+
+    /// <remarks>Without a ticket, shared locks are held at the home alone.</remarks>
+    protected override Task<BranchAnswer> SendAsync(Place place, ReadOnlyMemory<byte> page, List<int> numbers) =>
+        place.Ticket == 0 && locking == RowLocking.ForKey
+            ? Task.FromResult(default(BranchAnswer))
+            : place.AnswerAsync(branch => branch.LockAllAsync(SpaceId, page, locking.Mode));
+
+    protected override void Take(Place place, BranchAnswer answer, List<int> numbers)
+    {
+        place.NoteLocked();
+        foreach ((int number, Range tuple) in numbers.Zip(ShardedTransaction.RowsOf(answer.Tuple.Span)))
+        {
+            Tuples[number] = answer.Tuple[tuple];
+        }
+    }
+}

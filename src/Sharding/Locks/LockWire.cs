@@ -1,0 +1,50 @@
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sharding;
+
+/// <summary>
+/// Locks in the frames of <see cref="BranchWire"/>. A request is space, index, hash and mode. A conflict is a request and then tickets.
+/// </summary>
+internal static class LockWire
+{
+    public static void Write(MsgPackWriter writer, RowLockRequest request)
+    {
+        writer.WriteUInt64(request.SpaceId);
+        writer.WriteUInt64(request.IndexId);
+        writer.WriteUInt64(request.Hash);
+        writer.WriteInt64((long)request.Mode);
+    }
+
+    public static RowLockRequest ReadRequest(ref MsgPackReader reader) =>
+        new(reader.ReadUInt32(), reader.ReadUInt32(), reader.ReadUInt64(), (RowLockMode)reader.ReadInt64());
+
+    /// <summary>Reads the mode in front of primary keys, which are arrays. A branch without a ticket sends none.</summary>
+    public static RowLockMode ReadMode(ref MsgPackReader reader) =>
+        reader.TryReadInt64(out long mode) ? (RowLockMode)mode : RowLockMode.NoKeyUpdate;
+
+    public static ReadOnlyMemory<byte> Encode(LockConflict conflict)
+    {
+        var writer = new MsgPackWriter(64);
+        Write(writer, conflict.Request);
+        foreach (long ticket in conflict.Holders)
+        {
+            writer.WriteInt64(ticket);
+        }
+
+        return writer.WrittenMemory;
+    }
+
+    public static LockConflict Decode(ReadOnlySpan<byte> bytes)
+    {
+        var reader = new MsgPackReader(bytes);
+        RowLockRequest request = ReadRequest(ref reader);
+        var holders = new List<long>();
+        while (!reader.AtEnd)
+        {
+            holders.Add(reader.ReadInt64());
+        }
+
+        return new LockConflict(request, holders);
+    }
+}

@@ -1,0 +1,113 @@
+using Picodata.Storage.Files;
+
+namespace Picodata.Storage;
+
+/// <summary>The lock operations of a transaction that spans several databases (docs/internals/row-locks.md).</summary>
+public static class RemoteLocking
+{
+    /// <summary>Takes a lock, or joins its queue. Returns the wait, or null. A repeated call keeps the position in the queue.</summary>
+    public static Task? QueueFor(this Transaction transaction, RowLockRequest request) => Acquire(transaction, request, RowLockUse.Queue);
+
+    /// <summary>Says who is in the way of a queued request. Null when the transaction has got the lock.</summary>
+    public static LockConflict? ConflictOf(this Transaction transaction, RowLockRequest request) =>
+        (Acquire(transaction, request, RowLockUse.Report) as Task<LockConflict>)?.Result;
+
+    /// <summary>After a wait: true, once, when a holder has deleted the row and committed.</summary>
+    public static bool TakeDeletion(this Transaction transaction, RowLockRequest request) => transaction.TakeDeletedMeanwhile(request.Key);
+
+    /// <summary>Passes the result of <see cref="TakeDeletion"/> on to the part that runs the statement.</summary>
+    public static void NoteDeletion(this Transaction transaction, RowLockRequest request)
+    {
+        lock (transaction.Engine.Gate)
+        {
+            transaction.NoteDeletedMeanwhile(request.Key);
+        }
+    }
+
+    /// <summary>Ends the transaction's wait, if it has one, with an error. Any thread may call this.</summary>
+    public static void FailWait(this Transaction transaction, Exception error)
+    {
+        lock (transaction.Engine.Gate)
+        {
+            transaction.Waiting?.Source.TrySetException(error);
+            transaction.Engine.Locks.StopWaiting(transaction);
+        }
+    }
+
+    /// <summary>Higher for a transaction that took its first lock later.</summary>
+    public static long LockOrder(this Transaction transaction) => transaction.HolderSequence;
+
+    /// <summary>True when any transaction holds a table in this mode.</summary>
+    public static bool IsLockedIn(this Transaction transaction, uint spaceId, TableLockMode mode)
+    {
+        lock (transaction.Engine.Gate)
+        {
+            return transaction.Engine.Catalog.Find(spaceId)?.State.Lock.IsHeldIn(mode) == true;
+        }
+    }
+
+    /// <summary>A position inside of the running statement, for <see cref="TrimTo"/>.</summary>
+    public static (int Writes, int Locks) Position(this Transaction transaction) => (transaction.WriteCount, transaction.HeldRows.Count);
+
+    /// <summary>Undoes the inserts and frees the row locks after a position. The transaction does not wait.</summary>
+    public static void TrimTo(this Transaction transaction, (int Writes, int Locks) position)
+    {
+        if (transaction.WriteCount > position.Writes)
+        {
+            transaction.RollbackTo(position.Writes);
+        }
+
+        lock (transaction.Engine.Gate)
+        {
+            transaction.Engine.Locks.ReleaseRows(transaction, position.Locks);
+        }
+    }
+
+    /// <summary>The row locks, each as <c>[space, index, hash, mode]</c>, for <see cref="Transaction.TakeLocks"/>.</summary>
+    public static IndexCursor OpenRowLocks(this Transaction transaction) => new RowLockCursor(transaction);
+
+    private static Task? Acquire(Transaction transaction, RowLockRequest request, RowLockUse use)
+    {
+        lock (transaction.Engine.Gate)
+        {
+            return transaction.Engine.Locks.AcquireRow(transaction, request.Key, request.Mode, use);
+        }
+    }
+
+    private sealed class RowLockCursor(Transaction holder) : IndexCursor
+    {
+        private readonly MsgPackWriter current = new(32);
+        private int next;
+
+        public override ReadOnlySpan<byte> Current => current.WrittenSpan;
+
+        public override bool MoveNext()
+        {
+            lock (holder.Engine.Gate)
+            {
+                while (next < holder.HeldRows.Count)
+                {
+                    // A lock that was strengthened has several steps. The first one stands for it.
+                    holder.HeldRows.IsListed(next++, out LockKey key, out RowLockMode before);
+                    if (before == RowLockMode.None)
+                    {
+                        Write(key, holder.Engine.Locks.ModeOf(holder, key));
+                        return true;
+                    }
+                }
+
+                return false;
+            }
+        }
+
+        private void Write(LockKey key, RowLockMode mode)
+        {
+            current.Clear();
+            current.WriteArrayHead(4);
+            current.WriteUInt64(key.Space);
+            current.WriteUInt64(key.Index);
+            current.WriteUInt64(key.Hash);
+            current.WriteInt64((long)mode);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using Npgsql;
+using Xunit;
+using static Picodata.EndToEnd.Cluster.DirectCluster;
+
+namespace Picodata.EndToEnd.Cluster;
+
+/// <summary>Waits for row locks at another process (docs/internals/row-locks.md).</summary>
+[Collection(nameof(DirectCluster))]
+[Trait("speed", "slow")]
+public sealed class OwnerLockWaitTests(DirectCluster cluster)
+{
+    [Theory]
+    [InlineData("lock_timeout", "55P03")]
+    [InlineData("statement_timeout", "57014")]
+    public async Task A_transaction_keeps_its_writes_and_leaves_the_queue_after_a_timeout(string setting, string code)
+    {
+        string t = await cluster.TableAsync();
+        (long taken, long own) = (cluster.Keys[0], cluster.Keys[1]);
+        await using NpgsqlConnection holder = await cluster.Processes["i1"].OpenAsync(), waiter = await cluster.Processes["i1"].OpenAsync();
+        await RunAsync(holder, $"BEGIN; SELECT n FROM {t} WHERE id = {taken} FOR SHARE");
+        await RunAsync(waiter, $"BEGIN; UPDATE {t} SET n = 5 WHERE id = {own}; SAVEPOINT s; SET LOCAL {setting} = 1000");
+
+        Assert.Equal(code, await StateOfAsync(waiter, $"UPDATE {t} SET n = 1 WHERE id = {taken}"));
+        await RunAsync(waiter, "ROLLBACK TO s");
+        await RunAsync(holder, "COMMIT");
+
+        Assert.Equal(0, await RunAsync(holder, $"SELECT n FROM {t} WHERE id = {taken} FOR UPDATE NOWAIT"));
+        Assert.Equal("55P03", await StateOfAsync(holder, $"SELECT n FROM {t} WHERE id = {own} FOR UPDATE NOWAIT"));
+        await RunAsync(waiter, "COMMIT");
+        Assert.Equal(5L, await RunAsync(holder, $"SELECT sum(n) FROM {t}"));
+    }
+
+    [Fact]
+    public async Task Direct_statements_go_on_beside_a_shared_lock()
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection holder = await cluster.Processes["i1"].OpenAsync(), client = await cluster.Processes["i3"].OpenAsync();
+        await RunAsync(holder, $"BEGIN; SAVEPOINT s; SELECT n FROM {t} WHERE id = {cluster.Keys[0]} FOR SHARE");
+
+        await cluster.UntilDirectAsync(client, $"UPDATE {t} SET n = 1 WHERE id = {cluster.Keys[1]}");
+        await cluster.UntilDirectAsync(client, $"SELECT n FROM {t} WHERE id = {cluster.Keys[0]} FOR SHARE");
+        Assert.Equal("55P03", await StateOfAsync(client, $"SELECT n FROM {t} WHERE id = {cluster.Keys[0]} FOR UPDATE NOWAIT"));
+    }
+}
