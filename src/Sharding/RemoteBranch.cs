@@ -85,7 +85,7 @@ internal sealed class RemoteBranch : IBranch
     public async ValueTask<LogProgress> ProgressAsync()
     {
         link.Open(BranchCall.Progress);
-        BranchReply reply = await CallAsync().ConfigureAwait(false);
+        BranchReply reply = await link.CallAsync(CancellationToken.None).ConfigureAwait(false);
         return new LogProgress(reply.First, reply.Second < 0 ? null : reply.Second);
     }
 

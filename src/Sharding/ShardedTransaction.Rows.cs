@@ -37,6 +37,7 @@ internal sealed partial class ShardedTransaction
     {
         ShardMap map = coordinator.Maps.Newest(home, table);
         string[] owners = PlacesOfKey(table, indexId) is { } places ? [map.OwnerOf(BucketHash.Of(key, places, table.BucketCount))] : [.. map.Owners];
+        Array.ForEach(owners, WaitApplied);
         return (owners.Contains(coordinator.Home) && home.TryGetLatest(table.SpaceId, indexId, key, out tuple)) || TryGetElsewhere(owners, table.SpaceId, indexId, key, isLatest: true, out tuple);
     }
 
@@ -201,10 +202,19 @@ internal sealed partial class ShardedTransaction
         Func<IBranch, ValueTask<BranchAnswer>> call = place.Ticket == 0 && locking.Mode < RowLockMode.NoKeyUpdate
             ? branch => LockUpgrade.ReadSharedAsync(branch, table.SpaceId, key, locking.AsFound, IsForLife)
             : branch => branch.LockAsync(table.SpaceId, key, locking.AsFound, locking.Mode);
+        if (locking == RowLocking.ForKey)
+            WaitApplied(owner);
         WriteResult result = Ask(place, table, call, waits, out tuple);
-        if (!tuple.IsEmpty)
+        if (result.Outcome == WriteOutcome.Done)
             place.NoteLocked();
         return result;
+    }
+
+    /// <summary>Before a read that has no view and waits for no writer. The session may have seen another part of a commit.</summary>
+    private void WaitApplied(string owner)
+    {
+        if (owner != coordinator.Home)
+            coordinator.Owner(owner).AppliedAsync().Wait(cancel);
     }
 
     /// <summary>Updates a row at its owner, or deletes it when the tuple is empty.</summary>

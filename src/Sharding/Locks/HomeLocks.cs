@@ -8,12 +8,13 @@ namespace Picodata.Sharding;
 /// </summary>
 /// <param name="home">The transaction's part at the home.</param>
 /// <param name="spaceId">The table.</param>
-/// <param name="use">Null when the home has no such locks for the table.</param>
-internal readonly struct HomeLocks(Transaction home, uint spaceId, RowLockUse? use)
+/// <param name="passes">A prepared transaction has locks in the table.</param>
+/// <param name="takes">The transaction locks at the home.</param>
+internal readonly struct HomeLocks(Transaction home, uint spaceId, bool passes, bool takes)
 {
-    public bool AreAsked => use is not null;
+    public bool AreAsked => passes || takes;
 
-    public bool AreTaken => use == RowLockUse.Queue;
+    public bool AreTaken => takes;
 
     /// <summary>Done or MustWait.</summary>
     public WriteResult LockRow(ReadOnlySpan<byte> primaryKey, RowLockMode mode) => Lock(primaryKey, default, mode);
@@ -23,12 +24,14 @@ internal readonly struct HomeLocks(Transaction home, uint spaceId, RowLockUse? u
 
     private WriteResult Lock(ReadOnlySpan<byte> keyOrTuple, ReadOnlySpan<byte> old, RowLockMode? rowMode)
     {
-        if (use is null)
-        {
-            return default;
-        }
+        // Holding the lock is not enough: PREPARE TRANSACTION may have brought the same lock here since.
+        WriteResult result = takes ? Request(RowLockUse.Queue, keyOrTuple, old, rowMode) : default;
+        return passes && result.Outcome == WriteOutcome.Done ? Request(RowLockUse.Pass, keyOrTuple, old, rowMode) : result;
+    }
 
-        home.RowLockUse = use.Value;
+    private WriteResult Request(RowLockUse use, ReadOnlySpan<byte> keyOrTuple, ReadOnlySpan<byte> old, RowLockMode? rowMode)
+    {
+        home.RowLockUse = use;
         try
         {
             WriteResult result = rowMode is { } mode

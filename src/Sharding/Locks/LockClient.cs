@@ -24,9 +24,9 @@ internal sealed class LockClient(Coordinator coordinator, Transaction home)
         StopWaiting();
         Register();
         operating.Wait();
-        RowLockUse? use = sites.HasFlag(LockSites.Home) ? RowLockUse.Queue
-            : home.IsLockedIn(spaceId, TableLockMode.Prepared) ? RowLockUse.Pass : null;
-        AtHome = new HomeLocks(home, spaceId, home.IsUnderOthersLocks ? null : use);
+        AtHome = home.IsUnderOthersLocks
+            ? default
+            : new HomeLocks(home, spaceId, passes: home.IsLockedIn(spaceId, TableLockMode.Prepared), takes: sites.HasFlag(LockSites.Home));
         return new Operation(operating);
     }
 

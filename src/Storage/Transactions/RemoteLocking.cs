@@ -49,14 +49,10 @@ public static class RemoteLocking
     /// <summary>A position inside of the running statement, for <see cref="TrimTo"/>.</summary>
     public static (int Writes, int Locks) Position(this Transaction transaction) => (transaction.WriteCount, transaction.HeldRows.Count);
 
-    /// <summary>Undoes the inserts and frees the row locks after a position. The transaction does not wait.</summary>
+    /// <summary>Undoes the inserts and frees the row locks after a position. The statement goes on, and reads as before.</summary>
     public static void TrimTo(this Transaction transaction, (int Writes, int Locks) position)
     {
-        if (transaction.WriteCount > position.Writes)
-        {
-            transaction.RollbackTo(position.Writes);
-        }
-
+        transaction.TakeBackTo(position.Writes);
         lock (transaction.Engine.Gate)
         {
             transaction.Engine.Locks.ReleaseRows(transaction, position.Locks);

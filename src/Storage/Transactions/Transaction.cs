@@ -245,14 +245,18 @@ public sealed unsafe partial class Transaction : IDisposable
         CheckNotOver();
         EndScans();
         ArgumentOutOfRangeException.ThrowIfGreaterThan(savepoint, journal.Count);
-        while (journal.Count > savepoint)
-        {
-            TakeBack(journal.RemoveLast());
-        }
-
+        TakeBackTo(savepoint);
         memory.Shrink(engine.WorkMemory, MemoryNeeded);
         statementStart = Math.Min(statementStart, savepoint);
         NextStatement();
+    }
+
+    internal void TakeBackTo(int writes)
+    {
+        while (journal.Count > writes)
+        {
+            TakeBack(journal.RemoveLast());
+        }
     }
 
     /// <summary>

@@ -126,6 +126,7 @@ internal sealed class SpreadBank : IAsyncDisposable
                 await RunAsync(transaction, sharded, kill, () => Add(sharded, Math.Min(from, to), from < to ? -amount : amount));
                 await RunAsync(transaction, sharded, kill, () => Add(sharded, Math.Max(from, to), from < to ? amount : -amount));
                 await RunAsync(transaction, sharded, kill, () => sharded.Insert(Spread, TestTables.Tuple(id, amount)));
+                await RunAsync(transaction, sharded, kill, () => Refer(sharded, id % Accounts));
                 await home.WaitDurableAsync(await sharded.CommitAsync(), CancellationToken.None);
                 Note(acknowledged, id);
             }
@@ -438,6 +439,12 @@ internal sealed class SpreadBank : IAsyncDisposable
             await result.Wait!.WaitAsync(kill);
         }
     }
+
+    /// <summary>As the check of a foreign key. Its place may have a part with this lock alone.</summary>
+    private static WriteResult Refer(IShardedTransaction sharded, long account) =>
+        sharded.ShareKey(Spread, TestTables.Tuple(account), out ReadOnlySpan<byte> row) is { } wait
+            ? new WriteResult(WriteOutcome.MustWait, Wait: wait)
+            : new WriteResult(row.IsEmpty ? WriteOutcome.Gone : WriteOutcome.Done);
 
     private static WriteResult Add(IShardedTransaction sharded, long account, long amount) =>
         sharded.LockRow(Spread, TestTables.Tuple(account), out ReadOnlySpan<byte> row) is { Outcome: not WriteOutcome.Done } obstacle

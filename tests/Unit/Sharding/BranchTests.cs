@@ -178,6 +178,20 @@ public sealed class BranchTests : IAsyncLifetime
         Assert.Equal(WriteOutcome.Conflict, (await branch.LockAsync(Table, TestTables.Tuple(1), asFound: false)).Outcome);
     }
 
+    [Fact]
+    public async Task A_statement_does_not_see_its_own_rows_after_a_trimmed_batch()
+    {
+        await using Branch branch = await BeginAsync();
+        await branch.UseTicketAsync(1, seizes: false);
+        await branch.WriteAllAsync(BranchWrite.Insert, Table, (byte[])[.. TestTables.Tuple(1, 10), .. TestTables.Tuple(2, 20)]);
+
+        await branch.TrimBatchAsync(1);
+
+        Assert.True((await branch.GetAsync(Table, 0, TestTables.Tuple(1), isLatest: false)).IsEmpty);
+        await await branch.CommitAsync();
+        Assert.Equal([1L], TestTables.Read(database, Table).Select(row => row.Key));
+    }
+
     private async Task<Branch> BeginAsync()
     {
         var branch = new Branch(new PreparedBranches(database), IsolationLevel.ReadCommitted);

@@ -31,6 +31,20 @@ public sealed class OwnerLockWaitTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task A_transaction_that_has_only_locks_commits_after_a_cancelled_statement()
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await cluster.Processes["i1"].OpenAsync();
+        string locking = $"SELECT n FROM {t} WHERE id = {cluster.Keys[0]} FOR UPDATE NOWAIT";
+        await RunAsync(client, $"BEGIN; {locking}; SAVEPOINT s; SET LOCAL statement_timeout = 500");
+        Assert.Equal("57014", await StateOfAsync(client, "SELECT pg_sleep(60)"));
+
+        await RunAsync(client, "ROLLBACK TO s; COMMIT");
+
+        Assert.Equal(0, await cluster.AtHomeAsync(locking));
+    }
+
+    [Fact]
     public async Task Direct_statements_go_on_beside_a_shared_lock()
     {
         string t = await cluster.TableAsync();

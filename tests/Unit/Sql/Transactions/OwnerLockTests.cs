@@ -201,6 +201,46 @@ public sealed class OwnerLockTests
         await FailsAsync(s.C, "select * from t where k = 2 for update nowait", SqlStates.LockNotAvailable);
     }
 
+    [Fact]
+    public async Task A_waiter_that_holds_the_lock_at_the_home_still_waits_for_a_prepared_transaction()
+    {
+        await using Sessions s = await PlacedAsync(isUpgraded: false);
+        await s.A.RunAsync("alter system set max_prepared_transactions = 1");
+        await s.C.RunAsync("begin; select * from t where k = 2 for share");
+        s.Places.IsUpgraded = true;
+        await s.B.RunAsync("begin; select * from t where k = 2 for share");
+        await s.C.RunAsync("rollback");
+        await s.A.RunAsync($"begin; {Update(1)}");
+        Task waiting = await s.BlockAsync(s.B, $"{Update(1)}; commit");
+
+        await s.A.RunAsync("prepare transaction 'p'");
+        await UntilBlockedByPreparedAsync(s, waiting);
+        await s.A.RunAsync("commit prepared 'p'");
+
+        await waiting.WaitAsync(Patience);
+        Assert.Equal("(12)", await s.A.RunAsync("select v from t where k = 1"));
+    }
+
+    [Fact]
+    public async Task A_foreign_key_finds_a_parent_whose_commit_was_seen_at_another_replicaset()
+    {
+        await using Sessions s = await PlacedAsync();
+        await s.A.RunAsync("create table child (k int primary key references t) distributed globally");
+        await s.A.RunAsync("delete from t where k = 2");
+        await s.A.RunAsync("begin; insert into t values (2, 0); update t set v = 2 where k = 3");
+        var applies = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        s.Places.Silence = call => call == "apply" ? applies.Task : Task.CompletedTask;
+        Task commit = Task.Run(() => s.A.RunAsync("commit"));
+        await Poll.UntilAsync(async () => await s.B.RunAsync("select v from t where k = 3") == "(2)", "the home's part shows");
+
+        Task insert = Task.Run(() => s.B.RunAsync("insert into child values (2)"));
+        await Poll.TryUntilAsync(() => insert.IsCompleted, 0.5);
+        applies.SetResult();
+
+        await Task.WhenAll(commit, insert).WaitAsync(Patience);
+        Assert.Equal("(2)", await s.B.RunAsync("select k from child"));
+    }
+
     private static string Update(int key) => $"update t set v = v + 1 where k = {key}";
 
     private static async Task DeadlocksAsync(Task statement) =>
