@@ -91,7 +91,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
             _sessionKnows = false;
             _isAtRest &= type == (byte)'P';
-            wasWaiting = false;
+            wasWaiting &= type == (byte)'S'; // a Sync stays on the thread on which its Execute ended (4)
             try
             {
                 if (body.Length > BriefMessage)
@@ -105,7 +105,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
                 }
 
                 ValueTask handling = body.Length > LongMessage.Least ? HandleLongAsync(type, body) : HandleAsync(type, body);
-                wasWaiting = !handling.IsCompleted;
+                wasWaiting |= !handling.IsCompleted;
                 await handling.ConfigureAwait(false);
             }
             catch (Exception error) when (error is not (FatalException or ClientLostException))
@@ -138,16 +138,18 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
         bool clock = connection.StartIdleClock(session);
         ValueTask filling = session.NotificationsArrive is null ? connection.FillAsync() : ListenAsync();
-        bool mustLeave = isGuest && filling.IsCompleted;
-        await filling.ConfigureAwait(false);
+        if (isGuest)
+        {
+            await SharedThread.LeaveDuring(filling);
+        }
+        else
+        {
+            await filling.ConfigureAwait(false);
+        }
+
         if (clock)
         {
             connection.StopIdleClock();
-        }
-
-        if (mustLeave)
-        {
-            await PoolThread.Anew;
         }
     }
 

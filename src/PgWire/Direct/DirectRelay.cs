@@ -49,8 +49,8 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
         for (bool isGuest = false; ;)
         {
             ValueTask<ReadResult> reading = fromClient.ReadAsync(cancel);
-            isGuest &= reading.IsCompleted;
-            ReadResult read = await reading.ConfigureAwait(false);
+            ReadResult read = isGuest ? await SharedThread.LeaveDuring(reading) : await reading.ConfigureAwait(false);
+            isGuest = false;
             ReadOnlySequence<byte> buffer = read.Buffer;
             while (!buffer.IsEmpty)
             {

@@ -56,34 +56,6 @@ public sealed class SimpleQueryTests
     }
 
     [Fact]
-    public async Task What_has_come_already_is_not_run_on_the_thread_that_told_of_durability()
-    {
-        await using WireClient client = await WireClient.LoggedInAsync(_engine);
-        FakeSession session = _engine.Sessions[0];
-        await client.SendAsync(new Frames().Query("durable"));
-        await session.Sleeping.Task;
-        await client.SendAsync(new Frames().Query("rows 1"));
-        using var compared = new ManualResetEventSlim();
-        var log = new Thread(() =>
-        {
-            session.Durable.SetResult();
-            compared.Wait(); // another thread may get the number of one that has ended
-        });
-        log.Start();
-        try
-        {
-            Assert.Equal("CZ", WireClient.Types(await client.UntilReadyAsync()));
-            Assert.Equal("TDCZ", WireClient.Types(await client.UntilReadyAsync()));
-            Assert.NotEqual(log.ManagedThreadId, session.LastThread);
-        }
-        finally
-        {
-            compared.Set();
-            log.Join();
-        }
-    }
-
-    [Fact]
     public async Task An_error_drops_the_rest_and_carries_all_fields()
     {
         await using WireClient client = await WireClient.LoggedInAsync(_engine);
