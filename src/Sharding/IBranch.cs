@@ -17,7 +17,7 @@ public enum BranchWrite : byte
 /// <param name="Tuple">For a lock that is Done: the newest version.</param>
 public readonly record struct BranchAnswer(WriteOutcome Outcome, uint IndexId = 0, ReadOnlyMemory<byte> Tuple = default)
 {
-    /// <summary>For MustWait. The branch is not queued for the lock.</summary>
+    /// <summary>For MustWait. Only <see cref="IBranch.AwaitLockAsync"/> leaves the branch queued for the lock.</summary>
     public LockConflict? Conflict { get; init; }
 
     /// <summary>For a batch that is not Done: the number of the row at which it has stopped.</summary>

@@ -281,8 +281,6 @@ internal sealed partial class ShardedTransaction
 
     private bool HasOtherUniqueKeys(SpreadTable table) => home.Schema.Space(table.SpaceId)!.Indexes.Any(index => index.IsUnique && index.Id != 0);
 
-    private IndexDef? IndexOf(SpreadTable table, uint indexId) => home.Schema.Space(table.SpaceId)?.Indexes.FirstOrDefault(index => index.Id == indexId);
-
     private bool TryGetElsewhere(string[] owners, uint spaceId, uint indexId, ReadOnlySpan<byte> fullKey, bool isLatest, out ReadOnlySpan<byte> tuple)
     {
         byte[] key = fullKey.ToArray();
@@ -303,7 +301,7 @@ internal sealed partial class ShardedTransaction
             return table.KeyInPrimary;
         if (!keyPlaces.TryGetValue((table.SpaceId, indexId), out int[]? places))
         {
-            List<KeyPart> parts = [.. IndexOf(table, indexId)?.Parts ?? []];
+            List<KeyPart> parts = [.. home.Schema.Space(table.SpaceId)?.Index(indexId)?.Parts ?? []];
             places = [.. table.KeyFields.Select(field => parts.FindIndex(part => part.Field == field && part.Path is null))];
             keyPlaces.Add((table.SpaceId, indexId), places = places.Contains(-1) ? null : places);
         }

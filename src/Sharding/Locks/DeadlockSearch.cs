@@ -17,38 +17,55 @@ internal sealed class DeadlockSearch(LockHolders holders)
     {
         lock (gate)
         {
-            if (CycleOf(waiter).MaxBy(member => member.LockOrder()) is not { } victim)
+            if (CycleOf(waiter).MaxBy(wait => wait.Waiter.LockOrder()) is not { } victim)
             {
                 return;
             }
 
+            // Only the wait in the cycle fails. The victim may catch the error and begin another wait at once.
             var deadlock = new DbException(
                 SqlStates.DeadlockDetected, "deadlock detected", "The transactions wait for each other on several replicasets.",
                 "run the transaction again");
-            holders.WaitOf(victim)?.Fail(deadlock);
-            victim.FailWait(deadlock);
+            if (victim.AtOwner is { } atOwner)
+            {
+                atOwner.Fail(deadlock);
+            }
+            else
+            {
+                victim.Waiter.FailWait(deadlock);
+            }
         }
     }
 
-    /// <summary>The members of a shortest cycle; none when there is no cycle.</summary>
-    private IEnumerable<Transaction> CycleOf(Transaction start)
+    /// <summary>The waits of a shortest cycle; none when there is no cycle.</summary>
+    private IEnumerable<Wait> CycleOf(Transaction start)
     {
-        var waiterOf = new Dictionary<Transaction, Transaction>();
+        var waitFor = new Dictionary<Transaction, Wait>();
         var pending = new Queue<Transaction>([start]);
-        while (!waiterOf.ContainsKey(start) && pending.TryDequeue(out Transaction? waiter))
+        while (!waitFor.ContainsKey(start) && pending.TryDequeue(out Transaction? waiter))
         {
-            foreach (Transaction blocker in waiter.Blockers().Concat(holders.Of(holders.WaitOf(waiter)?.ConfirmedHolders ?? [])))
+            foreach (Wait wait in WaitsOf(waiter))
             {
-                if (waiterOf.TryAdd(blocker, waiter))
+                if (waitFor.TryAdd(wait.Blocker, wait))
                 {
-                    pending.Enqueue(blocker);
+                    pending.Enqueue(wait.Blocker);
                 }
             }
         }
 
-        for (Transaction? member = start; waiterOf.Remove(member, out member);)
+        for (Transaction member = start; waitFor.Remove(member, out Wait? wait); member = wait.Waiter)
         {
-            yield return member;
+            yield return wait;
         }
     }
+
+    private IEnumerable<Wait> WaitsOf(Transaction waiter)
+    {
+        OwnerWait? atOwner = holders.WaitOf(waiter);
+        return waiter.Blockers().Select(blocker => new Wait(waiter, blocker, AtOwner: null))
+            .Concat(holders.Of(atOwner?.ConfirmedHolders ?? []).Select(blocker => new Wait(waiter, blocker, atOwner)));
+    }
+
+    /// <param name="AtOwner">Null for a wait in the home's lock table.</param>
+    private sealed record Wait(Transaction Waiter, Transaction Blocker, OwnerWait? AtOwner);
 }

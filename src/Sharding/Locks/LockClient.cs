@@ -1,3 +1,5 @@
+using System.Runtime.ExceptionServices;
+using Picodata.Core;
 using Picodata.Storage;
 
 namespace Picodata.Sharding;
@@ -69,7 +71,8 @@ internal sealed class LockClient(Coordinator coordinator, Transaction home)
     {
         if (answer.Conflict is not { } conflict)
         {
-            return new WriteResult(answer.Outcome, answer.Outcome == WriteOutcome.Duplicate ? IndexOf(spaceId, answer.IndexId) : null);
+            bool isDuplicate = answer.Outcome == WriteOutcome.Duplicate;
+            return new WriteResult(answer.Outcome, isDuplicate ? home.Schema.Space(spaceId)?.Index(answer.IndexId) : null);
         }
 
         var begun = new OwnerWait(coordinator, home, conflict);
@@ -89,6 +92,12 @@ internal sealed class LockClient(Coordinator coordinator, Transaction home)
         if (!waits)
         {
             begun.Stop();
+
+            // The caller ignores the wait. A deadlock proves that the lock is taken, but no other error does.
+            if (begun.Ended.Exception?.InnerException is { } error and not DbException { SqlState: SqlStates.DeadlockDetected })
+            {
+                ExceptionDispatchInfo.Throw(error);
+            }
         }
 
         return new WriteResult(WriteOutcome.MustWait, Wait: begun.Ended);
@@ -133,8 +142,6 @@ internal sealed class LockClient(Coordinator coordinator, Transaction home)
         long ticket = place.Ticket = coordinator.Locks.IssueTicket(home);
         place.Send(branch => branch.UseTicketAsync(ticket, seizes: home.IsUnderOthersLocks));
     }
-
-    private IndexDef? IndexOf(uint spaceId, uint id) => home.Schema.Space(spaceId)?.Indexes.FirstOrDefault(index => index.Id == id);
 
     /// <summary>Lasts from before the look at <see cref="AtHome"/> until the owners have answered.</summary>
     public readonly struct Operation(SemaphoreSlim operating) : IDisposable

@@ -58,6 +58,9 @@ public sealed record SpaceDef(uint Id, uint Owner, string Name, string Engine, u
 
     /// <summary>The primary index, or null while a space has none yet.</summary>
     public IndexDef? Primary => Indexes.Count > 0 && Indexes[0].Id == 0 ? Indexes[0] : null;
+
+    /// <summary>Null when the space has no index with this id.</summary>
+    public IndexDef? Index(uint id) => Indexes.FirstOrDefault(index => index.Id == id);
 }
 
 /// <summary>

@@ -241,6 +241,28 @@ public sealed class OwnerLockTests
         Assert.Equal("(2)", await s.B.RunAsync("select k from child"));
     }
 
+    [Theory]
+    [InlineData("nowait")]
+    [InlineData("skip locked")]
+    public async Task An_error_of_a_hidden_wait_is_not_taken_for_a_locked_row(string option)
+    {
+        await using Sessions s = await PlacedAsync();
+        await s.A.RunAsync($"begin; {Update(1)}");
+        var released = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        s.Places.Silence = name => name switch
+        {
+            "rollback" => released.Task,
+            "await" => Task.FromException(new DbException(SqlStates.OutOfMemory, "the owner is full")),
+            _ => Task.CompletedTask,
+        };
+        await s.A.RunAsync("rollback");
+
+        DbException error = await Assert.ThrowsAsync<DbException>(() => s.B.RunAsync($"select v from t where k = 1 for update {option}"));
+
+        released.SetResult();
+        Assert.Equal(SqlStates.OutOfMemory, error.SqlState);
+    }
+
     private static string Update(int key) => $"update t set v = v + 1 where k = {key}";
 
     private static async Task DeadlocksAsync(Task statement) =>
