@@ -34,7 +34,8 @@ int Help()
           test               the everyday tests that need nothing but the SDK (under 6 minutes on 2 cores)
           test ci            those that take their time, and those that need more: PostgreSQL, tarantool, Swift, network namespaces; .ci/run installs them, and what is missing fails
           test slice [MIN]   the long tests that this commit's hash selects, shortened, for 4 minutes or MIN; `test ci` ends with them
-          test all           all of these and the long ones (kill -9 loops, hot copies, fuzzing, damage); what is missing is skipped
+          test long          the long tests (kill -9 loops, hot copies, fuzzing, damage); those whose programs are missing are skipped
+          test all           all tests; `all` and `long` show progress, and a second run on the same commit skips what has passed
           test NAME          everyday tests of both kinds in classes whose name contains it
           golden [--rewrite] the golden scripts; --rewrite accepts what the product prints now
           compare FILE.sql   puts each statement to the product and to PostgreSQL 15, and prints what differs
@@ -99,17 +100,17 @@ int Golden(string[] options)
 
 int Test(string[] options)
 {
-    bool all = options.Contains("all"), peers = options.Contains("ci");
-    string? name = options.FirstOrDefault(option => option is not ("all" or "ci"));
+    bool onlyLong = options.Contains("long"), all = onlyLong || options.Contains("all"), peers = options.Contains("ci");
+    string? name = options.FirstOrDefault(option => option is not ("all" or "long" or "ci"));
     if (Run("dotnet", "build", "Picodata.slnx", "-c", "Release", "-v", "quiet", "--nologo") != 0)
     {
         return 1;
     }
 
     var filter = new List<string>();
-    if (!all)
+    if (!all || onlyLong)
     {
-        filter.AddRange(["-trait-", "speed=long"]);
+        filter.AddRange([onlyLong ? "-trait" : "-trait-", "speed=long"]);
     }
 
     if (peers)
@@ -128,7 +129,9 @@ int Test(string[] options)
     }
 
     var watch = Stopwatch.StartNew();
-    List<Outcome> outcomes = name == "slice" ? [] : [.. suites.Select(suite => TestRun(suite.Project, suite.Assembly, filter))];
+    List<Outcome> outcomes = name == "slice" ? []
+        : all ? ResumableRun(filter)
+        : [.. suites.Select(suite => TestRun(suite.Project, suite.Assembly, filter))];
     if (name == "slice" || (peers && name is null))
     {
         outcomes.AddRange(Slice(TimeSpan.FromMinutes(options is ["slice", var minutes] ? int.Parse(minutes) : 4)));
@@ -146,14 +149,14 @@ List<Outcome> Slice(TimeSpan length)
 {
     string commit = Output("git", "rev-parse", "HEAD").Trim();
     string Rank(string name) => Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(commit + name)));
-    var chosen = suites.SelectMany(suite => LongTests(suite.Project, suite.Assembly))
+    var chosen = suites.SelectMany(suite => TestCases(suite.Project, suite.Assembly, ["-trait", "speed=long", "-trait-", "slice=never"]))
         .GroupBy(test => test.Method).OrderBy(rows => Rank(rows.Key)).Select(rows => rows.MinBy(row => Rank(row.Name))!).ToList();
 
     Environment.SetEnvironmentVariable("PICODATA_BRIEF", "1");
     Environment.SetEnvironmentVariable("PICODATA_TEST_REQUIRE_PEERS", null);
     var outcomes = new List<Outcome>();
     var watch = Stopwatch.StartNew();
-    foreach (LongTest test in chosen.TakeWhile(_ => watch.Elapsed < length))
+    foreach (TestCase test in chosen.TakeWhile(_ => watch.Elapsed < length))
     {
         Console.WriteLine($"== slice: {test.Name}");
         outcomes.Add(TestRun(test.Project, test.Assembly, ["-preEnumerateTheories", "-id", test.Id]));
@@ -162,17 +165,63 @@ List<Outcome> Slice(TimeSpan length)
     return outcomes;
 }
 
-List<LongTest> LongTests(string project, string assembly)
+// Runs the tests that have not yet passed on this commit. A run takes hours, so an interruption or one failure must not waste it.
+List<Outcome> ResumableRun(List<string> filter)
 {
-    using var list = JsonDocument.Parse(
-        Output(
-            TestProgram(project, assembly),
-            "-noColor", "-preEnumerateTheories", "-trait", "speed=long", "-trait-", "slice=never", "-list", "full/json"));
+    var journal = new Journal(JournalPath());
+    List<TestCase> all = [.. suites.SelectMany(suite => TestCases(suite.Project, suite.Assembly, filter))];
+    List<TestCase> open = all.FindAll(test => !journal.Has(Verdict.Passed, test));
+    Console.WriteLine($"{open.Count} of {all.Count} tests have yet to pass; delete {journal.Path} to run all again");
+
+    var progress = new Progress(journal, open);
+    foreach (IGrouping<string, TestCase> suite in open.GroupBy(test => TestProgram(test.Project, test.Assembly)))
+    {
+        IEnumerable<string> ids = suite.SelectMany(test => new[] { "-id", test.Id });
+        string[] arguments = ["-noColor", "-reporter", "json", "-preEnumerateTheories", .. ids];
+        using Process process = Process.Start(new ProcessStartInfo(suite.Key, arguments) { RedirectStandardOutput = true })!;
+        while (process.StandardOutput.ReadLine() is { } line)
+        {
+            progress.Read(line);
+        }
+
+        process.WaitForExit();
+        progress.EndProgram(suite, process.ExitCode);
+    }
+
+    foreach (TestCase test in all.Where(test => journal.Has(Verdict.Passed, test) && journal.Has(Verdict.Failed, test)))
+    {
+        Console.WriteLine($"passed, but failed earlier on this commit: {test.Name}");
+    }
+
+    return [new Outcome(all.Count - open.Count, 0, 0), .. progress.Outcomes];
+}
+
+// Results count only for the same sources and the same variables that shorten tests. With uncommitted changes nothing is resumed.
+string JournalPath()
+{
+    IEnumerable<string> variables = Environment.GetEnvironmentVariables().Keys.Cast<string>()
+        .Where(name => name.StartsWith("PICODATA_", StringComparison.Ordinal)).Order(StringComparer.Ordinal)
+        .Select(name => $"{name}={Environment.GetEnvironmentVariable(name)}");
+    string sources = Output("git", "status", "--porcelain") == "" ? Output("git", "rev-parse", "HEAD").Trim() : "";
+    string key = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', [sources, .. variables]))));
+    string path = Path.Combine(Directory.CreateDirectory("artifacts/test-results").FullName, $"{key[..12]}.tsv");
+    if (sources == "")
+    {
+        File.Delete(path);
+    }
+
+    return path;
+}
+
+List<TestCase> TestCases(string project, string assembly, List<string> filter)
+{
+    string listed = Output(TestProgram(project, assembly), ["-noColor", "-preEnumerateTheories", .. filter, "-list", "full/json"]);
+    using var list = JsonDocument.Parse(listed);
     return
     [
-        .. list.RootElement.EnumerateArray().Select(test => new LongTest(
+        .. list.RootElement.EnumerateArray().Select(test => new TestCase(
             project, assembly, $"{test.GetProperty("Class")}.{test.GetProperty("Method")}", $"{test.GetProperty("DisplayName")}",
-            $"{test.GetProperty("ID")}")),
+            $"{test.GetProperty("ID")}")).DistinctBy(test => test.Id),
     ];
 }
 
@@ -247,4 +296,98 @@ static string FindRoot()
 
 internal sealed record Outcome(int Total, int Failed, int Skipped);
 
-internal sealed record LongTest(string Project, string Assembly, string Method, string Name, string Id);
+internal sealed record TestCase(string Project, string Assembly, string Method, string Name, string Id);
+
+internal enum Verdict
+{
+    Passed,
+    Failed,
+    Skipped,
+}
+
+/// <summary>A file with one line for each finished test: verdict, id, seconds and name.</summary>
+internal sealed class Journal(string path)
+{
+    private readonly HashSet<string> entries =
+        File.Exists(path) ? [.. File.ReadLines(path).Select(line => string.Join('\t', line.Split('\t').Take(2)))] : [];
+
+    public string Path => path;
+
+    public bool Has(Verdict verdict, TestCase test) => entries.Contains($"{verdict}\t{test.Id}");
+
+    public void Add(Verdict verdict, TestCase test, double seconds)
+    {
+        entries.Add($"{verdict}\t{test.Id}");
+        File.AppendAllText(path, $"{verdict}\t{test.Id}\t{seconds:F1}\t{test.Name.ReplaceLineEndings(" ")}\n");
+    }
+}
+
+/// <summary>Reads the JSON messages of the test programs, prints failures and slow tests, and writes each verdict to the journal.</summary>
+internal sealed class Progress(Journal journal, List<TestCase> tests)
+{
+    private readonly Dictionary<string, TestCase> unfinished = tests.ToDictionary(test => test.Id);
+    private bool hasProgramFailed;
+
+    public List<Outcome> Outcomes { get; } = [];
+
+    public void Read(string line)
+    {
+        if (!line.StartsWith("{\"$type\"", StringComparison.Ordinal))
+        {
+            Console.WriteLine(line); // written by a test
+            return;
+        }
+
+        using var document = JsonDocument.Parse(line);
+        JsonElement message = document.RootElement;
+        string type = message.GetProperty("$type").GetString()!;
+        if (type == "test-case-finished")
+        {
+            Finish(message);
+        }
+        else if (message.TryGetProperty("Messages", out JsonElement reasons))
+        {
+            JsonElement[] lines = [.. reasons.EnumerateArray(), .. message.GetProperty("StackTraces").EnumerateArray()];
+            Console.WriteLine($"{type}: {string.Join('\n', lines)}");
+            if (type != "test-failed")
+            {
+                Count(new Outcome(1, 1, 0)); // the clean-up of a fixture, which belongs to no test
+            }
+        }
+    }
+
+    /// <summary>A test without a verdict has failed, and so has a program that ends with an error that no test explains.</summary>
+    public void EndProgram(IEnumerable<TestCase> started, int exitCode)
+    {
+        int missing = started.Count(test => unfinished.Remove(test.Id));
+        if (missing > 0 || (exitCode != 0 && !hasProgramFailed))
+        {
+            Console.WriteLine($"the test program ended with exit code {exitCode}, and {missing} tests have no verdict");
+            Count(new Outcome(Math.Max(missing, 1), Math.Max(missing, 1), 0));
+        }
+
+        hasProgramFailed = false;
+    }
+
+    private void Finish(JsonElement message)
+    {
+        int Tests(string kind) => message.GetProperty($"Tests{kind}").GetInt32();
+        unfinished.Remove(message.GetProperty("TestCaseUniqueID").GetString()!, out TestCase? test);
+        var outcome = new Outcome(Tests("Total") - Tests("NotRun"), Tests("Failed"), Tests("Skipped"));
+        Verdict verdict = outcome.Failed > 0 ? Verdict.Failed
+            : outcome.Skipped > 0 || outcome.Total == 0 ? Verdict.Skipped : Verdict.Passed;
+        double seconds = message.GetProperty("ExecutionTime").GetDouble();
+        Count(outcome);
+        journal.Add(verdict, test!, seconds);
+        if (verdict != Verdict.Passed || seconds >= 1)
+        {
+            Console.WriteLine($"[{tests.Count - unfinished.Count}/{tests.Count}] {verdict} in {seconds:F0} s: {test!.Name}");
+        }
+    }
+
+    private void Count(Outcome outcome)
+    {
+        Outcomes.Add(outcome);
+        hasProgramFailed |= outcome.Failed > 0;
+    }
+}

@@ -42,11 +42,6 @@ public sealed class BadNeighboursTests : IDisposable
     public Task One_client_costs_the_others_little() => RunAsync(TimeSpan.FromMinutes(1), 1, mostMilliseconds: 1000, mostGrowth: 1);
 
     [Fact]
-    [Trait("speed", "long")]
-    [Trait("slice", "never")]
-    public Task One_client_costs_the_others_little_for_an_hour() => RunAsync(Soak.Minutes(60), Environment.TickCount, mostMilliseconds: 100, mostGrowth: 0.1);
-
-    [Fact]
     public async Task A_statement_ends_when_its_client_has_gone()
     {
         using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"));
@@ -198,5 +193,18 @@ public sealed class BadNeighboursTests : IDisposable
             () => Task.FromResult((least = Math.Min(least, Memory(instance))) <= wanted), patience.TotalSeconds, pauseMs: 100);
 
         return least;
+    }
+
+    [Collection(nameof(IdleMachine))]
+    public sealed class Alone
+    {
+        [Fact]
+        [Trait("speed", "long")]
+        [Trait("slice", "never")]
+        public async Task One_client_costs_the_others_little_for_an_hour()
+        {
+            using var tests = new BadNeighboursTests();
+            await tests.RunAsync(Soak.Minutes(60), Environment.TickCount, mostMilliseconds: 100, mostGrowth: 0.1);
+        }
     }
 }

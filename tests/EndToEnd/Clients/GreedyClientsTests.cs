@@ -23,11 +23,6 @@ public sealed class GreedyClientsTests : IDisposable
 
     [Fact]
     [Trait("speed", "long")]
-    [Trait("slice", "never")]
-    public Task So_it_is_for_an_hour() => RunAsync(Soak.Minutes(60), seed: 2, TimeSpan.FromSeconds(1));
-
-    [Fact]
-    [Trait("speed", "long")]
     public async Task Ten_thousand_idle_sessions_fit()
     {
         using InstanceProcess instance = await InstanceProcess.StartAsync(directory.Sub("i1"), "--memory-limit", $"{LimitMebibytes}M");
@@ -168,5 +163,18 @@ public sealed class GreedyClientsTests : IDisposable
         RequireUnderLimit(instance, $"{results.Sum(result => result.Count)} statements");
         string[] wrong = [.. results.SelectMany(result => result.Wrong)];
         Assert.True(wrong.Length == 0, string.Join('\n', wrong));
+    }
+
+    [Collection(nameof(IdleMachine))]
+    public sealed class Alone
+    {
+        [Fact]
+        [Trait("speed", "long")]
+        [Trait("slice", "never")]
+        public async Task So_it_is_for_an_hour()
+        {
+            using var tests = new GreedyClientsTests();
+            await tests.RunAsync(Soak.Minutes(60), seed: 2, TimeSpan.FromSeconds(1));
+        }
     }
 }
