@@ -70,10 +70,12 @@ public sealed class GlobalFollower(IPeerNetwork network, string name, Guid clust
                     ReplicaCopy.Take(frames.Rows(ReplicationWire.ImageHead), (space, tuple) => rows.Add((space, tuple.ToArray())));
                     break;
                 case FrameKind.ImageEnd when image is { } rows && body.Length >= 24 && Number(body, 0) == rows.Count:
+                    await copy.WaitForPreparedAsync(time, silence.Token).ConfigureAwait(false);
                     Take(copy, rows, new GlobalPosition(Number(body, 1), Number(body, 2)));
                     image = null;
                     break;
                 case FrameKind.Batch when body.Length >= GlobalWire.BatchHead:
+                    await copy.WaitForPreparedAsync(time, silence.Token).ConfigureAwait(false);
                     Take(copy, frames.Rows(GlobalWire.BatchHead), Number(body, 0));
                     Volatile.Write(ref lsn, Number(body, 1));
                     break;

@@ -22,6 +22,9 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
 
     private const int SampleBytes = 256 << 10;
 
+    /// <summary>A branch with more writes ends on another thread, so that its caller can send heartbeats meanwhile.</summary>
+    private const int LargeWrites = 10_000;
+
     private readonly Database database = prepared.Database;
     private readonly MsgPackWriter given = new();
     private readonly Stack<(Dictionary<int, Scan> Scans, CancellationToken Statement)> suspended = [];
@@ -31,6 +34,7 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     private BranchLocks? locks;
     private int lastScan;
     private Guid preparedAs;
+    private bool isLarge;
     private bool isOver;
 
     /// <summary>The owner's SQL engine; null where there is none.</summary>
@@ -218,7 +222,8 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
             ReadOnlyMemory<byte> row = rows[..LengthOfFirst(rows.Span)];
             rows = rows[row.Length..];
             locks?.BeginRow(number);
-            answer = await WriteAsync(write, spaceId, row, row).ConfigureAwait(false);
+            (ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> tuple) = write == BranchWrite.Update ? WriteQueue.Split(row) : (row, row);
+            answer = await WriteAsync(write, spaceId, key, tuple).ConfigureAwait(false);
             if (answer.Outcome != WriteOutcome.Done)
                 answer = answer with { Tuple = row, Row = number };
         }
@@ -243,6 +248,20 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
         return new BranchRows(rows.WrittenMemory, end < primaryKeys.Length ? end : 0);
     }
 
+    public async ValueTask TryDefinitionAsync(ReadOnlyMemory<byte> description)
+    {
+        await PoolThread.Anew; // the caller must send heartbeats meanwhile
+        DefinitionTrial.Run(transaction, description.Span, statement);
+        await WaitAcknowledgedAsync().ConfigureAwait(false);
+    }
+
+    public async ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys)
+    {
+        int missing = new KeySearch(transaction, spaceId, indexId).FindMissingHere(keys.Span);
+        await WaitAcknowledgedAsync().ConfigureAwait(false);
+        return missing;
+    }
+
     public ValueTask<int> SavepointAsync() => new(locks?.Savepoint() ?? transaction.Savepoint());
 
     public ValueTask RollbackToAsync(int savepoint, long ticket = 0)
@@ -265,26 +284,33 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
         return default;
     }
 
-    public ValueTask<Task> CommitAsync()
+    public async ValueTask<Task> CommitAsync()
     {
         EndScans();
+        if (WriteCount > LargeWrites)
+            await PoolThread.Anew;
         long number = transaction.Commit();
-        return new ValueTask<Task>(number == 0 ? Task.CompletedTask : database.WaitDurableAsync(number, CancellationToken.None).AsTask());
+        return number == 0 ? Task.CompletedTask : database.WaitDurableAsync(number, CancellationToken.None).AsTask();
     }
 
-    public async ValueTask PrepareAsync(Guid transaction)
+    public async ValueTask PrepareAsync(Guid transaction, bool precedesDefinitions = false)
     {
         EndScans();
-        Task durable = prepared.Prepare(transaction, this.transaction);
+        isLarge = WriteCount > LargeWrites;
+        if (isLarge)
+            await PoolThread.Anew;
+        Task durable = prepared.Prepare(transaction, this.transaction, precedesDefinitions);
         preparedAs = transaction;
         await durable.WaitAsync(statement).ConfigureAwait(false);
     }
 
-    public ValueTask<Task> CommitPreparedAsync()
+    public async ValueTask<Task> CommitPreparedAsync()
     {
+        if (isLarge)
+            await PoolThread.Anew;
         Task durable = prepared.End(preparedAs, commits: true);
         isOver = true;
-        return new ValueTask<Task>(durable);
+        return durable;
     }
 
     public ValueTask RollbackAsync()

@@ -186,7 +186,7 @@ internal sealed class BranchStream(
                 return default;
             case BranchCall.Prepare:
                 checkTerm(term);
-                await Running.PrepareAsync(new Guid(new MsgPackReader(body.Span).ReadBinary())).ConfigureAwait(false);
+                await Prepare(new MsgPackReader(body.Span)).ConfigureAwait(false);
                 return default;
             case BranchCall.CommitPrepared:
                 commit = await Running.CommitPreparedAsync().ConfigureAwait(false);
@@ -254,6 +254,11 @@ internal sealed class BranchStream(
                 return new BranchReply(rows.Scan, 0, 0, rows.Rows);
             case BranchCall.Lock or BranchCall.LockAll or BranchCall.Write or BranchCall.WriteAll:
                 return BranchReply.Of(await Write(call, body).ConfigureAwait(false));
+            case BranchCall.TryDefinition:
+                await Running.TryDefinitionAsync(body).ConfigureAwait(false);
+                return default;
+            case BranchCall.FindMissing:
+                return new BranchReply(await FindMissing(body).ConfigureAwait(false), 0, 0, default);
             case BranchCall.Adopt:
                 AdoptedBlock block = await Adopt(new MsgPackReader(body.Span)).ConfigureAwait(false);
                 return new BranchReply(block.Writes, 0, 0, block.Locks);
@@ -284,6 +289,15 @@ internal sealed class BranchStream(
 
     /// <summary>The token that the next STOP cancels.</summary>
     private CancellationToken NextStop() => (making = making.IsCancellationRequested ? new CancellationTokenSource() : making).Token;
+
+    private ValueTask Prepare(MsgPackReader reader) =>
+        Running.PrepareAsync(new Guid(reader.ReadBinary()), !reader.AtEnd && reader.ReadBoolean());
+
+    private ValueTask<int> FindMissing(ReadOnlyMemory<byte> body)
+    {
+        var reader = new MsgPackReader(body.Span);
+        return Running.FindMissingAsync(reader.ReadUInt32(), reader.ReadUInt32(), body[reader.Position..]);
+    }
 
     private ValueTask<AdoptedBlock> Adopt(MsgPackReader reader) => Running.AdoptAsync(new Guid(reader.ReadBinary()), (int)reader.ReadInt64());
 

@@ -101,12 +101,12 @@ internal enum BranchCall : byte
     /// <summary>Kind of write, space, key and tuple (binary).</summary>
     Write = 22,
 
-    /// <summary>Kind of write, space, then the rows.</summary>
+    /// <summary>Kind of write, space, then the rows. Updates since 0.3.0.</summary>
     WriteAll = 23,
 
     Commit = 24,
 
-    /// <summary>UUID.</summary>
+    /// <summary>UUID; since 0.3.0, true follows when the transaction changes definitions.</summary>
     Prepare = 25,
 
     CommitPrepared = 26,
@@ -154,11 +154,17 @@ internal enum BranchCall : byte
     /// <summary>Nothing. The answer's numbers are the activity and the archived LSN, or -1.</summary>
     Progress = 51,
 
-    /// <summary>A request (<see cref="LockWire"/>), then microseconds. Since 0.3.0, as the next five.</summary>
+    /// <summary>A request (<see cref="LockWire"/>), then microseconds. Since 0.3.0, as the next seven.</summary>
     AwaitLock = 52,
 
     /// <summary>Nothing; answered as a scan.</summary>
     RowLocks = 53,
+
+    /// <summary>A description (<see cref="DefinitionTrial"/>).</summary>
+    TryDefinition = 54,
+
+    /// <summary>Space, index, then keys. The answer's first number is the position of the first key without a row, or -1.</summary>
+    FindMissing = 55,
 
     /// <summary>The ticket, true when it seizes locks. This and the next three have no answer.</summary>
     Ticket = 56,

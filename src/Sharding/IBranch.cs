@@ -173,9 +173,15 @@ public interface IBranch : IAsyncDisposable
     /// <param name="tuple">The new row, for insert and update.</param>
     ValueTask<BranchAnswer> WriteAsync(BranchWrite write, uint spaceId, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> tuple);
 
-    /// <summary>Many inserts or deletes at once. Stops at the first that is not Done, and gives its answer, with the row.</summary>
-    /// <param name="rows">Tuples to insert, or primary keys to delete, one after the other.</param>
+    /// <summary>Many writes at once. Stops at the first that is not Done, and gives its answer, with the row.</summary>
+    /// <param name="rows">One after the other: tuples to insert, primary keys to delete, or updates as <c>[key, tuple]</c>.</param>
     ValueTask<BranchAnswer> WriteAllAsync(BranchWrite write, uint spaceId, ReadOnlyMemory<byte> rows);
+
+    /// <inheritdoc cref="DefinitionTrial.Run"/>
+    ValueTask TryDefinitionAsync(ReadOnlyMemory<byte> description);
+
+    /// <inheritdoc cref="KeySearch.FindMissingHere"/>
+    ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys);
 
     /// <summary>A number for <see cref="RollbackToAsync"/>.</summary>
     ValueTask<int> SavepointAsync();
@@ -193,7 +199,8 @@ public interface IBranch : IAsyncDisposable
     ValueTask<Task> CommitAsync();
 
     /// <summary>The writes are acknowledged in the owner's log as prepared under this number when the call ends: from now on only the coordinator's word ends the branch (S3).</summary>
-    ValueTask PrepareAsync(Guid transaction);
+    /// <param name="precedesDefinitions">The home commits definitions with it. The owner applies those after this branch.</param>
+    ValueTask PrepareAsync(Guid transaction, bool precedesDefinitions = false);
 
     /// <summary>Applies a prepared branch. As <see cref="CommitAsync"/>; safe to be repeated for the same transaction by another branch's handshake.</summary>
     ValueTask<Task> CommitPreparedAsync();

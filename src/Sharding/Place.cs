@@ -23,6 +23,9 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     private bool isPrepared;
     private Task? opening;
 
+    /// <summary>The last call, if it takes more writes.</summary>
+    private WriteQueue? queued;
+
     /// <summary>The savepoint at which the branch stands; null when it may have changed since.</summary>
     private PlaceMark? marked = PlaceMark.Start;
 
@@ -60,9 +63,29 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     /// <summary>Makes a call; what it gives must be copied within it (B3).</summary>
     public Task<T> AskAsync<T>(Func<IBranch, ValueTask<T>> call)
     {
+        queued = null;
         Task<T> task = NextAsync(last, call);
         last = task;
         return task;
+    }
+
+    /// <summary>As the other, for a call that gives nothing.</summary>
+    public Task<bool> AskAsync(Func<IBranch, ValueTask> call) => AskAsync(async branch =>
+    {
+        await call(branch).ConfigureAwait(false);
+        return true;
+    });
+
+    /// <summary>Sends an update or a delete, with earlier ones if these are still waiting. Returns the call if it is a new one.</summary>
+    public Task<BranchAnswer>? Queue(BranchWrite write, uint spaceId, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
+    {
+        if (queued?.TryAdd(write, spaceId, key, tuple) == true)
+            return null;
+        var next = new WriteQueue(write, spaceId);
+        next.TryAdd(write, spaceId, key, tuple);
+        Task<BranchAnswer> call = AskAsync(next.SendAsync);
+        queued = next;
+        return call;
     }
 
     /// <summary>As <see cref="AskAsync"/>, and copies the answer's rows.</summary>
@@ -91,11 +114,7 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     public Task OpenViewAsync(int statement, CancellationToken cancel, ReadScope scope = default)
     {
         Begin(statement, hasView: true);
-        return opening = AskAsync(async branch =>
-        {
-            await branch.BeginStatementAsync(opensView: true, cancel, scope).ConfigureAwait(false);
-            return true;
-        });
+        return opening = AskAsync(branch => branch.BeginStatementAsync(opensView: true, cancel, scope));
     }
 
     /// <summary>Begins a statement.</summary>
@@ -156,14 +175,10 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     }
 
     /// <summary>From the beginning of this call on the branch may be prepared, and is no longer ended by <see cref="RollbackAsync"/>.</summary>
-    public Task PrepareAsync(Guid transaction)
+    public Task PrepareAsync(Guid transaction, bool precedesDefinitions)
     {
         isPrepared = true;
-        return AskAsync(async branch =>
-        {
-            await branch.PrepareAsync(transaction).ConfigureAwait(false);
-            return true;
-        });
+        return AskAsync(branch => branch.PrepareAsync(transaction, precedesDefinitions && Writes > 0));
     }
 
     /// <summary>Ends a prepared branch without a trace. If the owner does not hear of it, its next handshake does that.</summary>
@@ -171,7 +186,7 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     {
         try
         {
-            await AskAsync(RollbackAsync).ConfigureAwait(false);
+            await AskAsync(static branch => branch.RollbackAsync()).ConfigureAwait(false);
         }
         catch (DbException)
         {
@@ -183,7 +198,7 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     public async Task RollbackAsync()
     {
         if (!isPrepared)
-            _ = AskAsync(RollbackAsync);
+            _ = AskAsync(static branch => branch.RollbackAsync());
         await last.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
@@ -193,12 +208,6 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
         {
             // it is gone already
         }
-    }
-
-    private static async ValueTask<bool> RollbackAsync(IBranch branch)
-    {
-        await branch.RollbackAsync().ConfigureAwait(false);
-        return true;
     }
 
     private void Begin(int statement, bool hasView)

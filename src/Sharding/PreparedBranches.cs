@@ -51,7 +51,7 @@ public sealed class PreparedBranches
     }
 
     /// <summary>Prepares a transaction. The promise holds when the task has ended; when it fails, nobody knows whether it does. When the call itself throws, nothing has happened.</summary>
-    public Task Prepare(Guid id, Transaction transaction)
+    public Task Prepare(Guid id, Transaction transaction, bool precedesDefinitions)
     {
         long number;
         Buckets.Add(id, Buckets.Of(transaction));
@@ -62,7 +62,7 @@ public sealed class PreparedBranches
 #if PLANTED_BUGS
             always &= !PlantedBugs.PreparesLocksInMemory;
 #endif
-            number = transaction.Prepare(id, always);
+            number = transaction.Prepare(id, always, precedesDefinitions);
         }
         catch
         {

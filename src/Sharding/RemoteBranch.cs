@@ -243,6 +243,21 @@ internal sealed class RemoteBranch : IBranch
         return answer with { Row = refused };
     }
 
+    public async ValueTask TryDefinitionAsync(ReadOnlyMemory<byte> description)
+    {
+        link.Open(BranchCall.TryDefinition).WriteRaw(description.Span);
+        await CallAsync().ConfigureAwait(false);
+    }
+
+    public async ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys)
+    {
+        MsgPackWriter call = link.Open(BranchCall.FindMissing);
+        call.WriteUInt64(spaceId);
+        call.WriteUInt64(indexId);
+        call.WriteRaw(keys.Span);
+        return (int)(await CallAsync().ConfigureAwait(false)).First;
+    }
+
     public ValueTask UseTicketAsync(long ticket, bool seizes)
     {
         hasTicket = true;
@@ -310,10 +325,13 @@ internal sealed class RemoteBranch : IBranch
         return EndAsync();
     }
 
-    public async ValueTask PrepareAsync(Guid transaction)
+    public async ValueTask PrepareAsync(Guid transaction, bool precedesDefinitions)
     {
         mayBePrepared = true;
-        link.Open(BranchCall.Prepare).WriteBinary(transaction.ToByteArray());
+        MsgPackWriter call = link.Open(BranchCall.Prepare);
+        call.WriteBinary(transaction.ToByteArray());
+        if (precedesDefinitions)
+            call.WriteBoolean(true);
         await link.CallAsync(CancellationToken.None).ConfigureAwait(false);
     }
 

@@ -117,7 +117,8 @@ internal sealed partial class ShardedTransaction
         Decision decision = coordinator.Decisions.Begin(written.ToDictionary(place => place.Owner.Name, place => place.Epoch));
         try
         {
-            await Task.WhenAll(written.Select(place => place.PrepareAsync(decision.Id))).ConfigureAwait(false);
+            bool redefines = home.ChangesSchema && coordinator.KnowsParts;
+            await Task.WhenAll(written.Select(place => place.PrepareAsync(decision.Id, redefines))).ConfigureAwait(false);
             if (!coordinator.Decisions.TryDecide(decision))
                 throw Owner.Away(string.Join(", ", decision.Owners.Keys), null);
             await DecideAndApplyAsync(decision, written).ConfigureAwait(false);

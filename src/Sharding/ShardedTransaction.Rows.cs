@@ -72,6 +72,18 @@ internal sealed partial class ShardedTransaction
         return cursors.Count == 1 ? cursors[0] : new PlacesCursor(home.OrderOf(table.SpaceId, indexId), cursors, descending);
     }
 
+    public int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
+        Wait(new KeySearch(home, table.SpaceId, indexId).FindMissingAsync(keys, key =>
+            ReachOf(table).Map.OwnerOf(BucketHash.Of(key.Span, PlacesOfKey(table, indexId)!, table.BucketCount)) is var owner
+            && owner != coordinator.Home ? PlaceOf(owner, needsView: true) : null));
+
+    public void TryDefinition(SpreadTable table)
+    {
+        byte[] description = DefinitionTrial.Describe(home, table.SpaceId);
+        Wait(Task.WhenAll(ReachOf(table).Owners.Where(owner => owner != coordinator.Home)
+            .Select(owner => PlaceOf(owner, needsView: true).AskAsync(branch => branch.TryDefinitionAsync(description)))));
+    }
+
     public WriteResult LockRow(SpreadTable table, ReadOnlySpan<byte> primaryKey, out ReadOnlySpan<byte> tuple) =>
         Lock(table, primaryKey, new RowLocking(RowLockMode.NoKeyUpdate, AsFound: false), waits: true, out tuple);
 
@@ -238,20 +250,23 @@ internal sealed partial class ShardedTransaction
 
     private WriteResult Write(SpreadTable table, string owner, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
     {
-        (byte[] keyCopy, byte[] tupleCopy) = (key.ToArray(), tuple.ToArray());
         Place place = locks.Admit(PlaceOf(owner, needsView: false));
-        ValueTask<BranchAnswer> Call(IBranch branch) => branch.WriteAsync(write, table.SpaceId, keyCopy, tupleCopy);
         WriteResult result = default;
-        if (IsCertain(table, write, key, tuple))
-            unheard.Add(place.AskAsync(Call));
-        else
-            result = Ask(place, table, Call, waits: true, out _);
+        if (!IsCertain(table, write, key, tuple))
+            result = Ask(place, table, CallOf(write, table, key.ToArray(), tuple.ToArray()), waits: true, out _);
+        else if (place.Ticket == 0)
+            unheard.Add(place.AskAsync(CallOf(write, table, key.ToArray(), tuple.ToArray()))); // 0.2.0 takes updates one by one
+        else if (place.Queue(write, table.SpaceId, key, tuple) is { } call)
+            unheard.Add(call);
         if (result.Outcome == WriteOutcome.Done)
             place.CountWrites(1);
         if (unheard.Count >= coordinator.MostUnheardWrites)
             Settle();
         return result;
     }
+
+    private static Func<IBranch, ValueTask<BranchAnswer>> CallOf(BranchWrite write, SpreadTable table, byte[] key, byte[] tuple) =>
+        branch => branch.WriteAsync(write, table.SpaceId, key, tuple);
 
     /// <summary>Sends a request for one row, again after each brief wait for a lock.</summary>
     private WriteResult Ask(
@@ -268,9 +283,9 @@ internal sealed partial class ShardedTransaction
 
     /// <summary>The row is locked, and the write needs no other lock: only an error can come of it.</summary>
     private bool IsCertain(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple) =>
-        write != BranchWrite.Insert && locked?.SpaceId == table.SpaceId && !HasOtherUniqueKeys(table)
-        && (write == BranchWrite.Delete ? locked.Covers(key, RowLockMode.Update)
-            : KeepsKey(table, key, tuple) && locked.Covers(key, RowLockMode.NoKeyUpdate));
+        write != BranchWrite.Insert && locked?.SpaceId == table.SpaceId
+        && (write == BranchWrite.Delete ? !HasOtherUniqueKeys(table) && locked.Covers(key, RowLockMode.Update)
+            : locked.CoversUpdate(key, tuple));
 
     private static bool KeepsKey(SpreadTable table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
     {

@@ -54,7 +54,7 @@ internal sealed partial class ShardedTransaction
         try
         {
             home.CertifyPart();
-            await Task.WhenAll(used.Select(CertifyAsync)).ConfigureAwait(false);
+            await Task.WhenAll(used.Select(place => place.AskAsync(branch => branch.CertifyAsync()))).ConfigureAwait(false);
             try
             {
                 return await CommitWritesAsync(written).ConfigureAwait(false);
@@ -74,12 +74,6 @@ internal sealed partial class ShardedTransaction
             }
         }
     }
-
-    private static Task CertifyAsync(Place place) => place.AskAsync(async branch =>
-    {
-        await branch.CertifyAsync().ConfigureAwait(false);
-        return true;
-    });
 
     /// <summary>False when the branch was lost.</summary>
     private static async Task<bool> TryEndReadsAsync(Place place)

@@ -20,6 +20,7 @@ public sealed class StandbyTests : IDisposable
         "UPDATE t SET u = 3 WHERE n = 1; UPDATE t SET u = 1 WHERE n = 2; UPDATE t SET u = 2 WHERE n = 1; DELETE FROM t WHERE id < 9",
         "DELETE FROM t WHERE id < 15; ALTER TABLE t ALTER COLUMN u TYPE text, ADD COLUMN s serial",
         "CREATE UNIQUE INDEX ON t (id, s); UPDATE t SET u = u || 'x'",
+        "DELETE FROM t WHERE id = 20; ALTER TABLE t ADD z serial, ADD UNIQUE (id, z); CREATE INDEX ON t (upper(u))",
         "UPDATE t SET s = -s; TRUNCATE t; INSERT INTO t SELECT g, 1, 'new' FROM generate_series(1, 40) g",
     ];
 

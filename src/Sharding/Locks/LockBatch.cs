@@ -1,3 +1,4 @@
+using Picodata.Sql.Types;
 using Picodata.Storage;
 
 namespace Picodata.Sharding;
@@ -7,6 +8,9 @@ internal sealed class LockBatch(Transaction home, uint spaceId, IReadOnlyList<Re
     : RowBatch(spaceId, keys)
 {
     private int nextChanged;
+
+    /// <summary>The fields of all unique keys, in ascending order.</summary>
+    private int[]? keyFields;
 
     /// <summary>The newest versions of found rows.</summary>
     public ReadOnlyMemory<byte>[] Tuples { get; } = new ReadOnlyMemory<byte>[keys.Count];
@@ -27,6 +31,32 @@ internal sealed class LockBatch(Transaction home, uint spaceId, IReadOnlyList<Re
         }
 
         return false;
+    }
+
+    /// <summary>As <see cref="Covers"/>, for an update. False if it changes a unique key, which needs a further lock.</summary>
+    public bool CoversUpdate(ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
+    {
+        if (!Covers(key, RowLockMode.NoKeyUpdate))
+        {
+            return false;
+        }
+
+        keyFields ??=
+        [
+            .. home.Schema.Space(SpaceId)!.Indexes.Where(index => index.IsUnique).SelectMany(index => index.Parts)
+                .Select(part => part.Field).Distinct().Order(),
+        ];
+        var old = new TupleReader(Tuples[nextChanged - 1].Span);
+        var changed = new TupleReader(tuple);
+        foreach (int field in keyFields)
+        {
+            if (!old.Raw(field).SequenceEqual(changed.Raw(field)))
+            {
+                return false;
+            }
+        }
+
+        return true;
     }
 
     protected override WriteResult Check(HomeLocks locks, ReadOnlySpan<byte> row) => locks.LockRow(row, locking.Mode);

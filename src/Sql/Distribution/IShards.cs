@@ -183,6 +183,15 @@ public interface IShardedTransaction : IDisposable
     /// <inheritdoc cref="Transaction.Delete"/>
     WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey);
 
+    /// <summary>Returns the position of the first key of a unique index that has no row in the statement's views, or -1.</summary>
+    int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys);
+
+    /// <summary>
+    /// Has the other replicasets check their rows against the table's format and unique keys as this transaction has changed them.
+    /// 23502 or 23505 when a row does not fit. The caller holds a lock that keeps writers out.
+    /// </summary>
+    void TryDefinition(SpreadTable table);
+
     /// <summary>
     /// Brings all rows of the table home within this transaction, and takes its map away: for DDL that changes rows. The caller holds the table's Exclusive lock and has begun a statement. Gives what to wait
     /// for before the statement is run again, or null when done.

@@ -20,6 +20,7 @@ public readonly record struct GlobalPosition(long Term, long Lsn)
 public sealed class GlobalCopy
 {
     private static readonly byte[] PositionKey = SystemSpaces.SchemaKey(KeyFamily.HomePosition.Text);
+    private static readonly TimeSpan PreparedPause = TimeSpan.FromMilliseconds(5);
 
     private readonly Engine engine;
     private readonly Action noted;
@@ -37,6 +38,22 @@ public sealed class GlobalCopy
 
     /// <summary>What the database holds; null before it had any.</summary>
     public GlobalPosition? Position { get; private set; }
+
+    /// <summary>
+    /// Call this after rows have arrived and before they are applied. It waits for the prepared writes of a transaction whose definitions
+    /// may be among them (<see cref="PreparedRecord"/>, X6). Such writes were prepared before the home committed, so none can be missed.
+    /// </summary>
+    public async ValueTask WaitForPreparedAsync(TimeProvider time, CancellationToken cancel)
+    {
+        while (IsHeldBack())
+            await time.WaitAsync(PreparedPause, cancel).ConfigureAwait(false);
+
+        bool IsHeldBack()
+        {
+            using ReadView view = engine.OpenReadView();
+            return PreparedRecord.AnyPrecedesDefinitions(view);
+        }
+    }
 
     /// <summary>
     /// Commits what <see cref="Database.CopyGlobal"/> has given, each of the home's transactions as one here (G3). True when statements may have to be planned anew.

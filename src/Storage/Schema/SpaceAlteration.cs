@@ -109,7 +109,8 @@ internal sealed class SpaceAlteration(RowArena arena, NodeVersions versions)
 
     private RowTree NewTree(KeyDef key) => new(key, arena, versions);
 
-    private Space Remake(Space old, SpaceDef definition, IReadOnlyList<IndexDef> indexes)
+    /// <summary>A version with this format and these indexes.</summary>
+    public Space Remake(Space old, SpaceDef definition, IReadOnlyList<IndexDef> indexes)
     {
         SpaceDef def = definition with { Indexes = indexes };
         IndexDef? primary = def.Primary;

@@ -54,6 +54,9 @@ internal sealed unsafe class MergedCursor : IndexCursor
 
     public override ReadOnlySpan<byte> Current => RowArena.Span(current);
 
+    /// <summary>The current row in the arena.</summary>
+    public nint Row => current;
+
     public override bool MoveNext()
     {
         switch (state)

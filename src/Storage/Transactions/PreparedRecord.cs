@@ -13,10 +13,12 @@ namespace Picodata.Storage;
 /// X4 When the home's log drops or empties a table, writes to it go from all records in the same commit: they are older.
 /// X5 A record may have a note, the row <c>["pico:prepared:TRANSACTION:note", bytes]</c>.
 /// It stays until the record ends, also without any write. Its bytes are the caller's.
+/// X6 If the transaction also changes definitions at the home, the record has the empty part <c>definitions</c>. No global row is applied
+/// until such a record has ended, because the new definitions hold only for the rows after it.
 /// </summary>
 internal static class PreparedRecord
 {
-    private const string NotePart = "note";
+    private const string NotePart = "note", DefinitionsPart = "definitions";
 
     private static readonly string Prefix = KeyFamily.Prepared.Text;
 
@@ -32,7 +34,7 @@ internal static class PreparedRecord
     }
 
     /// <summary>The rows of a record.</summary>
-    public static List<RecoveredRow> Rows(Guid transaction, ReadOnlySpan<byte> writes, int maxTupleSize)
+    private static List<RecoveredRow> Rows(Guid transaction, ReadOnlySpan<byte> writes, int maxTupleSize)
     {
         int length = Math.Min(MostBytes, maxTupleSize / 2);
         var rows = new List<RecoveredRow>();
@@ -41,11 +43,30 @@ internal static class PreparedRecord
         return rows;
     }
 
-    /// <summary>The only row of a record that stands for locks alone.</summary>
-    public static RecoveredRow Empty(Guid transaction) => Row(transaction, $"{0:D8}", default);
+    /// <summary>All rows of a new record. One that stands for locks alone has a single empty part.</summary>
+    /// <param name="note">Empty for none.</param>
+    /// <param name="precedesDefinitions">See X6.</param>
+    public static List<RecoveredRow> Make(
+        Guid transaction, ReadOnlySpan<byte> writes, ReadOnlySpan<byte> note, bool precedesDefinitions, int maxTupleSize)
+    {
+        List<RecoveredRow> rows = Rows(transaction, writes, maxTupleSize);
+        if (precedesDefinitions)
+            rows.Add(Row(transaction, DefinitionsPart, default));
+        if (!note.IsEmpty || rows.Count == 0)
+            rows.Add(note.IsEmpty ? Row(transaction, $"{0:D8}", default) : Note(transaction, note));
+        return rows;
+    }
+
+    /// <summary>True when any record precedes definitions (X6).</summary>
+    public static bool AnyPrecedesDefinitions(ReadView view) => FindAll(view).Exists(transaction =>
+    {
+        byte[] key = SystemSpaces.SchemaKey($"{Prefix}{transaction:N}:{DefinitionsPart}");
+        using IndexCursor part = view.OpenCursor(SystemSpaces.Schema, 0, KeyRange.Prefix(key), descending: false);
+        return part.MoveNext();
+    });
 
     /// <summary>The row of a note.</summary>
-    public static RecoveredRow Note(Guid transaction, ReadOnlySpan<byte> note) => Row(transaction, NotePart, note);
+    private static RecoveredRow Note(Guid transaction, ReadOnlySpan<byte> note) => Row(transaction, NotePart, note);
 
     /// <summary>Null when there is no record, or it has no note.</summary>
     public static byte[]? ReadNote(ReadView view, Guid transaction)

@@ -11,9 +11,10 @@ public sealed unsafe partial class Transaction
     /// holds its locks; <see cref="Rollback"/> frees them. When this throws, nothing has happened, and the transaction is to be rolled back.
     /// </summary>
     /// <param name="always">As for <see cref="Promise"/>.</param>
-    public long Prepare(Guid id, bool always = false)
+    /// <param name="precedesDefinitions">The transaction changes definitions at the home.</param>
+    public long Prepare(Guid id, bool always = false, bool precedesDefinitions = false)
     {
-        long number = Promise(id, note: default, always);
+        long number = Promise(id, note: default, always, precedesDefinitions);
         if (number != 0)
         {
             FreeWrites(rowsWereApplied: false);
@@ -29,7 +30,7 @@ public sealed unsafe partial class Transaction
     /// <summary>As <see cref="Prepare"/>, but the transaction stays as it is, also when this throws. It can go on when its record was ended without a commit.</summary>
     /// <param name="note">Kept with the record (<see cref="Database.NoteOfPrepared"/>); empty for none.</param>
     /// <param name="always">A transaction without writes gets a record too: its note alone, or one empty part.</param>
-    public long Promise(Guid id, ReadOnlySpan<byte> note, bool always = false)
+    public long Promise(Guid id, ReadOnlySpan<byte> note, bool always = false, bool precedesDefinitions = false)
     {
         CheckNotOver();
         FinishStatement();
@@ -39,12 +40,7 @@ public sealed unsafe partial class Transaction
         }
 
         bool addsRows = journal.Entries.Any(entry => entry.Kind != JournalKind.Delete);
-        List<RecoveredRow> record = PreparedRecord.Rows(id, WritesToKeep(), engine.MaxTupleSize);
-        if (!note.IsEmpty || record.Count == 0)
-        {
-            record.Add(note.IsEmpty ? PreparedRecord.Empty(id) : PreparedRecord.Note(id, note));
-        }
-
+        List<RecoveredRow> record = PreparedRecord.Make(id, WritesToKeep(), note, precedesDefinitions, engine.MaxTupleSize);
         lock (engine.Gate)
         {
             if (journal.Count > 0)

@@ -18,6 +18,9 @@ public sealed unsafe partial class Transaction
 
     private enum SchemaWrite { Insert, Update, Delete }
 
+    /// <summary>True when the transaction has created, altered, emptied or dropped a space.</summary>
+    public bool ChangesSchema => pending is not null;
+
     /// <summary>Schema as this transaction sees it: the view's, with its own DDL applied.</summary>
     public DatabaseSchema Schema
     {

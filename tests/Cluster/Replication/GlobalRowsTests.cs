@@ -36,6 +36,37 @@ public sealed class GlobalRowsTests
         Assert.Equal([new(1, 1)], TestTables.Read(other["a"].Database, Global));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Definitions_wait_for_a_prepared_part_of_their_transaction(bool comeInImage)
+    {
+        await using TestReplicaset home = await TestReplicaset.StartAsync(
+            1, options: name => TestReplicaset.Default(name) with { RingBytes = 1, MostRowsBehind = comeInImage ? 1 : 1000 });
+        await using TestReplicaset other = await TestReplicaset.StartAsync(1);
+        await using var following = new Following(home, other);
+        (Database source, Database owner, Guid part) = (home["a"].Database, other["a"].Database, Guid.NewGuid());
+        Tables.Prepare(source);
+        await source.WaitDurableAsync(Tables.Create(source, Sharded, isGlobal: false), CancellationToken.None);
+        await following.WaitCurrentAsync();
+        using Transaction branch = owner.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        branch.BeginStatement();
+        TestTables.Done(branch.Insert(Sharded, TestTables.Tuple(1, 1)));
+        branch.Prepare(part, precedesDefinitions: true);
+        int images = following.Images;
+        await following.PauseAsync(
+            async () => await source.WaitDurableAsync(Tables.Create(source, Global, isGlobal: true), CancellationToken.None));
+
+        Task current = following.WaitCurrentAsync();
+        await Assert.ThrowsAsync<TimeoutException>(() => current.WaitAsync(TimeSpan.FromMilliseconds(300)));
+        Assert.Null(owner.Schema.Space(Global));
+        owner.EndPrepared(part, commits: true);
+
+        await current;
+        Assert.NotNull(owner.Schema.Space(Global));
+        Assert.Equal(comeInImage, following.Images > images);
+    }
+
     [Fact]
     public async Task G5_Nobody_calls_rows_current_while_another_could_be_primary()
     {

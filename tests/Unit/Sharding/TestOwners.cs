@@ -229,7 +229,13 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask<Task> CommitAsync() => CallAsync("commit", branch.CommitAsync);
 
-    public ValueTask PrepareAsync(Guid transaction) => CallAsync("prepare", () => branch.PrepareAsync(transaction));
+    public ValueTask TryDefinitionAsync(ReadOnlyMemory<byte> description) => CallAsync("try", () => branch.TryDefinitionAsync(description));
+
+    public ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys) =>
+        CallAsync("missing", () => branch.FindMissingAsync(spaceId, indexId, keys));
+
+    public ValueTask PrepareAsync(Guid transaction, bool precedesDefinitions) =>
+        CallAsync("prepare", () => branch.PrepareAsync(transaction, precedesDefinitions));
 
     public ValueTask<Task> CommitPreparedAsync() => CallAsync("apply", branch.CommitPreparedAsync);
 

@@ -20,8 +20,14 @@ internal static class ReachedTables
     /// <summary>A table for moving rows in and out: it has no triggers and no foreign keys.</summary>
     public static TableDef Bare(TableDef table) => Copy(table, table, table.Partition, table.Columns, null);
 
+    /// <summary>As <see cref="Bare"/>, without secondary indexes. Other replicasets lack those that the transaction has created.</summary>
+    public static TableDef ByPrimaryKey(TableDef table) => Copy(table, table, table.Partition, table.Columns, null, [table.PrimaryIndex!]);
+
     /// <param name="triggers">Null for a table that has no foreign keys either.</param>
-    private static TableDef Copy(TableDef stored, TableDef named, Partition? partition, IReadOnlyList<ColumnDef> columns, StoredTrigger[]? triggers) => new()
+    /// <param name="indexes">Null for all of the stored table's.</param>
+    private static TableDef Copy(
+        TableDef stored, TableDef named, Partition? partition, IReadOnlyList<ColumnDef> columns, StoredTrigger[]? triggers,
+        IReadOnlyList<TableIndex>? indexes = null) => new()
     {
         Oid = named.Oid,
         Schema = named.Schema,
@@ -37,7 +43,7 @@ internal static class ReachedTables
         ReferringKeys = triggers is null ? [] : stored.ReferringKeys,
         SpaceId = stored.SpaceId,
         Space = stored.Space,
-        Indexes = stored.Indexes,
+        Indexes = indexes ?? stored.Indexes,
         UnbuiltIndexes = stored.UnbuiltIndexes,
         Checks = stored.Checks,
         PrimaryKeyName = stored.PrimaryKeyName,

@@ -1,3 +1,5 @@
+using Picodata.Sql.Execution;
+using Picodata.Sql.Plans;
 using Picodata.Storage;
 
 namespace Picodata.Sql.Commands;
@@ -5,6 +7,9 @@ namespace Picodata.Sql.Commands;
 /// <summary>Extends a session's transaction to the other replicasets that hold rows of its tables.</summary>
 internal interface ISpreadStatements
 {
+    /// <summary>Runs the home's own part of a distributed plan.</summary>
+    ILocalFragments Fragments { get; }
+
     /// <summary>Takes the snapshot of REPEATABLE READ on all replicasets. Call it before a command looks at the catalog.</summary>
     ValueTask FixMomentAsync();
 
@@ -13,4 +18,18 @@ internal interface ISpreadStatements
 
     /// <summary>True when the transaction may find rows of the table on other replicasets.</summary>
     bool IsSpread(IShards shards, TableDef table);
+
+    /// <summary>The definition that other replicasets have. Null for a table that this transaction has created.</summary>
+    SpaceDef? CommittedSpace(uint spaceId);
+
+    /// <summary>Makes the runner's next wait move the open statement to a thread that may block for other replicasets.</summary>
+    void ExpectOwners();
+
+    /// <summary>
+    /// Opens new views of whole tables at all their places. Blocks. Without <see cref="ExpectOwners"/>, it has the statement run again.
+    /// </summary>
+    SpreadRows OpenViews(SpreadTable[] tables);
+
+    /// <summary>Moves the work of a query over one table to its places, if they have the table's current definition.</summary>
+    PlanNode Distribute(PlanNode plan, BoundStatement bound, CatalogSnapshot catalog, TableDef table);
 }

@@ -175,7 +175,6 @@ internal sealed partial class AlterTable
             ?? throw new DbException(SqlStates.UndefinedObject, $"check constraint \"{validate.Constraint}\" of relation \"{table.Name}\" does not exist");
         if (check.IsNotValid)
         {
-            context.ReadRows(table);
             TableRewrite.CheckRows(context, table, check.Name, SqlParser.ParseExpression(check.Text), CodeOwner.Of(table));
             CheckDef[] checks = [.. table.Checks.Select(one => one == check ? one with { IsNotValid = false } : one)];
             context.PutExtras(table.SpaceId, context.State.ExtrasOf(table.SpaceId) with { Checks = checks });

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql.Execution;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 using Picodata.Storage;
@@ -322,7 +323,7 @@ internal sealed partial class AlterTable
         if ((column.DefaultText ?? column.GeneratedText) is not null || column.Domain is { IsArray: false })
         {
             Reload();
-            Fill(column.Ordinal, DdlExecution.OfStatement(context));
+            TableRewrite.Fill(context, table, column.Ordinal, DdlExecution.OfStatement(context));
         }
 
         if (isNotNull)
@@ -369,13 +370,6 @@ internal sealed partial class AlterTable
         string sequenceName = context.FreeName(options.Name ?? $"{table.Name}_{column.Name}_seq", []);
         SequenceDdl.Write(context, SequenceDdl.Make(SequenceDdl.NextId(context), sequenceName, context.User.Id, options), table.SpaceId, column.Ordinal);
         return column with { DefaultText = SequenceDefaults.NextValueText(sequenceName, table.Schema) };
-    }
-
-    /// <summary>Gives every row the column's default or generated value.</summary>
-    private void Fill(int ordinal, CodeOwner owner)
-    {
-        context.ReadRows(table);
-        TableRewrite.Fill(context, table, ordinal, owner);
     }
 
     private void DropColumn(DropColumnAction drop)
@@ -501,9 +495,9 @@ internal sealed partial class AlterTable
             throw new DbException(SqlStates.InvalidTableDefinition, $"column \"{column.Name}\" is in a primary key");
         }
 
+        SpreadRows? spread = isNotNull ? RowsInPlace.Open(context, table) : null;
         if (isNotNull)
         {
-            context.ReadRows(table);
             CheckNoNulls(ordinal);
         }
 
@@ -513,8 +507,18 @@ internal sealed partial class AlterTable
         {
             context.PutIndex(index, index.Name, columns);
         }
+
+        try
+        {
+            spread?.Transaction.TryDefinition(table.Spread!);
+        }
+        catch (DbException misfit) when (misfit.SqlState == SqlStates.NotNullViolation)
+        {
+            throw HasNulls(table, column.Name);
+        }
     }
 
+    /// <summary>Looks at the home's own rows.</summary>
     private void CheckNoNulls(int ordinal)
     {
         using IndexCursor cursor = context.Transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, false);
@@ -550,7 +554,7 @@ internal sealed partial class AlterTable
             ConvertColumn(change, ordinal, NarrowIntegers.Wide(type), modifier);
             if (old.GeneratedText is not null)
             {
-                Fill(ordinal, CodeOwner.Of(table));
+                TableRewrite.Fill(context, table, ordinal, CodeOwner.Of(table));
                 Reload();
             }
         }
@@ -712,11 +716,6 @@ internal sealed partial class AlterTable
         for (int i = 1; extras.Checks.Any(other => other.Name == constraint); i++)
         {
             constraint = $"{table.Name}_check{i}";
-        }
-
-        if (!check.IsNotValid)
-        {
-            context.ReadRows(table);
         }
 
         string text = context.Keep(check.Text);

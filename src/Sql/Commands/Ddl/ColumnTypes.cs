@@ -71,10 +71,9 @@ internal static class ColumnTypes
 
     private static bool All(DdlContext context, TableDef table, int ordinal, Func<Datum, bool> test)
     {
-        context.ReadRows(table);
         var decoder = RowDecoder.InPlace(table, [ordinal]);
         var row = new Datum[table.Columns.Count];
-        using IndexCursor cursor = context.Transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, false);
+        using IndexCursor cursor = RowsInPlace.Scan(context, table, RowsInPlace.Open(context, table));
         while (cursor.MoveNext())
         {
             context.Evaluation.ThrowIfCancelled();

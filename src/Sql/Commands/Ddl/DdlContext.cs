@@ -54,11 +54,14 @@ internal sealed partial class DdlContext
 
     public required Action<string, string> Notice { get; init; }
 
-    /// <summary>Tells tables that have rows at other replicasets; null where there are none.</summary>
-    public Func<TableDef, bool>? IsSpread { get; init; }
+    /// <summary>Null outside of a session.</summary>
+    public ISpreadStatements? Spread { get; init; }
 
     /// <summary>The newest committed version of the catalog; null in REPEATABLE READ, where the statement goes by that of its view, and meets a conflict when it writes what was changed.</summary>
     public required Func<long?> NewestVersion { get; init; }
+
+    /// <summary>True when other replicasets may have rows of the table.</summary>
+    public bool IsSpread(TableDef table) => Shards is { } shards && Spread?.IsSpread(shards, table) == true;
 
     /// <summary>
     /// As <see cref="NeedRows"/>, for a statement that reads the rows itself, in its view: that must not be older than the lock on the table, else what was committed between them would be missed.
@@ -85,7 +88,7 @@ internal sealed partial class DdlContext
             WaitingTables.RequireRows(table);
         }
 
-        if (IsSpread?.Invoke(table) == true)
+        if (IsSpread(table))
         {
             throw new RowsElsewhereException(table.Spread!, dropsRows);
         }

@@ -1,3 +1,4 @@
+using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
 
@@ -13,11 +14,16 @@ internal sealed class DdlExecution : IDisposable
     /// <param name="owner">
     /// Whose expressions run. A statement only gives up rights: a user without the owner's rights keeps his own.
     /// </param>
-    public DdlExecution(DdlContext ddl, CodeOwner owner)
+    /// <param name="spread">From <see cref="RowsInPlace"/>; null when all rows are at the home.</param>
+    public DdlExecution(DdlContext ddl, CodeOwner owner, SpreadRows? spread = null)
     {
         CodeOwner runner = ddl.Gate.Users.HasRightsOf(ddl.User.Id, owner.User) ? owner : OfStatement(ddl);
         identity = ddl.Evaluation.FindFeature<OwnerRights>()?.Assume(runner, ddl.State, isMaintenance: true) ?? default;
-        Context = new ExecutionContext(ddl.Transaction, ddl.Evaluation, new StatementMemory(0));
+        Context = new ExecutionContext(ddl.Transaction, ddl.Evaluation, new StatementMemory(0))
+        {
+            Spread = spread,
+            Fragments = ddl.Spread?.Fragments,
+        };
     }
 
     public ExecutionContext Context { get; }

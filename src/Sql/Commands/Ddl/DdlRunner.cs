@@ -35,8 +35,14 @@ internal sealed class DdlRunner(
         {
             Transaction current = runner.BeginStatement();
             await spread.FixMomentAsync().ConfigureAwait(false);
+            if (instance.Shards is { HasSpread: true })
+            {
+                spread.ExpectOwners();
+                await runner.WaitAsync(ValueTask.CompletedTask);
+            }
+
             int told = notices.Count;
-            int start = current.Savepoint();
+            (int start, int startElsewhere) = (current.Savepoint(), transaction.Elsewhere?.Savepoint() ?? 0);
             RowsElsewhereException? elsewhere = null;
             string? unclaimed = null;
             Task wait;
@@ -61,6 +67,7 @@ internal sealed class DdlRunner(
 
             notices.Truncate(told);
             transaction.RollbackStatement();
+            transaction.Elsewhere?.RollbackTo(startElsewhere);
             current.RollbackTo(start);
             transaction.ForgetCatalog();
             if (elsewhere is not null)
@@ -142,7 +149,7 @@ internal sealed class DdlRunner(
             Tiers = instance.Tiers,
             HomeTier = instance.Tier,
             Shards = instance.Shards,
-            IsSpread = instance.Shards is { } shards ? table => spread.IsSpread(shards, table) : null,
+            Spread = spread,
             Notice = (state, message) => notices.Add(NoticeSeverity.Notice, state, message),
         };
 

@@ -8,6 +8,8 @@ namespace Picodata.Sql.Commands;
 /// <summary>Makes, changes and proves foreign keys. Each call leaves the catalog loaded anew.</summary>
 internal static class ForeignKeyDdl
 {
+    private const int ChildrenAtATime = 1000;
+
     /// <summary>REFERENCES behind a column as a constraint of its table.</summary>
     public static TableForeignKey OfColumn(string column, ReferencesConstraint constraint) =>
         new([new Identifier(column, constraint.Position)], constraint.Target) { Name = constraint.Name, Position = constraint.Position };
@@ -76,33 +78,43 @@ internal static class ForeignKeyDdl
             return;
         }
 
-        context.ReadRows(link.Child);
-        bool hasParents = false;
-        foreach (Datum[] values in (within ?? link.Child.Partition) is { } partition ? PartitionContent.Values(context, partition.Reached, link.Key.Columns) : ValuesOf(context, link))
+        // the parent's replicasets are not needed while no row refers to it
+        if (!Children(context, link, within, RowsInPlace.Open(context, link.Child)).Any())
         {
-            context.Evaluation.ThrowIfCancelled();
-            if (!KeyWatch.NeedsParent(key, values))
-            {
-                continue;
-            }
+            return;
+        }
 
-            if (!hasParents)
+        RowsInPlace.RequireIndex(context, link.Parent, key.IndexIn(link.Parent)!.Storage);
+        SpreadRows? spread = RowsInPlace.Open(context, link.Child, link.Parent);
+        foreach (Datum[][] children in Children(context, link, within, spread).Chunk(ChildrenAtATime))
+        {
+            if (link.FindOrphan(children, context.Evaluation, context.Transaction, spread) is >= 0 and var orphan)
             {
-                // not before: a spread parent stays where it is when no row refers to it
-                context.ReadRows(link.Parent);
-                hasParents = true;
-            }
-
-            if (!link.SeesParent(link.ToParent(values, context.Evaluation), context.Transaction))
-            {
-                throw link.NotPresent(values, KeyLink.MayRead(context.Gate.Users, context.User.Id, link.Child), context.Evaluation);
+                bool mayRead = KeyLink.MayRead(context.Gate.Users, context.User.Id, link.Child);
+                throw link.NotPresent(children[orphan], mayRead, context.Evaluation);
             }
         }
     }
 
-    private static IEnumerable<Datum[]> ValuesOf(DdlContext context, KeyLink link)
+    /// <summary>The key's values in the rows that need a parent.</summary>
+    private static IEnumerable<Datum[]> Children(DdlContext context, KeyLink link, Partition? within, SpreadRows? spread)
     {
-        using IndexCursor cursor = context.Transaction.OpenCursor(link.Key.Space, 0, KeyRange.All, false);
+        IEnumerable<Datum[]> all = (within ?? link.Child.Partition) is { } partition
+            ? PartitionContent.Values(context, partition.Reached, link.Key.Columns)
+            : ValuesOf(context, link, spread);
+        foreach (Datum[] values in all)
+        {
+            context.Evaluation.ThrowIfCancelled();
+            if (KeyWatch.NeedsParent(link.Key, values))
+            {
+                yield return values;
+            }
+        }
+    }
+
+    private static IEnumerable<Datum[]> ValuesOf(DdlContext context, KeyLink link, SpreadRows? spread)
+    {
+        using IndexCursor cursor = RowsInPlace.Scan(context, link.Child, spread);
         while (cursor.MoveNext())
         {
             yield return link.ValuesOf(cursor.Current);

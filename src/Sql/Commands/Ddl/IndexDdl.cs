@@ -133,15 +133,17 @@ internal static class IndexDdl
     {
         context.CheckFree(name);
         context.Writer.LockTable(table.SpaceId, TableLockMode.ShareWrite);
+        IndexOptions options = OptionsOf(context, table.Columns, clauses, canDefer: table.Spread is null || table.Tier == context.HomeTier);
+        SpreadRows? spread = null;
         if (isUnique)
         {
             context.CheckKey(table, parts);
-            context.NeedRows(table);
+            spread = RowsInPlace.OpenForKey(context, table, parts, options.Deferral != Deferral.None);
         }
 
         uint id = table.NextIndexId;
-        IndexOptions options = OptionsOf(context, table.Columns, clauses, canDefer: table.Spread is null || table.Tier == context.HomeTier);
         context.PutIndex(table.SpaceId, id, name, isUnique, parts, table.Columns, clauses is { NullsAreEqual: true }, definition?.Predicate is not null);
+        spread?.Transaction.TryDefinition(table.Spread!);
         if (options.Deferral != Deferral.None)
         {
             // the unique index has checked the rows that are there

@@ -36,7 +36,6 @@ internal static class KeyFields
     public static IReadOnlyList<IndexPart> Add(DdlContext context, TableDef table, IndexDefinition definition, IndexExpressions expressions, CodeOwner owner)
     {
         context.Writer.LockTable(table.SpaceId, TableLockMode.Exclusive);
-        context.ReadRows(table);
         List<ColumnDef> columns = [.. table.Columns];
         var spare = new Queue<ColumnDef>(columns.Where(column => column.IsKeyField && IndexOver(table, column.Ordinal) is null));
         List<IndexPart> parts = definition.Predicate is null ? [] : [new IndexPart(Take(SqlType.Bool), false)];
@@ -92,7 +91,7 @@ internal static class KeyFields
         }
 
         context.Reload();
-        Rewrite(context, table, index is null ? [from] : [from, to], (tuple, output) =>
+        Rewrite(context, table, spread: null, index is null ? [from] : [from, to], (tuple, output) =>
         {
             output.WriteNil();
             output.WriteRaw(FieldOf(tuple, from));
@@ -119,12 +118,14 @@ internal static class KeyFields
     private static void Fill(DdlContext context, TableDef table, IReadOnlyList<IndexPart> parts, IndexExpressions expressions, CodeOwner owner)
     {
         var read = new List<int>();
+        bool callsRoutines = false;
         (int Ordinal, BoundExpression Value)[] fields = [.. expressions.Map(e => ExpressionRewriter.Rewrite(e, AsParameter)).Fields(table, parts).OrderBy(field => field.Ordinal)];
         ExecutablePlan plan = ExecutablePlan.Compile(new ProjectNode(new OneRowNode(), [.. fields.Select(field => new PlanOutput("key", field.Value))]));
+        SpreadRows? spread = RowsInPlace.OpenToWrite(context, table, fields.Select(field => field.Ordinal), callsRoutines);
         using var execution = new DdlExecution(context, owner);
         RowDecoder decoder = RowDecoder.InPlace(table, read);
         ColumnCodec[] codecs = [.. fields.Select(field => TableCodecs.Of(table.Columns[field.Ordinal]))];
-        Rewrite(context, table, [.. fields.Select(field => field.Ordinal)], (tuple, output) =>
+        Rewrite(context, table, spread, [.. fields.Select(field => field.Ordinal)], (tuple, output) =>
         {
             var row = new Datum[table.Columns.Count];
             decoder.Decode(tuple, row);
@@ -139,6 +140,7 @@ internal static class KeyFields
 
         BoundExpression? AsParameter(BoundExpression node)
         {
+            callsRoutines |= node is BoundCall { Function.Definition.Stored: not null };
             if (node is not BoundColumn column)
             {
                 return null;
@@ -152,10 +154,12 @@ internal static class KeyFields
     /// <summary>Gives some fields of all rows new values. No trigger fires and no constraint is asked: the columns stay as they are.</summary>
     /// <param name="ordinals">In ascending order.</param>
     /// <param name="compute">Writes a row's new values one after the other.</param>
-    private static void Rewrite(DdlContext context, TableDef table, int[] ordinals, Action<ReadOnlySpan<byte>, MsgPackWriter> compute)
+    private static void Rewrite(
+        DdlContext context, TableDef table, SpreadRows? spread, int[] ordinals, Action<ReadOnlySpan<byte>, MsgPackWriter> compute)
     {
         var (values, changed, key) = (new MsgPackWriter(), new MsgPackWriter(), new MsgPackWriter());
-        using IndexCursor cursor = context.Transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, false);
+        var updates = new RowUpdates(context.Transaction, table.SpaceId, spread);
+        using IndexCursor cursor = RowsInPlace.Scan(context, table, spread);
         while (cursor.MoveNext())
         {
             context.Evaluation.ThrowIfCancelled();
@@ -173,8 +177,10 @@ internal static class KeyFields
                 key.WriteRaw(FieldOf(cursor.Current, part.Ordinal));
             }
 
-            SystemWriter.Check(context.Transaction.Update(table.SpaceId, key.WrittenSpan, changed.WrittenSpan));
+            updates.Add(key.WrittenSpan, changed.WrittenSpan);
         }
+
+        updates.Flush();
     }
 
     /// <summary>Writes the tuple with the values in their fields; false when it has them already.</summary>

@@ -2,6 +2,7 @@ using Picodata.Core;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
+using Picodata.Sql.Plans;
 using Picodata.Sql.Types;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -19,8 +20,10 @@ internal static class TableRewrite
         var name = new ObjectName([table.Schema, table.Name]);
         var assignment = new Assignment([new Identifier(table.Columns[ordinal].Name, 0)], new DefaultExpr(), false);
         BindOptions options = Rewriting with { GivenTables = [(name, ReachedTables.Bare(table))], FilledColumn = table.Columns[ordinal] };
-        ExecutablePlan plan = Plan(context, context.Binder(options), table, new UpdateStatement(name, null, [assignment], [], null));
-        using var execution = new DdlExecution(context, owner);
+        Binder binder = context.Binder(options);
+        ExecutablePlan plan = Plan(context, binder, table, new UpdateStatement(name, null, [assignment], [], null));
+        SpreadRows? spread = RowsInPlace.OpenToWrite(context, table, [ordinal], binder.Uses.Called.Count > 0);
+        using var execution = new DdlExecution(context, owner, spread);
         if (plan.Execute(execution.Context).Wait is { } wait)
         {
             throw new LockWaitException(wait);
@@ -36,9 +39,14 @@ internal static class TableRewrite
         var source = new NamedSource(new ObjectName([table.Schema, table.Name]));
         var body = new SelectBody([new SelectItem(new LiteralExpr(Datum.Int(1), SqlType.Int8), null)], [source], new NotExpr(condition));
         var query = new QueryStatement(new Query(null, body, [], new LiteralExpr(Datum.Int(readsRows ? 1 : 0), SqlType.Int8), null, []));
-        ExecutablePlan plan = Plan(context, context.BinderOfTexts(Rewriting), table, query);
-        using var execution = new DdlExecution(context, owner);
-        using RowSource? rows = plan.Execute(execution.Context).Rows;
+        Binder binder = context.BinderOfTexts(
+            context.IsSpread(table) ? Rewriting with { GivenTables = [(source.Name, ReachedTables.ByPrimaryKey(table))] } : Rewriting);
+        BoundStatement bound = Bind(binder, table, query);
+        PlanNode plan = new Planner(context.Transaction.EstimateRows).Plan(bound);
+        SpreadRows? spread = readsRows ? RowsInPlace.OpenToRead(context, table, binder.Uses.Called.Count > 0) : null;
+        plan = spread is null ? plan : context.Spread!.Distribute(plan, bound, context.Catalog, table);
+        using var execution = new DdlExecution(context, owner, spread);
+        using RowSource? rows = ExecutablePlan.Compile(plan).Execute(execution.Context).Rows;
         if (rows?.MoveNext() == true)
         {
             throw Violated(table, constraint);
@@ -51,8 +59,11 @@ internal static class TableRewrite
         SchemaName = table.Schema, TableName = table.Name, ConstraintName = constraint,
     };
 
+    private static ExecutablePlan Plan(DdlContext context, Binder binder, TableDef table, Statement statement) =>
+        ExecutablePlan.Compile(new Planner(context.Transaction.EstimateRows).Plan(Bind(binder, table, statement)));
+
     /// <summary>Nobody asks here for rights on other tables, or for their policies: so none is read.</summary>
-    private static ExecutablePlan Plan(DdlContext context, Binder binder, TableDef table, Statement statement)
+    private static BoundStatement Bind(Binder binder, TableDef table, Statement statement)
     {
         BoundStatement bound = binder.Bind(statement);
         if (bound.Accesses.Count > 1 || bound.Accesses.Any(access => access.Relation.Oid != table.Oid))
@@ -60,7 +71,7 @@ internal static class TableRewrite
             throw new DbException(SqlStates.FeatureNotSupported, $"cannot use subquery while table \"{table.Name}\" is being altered", hint: "alter the table first, then change its rows with UPDATE");
         }
 
-        return ExecutablePlan.Compile(new Planner(context.Transaction.EstimateRows).Plan(bound));
+        return bound;
     }
 
     /// <summary>

@@ -78,8 +78,21 @@ internal sealed class KeyLink
     public Datum[] ToParent(Datum[] values, EvaluationContext evaluation) =>
         conversions is null ? values : [.. values.Select((value, i) => conversions[i].Convert(value, evaluation))];
 
-    /// <summary>Whether the statement's view has a parent with these values, which are of its types.</summary>
-    public bool SeesParent(Datum[] values, Transaction transaction) => WriteProbe(values) && transaction.TryGet(Parent.SpaceId, index.Storage.Id, probe.Written, out _);
+    /// <summary>Returns the position of the first child whose parent is not in the statement's view, or -1.</summary>
+    /// <param name="children">The key's values in each child.</param>
+    public int FindOrphan(Datum[][] children, EvaluationContext evaluation, Transaction transaction, SpreadRows? spread)
+    {
+        var keys = new List<ReadOnlyMemory<byte>>(children.Length);
+        while (keys.Count < children.Length && WriteProbe(ToParent(children[keys.Count], evaluation)))
+        {
+            keys.Add(probe.Written.ToArray());
+        }
+
+        int missing = spread?.Find(Parent.SpaceId) is { } parents
+            ? spread.Transaction.FindMissing(parents, index.Storage.Id, keys)
+            : keys.FindIndex(key => !transaction.TryGet(Parent.SpaceId, index.Storage.Id, key.Span, out _));
+        return missing >= 0 || keys.Count == children.Length ? missing : keys.Count;
+    }
 
     /// <summary>
     /// Locks the parent with these values FOR KEY SHARE. Not null: to be called again behind that.

@@ -50,7 +50,7 @@ internal sealed class SessionPlans(
     {
         StackGuard.Check();
         CatalogState catalog = transaction.Catalog;
-        if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(rights.Reader) && !kept.IsStale(RowsOf))
+        if (planned.Plan is { } kept && ReferenceEquals(kept.Catalog, catalog) && kept.IsFor(rights.Reader) && !kept.IsStale(spread.RowsOf))
         {
             return kept;
         }
@@ -113,7 +113,7 @@ internal sealed class SessionPlans(
 
     /// <summary>The cached plan of the normalized text; null when there is none.</summary>
     public PlannedStatement? KeptPlan() =>
-        Cache.Find(normalizer.Key, transaction.Catalog, rights.Reader) is { } found && !found.IsStale(RowsOf)
+        Cache.Find(normalizer.Key, transaction.Catalog, rights.Reader) is { } found && !found.IsStale(spread.RowsOf)
         ? new PlannedStatement(found.Statement, [.. found.ParameterTypes], null) { Plan = found }
         : null;
 
@@ -197,8 +197,6 @@ internal sealed class SessionPlans(
         }
     }
 
-    private long RowsOf(uint space) => engine.Database.Statistics(space).Rows + (engine.Options.Shards?.EstimateRows(space) ?? 0);
-
     private CachedPlan MakePlan(
         Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog, bool isOfKey, VariableBindings? variables)
     {
@@ -221,20 +219,13 @@ internal sealed class SessionPlans(
             WaitingTables.RequireRows(access.Relation);
         }
 
-        var planner = new Planner(RowsOf, engine.Options.Shards is null ? null : spread.IsSpread)
+        var planner = new Planner(spread.RowsOf, engine.Options.Shards is null ? null : spread.IsSpread)
         {
             Statistics = engine.StatisticsOf,
             IsForOwner = transaction.IsDirect,
         };
         PlanNode whole = planner.Plan(bound);
-        PlanNode root = engine.Options.Shards is null
-            ? whole
-            : new PushDown(catalog.Catalog, spread.IsSpread, RowsOf, transaction.HasOlderMembers)
-            {
-                KnowTypes = catalog.Catalog.Types.IsSameAs(engine.State.Catalog.Types),
-                LeastExchanged = engine.Options.LeastExchanged,
-            }
-                .Rewrite(whole, bound);
+        PlanNode root = engine.Options.Shards is null ? whole : spread.PushDownIn(catalog.Catalog).Rewrite(whole, bound);
         bool callsRoutines = binder.Uses.Called.Count > 0
             || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
         ExecutablePlan compiled = ExecutablePlan.Compile(root, engine.Options.BatchCost);
@@ -260,7 +251,7 @@ internal sealed class SessionPlans(
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
             Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>()
-                .Select(table => (table.SpaceId, RowsOf(table.SpaceId)))],
+                .Select(table => (table.SpaceId, spread.RowsOf(table.SpaceId)))],
             Memory = new PlanMemory(binder.Size.Bytes + compiled.Program.Bytes, GC.GetAllocatedBytesForCurrentThread() - allocated),
         };
     }

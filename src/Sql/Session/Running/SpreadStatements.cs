@@ -2,6 +2,7 @@ using Picodata.Core;
 using Picodata.Sql.Commands;
 using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
+using Picodata.Sql.Plans;
 using Picodata.Storage;
 using ExecutionContext = Picodata.Sql.Execution.ExecutionContext;
 
@@ -13,13 +14,15 @@ namespace Picodata.Sql;
 ///
 /// 1. A statement begins on other replicasets after its table locks and before it reads. So it has one snapshot, and no row moves.
 /// 2. A statement that may wait for another instance runs on a thread of its own (<see cref="StatementThreads"/>).
-/// 3. If the transaction changes a table's definition or location, the table's rows stay at the home until the transaction ends.
-///    Other replicasets do not know the new definition yet.
+/// 3. A query or write moves a table to the home if its transaction has changed the table's definition, because other replicasets do
+///    not know that definition yet. The rows stay there until the transaction ends. DDL can do without that (<see cref="RowsInPlace"/>).
 /// </summary>
 internal sealed class SpreadStatements(
     SqlEngine engine, SessionTransaction transaction, EvaluationContext evaluation, SessionWork work, StatementFrame frame,
     StatementThreads threads, StatementLimits limits) : ISpreadStatements
 {
+    public ILocalFragments Fragments => engine.Fragments;
+
     public static ReadOnlyMemory<byte> MapKey(uint spaceId) => RowBuilder.Key(SpreadTable.MapKey(spaceId));
 
     /// <summary>
@@ -172,7 +175,36 @@ internal sealed class SpreadStatements(
         && (!transaction.HasDdl || transaction.Storage is null || HasMap(transaction.Storage, spaceId));
 
     /// <summary>True when this transaction has created the table.</summary>
-    public bool IsNew(SpreadTable table) => engine.Database.Schema.Space(table.SpaceId) is null;
+    public bool IsNew(SpreadTable table) => CommittedSpace(table.SpaceId) is null;
+
+    public SpaceDef? CommittedSpace(uint spaceId) => engine.Database.Schema.Space(spaceId);
+
+    public void ExpectOwners() => transaction.WaitsForOwners = true;
+
+    public SpreadRows OpenViews(SpreadTable[] tables)
+    {
+        if (!transaction.WaitsForOwners)
+        {
+            throw new LockWaitException(Task.CompletedTask);
+        }
+
+        IShardedTransaction elsewhere = transaction.EnsureElsewhere(engine.Options.Shards!);
+        ShardAccess[] accesses = Array.ConvertAll(tables, table => new ShardAccess(table, default, NeedsView: true));
+        elsewhere.BeginStatementAsync(accesses, readsHome: true, work.Token).AsTask().GetAwaiter().GetResult();
+        return new SpreadRows(elsewhere, tables);
+    }
+
+    public PlanNode Distribute(PlanNode plan, BoundStatement bound, CatalogSnapshot catalog, TableDef table) =>
+        IsAltered(transaction.Storage!, table.Spread!) ? plan : PushDownIn(catalog).Rewrite(plan, bound);
+
+    public PushDown PushDownIn(CatalogSnapshot catalog) => new(catalog, IsSpread, RowsOf, transaction.HasOlderMembers)
+    {
+        KnowTypes = catalog.Types.IsSameAs(engine.State.Catalog.Types),
+        LeastExchanged = engine.Options.LeastExchanged,
+    };
+
+    /// <summary>Estimates the rows of a table at all its places.</summary>
+    public long RowsOf(uint space) => engine.Database.Statistics(space).Rows + (engine.Options.Shards?.EstimateRows(space) ?? 0);
 
     private async ValueTask FixMomentAsync(IShards shards)
     {
@@ -192,7 +224,7 @@ internal sealed class SpreadStatements(
 
     /// <summary>True when other replicasets do not have the definition that the transaction uses.</summary>
     private bool IsAltered(Transaction current, SpreadTable table) =>
-        !ReferenceEquals(current.Schema.Space(table.SpaceId), engine.Database.Schema.Space(table.SpaceId));
+        !ReferenceEquals(current.Schema.Space(table.SpaceId), CommittedSpace(table.SpaceId));
 
     private static bool HasMap(Transaction current, uint spaceId) => current.TryGetLatest(SystemSpaces.Schema, MapKey(spaceId).Span, out _);
 

@@ -180,6 +180,11 @@ internal sealed class HomeShards(Database database) : IShards
 
         public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey) => Use(table, false).Delete(table.SpaceId, primaryKey);
 
+        public int FindMissing(SpreadTable table, uint indexId, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
+            keys.ToList().FindIndex(key => !TryGet(table, indexId, key.Span, out _));
+
+        public void TryDefinition(SpreadTable table) => Use(table, true);
+
         public Task? BringHome(SpreadTable table)
         {
             Forget(table);

@@ -215,7 +215,9 @@ internal sealed class SpreadPlaces : IAsyncDisposable
                 rows.Add((image.SpaceId, image.Tuple.ToArray()));
             }
 
-            owners[owner].ContinueGlobalCopy().Apply(rows, new GlobalPosition(1, image.Lsn));
+            GlobalCopy copy = owners[owner].ContinueGlobalCopy();
+            await copy.WaitForPreparedAsync(TimeProvider.System, CancellationToken.None);
+            copy.Apply(rows, new GlobalPosition(1, image.Lsn));
             known[owner] = image.Lsn;
             if (!engines.ContainsKey(owner))
             {

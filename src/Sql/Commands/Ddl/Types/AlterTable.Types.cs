@@ -31,7 +31,6 @@ internal sealed partial class AlterTable
         ColumnDef column = table.Columns[ordinal];
         if (DomainType.IsIn(declared) || (column.Domain is not null && NarrowIntegers.IsNarrow(declared)))
         {
-            context.ReadRows(table);
             DomainDdl.CheckValues(context, table, column.Name, declared, CodeOwner.Of(table));
         }
 

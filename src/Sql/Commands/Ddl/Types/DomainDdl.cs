@@ -80,7 +80,7 @@ internal static class DomainDdl
         return domain.Row with { Checks = [.. domain.Row.Checks.Select(one => one == old ? changed : one).OfType<DomainCheck>()] };
     }
 
-    /// <summary>Casts all values of a column to a type, for the errors of its domains. The caller has asked for the rows.</summary>
+    /// <summary>Casts all values of a column to a type, for the errors of its domains.</summary>
     public static void CheckValues(DdlContext context, TableDef table, string column, SqlType declared, CodeOwner owner)
     {
         var isNull = new IsExpr(new CastExpr(new ColumnExpr([column]), ColumnTypes.Written(declared, -1)), IsTest.Null, false);
@@ -156,11 +156,6 @@ internal static class DomainDdl
         }
 
         TypeDdl.LockTables(context, domain);
-        foreach ((TableDef table, _) in TypeDependents.Columns(context.Catalog, domain))
-        {
-            context.ReadRows(table);
-        }
-
         TypeDdl.Put(context, trial);
         foreach ((TableDef table, ColumnDef column) in TypeDependents.Columns(context.Catalog, TypeDdl.Current(context, domain)))
         {

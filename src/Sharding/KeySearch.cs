@@ -1,0 +1,43 @@
+using Picodata.Storage;
+using Picodata.Storage.Files;
+
+namespace Picodata.Sharding;
+
+/// <summary>Looks up many keys of a unique index, with one request to each place.</summary>
+internal sealed class KeySearch(Transaction local, uint spaceId, uint indexId)
+{
+    /// <summary>Returns the position of the first key that has no row in the statement's view, or -1.</summary>
+    /// <param name="keys">One after the other.</param>
+    public int FindMissingHere(ReadOnlySpan<byte> keys)
+    {
+        var reader = new MsgPackReader(keys);
+        for (int position = 0; !reader.AtEnd; position++)
+        {
+            if (!local.TryGet(spaceId, indexId, reader.ReadRaw(), out _))
+            {
+                return position;
+            }
+        }
+
+        return -1;
+    }
+
+    /// <summary>As <see cref="FindMissingHere"/>, at all places. The home's own keys are looked up before the call returns.</summary>
+    /// <param name="placeOf">Returns the branch that has a key, or null for the home.</param>
+    public async Task<int> FindMissingAsync(IReadOnlyList<ReadOnlyMemory<byte>> keys, Func<ReadOnlyMemory<byte>, Place?> placeOf)
+    {
+        IEnumerable<IGrouping<Place?, int>> shares = Enumerable.Range(0, keys.Count).GroupBy(position => placeOf(keys[position]));
+        int[] firsts = await Task.WhenAll(shares.Select(share => FindInShareAsync(share.Key, keys, [.. share]))).ConfigureAwait(false);
+        return firsts.Where(position => position >= 0).DefaultIfEmpty(-1).Min();
+    }
+
+    private async Task<int> FindInShareAsync(Place? place, IReadOnlyList<ReadOnlyMemory<byte>> keys, int[] positions)
+    {
+        var page = new MsgPackWriter();
+        Array.ForEach(positions, position => page.WriteRaw(keys[position].Span));
+        int missing = place is null
+            ? FindMissingHere(page.WrittenSpan)
+            : await place.AskAsync(branch => branch.FindMissingAsync(spaceId, indexId, page.WrittenMemory)).ConfigureAwait(false);
+        return missing < 0 ? -1 : positions[missing];
+    }
+}

@@ -1,0 +1,94 @@
+using Picodata.Sql.Execution;
+using Picodata.Storage;
+
+namespace Picodata.Sql.Commands;
+
+/// <summary>
+/// Lets DDL check and fill the rows of a spread table on the replicasets that hold them (docs/internals/schema-changes.md).
+/// Where that is impossible, the rows move to the home first (<see cref="DdlContext.ReadRows"/>).
+///
+/// 1. Other replicasets have only the committed definition. A statement uses no index there that its transaction has created, and
+///    writes only rows that are valid under the committed definition.
+/// 2. Each step opens new views, so it sees the steps before it. No cursor may be open meanwhile.
+/// 3. No stored function runs meanwhile. Its statements could move the table to the home in the middle of a scan.
+/// </summary>
+internal static class RowsInPlace
+{
+    /// <summary>Opens views of locked tables. Returns null when all their rows are at the home.</summary>
+    public static SpreadRows? Open(DdlContext context, params TableDef[] tables)
+    {
+        var spread = new List<SpreadTable>();
+        foreach (TableDef table in tables.DistinctBy(table => table.SpaceId))
+        {
+            if (CanStay(context, table))
+            {
+                WaitingTables.RequireRows(table);
+                spread.Add(table.Spread!);
+            }
+            else
+            {
+                context.ReadRows(table);
+            }
+        }
+
+        return spread.Count == 0 ? null : context.Spread!.OpenViews([.. spread]);
+    }
+
+    /// <summary>As <see cref="Open"/>, for a step that evaluates expressions over the rows.</summary>
+    public static SpreadRows? OpenToRead(DdlContext context, TableDef table, bool callsRoutines)
+    {
+        if (callsRoutines)
+        {
+            context.ReadRows(table);
+        }
+
+        return Open(context, table);
+    }
+
+    /// <summary>As <see cref="OpenToRead"/>, for a step that gives some fields of all rows new values.</summary>
+    public static SpreadRows? OpenToWrite(DdlContext context, TableDef table, IEnumerable<int> fields, bool callsRoutines)
+    {
+        if (CanStay(context, table) && !fields.All(field => IsUnused(context.Spread!.CommittedSpace(table.SpaceId)!, field)))
+        {
+            context.ReadRows(table);
+        }
+
+        return OpenToRead(context, table, callsRoutines);
+    }
+
+    /// <summary>All rows of an opened table, in the order of the primary key.</summary>
+    public static IndexCursor Scan(DdlContext context, TableDef table, SpreadRows? spread) => spread?.Find(table.SpaceId) is { } found
+        ? spread.Transaction.OpenCursor(found, 0, KeyRange.All, descending: false)
+        : context.Transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, descending: false);
+
+    /// <summary>Moves a table to the home if other replicasets lack one of its indexes.</summary>
+    public static void RequireIndex(DdlContext context, TableDef table, IndexDef index)
+    {
+        if (CanStay(context, table) && context.Spread!.CommittedSpace(table.SpaceId)!.Index(index.Id) is var committed
+            && (committed is not { IsUnique: true } || !committed.Parts.SequenceEqual(index.Parts)))
+        {
+            context.ReadRows(table);
+        }
+    }
+
+    /// <summary>Before a new unique index. Returns the rows that the index must be tried on, or null when all are at the home.</summary>
+    public static SpreadRows? OpenForKey(DdlContext context, TableDef table, IReadOnlyList<IndexPart> parts, bool isDeferrable)
+    {
+        if (CanStay(context, table) && !isDeferrable && table.Distribution.Columns.All(key => parts.Any(part => part.Ordinal == key)))
+        {
+            return Open(context, table);
+        }
+
+        context.NeedRows(table);
+        return null;
+    }
+
+    private static bool CanStay(DdlContext context, TableDef table) =>
+        context.IsSpread(table) && context.Transaction is { KeepsView: false } && context.Spread!.CommittedSpace(table.SpaceId) is not null
+        && context.MembersKnow(ClusterFeature.SchemaChangesAtOwners);
+
+    /// <summary>True when a definition accepts any value in a field.</summary>
+    private static bool IsUnused(SpaceDef space, int field) =>
+        space.Format.ElementAtOrDefault(field) is null or { Type: FieldType.Any, IsNullable: true }
+        && space.Indexes.All(index => index.Parts.All(part => part.Field != field));
+}

@@ -1,0 +1,280 @@
+using Picodata.Core;
+using Picodata.Peers;
+using Picodata.Storage;
+using Picodata.Unit.Sharding;
+using Picodata.Unit.Sql.Execution;
+using Xunit;
+
+namespace Picodata.Unit.Sql.Spread;
+
+/// <summary>The rules of docs/internals/schema-changes.md. Each change must end as it does on one replicaset.</summary>
+public sealed class SchemaChangeTests
+{
+    private const string Tables = """
+        create domain amount as int;
+        create function is_small(n int) returns bool immutable language plpgsql as 'begin return n < 9999; end';
+        create table g (id int primary key) distributed globally;
+        create table p (id int primary key, code int);
+        create table t (k int, id int, a int, m amount, v varchar(20), primary key (k, id)) distributed by (k);
+        insert into g select generate_series(0, 99);
+        insert into p select i, i from generate_series(0, 99) i;
+        insert into t select i % 100, i, i, i, 'v' || i from generate_series(1, 1200) i
+        """;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    [Theory]
+    [InlineData("alter table t add z int default 7")]
+    [InlineData("alter table t add z text not null default 'x' check (z <> '')")]
+    [InlineData("alter table t add z bigserial, add unique (k, z)")]
+    [InlineData("alter table t add z int generated always as (a * 2) stored")]
+    [InlineData("alter table t add z int not null default 5 references p")]
+    [InlineData("alter table t alter a set not null")]
+    [InlineData("alter table t add check (a > 0)")]
+    [InlineData("alter table t add constraint c check (a > 0) not valid; alter table t validate constraint c")]
+    [InlineData("alter table t rename a to b; create index on t (b); alter table t add check (not b = -1)")]
+    [InlineData("alter table t alter v type varchar(5)")]
+    [InlineData("alter table t alter a type smallint")]
+    [InlineData("alter domain amount add check (value > 0)")]
+    [InlineData("alter table t add foreign key (k) references p")]
+    [InlineData("alter table t add foreign key (k) references g")]
+    [InlineData("alter table t add foreign key (k, id) references t")]
+    [InlineData("create unique index on t (a, k)")]
+    [InlineData("create index on t (upper(v)); create unique index on t (k, lower(v)) where a > 9")]
+    [InlineData("update t set a = null where id = 7; update t set a = 0 where a is null; alter table t alter a set not null")]
+    [InlineData("update t set a = 1; update t set a = id; create unique index on t (k, a); alter table t add z int default 1")]
+    [InlineData("begin; savepoint s; alter table t add z text default 'x'; rollback to s; alter table t add z int; commit")]
+    [InlineData("do $$ begin alter table t add z int not null default 1; end $$")]
+    public async Task Rows_stay_at_their_replicasets(string change)
+    {
+        await using Twins twins = await Twins.OpenAsync();
+        long before = twins.Places.RowsElsewhere;
+
+        Assert.Equal("", await twins.RunAsync(change));
+
+        await twins.CompareAsync();
+        Assert.Equal(before, twins.Places.RowsElsewhere);
+    }
+
+    [Theory]
+    [InlineData("a = null", "alter table t alter a set not null", "23502")]
+    [InlineData("a = null", "alter table t add z int not null generated always as (a) stored", "23502")]
+    [InlineData("a = -1", "alter table t add check (a > 0)", "23514")]
+    [InlineData("a = -1", "alter table t add z int default 0 check (a > z)", "23514")]
+    [InlineData("a = 0", "alter table t add z int generated always as (1 / a) stored", "22012")]
+    [InlineData("m = -1", "alter domain amount add check (value > 0)", "23514")]
+    [InlineData("a = 0", "create unique index on t (k, a)", "23505")]
+    [InlineData("a = null", "create unique index on t (k, a) nulls not distinct", "23505")]
+    [InlineData("v = 'x'", "create unique index on t (k, upper(v))", "23505")]
+    [InlineData("a = -1", "alter table t add z int generated always as (least(a, k)) stored references p", "23503")]
+    [InlineData("a = -1", "alter table t add z int generated always as (least(a, k)) stored references g", "23503")]
+    public async Task A_row_that_does_not_fit_is_found_at_every_replicaset(string damage, string change, string state)
+    {
+        await using Twins twins = await Twins.OpenAsync();
+        long before = twins.Places.RowsElsewhere;
+        for (int place = 0; place < 3; place++)
+        {
+            string key = await twins.Spread.LinesAsync($"select min(k) from t where bucket_id % 3 = {place}");
+            await twins.RunAsync($"update t set {damage} where k = {key}");
+
+            Assert.StartsWith(state, await twins.RunAsync(change), StringComparison.Ordinal);
+
+            await twins.CompareAsync();
+            await twins.RunAsync("update t set a = id, m = id, v = 'v' || id");
+        }
+
+        Assert.Equal(before, twins.Places.RowsElsewhere);
+    }
+
+    [Theory]
+    [InlineData("alter table t alter a type text")]
+    [InlineData("create unique index on t (a)")]
+    [InlineData("alter table t add unique (k, a) deferrable")]
+    [InlineData("alter table t add check (is_small(a))")]
+    [InlineData("alter table t add z bool default is_small(1)")]
+    [InlineData("create index on t (is_small(a))")]
+    [InlineData("create index on t (upper(v)); alter table t add z int default 1")]
+    [InlineData("alter table t add z int default 1; update t set z = 2 where id < 9")]
+    [InlineData("alter table t add z int default 1, add unique (id)")]
+    [InlineData("create unique index on t (k, a); alter table t add foreign key (k, id) references t (k, a)")]
+    public async Task Other_changes_move_the_table_to_the_home(string change)
+    {
+        await using Twins twins = await Twins.OpenAsync();
+
+        Assert.Equal("", await twins.RunAsync(change));
+
+        await twins.CompareAsync();
+        Assert.Equal(1200, twins.RowsAtHome);
+    }
+
+    [Theory]
+    [InlineData("alter table pt add z int not null default 3")]
+    [InlineData("alter table pt alter a set not null")]
+    [InlineData("alter table pt add check (a > 0)")]
+    [InlineData("create unique index on pt (k, id, a)")]
+    public async Task Rows_of_a_partitioned_table_stay_too(string change)
+    {
+        await using Twins twins = await Twins.OpenAsync();
+        await twins.RunAsync("""
+            create table pt (k int, id int, a int, primary key (k, id)) partition by range (id);
+            create table pt1 partition of pt for values from (0) to (500);
+            create table pt2 partition of pt default;
+            insert into pt select k, id, a from t
+            """);
+        await twins.SpreadAsync();
+        long before = twins.Places.RowsElsewhere;
+
+        Assert.Equal("", await twins.RunAsync(change));
+
+        await twins.RunAsync("select * from pt2 order by k, id");
+        Assert.InRange(before, 1200, 2400);
+        Assert.Equal(before, twins.Places.RowsElsewhere);
+    }
+
+    [Fact]
+    public async Task A_field_that_a_dropped_index_still_orders_at_the_owners_is_not_refilled_there()
+    {
+        await using Twins twins = await Twins.OpenAsync();
+        await twins.RunAsync("create unique index old on t (k, (a + 1))");
+
+        Assert.Equal("", await twins.RunAsync("drop index old; create index on t (left(v, 1))"));
+
+        await twins.CompareAsync();
+    }
+
+    [Fact]
+    public async Task Tables_move_to_the_home_while_a_member_is_older()
+    {
+        await using Twins twins = await Twins.OpenAsync(version: "0.2.0");
+        twins.Places.IsUpgraded = false;
+
+        await twins.RunAsync("alter table t alter a set not null");
+
+        Assert.Equal(1200, twins.RowsAtHome);
+    }
+
+    [Theory]
+    [InlineData("alter table t alter a set not null")]
+    [InlineData("alter table t add check (a > 0)")]
+    [InlineData("create unique index on t (k, a)")]
+    public async Task A_check_of_an_unchanged_table_sends_no_rows(string change)
+    {
+        await using Twins twins = await Twins.OpenAsync();
+        twins.Places.Calls.Clear();
+
+        await twins.Spread.RunAsync(change);
+
+        Assert.Equal(0, twins.Places.Calls.GetValueOrDefault("scan") + twins.Places.Calls.GetValueOrDefault("continue"));
+    }
+
+    [Theory]
+    [InlineData("alter table t add z int not null default 1")]
+    [InlineData("alter table t alter a type text")]
+    public async Task A_definition_waits_for_the_rows_that_it_was_committed_with(string change)
+    {
+        await using Twins twins = await Twins.OpenAsync();
+        twins.Places.FateOf = (owner, call) => owner == "owner1" && call is "apply" or "settle" ? Fate.IsLost : Fate.Arrives;
+        await twins.RunAsync(change);
+
+        Task copying = twins.Places.Owners["owner1"].ContinueGlobalCopy().WaitForPreparedAsync(TimeProvider.System, default).AsTask();
+        Assert.False(copying.IsCompleted);
+        twins.Places.FateOf = (_, _) => Fate.Arrives;
+
+        await copying.WaitAsync(Patience);
+        await twins.CompareAsync();
+    }
+
+    [Theory]
+    [InlineData("update t set v = 'w'", 1200)]
+    [InlineData("create unique index on t (k, a); commit; update t set v = 'w'", 1200)]
+    [InlineData("delete from t where id > 500", 500)]
+    public async Task Changes_of_many_rows_go_to_an_owner_in_batches(string change, int rows)
+    {
+        await using Twins twins = await Twins.OpenAsync();
+        twins.Places.Calls.Clear();
+
+        // the statement finds more rows while its first write is on its way
+        twins.Places.Silence = call => call == "write" ? Task.Delay(20) : Task.CompletedTask;
+        await twins.RunAsync(change);
+
+        Assert.InRange(twins.Places.Calls["write"], 1, 200);
+        Assert.Equal($"({rows})", await twins.RunAsync("select count(*) from t"));
+        await twins.CompareAsync();
+    }
+
+    [Fact]
+    public async Task A_bulk_update_that_changes_a_unique_key_reports_its_duplicate()
+    {
+        await using Twins twins = await Twins.OpenAsync();
+        await twins.RunAsync("create unique index on t (k, a)");
+        string key = await twins.Spread.LinesAsync("select min(k) from t where bucket_id % 3 = 1");
+
+        string outcome = await twins.RunAsync($"update t set a = case when k = {key} then 0 else a end");
+
+        Assert.StartsWith("23505", outcome, StringComparison.Ordinal);
+    }
+
+    /// <summary>The same tables on three replicasets and on one.</summary>
+    private sealed class Twins(SpreadPlaces places, SqlServer single) : IAsyncDisposable
+    {
+        private readonly SqlClient alone = single.Connect();
+
+        public SpreadPlaces Places => places;
+
+        public SqlClient Spread { get; } = new(places.Bench.Session());
+
+        public long RowsAtHome =>
+            places.Bench.Engine.Database.Statistics(places.Bench.Engine.Database.Schema.Spaces.Single(space => space.Name == "t").Id).Rows;
+
+        public static async Task<Twins> OpenAsync(string? version = null)
+        {
+            var twins = new Twins(await SpreadPlaces.OpenAsync(3, version: version), await SqlServer.StartAsync());
+            Assert.Equal("", await twins.RunAsync(Tables));
+            await twins.SpreadAsync();
+            Assert.InRange(twins.RowsAtHome, 1, 700);
+            return twins;
+        }
+
+        public async Task SpreadAsync()
+        {
+            await places.SpreadAsync();
+            await Poll.UntilAsync(() => places.Owners.Values.All(owner => owner.PreparedTransactions().Count == 0), "the moves end");
+        }
+
+        /// <summary>Returns the rows or the error, which must be the same on both.</summary>
+        public async Task<string> RunAsync(string sql)
+        {
+            string expected = await OutcomeAsync(alone, sql);
+            Assert.Equal(expected, await OutcomeAsync(Spread, sql).WaitAsync(Patience));
+            return expected;
+        }
+
+        /// <summary>Reading the table also brings the new definition to the owners, which must accept it.</summary>
+        public async Task CompareAsync()
+        {
+            Assert.StartsWith("(0,100,", await RunAsync("select * from t order by k, id"), StringComparison.Ordinal);
+            await RunAsync("select indexdef from pg_indexes where tablename = 't' order by 1");
+            await RunAsync("select pg_get_constraintdef(oid) from pg_constraint where conrelid = 't'::regclass order by 1");
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await alone.DisposeAsync();
+            await Spread.DisposeAsync();
+            await single.DisposeAsync();
+            await places.DisposeAsync();
+        }
+
+        private static async Task<string> OutcomeAsync(SqlClient client, string sql)
+        {
+            try
+            {
+                return await client.RunAsync(sql);
+            }
+            catch (DbException error)
+            {
+                return $"{error.SqlState} {error.Message} ({error.Detail}) {error.TableName} {error.ColumnName} {error.ConstraintName}";
+            }
+        }
+    }
+}
