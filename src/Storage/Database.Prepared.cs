@@ -23,7 +23,7 @@ public sealed partial class Database
     public IReadOnlyList<uint> TablesOfPrepared(Guid transaction)
     {
         using ReadView view = Engine.OpenReadView();
-        return [.. PreparedRecord.Read(view, transaction).Writes.Select(write => write.SpaceId).Distinct()];
+        return [.. PreparedRecord.Writes(view, transaction).Select(write => write.SpaceId).Distinct()];
     }
 
     /// <summary>Locks again what a prepared transaction has written, after a restart or on a new primary, before anybody else can write there. Disposing of the result frees it.</summary>
@@ -33,7 +33,7 @@ public sealed partial class Database
         lock (Engine.Gate)
         {
             using ReadView view = Engine.OpenReadView();
-            holder.LockWrites(PreparedRecord.Read(view, transaction).Writes);
+            holder.LockWrites(PreparedRecord.Writes(view, transaction));
         }
         return holder;
     }
@@ -48,18 +48,15 @@ public sealed partial class Database
     {
         lock (Engine.Gate)
         {
-            List<RecoveredRow> writes, end;
-            using (ReadView view = Engine.OpenReadView())
-                (writes, end) = PreparedRecord.Read(view, transaction);
+            using ReadView view = Engine.OpenReadView();
+            List<RecoveredRow> end = PreparedRecord.End(view, transaction);
             if (end.Count == 0)
                 return Engine.AppliedLsn;
-            if (commits)
-                end.InsertRange(0, writes);
             if (!trace.IsEmpty)
                 end.Add(new RecoveredRow(RecoveredOperation.Replace, SystemSpaces.Schema, trace));
             try
             {
-                return Engine.CommitForeign(end);
+                return Engine.CommitForeign(commits ? PreparedRecord.Writes(view, transaction).Concat(end) : end);
             }
             catch (Exception unfit) when (unfit is RowApplyException or InvalidOperationException)
             {

@@ -83,10 +83,19 @@ public sealed class ReplayedRows : IDisposable
     {
         foreach (Guid id in Prepared().Where(wasCommitted))
         {
-            List<RecoveredRow> writes, end;
+            List<RecoveredRow> changes;
             using (ReadView view = engine.OpenReadView())
-                (writes, end) = PreparedRecord.Read(view, id);
-            Apply([.. writes.Where(row => isWanted(row.SpaceId)), .. end]);
+            {
+                // a replay changes the trees in place, so the view must be closed before
+                changes =
+                [
+                    .. PreparedRecord.Writes(view, id).Where(row => isWanted(row.SpaceId))
+                        .Select(row => row with { Tuple = row.Tuple.ToArray(), Key = row.Key.ToArray() }),
+                    .. PreparedRecord.End(view, id),
+                ];
+            }
+
+            Apply(changes);
         }
     }
 

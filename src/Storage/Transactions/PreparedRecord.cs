@@ -25,36 +25,20 @@ internal static class PreparedRecord
     /// <summary>A part is never longer, and never more than half of the largest tuple.</summary>
     private const int MostBytes = 256 << 10;
 
-    /// <summary>Appends one write.</summary>
-    public static void Add(MsgPackWriter writes, uint spaceId, bool isDelete, ReadOnlySpan<byte> keyOrTuple)
-    {
-        writes.WriteUInt64(spaceId);
-        writes.WriteBoolean(isDelete);
-        writes.WriteRaw(keyOrTuple);
-    }
-
-    /// <summary>The rows of a record.</summary>
-    private static List<RecoveredRow> Rows(Guid transaction, ReadOnlySpan<byte> writes, int maxTupleSize)
-    {
-        int length = Math.Min(MostBytes, maxTupleSize / 2);
-        var rows = new List<RecoveredRow>();
-        for (; !writes.IsEmpty; writes = writes[Math.Min(length, writes.Length)..])
-            rows.Add(Row(transaction, $"{rows.Count:D8}", writes[..Math.Min(length, writes.Length)]));
-        return rows;
-    }
-
-    /// <summary>All rows of a new record. One that stands for locks alone has a single empty part.</summary>
+    /// <summary>All rows of a new record, each valid until the next is taken. A record for locks alone has a single empty part.</summary>
     /// <param name="note">Empty for none.</param>
     /// <param name="precedesDefinitions">See X6.</param>
-    public static List<RecoveredRow> Make(
-        Guid transaction, ReadOnlySpan<byte> writes, ReadOnlySpan<byte> note, bool precedesDefinitions, int maxTupleSize)
+    public static IEnumerable<RecoveredRow> Make(
+        Guid transaction, IEnumerable<RecoveredRow> writes, byte[] note, bool precedesDefinitions, int maxTupleSize)
     {
-        List<RecoveredRow> rows = Rows(transaction, writes, maxTupleSize);
+        var row = new MsgPackWriter();
+        int parts = 0;
+        foreach (ReadOnlyMemory<byte> part in PreparedWrites.Encode(writes, Math.Min(MostBytes, maxTupleSize / 2)))
+            yield return Row(transaction, $"{parts++:D8}", part.Span, row);
         if (precedesDefinitions)
-            rows.Add(Row(transaction, DefinitionsPart, default));
-        if (!note.IsEmpty || rows.Count == 0)
-            rows.Add(note.IsEmpty ? Row(transaction, $"{0:D8}", default) : Note(transaction, note));
-        return rows;
+            yield return Row(transaction, DefinitionsPart, default, row);
+        if (note.Length > 0 || parts == 0)
+            yield return Row(transaction, note.Length > 0 ? NotePart : $"{0:D8}", note, row);
     }
 
     /// <summary>True when any record precedes definitions (X6).</summary>
@@ -64,9 +48,6 @@ internal static class PreparedRecord
         using IndexCursor part = view.OpenCursor(SystemSpaces.Schema, 0, KeyRange.Prefix(key), descending: false);
         return part.MoveNext();
     });
-
-    /// <summary>The row of a note.</summary>
-    private static RecoveredRow Note(Guid transaction, ReadOnlySpan<byte> note) => Row(transaction, NotePart, note);
 
     /// <summary>Null when there is no record, or it has no note.</summary>
     public static byte[]? ReadNote(ReadView view, Guid transaction)
@@ -98,22 +79,36 @@ internal static class PreparedRecord
         return found;
     }
 
-    /// <summary>The writes of a record, and the deletions that end it; both empty when there is none.</summary>
-    public static (List<RecoveredRow> Writes, List<RecoveredRow> End) Read(ReadView view, Guid transaction)
+    /// <summary>The writes of a record, each valid until the next is taken. The view must stay open meanwhile.</summary>
+    public static IEnumerable<RecoveredRow> Writes(ReadView view, Guid transaction)
+    {
+        using IndexCursor cursor = Open(view, transaction.ToString("N") + ":");
+        foreach (RecoveredRow write in PreparedWrites.Decode(AppendPart))
+            yield return write;
+
+        bool AppendPart(MsgPackWriter bytes)
+        {
+            if (!cursor.MoveNext())
+                return false;
+            var row = new MsgPackReader(cursor.Current);
+            row.ReadArrayHead();
+            bytes.WriteRaw(IsNote(row.ReadString()) ? default : row.ReadBinary());
+            return true;
+        }
+    }
+
+    /// <summary>The deletions that end a record; none when there is no such record.</summary>
+    public static List<RecoveredRow> End(ReadView view, Guid transaction)
     {
         var end = new List<RecoveredRow>();
-        var bytes = new MsgPackWriter();
         using IndexCursor cursor = Open(view, transaction.ToString("N") + ":");
         while (cursor.MoveNext())
         {
             var row = new MsgPackReader(cursor.Current);
             row.ReadArrayHead();
-            string key = row.ReadString();
-            end.Add(new RecoveredRow(RecoveredOperation.Delete, SystemSpaces.Schema, Key: SystemSpaces.SchemaKey(key)));
-            if (!IsNote(key))
-                bytes.WriteRaw(row.ReadBinary());
+            end.Add(new RecoveredRow(RecoveredOperation.Delete, SystemSpaces.Schema, Key: SystemSpaces.SchemaKey(row.ReadString())));
         }
-        return (Decode(bytes.ToArray()), end);
+        return end;
     }
 
     /// <summary>What changes the records so that they write nothing to these spaces any more (X4).</summary>
@@ -122,45 +117,27 @@ internal static class PreparedRecord
         var changes = new List<RecoveredRow>();
         foreach (Guid transaction in FindAll(view))
         {
-            (List<RecoveredRow> writes, List<RecoveredRow> end) = Read(view, transaction);
-            if (!writes.Exists(row => spaces.Contains(row.SpaceId)))
+            if (!Writes(view, transaction).Any(row => spaces.Contains(row.SpaceId)))
                 continue;
-            var left = new MsgPackWriter();
-            foreach (RecoveredRow row in writes.Where(row => !spaces.Contains(row.SpaceId)))
-                Add(left, row.SpaceId, row.Operation == RecoveredOperation.Delete, row.Operation == RecoveredOperation.Delete ? row.Key.Span : row.Tuple.Span);
-            changes.AddRange(end);
-            changes.AddRange(Rows(transaction, left.WrittenSpan, maxTupleSize));
-            if (ReadNote(view, transaction) is { } note)
-                changes.Add(Note(transaction, note));
+            IEnumerable<RecoveredRow> left = Writes(view, transaction).Where(row => !spaces.Contains(row.SpaceId));
+            byte[] note = ReadNote(view, transaction) ?? [];
+            changes.AddRange(End(view, transaction));
+            if (left.Any() || note.Length > 0)
+                changes.AddRange(Make(transaction, left, note, precedesDefinitions: false, maxTupleSize)
+                    .Select(row => row with { Tuple = row.Tuple.ToArray() }));
         }
         return changes;
     }
 
     private static bool IsNote(string key) => key.EndsWith(NotePart, StringComparison.Ordinal);
 
-    private static RecoveredRow Row(Guid transaction, string part, ReadOnlySpan<byte> bytes)
+    private static RecoveredRow Row(Guid transaction, string part, ReadOnlySpan<byte> bytes, MsgPackWriter row)
     {
-        var row = new MsgPackWriter(bytes.Length + 80);
+        row.Clear();
         row.WriteArrayHead(2);
         row.WriteString($"{Prefix}{transaction:N}:{part}");
         row.WriteBinary(bytes);
-        return new RecoveredRow(RecoveredOperation.Insert, SystemSpaces.Schema, row.ToArray());
-    }
-
-    private static List<RecoveredRow> Decode(byte[] bytes)
-    {
-        var writes = new List<RecoveredRow>();
-        var reader = new MsgPackReader(bytes);
-        while (!reader.AtEnd)
-        {
-            uint space = reader.ReadUInt32();
-            bool isDelete = reader.ReadBoolean();
-            int start = reader.Position;
-            reader.Skip();
-            ReadOnlyMemory<byte> row = bytes.AsMemory(start, reader.Position - start);
-            writes.Add(isDelete ? new RecoveredRow(RecoveredOperation.Delete, space, Key: row) : new RecoveredRow(RecoveredOperation.Replace, space, row));
-        }
-        return writes;
+        return new RecoveredRow(RecoveredOperation.Insert, SystemSpaces.Schema, row.WrittenMemory);
     }
 
     /// <summary>Rows whose key begins so: ';' comes behind ':'.</summary>

@@ -40,7 +40,9 @@ public sealed unsafe partial class Transaction
         }
 
         bool addsRows = journal.Entries.Any(entry => entry.Kind != JournalKind.Delete);
-        List<RecoveredRow> record = PreparedRecord.Make(id, WritesToKeep(), note, precedesDefinitions, engine.MaxTupleSize);
+        var bytes = new MsgPackWriter();
+        IEnumerable<RecoveredRow> record = PreparedRecord.Make(
+            id, journal.Entries.Select(entry => WriteToKeep(entry, bytes)), note.ToArray(), precedesDefinitions, engine.MaxTupleSize);
         lock (engine.Gate)
         {
             if (journal.Count > 0)
@@ -48,19 +50,22 @@ public sealed unsafe partial class Transaction
                 CheckStillValid();
             }
 
-            if (addsRows)
+            // The record stands for users' rows. One of deletions alone is shorter than what it frees, and must pass when memory is full.
+            // The work memory that was counted for the writes covers the parts after the first.
+            return engine.CommitForeign(record.Select((row, part) =>
             {
-                // the record stands for users' rows;
-                // one of deletions alone is shorter than what it frees, and must pass when memory is full
-                record.ForEach(row => engine.CheckRoom(SystemSpaces.FirstUserSpace, row.Tuple.Length));
-            }
+                if (addsRows && part == 0)
+                {
+                    engine.CheckRoom(SystemSpaces.FirstUserSpace, row.Tuple.Length);
+                }
 
-            return engine.CommitForeign(record);
+                return row;
+            }));
         }
     }
 
     /// <summary>Under the gate: takes the locks of a record's writes (X2). Who holds one of them has it by a hash that two keys share.</summary>
-    internal void LockWrites(IReadOnlyList<RecoveredRow> writes)
+    internal void LockWrites(IEnumerable<RecoveredRow> writes)
     {
         foreach (RecoveredRow row in writes)
         {
@@ -99,28 +104,24 @@ public sealed unsafe partial class Transaction
         }
     }
 
-    private ReadOnlySpan<byte> WritesToKeep()
+    /// <param name="bytes">Holds the result's row or key.</param>
+    private RecoveredRow WriteToKeep(JournalEntry entry, MsgPackWriter bytes)
     {
-        var writes = new MsgPackWriter();
-        var key = new MsgPackWriter(32);
-        foreach (JournalEntry entry in journal.Entries)
+        Space space = overlays![entry.SpaceId].Space;
+        if (entry.Change is not null || space.Def.IsLocal || space.Def.IsTemporary)
         {
-            Space space = overlays![entry.SpaceId].Space;
-            if (entry.Change is not null || space.Def.IsLocal || space.Def.IsTemporary)
-            {
-                throw new DbException(SqlStates.FeatureNotSupported, $"changes of definitions and of \"{space.Def.Name}\" cannot be prepared");
-            }
-
-            key.Clear();
-            if (entry.Kind == JournalKind.Delete)
-            {
-                space.Primary!.Key.WriteKey(RowArena.Data(entry.Row), key);
-            }
-
-            PreparedRecord.Add(writes, entry.SpaceId, entry.Kind == JournalKind.Delete, entry.Kind == JournalKind.Delete ? key.WrittenSpan : RowArena.Span(entry.Row));
+            throw new DbException(SqlStates.FeatureNotSupported, $"changes of definitions and of \"{space.Def.Name}\" cannot be prepared");
         }
 
-        return writes.WrittenSpan;
+        bytes.Clear();
+        if (entry.Kind == JournalKind.Delete)
+        {
+            space.Primary!.Key.WriteKey(RowArena.Data(entry.Row), bytes);
+            return new RecoveredRow(RecoveredOperation.Delete, entry.SpaceId, Key: bytes.WrittenMemory);
+        }
+
+        bytes.WriteRaw(RowArena.Span(entry.Row));
+        return new RecoveredRow(RecoveredOperation.Replace, entry.SpaceId, bytes.WrittenMemory);
     }
 
     /// <summary>

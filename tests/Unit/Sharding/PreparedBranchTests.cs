@@ -102,6 +102,53 @@ public sealed class PreparedBranchTests
         Assert.Equal([.. Before, $"10,10,{text}", $"11,11,{text}", $"12,12,{text}"], Rows(database));
     }
 
+    [Fact]
+    public void Writes_are_read_back_wherever_the_parts_divide_them()
+    {
+        RecoveredRow[] writes =
+        [
+            new(RecoveredOperation.Replace, Table, TestEngine.Tuple(1, 70_000, "text")),
+            new(RecoveredOperation.Delete, 100_000, Key: TestEngine.Tuple(-2)),
+            new(RecoveredOperation.Replace, Other, TestEngine.Tuple(3, 3, new string('t', 40))),
+        ];
+        for (int length = 1; length < 100; length++)
+        {
+            var parts = new Queue<byte[]>(PreparedWrites.Encode(writes, length).Select(part => part.ToArray()));
+            Assert.All(parts, part => Assert.InRange(part.Length, 1, length));
+
+            IEnumerable<RecoveredRow> read = PreparedWrites.Decode(bytes =>
+            {
+                bytes.WriteRaw(parts.TryDequeue(out byte[]? part) ? part : []);
+                return part is not null;
+            });
+
+            Assert.Equal(writes.Select(Text), read.Select(Text).ToList());
+        }
+
+        static string Text(RecoveredRow row) =>
+            $"{row.Operation} {row.SpaceId} {Convert.ToHexString(row.Tuple.Span)} {Convert.ToHexString(row.Key.Span)}";
+    }
+
+    [Fact]
+    public async Task A_large_one_is_prepared_locked_again_and_applied_without_a_copy_on_the_heap()
+    {
+        const int rows = 4000, width = 4000;
+        await using Database database = await MakeAsync(new ModelledDisk());
+        using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        transaction.BeginStatement();
+        for (int key = 10; key < 10 + rows; key++)
+            Assert.Equal(WriteOutcome.Done, transaction.Insert(Table, TestEngine.Tuple(key, key, new string('t', width))).Outcome);
+
+        long before = GC.GetAllocatedBytesForCurrentThread();
+        transaction.Prepare(Id);
+        transaction.Rollback();
+        using Transaction holder = database.LockPrepared(Id);
+        database.EndPrepared(Id, commits: true);
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, rows * width / 2);
+        Assert.Equal(Before.Length + rows, database.Statistics(Table).Rows);
+    }
+
     /// <summary>The power goes at every operation of the disk, with everything that was not synced lost, or kept.</summary>
     [Theory]
     [InlineData(Survival.Nothing)]
