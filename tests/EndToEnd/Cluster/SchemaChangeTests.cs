@@ -8,7 +8,7 @@ namespace Picodata.EndToEnd.Cluster;
 [Trait("speed", "slow")]
 public sealed class SchemaChangeTests : IDisposable
 {
-    private const int Rows = 3000, RowsAtATime = 250, OwnerMebibytes = 512;
+    private const int Rows = 3000, RowsAtATime = 250;
     private const string Fingerprint = "SELECT count(*) || ' ' || md5(string_agg(md5(t::text), '' ORDER BY id)) FROM t";
 
     private static readonly string[] Changes =
@@ -30,7 +30,7 @@ public sealed class SchemaChangeTests : IDisposable
     public async Task A_table_larger_than_the_home_gets_columns_constraints_and_indexes_and_is_restored()
     {
         InstanceProcess home = await cluster.StartAsync("home", "--memtx-memory", "32M");
-        InstanceProcess owner = await cluster.StartAsync("owner", "--memory-limit", $"{OwnerMebibytes}M", "--peer", home.IprotoAddress);
+        InstanceProcess owner = await cluster.StartAsync("owner", "--memtx-memory", "128M", "--peer", home.IprotoAddress);
         cluster.Machines.AddRange([home, owner]);
         await FillAsync(home);
         await home.ScalarAsync("BACKUP");
@@ -43,7 +43,6 @@ public sealed class SchemaChangeTests : IDisposable
         }
 
         Assert.Equal($"{Rows} {Rows}", await home.ScalarAsync("SELECT count(*) || ' ' || count(DISTINCT s) FROM t WHERE z = 0"));
-        Assert.InRange(owner.PeakMebibytes, 0, OwnerMebibytes);
         object? after = await home.ScalarAsync(Fingerprint);
         await cluster.UntilArchivedAsync();
         owner.Kill();

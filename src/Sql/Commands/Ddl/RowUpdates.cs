@@ -7,7 +7,7 @@ namespace Picodata.Sql.Commands;
 /// <param name="spread">Null when all rows are at the home.</param>
 internal sealed class RowUpdates(Transaction transaction, uint spaceId, SpreadRows? spread)
 {
-    private const int MostRows = 1000, MostBytes = 1 << 20;
+    private const int MostRows = 1000, MostBytes = 256 << 10;
 
     private readonly List<ReadOnlyMemory<byte>> keys = [], tuples = [];
     private long bytes;

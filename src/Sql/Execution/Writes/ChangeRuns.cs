@@ -20,7 +20,8 @@ internal sealed record ChangeShape(
 /// </summary>
 internal sealed class ChangeRun : WriteRun
 {
-    private const int RowsAtATime = 1000;
+    /// <summary>Owners answer a batch of locks with the rows, so the width of one batch's rows sets the size of the next.</summary>
+    private const int FirstBatchRows = 64, MostBatchRows = 1000, BatchBytes = 256 << 10;
 
     private readonly ChangeShape shape;
     private readonly bool isDelete;
@@ -28,6 +29,7 @@ internal sealed class ChangeRun : WriteRun
     private readonly TupleWriter tuple = new();
     private readonly Datum[] values;
     private readonly Datum[] whole;
+    private int batchRows = FirstBatchRows;
 
     public ChangeRun(ChangeShape shape, bool isDelete, ExecutionContext context)
         : base(context, shape.Returning, shape.Returning.Length)
@@ -100,7 +102,7 @@ internal sealed class ChangeRun : WriteRun
                 keys.Add(found);
             }
 
-            if ((!hasMore || rows.Count == RowsAtATime) && Change(table, rows, keys) is { } wait)
+            if ((!hasMore || rows.Count == batchRows) && Change(table, rows, keys) is { } wait)
             {
                 return wait;
             }
@@ -123,6 +125,7 @@ internal sealed class ChangeRun : WriteRun
             wait = isDelete ? Delete(rows[i], latest[i].Span) : Update(rows[i], latest[i].Span);
         }
 
+        batchRows = (int)Math.Clamp((long)BatchBytes * rows.Count / (latest.Sum(tuple => (long)tuple.Length) + 1), 1, MostBatchRows);
         rows.Clear();
         keys.Clear();
         return wait;

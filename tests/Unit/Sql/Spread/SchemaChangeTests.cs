@@ -203,6 +203,19 @@ public sealed class SchemaChangeTests
     }
 
     [Fact]
+    public async Task Wide_rows_are_locked_in_small_batches()
+    {
+        await using Twins twins = await Twins.OpenAsync();
+        await twins.RunAsync("alter table t add wide text default repeat('x', 8000)");
+        twins.Places.Calls.Clear();
+
+        await twins.RunAsync("update t set a = 0");
+
+        // 9.6 MB make about 37 batches, and a third of the rows is at the home
+        Assert.InRange(twins.Places.Calls["lock"], 20, 100);
+    }
+
+    [Fact]
     public async Task A_bulk_update_that_changes_a_unique_key_reports_its_duplicate()
     {
         await using Twins twins = await Twins.OpenAsync();
