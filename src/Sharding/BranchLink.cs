@@ -91,7 +91,11 @@ internal sealed class BranchLink(Stream stream, long number, TimeProvider time, 
     private async ValueTask<BranchReply> AskAsync(CancellationToken cancel, CancellationToken stop)
     {
         if (end is { } reason)
+        {
+            // the cancel may have ended the stream in an earlier call of the same statement, and that is no outage
+            cancel.ThrowIfCancellationRequested();
             throw new PeerException(PeerFailure.Unreachable, reason);
+        }
         await SendAsync().ConfigureAwait(false);
         if (!stop.CanBeCanceled)
             return await AnswerAsync(cancel).ConfigureAwait(false);

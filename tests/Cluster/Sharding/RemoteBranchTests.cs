@@ -173,7 +173,10 @@ public sealed class RemoteBranchTests
         await Assert.ThrowsAsync<TimeoutException>(() => given.WaitAsync(after));
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => given);
-        await Assert.ThrowsAsync<PeerException>(async () => await waiting.GetAsync(TestOwner.Table, 0, TestTables.Tuple(1), isLatest: false));
+        Task ReadAsync() => waiting.GetAsync(TestOwner.Table, 0, TestTables.Tuple(1), isLatest: false).AsTask();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(ReadAsync); // the cancelled statement reports no outage
+        await waiting.BeginStatementAsync(opensView: false, CancellationToken.None);
+        await Assert.ThrowsAsync<PeerException>(ReadAsync);
         await await holding.CommitAsync();
         await using IBranch next = await BeginAsync(owners);
         Assert.Equal(TestTables.Tuple(1, 10), (await next.LockAsync(TestOwner.Table, TestTables.Tuple(1), asFound: true)).Tuple.ToArray());
