@@ -81,7 +81,6 @@ internal static class KeyFields
             return;
         }
 
-        context.ReadRows(table);
         (int from, int to) = (column.Ordinal, columns.Count);
         TableIndex? index = IndexOver(table, from);
         if (index is not null)
@@ -91,7 +90,8 @@ internal static class KeyFields
         }
 
         context.Reload();
-        Rewrite(context, table, spread: null, index is null ? [from] : [from, to], (tuple, output) =>
+        SpreadRows? spread = RowsInPlace.OpenToWrite(context, table, index is null ? [] : [to], callsRoutines: false, cleared: from);
+        Rewrite(context, table, spread, index is null ? [from] : [from, to], (tuple, output) =>
         {
             output.WriteNil();
             output.WriteRaw(FieldOf(tuple, from));

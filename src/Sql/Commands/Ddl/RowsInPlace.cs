@@ -46,9 +46,12 @@ internal static class RowsInPlace
     }
 
     /// <summary>As <see cref="OpenToRead"/>, for a step that gives some fields of all rows new values.</summary>
-    public static SpreadRows? OpenToWrite(DdlContext context, TableDef table, IEnumerable<int> fields, bool callsRoutines)
+    /// <param name="cleared">A further field, which only gets NULL.</param>
+    public static SpreadRows? OpenToWrite(
+        DdlContext context, TableDef table, IEnumerable<int> fields, bool callsRoutines, int? cleared = null)
     {
-        if (CanStay(context, table) && !fields.All(field => IsUnused(context.Spread!.CommittedSpace(table.SpaceId)!, field)))
+        if (CanStay(context, table) && context.Spread!.CommittedSpace(table.SpaceId)! is var committed
+            && !(fields.All(field => IsUnused(committed, field)) && (cleared is not { } empty || AcceptsNulls(committed, empty))))
         {
             context.ReadRows(table);
         }
@@ -86,6 +89,10 @@ internal static class RowsInPlace
     private static bool CanStay(DdlContext context, TableDef table) =>
         context.IsSpread(table) && context.Transaction is { KeepsView: false } && context.Spread!.CommittedSpace(table.SpaceId) is not null
         && context.MembersKnow(ClusterFeature.SchemaChangesAtOwners);
+
+    /// <summary>True when a definition accepts NULL in a field of all rows.</summary>
+    private static bool AcceptsNulls(SpaceDef space, int field) => space.Format.ElementAtOrDefault(field) is null or { IsNullable: true }
+        && space.Indexes.All(index => index.Parts.All(part => part.Field != field || (part.IsNullable && !index.NullsAreEqual)));
 
     /// <summary>True when a definition accepts any value in a field.</summary>
     private static bool IsUnused(SpaceDef space, int field) =>

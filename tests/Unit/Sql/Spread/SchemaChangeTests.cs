@@ -35,6 +35,10 @@ public sealed class SchemaChangeTests
     [InlineData("alter table t rename a to b; create index on t (b); alter table t add check (not b = -1)")]
     [InlineData("alter table t alter v type varchar(5)")]
     [InlineData("alter table t alter a type smallint")]
+    [InlineData("alter table t alter a type bigint using a::bigint, alter v type varchar(50) using v::varchar(50)")]
+    [InlineData("create unique index on t (k, upper(v)) where a > 9; commit; alter table t add z int; alter table t add y text")]
+    [InlineData("create index i on t (upper(v)); commit; drop index i; commit; alter table t add z int not null default 1")]
+    [InlineData("create index on t (upper(v)); alter table t add z int default 1")]
     [InlineData("alter domain amount add check (value > 0)")]
     [InlineData("alter table t add foreign key (k) references p")]
     [InlineData("alter table t add foreign key (k) references g")]
@@ -93,7 +97,10 @@ public sealed class SchemaChangeTests
     [InlineData("alter table t add check (is_small(a))")]
     [InlineData("alter table t add z bool default is_small(1)")]
     [InlineData("create index on t (is_small(a))")]
-    [InlineData("create index on t (upper(v)); alter table t add z int default 1")]
+    [InlineData("create domain small as int check (is_small(value)); alter table t add z small default 1")]
+    [InlineData("create index on t (upper(v)); commit; alter table t add z int default 1")]
+    [InlineData("create unique index on t (k, upper(v)) nulls not distinct; commit; alter table t add z int")]
+    [InlineData("alter table t alter v type varchar(2) using v::varchar(2)")]
     [InlineData("alter table t add z int default 1; update t set z = 2 where id < 9")]
     [InlineData("alter table t add z int default 1, add unique (id)")]
     [InlineData("create unique index on t (k, a); alter table t add foreign key (k, id) references t (k, a)")]
@@ -266,6 +273,7 @@ public sealed class SchemaChangeTests
         public async Task CompareAsync()
         {
             Assert.StartsWith("(0,100,", await RunAsync("select * from t order by k, id"), StringComparison.Ordinal);
+            await RunAsync("select id from t where k = 50 and upper(v) = 'V150' and a > 9");
             await RunAsync("select indexdef from pg_indexes where tablename = 't' order by 1");
             await RunAsync("select pg_get_constraintdef(oid) from pg_constraint where conrelid = 't'::regclass order by 1");
         }
