@@ -86,8 +86,15 @@ public sealed partial class ExecutionContext
     /// <summary>Keys of the rows that the statement has updated or deleted, by space; null unless several of its parts may come to one row.</summary>
     internal Dictionary<uint, FoundKeys>? ChangedRows { get; set; }
 
+    /// <summary>
+    /// True for the action of a foreign key. It must also change a row that replaced one it waited for: that row may be an older child
+    /// with a new primary key, which no check looks at again.
+    /// </summary>
+    internal bool IsKeyAction { get; set; }
+
     /// <summary>True for a row that is neither locked nor changed: this statement has changed it, or it stands in the place of one that was waited for.</summary>
-    internal bool LeavesAlone(uint spaceId, ReadOnlySpan<byte> primaryKey) => HasChanged(spaceId, primaryKey) || Transaction.WasDeletedMeanwhile(spaceId, primaryKey);
+    internal bool LeavesAlone(uint spaceId, ReadOnlySpan<byte> primaryKey) =>
+        HasChanged(spaceId, primaryKey) || (!IsKeyAction && Transaction.WasDeletedMeanwhile(spaceId, primaryKey));
 
     internal bool HasChanged(uint spaceId, ReadOnlySpan<byte> primaryKey) => ChangedRows?.GetValueOrDefault(spaceId)?.Contains(primaryKey.ToArray()) == true;
 

@@ -130,6 +130,7 @@ internal sealed class ForeignKeyChecks(
         foreach (KeyCall call in link.ByParentValues.Act(batch))
         {
             ExecutionContext context = runner.SideContext(transaction.Storage!);
+            context.IsKeyAction = true;
             using OpenStatement open = await runner.StartAsync(call.Planned, call.Parameters, context);
             open.Complete();
             if (context.KeyChanges is { } more)

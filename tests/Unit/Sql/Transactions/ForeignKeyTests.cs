@@ -90,6 +90,30 @@ public sealed class ForeignKeyTests
         Assert.Equal(outcome, await StateOfAsync(deleting));
     }
 
+    /// <summary>A child that only changes its primary key takes no lock on its parent, so only the action can reach it.</summary>
+    [Theory]
+    [InlineData(1, "on delete cascade", "delete from t where k in (1, 2)", "")]
+    [InlineData(3, "on delete cascade", "delete from t where k in (1, 2)", "")]
+    [InlineData(1, "on delete set null", "delete from t where k in (1, 2)", "(0)")]
+    [InlineData(3, "on delete set null", "delete from t where k in (1, 2)", "(0)")]
+    [InlineData(1, "on update cascade", "update t set k = k + 20 where k in (1, 2)", "(22)")]
+    [InlineData(3, "on update cascade", "update t set k = k + 20 where k in (1, 2)", "(22)")]
+    public async Task An_action_reaches_a_child_that_took_the_primary_key_of_a_deleted_one(
+        int replicasets, string action, string sql, string children)
+    {
+        await using Sessions s = await OpenWithChildAsync(replicasets, action);
+        for (int id = 1; id <= 6; id++)
+        {
+            await s.A.RunAsync("delete from c; insert into t values (1, 0), (2, 0) on conflict do nothing; delete from t where k > 20");
+            await s.A.RunAsync($"insert into c values ({id}, 1), (10, 2)");
+            await s.A.RunAsync($"begin; delete from c where id = {id}; update c set id = {id} where id = 10");
+            Task acting = await s.BlockAsync(s.B, sql);
+            await s.A.RunAsync("commit");
+            await acting;
+            Assert.Equal(children, await s.A.RunAsync("select coalesce(k, 0) from c"));
+        }
+    }
+
     [Theory]
     [InlineData("delete from t")]
     [InlineData("truncate t")]
