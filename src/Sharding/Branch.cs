@@ -210,6 +210,7 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
         {
             BranchWrite.Insert => transaction.Insert(spaceId, tuple.Span),
             BranchWrite.Update => transaction.Update(spaceId, key.Span, tuple.Span),
+            BranchWrite.MoveOut => transaction.Delete(spaceId, key.Span),
             _ => Delete(spaceId, key.Span),
         });
     }

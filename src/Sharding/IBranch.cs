@@ -9,6 +9,9 @@ public enum BranchWrite : byte
     Insert = 1,
     Update = 2,
     Delete = 3,
+
+    /// <summary>Removes a row that an UPDATE takes to another replicaset. Waiters do not count it as deleted. Unknown to 0.2.0.</summary>
+    MoveOut = 4,
 }
 
 /// <summary>Answer of an owner to a lock or a write.</summary>

@@ -141,18 +141,20 @@ internal sealed partial class ShardedTransaction
         if (from == coordinator.Home && to == from)
             return home.Update(table.SpaceId, oldPrimaryKey, newTuple);
         if (from == to)
-            return Change(table, from, oldPrimaryKey, newTuple);
+            return Change(table, from, BranchWrite.Update, oldPrimaryKey, newTuple);
         result = Lock(table, oldPrimaryKey, new RowLocking(RowLockMode.Update, AsFound: false), waits: true, out _);
         result = result.Outcome == WriteOutcome.Done ? Insert(table, newTuple) : result;
-        return result.Outcome == WriteOutcome.Done ? Delete(table, oldPrimaryKey) : result;
+        return result.Outcome == WriteOutcome.Done ? Remove(table, BranchWrite.MoveOut, oldPrimaryKey) : result;
     }
 
-    public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey)
+    public WriteResult Delete(SpreadTable table, ReadOnlySpan<byte> primaryKey) => Remove(table, BranchWrite.Delete, primaryKey);
+
+    private WriteResult Remove(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> primaryKey)
     {
         WriteResult result = OwnerToWrite(table, primaryKey, table.KeyInPrimary, out string? owner);
         if (owner is null)
             return result;
-        return owner == coordinator.Home ? home.Delete(table.SpaceId, primaryKey) : Change(table, owner, primaryKey, default);
+        return owner == coordinator.Home ? home.Delete(table.SpaceId, primaryKey) : Change(table, owner, write, primaryKey, default);
     }
 
     /// <summary>
@@ -230,12 +232,12 @@ internal sealed partial class ShardedTransaction
     }
 
     /// <summary>Updates a row at its owner, or deletes it when the tuple is empty.</summary>
-    private WriteResult Change(SpreadTable table, string owner, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
+    private WriteResult Change(SpreadTable table, string owner, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
     {
         using LockClient.Operation operation = locks.Begin(table.SpaceId);
         if (locks.AtHome.AreAsked && LockChangeAtHome(table, owner, key, tuple) is { Outcome: not WriteOutcome.Done } obstacle)
             return obstacle;
-        return Write(table, owner, tuple.IsEmpty ? BranchWrite.Delete : BranchWrite.Update, key, tuple);
+        return Write(table, owner, write, key, tuple);
     }
 
     private WriteResult LockChangeAtHome(SpreadTable table, string owner, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
@@ -251,6 +253,8 @@ internal sealed partial class ShardedTransaction
     private WriteResult Write(SpreadTable table, string owner, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
     {
         Place place = locks.Admit(PlaceOf(owner, needsView: false));
+        if (write == BranchWrite.MoveOut && place.Ticket == 0)
+            write = BranchWrite.Delete; // the owner may run 0.2.0, and waiters are at the home
         WriteResult result = default;
         if (!IsCertain(table, write, key, tuple))
             result = Ask(place, table, CallOf(write, table, key.ToArray(), tuple.ToArray()), waits: true, out _);
@@ -284,8 +288,8 @@ internal sealed partial class ShardedTransaction
     /// <summary>The row is locked, and the write needs no other lock: only an error can come of it.</summary>
     private bool IsCertain(SpreadTable table, BranchWrite write, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple) =>
         write != BranchWrite.Insert && locked?.SpaceId == table.SpaceId
-        && (write == BranchWrite.Delete ? !HasOtherUniqueKeys(table) && locked.Covers(key, RowLockMode.Update)
-            : locked.CoversUpdate(key, tuple));
+        && (write == BranchWrite.Update ? locked.CoversUpdate(key, tuple)
+            : !HasOtherUniqueKeys(table) && locked.Covers(key, RowLockMode.Update));
 
     private static bool KeepsKey(SpreadTable table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> tuple)
     {

@@ -120,6 +120,22 @@ public sealed class LockTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
+    [InlineData(3, false)]
+    public async Task A_row_that_changed_its_key_and_changed_it_back_was_not_deleted(int replicasets, bool isUpgraded = true)
+    {
+        await using Sessions s = await OpenAsync(replicasets, isUpgraded);
+        for (int k = 1; k <= 9; k++)
+        {
+            await s.A.RunAsync($"begin; update t set k = {k + 20} where k = {k}; update t set k = {k} where k = {k + 20}");
+            Task<string> other = await s.BlockAsync(s.B, $"update t set v = 1 where {(k % 2 == 0 ? "k" : "k + 0")} = {k} returning k");
+            await s.A.RunAsync("commit");
+            Assert.Equal($"({k})", await other);
+        }
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(3)]
     public async Task Lock_table_comes_before_the_view(int replicasets)
     {
         await using Sessions s = await OpenAsync(replicasets);
