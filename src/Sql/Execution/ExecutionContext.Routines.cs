@@ -8,8 +8,6 @@ namespace Picodata.Sql.Execution;
 /// </summary>
 public sealed partial class ExecutionContext
 {
-    private Dictionary<uint, FoundKeys>? changedInside;
-
     /// <summary>The execution of the nearest suspended plan; null when this one is inside of none.</summary>
     internal ExecutionContext? Outer { get; set; }
 
@@ -22,12 +20,9 @@ public sealed partial class ExecutionContext
     /// <summary>Those in which it changes or locks rows that it has found; null when nothing runs inside of it.</summary>
     internal uint[]? WatchedSpaces { get; set; }
 
-    /// <summary>True when a statement inside of this one has updated or deleted the row.</summary>
-    internal bool WasChangedInside(uint spaceId, ReadOnlySpan<byte> primaryKey) => changedInside?.GetValueOrDefault(spaceId)?.Contains(primaryKey.ToArray()) == true;
-
     internal void RequireUnchanged(uint spaceId, ReadOnlySpan<byte> primaryKey)
     {
-        if (changedInside is not null && WasChangedInside(spaceId, primaryKey))
+        if (Changed.HasInside(spaceId, primaryKey))
         {
             throw new DbException(
                 SqlStates.TriggeredDataChangeViolation, "tuple to be updated or deleted was already modified by an operation triggered by the current command",
@@ -37,14 +32,11 @@ public sealed partial class ExecutionContext
 
     private void TellOuter(uint spaceId, ReadOnlySpan<byte> primaryKey)
     {
-        const int entryBytes = 48;
         for (ExecutionContext? outer = Outer; outer is not null; outer = outer.Outer)
         {
             if (outer.WatchedSpaces?.Contains(spaceId) == true)
             {
-                outer.changedInside ??= [];
-                FoundKeys keys = outer.changedInside.GetValueOrDefault(spaceId) ?? (outer.changedInside[spaceId] = new FoundKeys(unique: true));
-                outer.Memory.Charge(keys.Add(primaryKey.ToArray()) ? entryBytes + primaryKey.Length : 0);
+                outer.Changed.AddInside(spaceId, primaryKey);
             }
         }
     }

@@ -83,8 +83,7 @@ public sealed partial class ExecutionContext
         ? Spread.Transaction.ShareKeys(table, keys)
         : keys.Select(key => Transaction.ShareKey(spaceId, key.Span, out _)).FirstOrDefault(wait => wait is not null);
 
-    /// <summary>Keys of the rows that the statement has updated or deleted, by space; null unless several of its parts may come to one row.</summary>
-    internal Dictionary<uint, FoundKeys>? ChangedRows { get; set; }
+    internal ChangedKeys Changed { get; }
 
     /// <summary>
     /// True for the action of a foreign key. It must also change a row that replaced one it waited for: that row may be an older child
@@ -94,9 +93,7 @@ public sealed partial class ExecutionContext
 
     /// <summary>True for a row that is neither locked nor changed: this statement has changed it, or it stands in the place of one that was waited for.</summary>
     internal bool LeavesAlone(uint spaceId, ReadOnlySpan<byte> primaryKey) =>
-        HasChanged(spaceId, primaryKey) || (!IsKeyAction && Transaction.WasDeletedMeanwhile(spaceId, primaryKey));
-
-    internal bool HasChanged(uint spaceId, ReadOnlySpan<byte> primaryKey) => ChangedRows?.GetValueOrDefault(spaceId)?.Contains(primaryKey.ToArray()) == true;
+        Changed.HasOwn(spaceId, primaryKey) || (!IsKeyAction && Transaction.WasDeletedMeanwhile(spaceId, primaryKey));
 
     internal bool TryGetLatest(uint spaceId, uint indexId, ReadOnlySpan<byte> key, out ReadOnlySpan<byte> tuple) => Spread?.Find(spaceId) is { } table
         ? Spread.Transaction.TryGetLatest(table, indexId, key, out tuple)
@@ -126,20 +123,8 @@ public sealed partial class ExecutionContext
 
     private void NoteChanged(uint spaceId, ReadOnlySpan<byte> primaryKey)
     {
-        const int entryBytes = 48;
         RequireUnchanged(spaceId, primaryKey);
         TellOuter(spaceId, primaryKey);
-        if (ChangedRows is null)
-        {
-            return;
-        }
-
-        if (!ChangedRows.TryGetValue(spaceId, out FoundKeys? keys))
-        {
-            ChangedRows.Add(spaceId, keys = new FoundKeys(unique: true));
-        }
-
-        Memory.Charge(entryBytes + primaryKey.Length);
-        keys.Add(primaryKey.ToArray());
+        Changed.AddOwn(spaceId, primaryKey);
     }
 }

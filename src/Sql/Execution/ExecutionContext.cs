@@ -22,6 +22,7 @@ public sealed partial class ExecutionContext
         Transaction = transaction;
         Evaluation = evaluation;
         Memory = memory;
+        Changed = new ChangedKeys(memory);
     }
 
     public Transaction Transaction { get; set; }
@@ -66,7 +67,8 @@ public sealed partial class ExecutionContext
         Memory.Reset();
         outgrown = null;
         KeyChanges = null;
-        (PendingTriggers, changedInside) = (null, null);
+        PendingTriggers = null;
+        Changed.ForgetInside();
         steps = 0;
         Cells = cells == 0 ? [] : new Datum[cells];
         Locals = locals == 0 ? [] : new Datum[locals];

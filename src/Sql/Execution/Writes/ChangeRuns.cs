@@ -360,7 +360,7 @@ internal sealed class LockRowsRun(LockRowsShape shape, ExecutionContext context)
 
             ReadOnlySpan<byte> key = writer.Written;
             uint space = target.Target.SpaceId;
-            if (Context.LeavesAlone(space, key) || Context.WasChangedInside(space, key))
+            if (Context.LeavesAlone(space, key) || Context.Changed.HasInside(space, key))
             {
                 skip = true;
                 return null;

@@ -8,7 +8,7 @@ internal sealed class InnerWritesRun(WriteRun root, ExecutionContext context) : 
     public override Task? Run()
     {
         StackGuard.Check();
-        Context.ChangedRows = [];
+        Context.Changed.RecordOwn(true);
         try
         {
             Task? wait = root.Run();
@@ -21,7 +21,7 @@ internal sealed class InnerWritesRun(WriteRun root, ExecutionContext context) : 
         }
         finally
         {
-            Context.ChangedRows = null;
+            Context.Changed.RecordOwn(false);
         }
     }
 }

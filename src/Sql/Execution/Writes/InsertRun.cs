@@ -269,7 +269,7 @@ internal sealed class InsertRun : WriteRun
     /// <summary>DO UPDATE SET over the row in the way (first half) and the proposed row (second half).</summary>
     private Task? Update(byte[] takenKey, ReadOnlySpan<byte> old)
     {
-        if (touched?.Contains(takenKey) == true || Context.HasChanged(shape.Target.SpaceId, takenKey))
+        if (touched?.Contains(takenKey) == true || Context.Changed.HasOwn(shape.Target.SpaceId, takenKey))
         {
             throw new DbException(SqlStates.CardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time",
                 hint: "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.");

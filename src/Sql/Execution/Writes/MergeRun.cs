@@ -42,7 +42,7 @@ internal sealed class MergeRun(MergeShape shape, ExecutionContext context) : Wri
         {
             null => null,
             InsertRun insert => insert.Insert(row),
-            ChangeRun change when changed.Add(key.Written.ToArray()) && !Context.HasChanged(shape.Target.SpaceId, key.Written) => change.ChangeMatched(row),
+            ChangeRun change when changed.Add(key.Written.ToArray()) && !Context.Changed.HasOwn(shape.Target.SpaceId, key.Written) => change.ChangeMatched(row),
             _ => throw new DbException(
                 SqlStates.CardinalityViolation, "MERGE command cannot affect row a second time", hint: "Ensure that not more than one source row matches any one target row."),
         };
