@@ -12,6 +12,9 @@ public sealed record StorageEnvironment(IFileSystem Files)
     /// <summary>Source of UUIDs and jitter; seeded in tests.</summary>
     public Random Random { get; init; } = new();
 
+    /// <summary>Starts the threads of the log and of checkpoints.</summary>
+    public ThreadSource Threads { get; init; } = ThreadSource.System;
+
     public ILogger Log { get; init; } = NullLogger.Instance;
 
     /// <summary>What the locks, journals and undo records of large transactions count against.</summary>

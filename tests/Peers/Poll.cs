@@ -38,8 +38,9 @@ internal static class Poll
         [CallerArgumentExpression(nameof(condition))] string what = "",
         double seconds = Seconds,
         int pauseMs = ShortPause,
-        Func<string>? detail = null) =>
-        UntilAsync(() => Task.FromResult(condition()), what, seconds, pauseMs, detail);
+        Func<string>? detail = null,
+        TimeProvider? time = null) =>
+        UntilAsync(() => Task.FromResult(condition()), what, seconds, pauseMs, detail, time);
 
     /// <summary>Blocks the thread, for a caller that holds a lock or is synchronous.</summary>
     public static void Until(

@@ -18,6 +18,9 @@ public sealed record PartOptions
     /// <summary>Null: it writes no parts.</summary>
     public PartMaker? Maker { get; init; }
 
+    /// <summary>Starts the thread of <see cref="Maker"/>.</summary>
+    public ThreadSource Threads { get; init; } = ThreadSource.System;
+
     /// <summary>Returns the LSN up to which its log is archived, or null if it is not archived.</summary>
     public Func<long?> ArchivedLsn { get; init; } = static () => null;
 
@@ -106,7 +109,7 @@ internal sealed class BranchCut(Database database, PartOptions options) : IAsync
         PartMaker make = options.Maker
             ?? throw new DbException(SqlStates.CannotConnectNow, "the instance cannot write a part of a backup yet");
         var channel = Channel.CreateBounded<byte[]>(MessagesAhead);
-        making = Task.Factory.StartNew(Make, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        making = options.Threads.RunAsync("picodata backup", Make);
         return channel;
 
         void Make()

@@ -70,7 +70,7 @@ internal sealed class Checkpointer : IAsyncDisposable
 
     public void Start()
     {
-        new Thread(Run) { IsBackground = true, Name = "picodata checkpoint" }.Start();
+        environment.Threads.Start("picodata checkpoint", Run);
         ticker = environment.Time.CreateTimer(_ => wake.Set(), null, Tick, Tick);
     }
 

@@ -70,7 +70,7 @@ internal sealed partial class CommitPipeline : ICommitLog, IDisposable
         syncedLsn = written.Own;
         durable = synced = start.Signature;
         open = new CommitBatch { LastNumber = durable, End = written };
-        new Thread(Run) { IsBackground = true, Name = "picodata log" }.Start();
+        environment.Threads.Start("picodata log", Run);
     }
 
     public long DurableNumber => Volatile.Read(ref durable);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
 using Picodata.Harness.Disk;
+using Picodata.Harness.Scheduling;
 using Picodata.Peers;
 using Picodata.Replication;
 using Picodata.Storage;
@@ -44,7 +45,7 @@ internal sealed class TestReplicaset : IAsyncDisposable
         for (int i = 0; i < count; i++)
         {
             string name = ((char)('a' + i)).ToString();
-            var member = new TestMember(set, name, new Guid(i + 1, 0, 0x4000, 0x80, 0, 0, 0, 0, 0, 0, 1), new ModelledDisk(seed + i), files?.Invoke(name));
+            var member = new TestMember(set, name, new Guid(i + 1, 0, 0x4000, 0x80, 0, 0, 0, 0, 0, 0, 1), Surroundings.NewDisk(seed + i), files?.Invoke(name));
             set.members[name] = member;
         }
         set.Authority.Members = [.. set.members.Values.Where(member => member.Name != stranger).Select(member => new ReplicaMember(member.Name, member.Uuid, member.Address))];
@@ -113,7 +114,7 @@ internal sealed class TestReplicaset : IAsyncDisposable
         }
     }
 
-    public Task WaitInSyncAsync(int count) => Poll.UntilAsync(() => Authority.Current.InSync.Count == count, $"{count} members in sync; {Describe()}");
+    public Task WaitInSyncAsync(int count) => Poll.UntilAsync(() => Authority.Current.InSync.Count == count, $"{count} members in sync; {Describe()}", time: Surroundings.Time);
 
     public string Describe() => string.Join("; ", members.Values.Select(member =>
         $"{member.Name}: {member.Node?.Role.ToString() ?? "down"} {(member.IsUp ? member.Node?.Position.ToString() : "")} commit {member.Node?.CommitLsn} {member.Node?.Problem}"));
@@ -155,7 +156,7 @@ internal sealed class TestMember(TestReplicaset set, string name, Guid uuid, Mod
     {
         Database = await Database.OpenAsync(StorageOf() with { InstanceUuid = uuid, ReplicasetUuid = set.Uuid }, Environment(), CancellationToken.None);
         Node = new ReplicationNode(
-            Database, PromiseFile.Open(Files, Directory), set.Options(name), Outgoing, set.Authority, new ReplicationEnvironment { Random = new Random(7) });
+            Database, PromiseFile.Open(Files, Directory), set.Options(name), Outgoing, set.Authority, new ReplicationEnvironment { Random = new Random(7), Time = Surroundings.Time });
         set.Network.Listen(Address, this);
     }
 
@@ -258,7 +259,7 @@ internal sealed class TestMember(TestReplicaset set, string name, Guid uuid, Mod
 
     private StorageOptions StorageOf() => Storage(new StorageOptions { Directory = Directory, CheckpointInterval = TimeSpan.Zero, MemtxMemory = 4L << 30 });
 
-    private StorageEnvironment Environment() => new(Files) { Random = new Random(3) };
+    private StorageEnvironment Environment() => Surroundings.StorageOn(Files) with { Random = new Random(3) };
 }
 
 /// <summary>The catalog's word about the replicaset, in one place.</summary>

@@ -1,6 +1,7 @@
 using Picodata.Backup;
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Harness.Scheduling;
 using Picodata.Sharding;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -16,7 +17,7 @@ internal sealed class BankBackups(SpreadBank bank)
     private readonly Dictionary<Guid, (Database? Primary, ArchiveRun? Run)> runs = [];
     private int drawn;
 
-    public ModelledDisk Disk { get; } = new();
+    public ModelledDisk Disk { get; } = Surroundings.NewDisk();
 
     /// <summary>A log was replaced by a copy before it was archived.</summary>
     public bool HasGap { get; private set; }
@@ -27,7 +28,8 @@ internal sealed class BankBackups(SpreadBank bank)
     public PartOptions PartsOf(string place, Database database) => new()
     {
         Maker = (image, order, send, cancel) =>
-            new PartWriter(place == "east" ? Disk : new ModelledDisk(), database, image, order, send).Write(Draw, cancel),
+            new PartWriter(place == "east" ? Disk : Surroundings.NewDisk(), database, image, order, send).Write(Draw, cancel),
+        Threads = Surroundings.Threads,
     };
 
     /// <param name="whenCut">Called when the images are open.</param>
@@ -51,11 +53,11 @@ internal sealed class BankBackups(SpreadBank bank)
         };
         var writer = new BackupWriter(Disk, Draw) { Signer = Keys.Signers.FirstOrDefault(), Recipients = Keys.Readers };
         BackupLink? parent = isIncremental ? LogSince.FindParent(Disk, Shelf, TestOwner.Cluster, home.Reigns(), Keys, out _) : null;
-        return await Task.Factory.StartNew(
-            () => parent is null
-                ? writer.Write(order, cut.Image, cancel)
-                : writer.Write(order, new LogSince(parent, OriginOf(home, TestOwner.Cluster), home.OpenCatchUp), cut.Image, cancel),
-            cancel, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        BackupManifest? made = null;
+        await Surroundings.Threads.RunAsync("backup", () => made = parent is null
+            ? writer.Write(order, cut.Image, cancel)
+            : writer.Write(order, new LogSince(parent, OriginOf(home, TestOwner.Cluster), home.OpenCatchUp), cut.Image, cancel));
+        return made!;
     }
 
     /// <summary>Archives what the replicasets have acknowledged. Nobody may be at work.</summary>
@@ -74,6 +76,7 @@ internal sealed class BankBackups(SpreadBank bank)
             AcceptsLess = true,
             Keys = Keys,
             Verifies = verifies,
+            Time = Surroundings.Time,
         };
 
     /// <summary>The rows of a point, by table. A table that does not exist has none.</summary>
@@ -89,7 +92,7 @@ internal sealed class BankBackups(SpreadBank bank)
     public async Task<Func<uint, List<byte[]>>> RestoreAsync(string name)
     {
         string directory = $"/restored/{Draw()}";
-        var storage = new StorageEnvironment(Disk) { Time = new Harness.QuietTime(), Random = new Random(1) };
+        var storage = Surroundings.StorageOn(Disk) with { Time = new Harness.QuietTime(), Random = new Random(1) };
         var restoration = new Restoration(storage, Draw, (_, _, _) => { }) { Keys = Keys };
         await restoration.RunAsync(new RestoreOrder(Path.Combine(Shelf, name), directory), CancellationToken.None);
         var options = new StorageOptions { Directory = directory, CheckpointInterval = TimeSpan.Zero };
@@ -163,7 +166,7 @@ internal sealed class BankBackups(SpreadBank bank)
         }
 
         run.NoteMarks();
-        run.NoteIdle(DateTimeOffset.UtcNow);
+        run.NoteIdle(Surroundings.Time.GetUtcNow());
     }
 
     private Guid Draw() => new(Interlocked.Increment(ref drawn), 0, 0x4000, 0x80, 0, 0, 0, 0, 0, 0, 1);

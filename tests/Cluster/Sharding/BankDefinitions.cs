@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Harness.Scheduling;
 using Picodata.Storage;
 
 namespace Picodata.ClusterUnit.Sharding;
@@ -51,7 +52,7 @@ internal sealed class BankDefinitions
         {
             try
             {
-                await next.WaitAsync(TimeSpan.FromMilliseconds(200), cancel);
+                await next.WaitAsync(TimeSpan.FromMilliseconds(200), Surroundings.Time, cancel);
             }
             catch (TimeoutException)
             {

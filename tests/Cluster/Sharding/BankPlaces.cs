@@ -2,6 +2,7 @@ using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
 using Picodata.Harness.Disk;
+using Picodata.Harness.Scheduling;
 using Picodata.Peers;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -54,7 +55,7 @@ internal sealed class SinglePlace(TestOwner owner) : IBankPlace
             return;
         }
         owner.Network.Cut(home, Address);
-        await Task.Delay(random.Next(20));
+        await Surroundings.DelayAsync(random.Next(20));
         owner.Network.Mend(home, Address);
     }
 
@@ -76,7 +77,7 @@ internal sealed class ReplicatedPlace(TestReplicaset set, HomeWay way) : IBankPl
 
     public static async Task<ReplicatedPlace> StartAsync(HomeWay way)
     {
-        TestReplicaset set = await TestReplicaset.StartAsync(2, uuid: Guid.NewGuid());
+        TestReplicaset set = await TestReplicaset.StartAsync(2, uuid: Surroundings.NewGuid());
         foreach (SpreadTable table in SpreadBank.Tables)
             await set["a"].Database.WaitDurableAsync(set["a"].CreateTable(table.SpaceId), CancellationToken.None);
         return new ReplicatedPlace(set, way);
@@ -96,7 +97,7 @@ internal sealed class ReplicatedPlace(TestReplicaset set, HomeWay way) : IBankPl
         await (hasSuccessor ? gone.OpenAsync() : Task.CompletedTask);
         TestMember replica = set.All.Single(member => member != primary.Member);
         await set.PublishAsync();
-        await Poll.UntilAsync(() => set.Authority.Current.InSync.Count == 2 || replica.Node!.CopyNeeded.IsCompleted, set.Describe(), seconds: 20);
+        await Poll.UntilAsync(() => set.Authority.Current.InSync.Count == 2 || replica.Node!.CopyNeeded.IsCompleted, set.Describe(), seconds: 20, time: Surroundings.Time);
         if (replica.Node!.CopyNeeded.IsCompleted)
             await replica.ReplaceByCopyAsync();
         await set.WaitInSyncAsync(2);

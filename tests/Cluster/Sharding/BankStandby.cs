@@ -1,5 +1,6 @@
 using Picodata.Backup;
 using Picodata.Harness;
+using Picodata.Harness.Scheduling;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -74,8 +75,8 @@ internal sealed class BankStandby(BankBackups backups) : IAsyncDisposable
     private async Task<Database> RestoreAsync()
     {
         string oldest = $"{BankBackups.Shelf}/{BackupShelf.List(backups.Disk, BankBackups.Shelf).Min(backup => backup.Manifest?.Name)}";
-        var storage = new StorageEnvironment(backups.Disk) { Time = new QuietTime(), Random = new Random(1) };
-        var restoration = new Restoration(storage, Guid.NewGuid, (_, _, _) => { }) { Keys = backups.Keys };
+        var storage = Surroundings.StorageOn(backups.Disk) with { Time = new QuietTime(), Random = new Random(1) };
+        var restoration = new Restoration(storage, Surroundings.NewGuid, (_, _, _) => { }) { Keys = backups.Keys };
         PointInTime cut = backups.Search(oldest, hasArchive: false).Find(null);
         await restoration.RunAsync(new RestoreOrder(oldest, Directory) { IsStandby = true }, cut, CancellationToken.None);
         var options = new StorageOptions { Directory = Directory, CheckpointInterval = TimeSpan.Zero };

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
+using Picodata.Harness.Scheduling;
 using Picodata.Sharding;
 using Picodata.Storage.Files;
 
@@ -48,7 +49,7 @@ internal sealed class OwnerCalls(IReadOnlyDictionary<string, IBankPlace> places)
     public ReplicasetFate FateOf(string replicaset) => Fates.GetValueOrDefault(replicaset);
 
     /// <summary>The home's calls of owners, by their names.</summary>
-    public DoubtCalls FromHome() => new(new HomeWay.Ways(null!, this, "home"), name => name, TimeProvider.System);
+    public DoubtCalls FromHome() => new(new HomeWay.Ways(null!, this, "home"), name => name, Surroundings.Time);
 
     public async ValueTask<ReadOnlyMemory<byte>> CallAsync(string from, string to, byte[] arguments, CancellationToken cancel)
     {

@@ -1,3 +1,4 @@
+using Picodata.Harness.Scheduling;
 using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Storage;
@@ -8,7 +9,7 @@ namespace Picodata.ClusterUnit.Sharding;
 /// <summary>When all clients of a <see cref="SpreadBank"/> have ended, no lock, permit, prepared part or decision may stay.</summary>
 internal static class Leftovers
 {
-    /// <summary>Permits and blocks end by themselves, in a tenth of a second on an idle machine.</summary>
+    /// <summary>Permits and blocks end by themselves, in about a tenth of a second.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     public static async Task CheckAsync(SpreadBank bank, string when)
@@ -19,7 +20,8 @@ internal static class Leftovers
             $"{when}: nothing is left over",
             Patience.TotalSeconds,
             pauseMs: 5,
-            detail: () => $"left over: {string.Join("; ", left)}");
+            detail: () => $"left over: {string.Join("; ", left)}",
+            time: Surroundings.Time);
     }
 
     private static IEnumerable<string> In(SpreadBank bank) =>

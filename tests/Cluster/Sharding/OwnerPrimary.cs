@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Harness.Scheduling;
 using Picodata.Sharding;
 
 namespace Picodata.ClusterUnit.Sharding;
@@ -15,7 +16,7 @@ internal sealed class OwnerPrimary : IPeerService, IAsyncDisposable
     public OwnerPrimary(TestReplicaset set, string name, HomeWay? home = null)
     {
         (this.set, Member) = (set, set[name]);
-        service = new BranchService(Member.Database, TestReplicaset.Cluster, (version, cancel) => home?.Definitions?.BringAsync(Member.Database, version, cancel) ?? default, TimeProvider.System, NullLogger.Instance)
+        service = new BranchService(Member.Database, TestReplicaset.Cluster, (version, cancel) => home?.Definitions?.BringAsync(Member.Database, version, cancel) ?? default, Surroundings.Time, NullLogger.Instance)
         {
             Permit = home?.From(set.Network, Member.Address), Parts = home?.Parts(Member.Database) ?? new PartOptions(),
         };

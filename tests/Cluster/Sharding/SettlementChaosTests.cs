@@ -1,4 +1,5 @@
-using Picodata.ClusterUnit.Simulation;
+using Picodata.ClusterUnit.Scheduling;
+using Picodata.Harness.Scheduling;
 using Picodata.Peers;
 using Picodata.Sharding;
 using Xunit;
@@ -15,33 +16,24 @@ public sealed class SettlementChaosTests
     private const int CallsForOneLost = 6, Payers = 6;
 
     [Fact]
-    public async Task Transactions_stay_whole_when_a_place_is_settled() => await RunAsync(seed: 1);
+    public Task Transactions_stay_whole_when_a_place_is_settled() => new Seeds(1, 3).PassAsync(RunAsync, Payers);
 
     [Fact]
     [Trait("speed", "long")]
     public async Task So_they_do_under_many_seeds()
     {
-        int first = SimulationTests.Number("PICODATA_FIRST_SEED", 1), count = SimulationTests.Number("PICODATA_SEEDS", Soak.Count(500));
-        var reasons = new List<SettlementReason>();
-        await Parallel.ForEachAsync(Enumerable.Range(first, count), new ParallelOptions { MaxDegreeOfParallelism = 3 }, async (seed, _) =>
-        {
-            IReadOnlyList<SettledTransaction> outcomes = await RunAsync(seed);
-            lock (reasons)
-            {
-                reasons.AddRange(outcomes.Select(one => one.Reason));
-            }
-        });
-
-        Console.WriteLine($"{count} seeds: {string.Join(", ", reasons.CountBy(reason => reason))}");
+        IReadOnlyList<SimulatedRun<SettlementReason[]>> runs = await Seeds.Chosen(Soak.Count(500)).PassAsync(RunAsync, Payers);
+        SettlementReason[] reasons = [.. runs.SelectMany(run => run.Result!)];
+        Console.WriteLine($"{runs.Count} seeds: {string.Join(", ", reasons.CountBy(reason => reason))}");
         Assert.NotEmpty(reasons);
     }
 
-    private static async Task<IReadOnlyList<SettledTransaction>> RunAsync(int seed)
+    private static async Task<SettlementReason[]> RunAsync(int seed, int payers)
     {
         string when = $"seed {seed}";
         SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated: false, hasNorth: true);
         var lists = new SpreadLists(bank);
-        LostPlace lost = await LoseUnderClientsAsync(bank, lists, seed);
+        LostPlace lost = await LoseUnderClientsAsync(bank, lists, seed, payers);
         lost.Expel();
 
         IReadOnlyList<SettledTransaction> planned = await lost.PlanAsync();
@@ -57,25 +49,25 @@ public sealed class SettlementChaosTests
         await Leftovers.CheckAsync(bank, when);
         await lost.DisposeAsync();
         await bank.DisposeAsync();
-        return planned;
+        return [.. planned.Select(one => one.Reason)];
     }
 
-    private static async Task<LostPlace> LoseUnderClientsAsync(SpreadBank bank, SpreadLists lists, int seed)
+    private static async Task<LostPlace> LoseUnderClientsAsync(SpreadBank bank, SpreadLists lists, int seed, int payers)
     {
         var chance = new Random(seed);
-        bank.Calls.Passes = call => Task.FromResult(call.Kind != PartCall.Ask && Random.Shared.Next(CallsForOneLost) != 0);
+        bank.Calls.Passes = call => Task.FromResult(call.Kind != PartCall.Ask && Surroundings.Chance.Next(CallsForOneLost) != 0);
         using var end = new CancellationTokenSource();
         Task[] clients =
         [
             Task.Run(() => bank.TransferAsync(seed, end.Token, end.Token)),
             Task.Run(() => lists.WorkInBlocksAsync(seed, end.Token, end.Token)),
-            .. Enumerable.Range(0, Payers).Select(i => Task.Run(() => bank.TransferDirectlyAsync((seed * Payers) + i, end.Token))),
+            .. Enumerable.Range(0, payers).Select(i => Task.Run(() => bank.TransferDirectlyAsync((seed * payers) + i, end.Token))),
         ];
-        await Task.Delay(chance.Next(10, 50));
+        await Surroundings.DelayAsync(chance.Next(10, 50));
         LostPlace lost = await LostPlace.LoseAsync(bank, chance.GetItems([.. bank.Places.Keys], 1)[0]);
         bank.Calls.Passes = _ => Task.FromResult(true);
         await end.CancelAsync();
-        await Task.WhenAll(clients).WaitAsync(TimeSpan.FromSeconds(60));
+        await Task.WhenAll(clients).WaitAsync(TimeSpan.FromSeconds(60), Surroundings.Time);
         return lost;
     }
 }

@@ -3,6 +3,7 @@ using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
 using Picodata.Harness.Disk;
+using Picodata.Harness.Scheduling;
 using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Sql;
@@ -34,7 +35,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     private readonly Dictionary<long, (long From, long To, long Amount)> transfers = [];
     private readonly HashSet<long> acknowledged = [], refused = [];
     private readonly List<long[]> bulks = [];
-    private ModelledDisk disk = new();
+    private ModelledDisk disk = Surroundings.NewDisk();
     private Database home = null!;
     private Coordinator coordinator = null!;
     private Owners owners = null!;
@@ -134,7 +135,7 @@ internal sealed class SpreadBank : IAsyncDisposable
             {
                 if (failure.SqlState != SqlStates.StatementCompletionUnknown)
                     Note(refused, id);
-                await Task.Delay(1); // as clients pause before they try again
+                await Surroundings.DelayAsync(1); // as clients pause before they try again
             }
             catch (OperationCanceledException)
             {
@@ -159,7 +160,7 @@ internal sealed class SpreadBank : IAsyncDisposable
             {
                 // it may be there or not
             }
-            await Task.Delay(Random.Shared.Next(8) == 0 ? 1 : 0, CancellationToken.None);
+            await Surroundings.DelayAsync(Surroundings.Chance.Next(8) == 0 ? 1 : 0);
         }
     }
 
@@ -185,7 +186,7 @@ internal sealed class SpreadBank : IAsyncDisposable
                 if (failure.SqlState != SqlStates.StatementCompletionUnknown)
                     Note(refused, id);
             }
-            await Task.Delay(chance.Next(3) == 0 ? 1 : 0, CancellationToken.None);
+            await Surroundings.DelayAsync(chance.Next(3) == 0 ? 1 : 0);
         }
     }
 
@@ -231,7 +232,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     public Task LoseHomeAsync()
     {
         disk.PowerLossAt = disk.Operations + random.Next(1, 8);
-        return Poll.UntilAsync(() => disk.IsDark, "a commit at home", seconds: 20);
+        return Poll.UntilAsync(() => disk.IsDark, "a commit at home", seconds: 20, time: Surroundings.Time);
     }
 
     /// <summary>After everybody has stopped: another reign, from what the disk has kept.</summary>
@@ -258,7 +259,7 @@ internal sealed class SpreadBank : IAsyncDisposable
             }
             catch (DbException busy) when (busy.SqlState is SqlStates.LockNotAvailable or SqlStates.DeadlockDetected or SqlStates.ConnectionFailure)
             {
-                await Task.Delay(1); // writers are long, or an owner is away, if only because this machine has more to do than it can: another time, as the mover does
+                await Surroundings.DelayAsync(1); // writers are long, or an owner is away: another time, as the mover does
             }
         }
         coordinator.EndMoves();
@@ -270,7 +271,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     {
         SortedDictionary<long, long> rows = await ReadAsync(when, Spread, (_, sharded) => Read(sharded));
         CheckRows(rows, acknowledged, when);
-        await Poll.UntilAsync(() => Places.Values.All(place => place.Database.PreparedTransactions().Count == 0), $"{when}: something is prepared still", seconds: 20);
+        await Poll.UntilAsync(() => Places.Values.All(place => place.Database.PreparedTransactions().Count == 0), $"{when}: something is prepared still", seconds: 20, time: Surroundings.Time);
         var all = new SortedDictionary<long, long>(Places.Values.SelectMany(place => TestTables.Read(place.Database, Table)).Concat(TestTables.Read(home, Table)).ToDictionary());
         Assert.Equal(rows, all);
     }
@@ -315,7 +316,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     private async Task OpenHomeAsync()
     {
         term++;
-        home = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, new StorageEnvironment(disk), CancellationToken.None);
+        home = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, Surroundings.StorageOn(disk), CancellationToken.None);
         await home.WaitDurableAsync(home.BeginReign(term).Number, CancellationToken.None);
         await Definitions.PublishAsync(home);
         owners = OwnersOf(term);
@@ -341,14 +342,14 @@ internal sealed class SpreadBank : IAsyncDisposable
         var ways = new WaysToPlaces(Places, $"home{term}:1");
         return new Owners(
             new CuttingNetwork(ways) { Pause = PauseAsync },
-            new OwnersOptions { Cluster = TestOwner.Cluster, Name = "home", Term = () => term, Process = new Guid(term, 0, 0, new byte[8]), AddressOf = ways.AddressOf, Definitions = () => Definitions.Version },
+            new OwnersOptions { Cluster = TestOwner.Cluster, Name = "home", Term = () => term, Process = new Guid(term, 0, 0, new byte[8]), AddressOf = ways.AddressOf, Definitions = () => Definitions.Version, Time = Surroundings.Time },
             NullLogger.Instance);
     }
 
     /// <summary>Now and then a frame is overtaken by others.</summary>
     public static async Task PauseAsync()
     {
-        for (int turns = Random.Shared.Next(4) == 0 ? Random.Shared.Next(30) : 0; turns > 0; turns--)
+        for (int turns = Surroundings.Chance.Next(4) == 0 ? Surroundings.Chance.Next(30) : 0; turns > 0; turns--)
             await Task.Yield();
     }
 
@@ -382,7 +383,7 @@ internal sealed class SpreadBank : IAsyncDisposable
             }
             catch (DbException away) when (away.SqlState == SqlStates.ConnectionFailure && attempt < 20)
             {
-                await Task.Delay(50);
+                await Surroundings.DelayAsync(50);
             }
             catch (DbException failure)
             {

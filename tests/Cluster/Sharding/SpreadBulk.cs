@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Harness.Scheduling;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
@@ -40,7 +41,7 @@ internal sealed class SpreadBulk(SpreadBank bank)
                 bank.EndBulk(ids, isCommitted: false);
             }
 
-            await Task.Delay(chance.Next(1, 4), CancellationToken.None);
+            await Surroundings.DelayAsync(chance.Next(1, 4));
         }
     }
 

@@ -1,11 +1,12 @@
 using Picodata.Core;
 using Picodata.Harness.Disk;
 using Picodata.Harness.Histories;
+using Picodata.Harness.Scheduling;
 using Picodata.Sql;
 
 namespace Picodata.ClusterUnit.Sharding;
 
-/// <summary>Clients of a <see cref="SpreadBank"/> at work while lines break, calls are lost, owners and the coordinator lose their power, and buckets move. What is drawn from a seed is the same each time; threads come as they come.</summary>
+/// <summary>Clients of a <see cref="SpreadBank"/> at work while lines break, calls are lost, owners and the coordinator lose their power, and buckets move. Under a <see cref="Scheduler"/>, one seed gives one run.</summary>
 internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts cuts, SpreadSchema schema, int seed)
 {
     private const int Payers = 2, ListClients = 4, DirectClients = 2, BlockClients = 3, DirectPayers = 2;
@@ -19,18 +20,20 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
     private readonly SpreadBulk bulk = new(bank);
     private int moves;
 
-    public static async Task<ChaosCounts> RunAsync(int seed, int rounds, bool isReplicated)
+    public static async Task<ChaosCounts> RunAsync(int seed, ChaosOptions options)
     {
-        SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated, hasNorth: true, beforeSpreading: seed % 3 == 0 ? BackUpAsync : null);
+        if (options.PlantedBug is { } bug)
+            typeof(Picodata.Sharding.PlantedBugs).GetProperty(bug)!.SetValue(null, true);
+        SpreadBank bank = await SpreadBank.StartAsync(seed, options.IsReplicated, hasNorth: true, beforeSpreading: seed % 3 == 0 ? BackUpAsync : null);
         await (seed % 3 == 0 ? Task.CompletedTask : BackUpAsync(bank));
-        bank.Calls.Passes = _ => Task.FromResult(Random.Shared.Next(CallsForOneLost) != 0);
+        bank.Calls.Passes = _ => Task.FromResult(Surroundings.Chance.Next(CallsForOneLost) != 0);
         var lists = new SpreadLists(bank);
         var schema = new SpreadSchema(bank, lists.History.Now);
         await using var standby = new BankStandby(bank.Backups);
         var cuts = new SpreadCuts(bank, lists, schema, standby);
         var chaos = new SpreadChaos(bank, lists, cuts, schema, seed);
-        for (int round = 0; round < rounds; round++)
-            await chaos.RunAsync(round);
+        for (int round = 0; round < options.Rounds; round++)
+            await chaos.RunRoundAsync(round);
         await Leftovers.CheckAsync(bank, $"seed {seed}");
         await bank.DisposeAsync(); // not behind a failure: somebody may be at work there still, and would read memory that is freed
         int acknowledged = bank.Acknowledged + lists.History.Transactions.Count(transaction => transaction.End == TransactionEnd.Committed);
@@ -51,12 +54,12 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             }
             catch (DbException silent) when (silent.SqlState == SqlStates.ConnectionFailure && attempt < 3)
             {
-                // A place counts as silent when this machine has more to do than it can.
+                // On real time, a place counts as silent when the machine is overloaded.
             }
         }
     }
 
-    private async Task RunAsync(int round)
+    private async Task RunRoundAsync(int round)
     {
         using CancellationTokenSource end = new(), kill = new();
         int own = ((seed * 1000) + round) * 10;
@@ -94,11 +97,11 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         bool losesHome = random.Next(3) == 0;
         for (int trouble = random.Next(1, 4); trouble > 0; trouble--)
         {
-            await Task.Delay(random.Next(MostPause));
+            await Surroundings.DelayAsync(random.Next(MostPause));
             await TroubleAsync();
             bank.KnowsTickets = true;
         }
-        await Task.Delay(random.Next(MostPause));
+        await Surroundings.DelayAsync(random.Next(MostPause));
         if (losesHome)
             await bank.LoseHomeAsync();
         await end.CancelAsync();
@@ -106,7 +109,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
             await kill.CancelAsync();
         else
             await MoveAsync(LastMoveTries); // under full load few moves get their turn; this one competes with the last transactions
-        await Task.WhenAll(clients).WaitAsync(TimeSpan.FromSeconds(60));
+        await Task.WhenAll(clients).WaitAsync(TimeSpan.FromSeconds(60), Surroundings.Time);
         bank.KnowsTickets = seed % 4 != 0; // the next reign then begins as a rolling upgrade, which ends under load
         if (losesHome)
             await bank.BeginReignAsync(random.Next(2) == 0 ? Survival.Nothing : Survival.Everything);
@@ -130,6 +133,12 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         moves += await bank.MoveAsync(table, random.GetItems(["home", .. bank.Places.Keys], 1)[0], bucket => bucket >= first && bucket < first + 4, tries: tries) ? 1 : 0;
     }
 }
+
+/// <summary>The shape of a run of <see cref="SpreadChaos"/>.</summary>
+/// <param name="Rounds">Each has some faults, and ends with all checks.</param>
+/// <param name="IsReplicated">Each owner has a replica, which takes over from it.</param>
+/// <param name="PlantedBug">It stays on for the rest of the process.</param>
+internal sealed record ChaosOptions(int Rounds, bool IsReplicated = false, string? PlantedBug = null);
 
 /// <summary>What runs of <see cref="SpreadChaos"/> have done.</summary>
 /// <param name="Transactions">Acknowledged ones; the direct statements and blocks are among them.</param>

@@ -2,6 +2,7 @@ using Picodata.Backup;
 using Picodata.Core;
 using Picodata.Harness.Disk;
 using Picodata.Harness.Histories;
+using Picodata.Harness.Scheduling;
 using Picodata.Sharding;
 using Picodata.Storage;
 using Xunit;
@@ -18,7 +19,7 @@ internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists, SpreadSchem
 
     private readonly List<TakenCut> taken = [];
 
-    /// <summary>What was acknowledged before some times of the real clock, which the logs go by.</summary>
+    /// <summary>What was acknowledged before some times of the clock that the logs go by.</summary>
     private readonly List<(DateTimeOffset Time, IReadOnlyCollection<long> Transfers)> acknowledged = [];
 
     /// <param name="Backup">Null for a mark.</param>
@@ -41,7 +42,7 @@ internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists, SpreadSchem
         var chance = new Random(seed);
         for (bool wantsBackup = !HasBackup || chance.Next(2) == 0; taken.Count < MostCuts && !end.IsCancellationRequested;)
         {
-            await Task.Delay(chance.Next(MostPause), CancellationToken.None);
+            await Surroundings.DelayAsync(chance.Next(MostPause));
             try
             {
                 taken.AddRange(await TakeAsync(wantsBackup, chance.Next(3) != 0, end) is { } cut ? [cut] : []);
@@ -141,7 +142,7 @@ internal sealed class SpreadCuts(SpreadBank bank, SpreadLists lists, SpreadSchem
     {
         Database home = bank.Home;
         IReadOnlyCollection<long> before = bank.AcknowledgedNow();
-        acknowledged.Add((DateTimeOffset.UtcNow, before));
+        acknowledged.Add((Surroundings.Time.GetUtcNow(), before));
         long began = lists.History.Now(), ended = 0;
         if (isBackup)
         {

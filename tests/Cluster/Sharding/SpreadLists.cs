@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Picodata.Core;
 using Picodata.Harness.Histories;
+using Picodata.Harness.Scheduling;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -53,7 +54,7 @@ internal sealed class SpreadLists(SpreadBank bank)
             catch (DbException failure)
             {
                 noted.Ends(failure.SqlState == SqlStates.StatementCompletionUnknown ? TransactionEnd.Unknown : TransactionEnd.NotCommitted);
-                await Task.Delay(1); // as clients pause before they try again
+                await Surroundings.DelayAsync(1); // as clients pause before they try again
             }
             catch (OperationCanceledException)
             {
@@ -82,7 +83,7 @@ internal sealed class SpreadLists(SpreadBank bank)
                 noted.Ends(failure is DbException { SqlState: SqlStates.StatementCompletionUnknown } ? TransactionEnd.Unknown : TransactionEnd.NotCommitted);
             }
 
-            await Task.Delay(chance.Next(16) == 0 ? 1 : 0, CancellationToken.None);
+            await Surroundings.DelayAsync(chance.Next(16) == 0 ? 1 : 0);
         }
     }
 
@@ -101,7 +102,7 @@ internal sealed class SpreadLists(SpreadBank bank)
             catch (Exception failure) when (failure is DbException or OperationCanceledException)
             {
                 noted.Ends(failure is DbException { SqlState: SqlStates.StatementCompletionUnknown } ? TransactionEnd.Unknown : TransactionEnd.NotCommitted);
-                await Task.Delay(1, CancellationToken.None);
+                await Surroundings.DelayAsync(1);
             }
         }
     }
@@ -190,7 +191,7 @@ internal sealed class SpreadLists(SpreadBank bank)
             if (!await block.TryRunAsync(Spread, key, statement.Run, losesAnswer: chance.Next(40) == 0))
                 break;
             noted.Note(began, statement.Reads, statement.Appends);
-            await Task.Delay(chance.Next(300) == 0 ? SpreadBank.ShortPermit * chance.NextDouble() * 4 : TimeSpan.Zero, kill);
+            await Surroundings.DelayAsync(chance.Next(300) == 0 ? SpreadBank.ShortPermit.TotalMilliseconds * chance.NextDouble() * 4 : 0, kill);
         }
         noted.Commits();
         if (left == 0 && chance.Next(4) != 0 && await bank.TryCommitAsync(block))

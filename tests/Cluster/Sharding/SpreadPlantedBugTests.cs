@@ -1,4 +1,4 @@
-using Picodata.ClusterUnit.Simulation;
+using Picodata.ClusterUnit.Scheduling;
 using Picodata.Sharding;
 using Xunit;
 
@@ -8,8 +8,6 @@ namespace Picodata.ClusterUnit.Sharding;
 [Collection(nameof(PlantsBugs))]
 public sealed class SpreadPlantedBugTests
 {
-    private const int AtOnce = 6;
-
     /// <summary>Bugs that need an order of events which seeds do not bring, or do harm that no history shows. Each has a test that must fail with it.</summary>
     private static readonly Dictionary<string, Func<Task>> Scenes = new()
     {
@@ -70,34 +68,12 @@ public sealed class SpreadPlantedBugTests
     [Trait("speed", "long")]
     public async Task Planted_bugs_are_found(string name)
     {
-        int first = SimulationTests.Number("PICODATA_FIRST_SEED", 1), count = SimulationTests.Number("PICODATA_SEEDS", 2000);
-        using var found = new CancellationTokenSource();
-        string? evidence = null;
-        typeof(PlantedBugs).GetProperty(name)!.SetValue(null, true);
-        try
-        {
-            await Parallel.ForEachAsync(Enumerable.Range(first, count), new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = found.Token }, async (seed, _) =>
-            {
-                try
-                {
-                    await SpreadChaos.RunAsync(seed, 2, isReplicated: false);
-                }
-                catch (Exception broken)
-                {
-                    if (Interlocked.CompareExchange(ref evidence, $"{name}, seed {seed}: {broken.Message}", null) is null)
-                        await found.CancelAsync();
-                }
-            });
-        }
-        catch (OperationCanceledException)
-        {
-            // found
-        }
-        finally
-        {
-            typeof(PlantedBugs).GetProperty(name)!.SetValue(null, false);
-        }
-        Console.WriteLine(evidence);
-        Assert.True(evidence is not null, $"{name} was not found by {count} seeds");
+        var options = new ChaosOptions(Rounds: 2, PlantedBug: name);
+        SimulatedRun<ChaosCounts> last = (await Seeds.Chosen(2000).RunAsync(SpreadChaos.RunAsync, options))[^1];
+        Assert.True(last.Failure is not null, $"{name} was not found up to seed {last.Seed}");
+        Console.WriteLine($"{name}, seed {last.Seed}: {last.Failure.Split('\n')[0]}");
+
+        // the seed must not fail for another reason
+        await new Seeds(last.Seed, 1).PassAsync(SpreadChaos.RunAsync, options with { PlantedBug = null });
     }
 }

@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Harness.Scheduling;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
@@ -48,7 +49,7 @@ internal sealed class SpreadSchema(SpreadBank bank, Func<long> clock)
             catch (Exception failure) when (failure is DbException or OperationCanceledException or TimeoutException)
             {
                 step = 0;
-                await Task.Delay(1, CancellationToken.None);
+                await Surroundings.DelayAsync(1);
             }
         }
     }
@@ -140,7 +141,7 @@ internal sealed class SpreadSchema(SpreadBank bank, Func<long> clock)
         home.BeginStatement();
         if (home.LockTable(table.SpaceId, mode).Wait is { } wait)
         {
-            await wait.WaitAsync(TimeSpan.FromSeconds(1), kill);
+            await wait.WaitAsync(TimeSpan.FromSeconds(1), Surroundings.Time, kill);
         }
 
         await sharded.BeginStatementAsync([new ShardAccess(table, default, NeedsView: true)], readsHome: true, kill);

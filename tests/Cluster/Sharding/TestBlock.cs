@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Harness.Scheduling;
 using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Unit.Durability;
@@ -8,7 +9,7 @@ namespace Picodata.ClusterUnit.Sharding;
 /// <summary>A direct block as its client's instance drives it. Disposing is the end of that instance: the owners have to roll back what is open.</summary>
 internal sealed class TestBlock(SpreadBank bank) : IDisposable
 {
-    private readonly Guid id = Guid.NewGuid();
+    private readonly Guid id = Surroundings.NewGuid();
     private readonly CancellationTokenSource lost = new();
 
     /// <summary>The statements that were answered, by their owners. The first one decides.</summary>

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Picodata.Core;
 using Picodata.Harness.Cluster;
 using Picodata.Harness.Disk;
+using Picodata.Harness.Scheduling;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
@@ -22,7 +23,7 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
 
     public string Address => $"{name}:1";
 
-    public ModelledDisk Disk { get; private set; } = new();
+    public ModelledDisk Disk { get; private set; } = Surroundings.NewDisk();
 
     public Database Database { get; private set; } = null!;
 
@@ -78,7 +79,7 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
     public async Task<Database> LoseForGoodAsync()
     {
         await CloseAsync();
-        var storage = new StorageEnvironment(Disk.AfterPowerLoss(Survival.Nothing, 1));
+        var storage = Surroundings.StorageOn(Disk.AfterPowerLoss(Survival.Nothing, 1));
         return await Database.OpenAsync(new StorageOptions { Directory = "/data" }, storage, CancellationToken.None);
     }
 
@@ -96,10 +97,10 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
 
     private async Task OpenAsync()
     {
-        Database = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, new StorageEnvironment(Disk), CancellationToken.None);
+        Database = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, Surroundings.StorageOn(Disk), CancellationToken.None);
         if (home is not null)
             await Database.WaitDurableAsync(Database.BeginReign(Database.Reigns().LastOrDefault().Term + 1).Number, CancellationToken.None);
-        service = new BranchService(Database, Cluster, WaitDefinitionsAsync, TimeProvider.System, NullLogger.Instance)
+        service = new BranchService(Database, Cluster, WaitDefinitionsAsync, Surroundings.Time, NullLogger.Instance)
         {
             Fragments = () => Fragments, Permit = home?.From(network, Address), Parts = home?.Parts(Database) ?? new PartOptions(),
         };
@@ -127,7 +128,7 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
         lock (Waited)
             Waited.Add(lsn);
         if (Lag > TimeSpan.Zero)
-            await Task.Delay(Lag, cancel);
+            await Task.Delay(Lag, Surroundings.Time, cancel);
         await (home?.Definitions?.BringAsync(Database, lsn, cancel) ?? default);
     }
 }

@@ -12,7 +12,8 @@ public sealed class MemoryNetwork
 {
     private readonly ConcurrentDictionary<string, IPeerService> services = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<(string From, string To), bool> cuts = new();
-    private readonly ConcurrentDictionary<Link, bool> links = new();
+    private readonly ConcurrentDictionary<Link, long> links = new();
+    private long lastLink;
 
     /// <summary>The network as the instance with this address uses it.</summary>
     public IPeerNetwork From(string address) => new Node(this, address);
@@ -42,7 +43,8 @@ public sealed class MemoryNetwork
 
     private void EndLinks(Func<Link, bool> isMeant)
     {
-        foreach (Link link in links.Keys.Where(isMeant))
+        // in the order of their beginnings: that of the dictionary differs between processes
+        foreach (Link link in links.ToArray().OrderBy(pair => pair.Value).Select(pair => pair.Key).Where(isMeant))
             link.End();
     }
 
@@ -77,7 +79,7 @@ public sealed class MemoryNetwork
             await Task.Yield();
             IPeerService peer = network.Reach(address, to);
             var link = new Link(address, to);
-            network.links[link] = true;
+            network.links[link] = Interlocked.Increment(ref network.lastLink);
             byte[] own = opening.ToArray();
             Task serving = Task.Run(() => peer.ServeAsync(service, own, link.Far, link.Over), CancellationToken.None);
             // a refusal arrives before the stream: as over a wire, where the answer to the opening is waited for
