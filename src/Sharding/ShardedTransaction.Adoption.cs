@@ -23,10 +23,6 @@ internal sealed partial class ShardedTransaction
             home.TakeLocks(adopted.Locks.Span, _ => true);
         }
 
-        await place.AskAsync(async branch =>
-        {
-            await branch.ConfirmAdoptionAsync().ConfigureAwait(false);
-            return true;
-        }).ConfigureAwait(false);
+        await place.AskAsync(branch => branch.ConfirmAdoptionAsync()).ConfigureAwait(false);
     }
 }
