@@ -153,6 +153,9 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     public bool IsSpread(uint spaceId) => Volatile.Read(ref spread).Contains(spaceId);
 
     /// <inheritdoc/>
+    public bool SpreadsTier(string tier) => environment.Tiers.PlacesIn(tier)?.Any(range => range.Owner != Home) ?? true;
+
+    /// <inheritdoc/>
     /// <remarks>Buckets have about as many rows each.</remarks>
     public long EstimateRows(uint spaceId)
     {

@@ -127,7 +127,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         var standby = new StandbyDesk(here, member, sql);
         standby.Serve();
         status = new StatusDesk(here, member, peers) { Note = async cancel => await standby.Note.AskAsync(cancel) + await obstacles.AskAsync(cancel) + await backups.AskNotesAsync(cancel) + sql.DescribeOldPasswords() };
-        Gauges = new InstanceGauges(here, member, rows, status, backups, standby);
+        Gauges = new InstanceGauges(here, member, rows, sql, status, backups, standby);
         Page = new ClusterPage(here, member, rows, new InstanceSql(sql, Sessions, logins), backups, new InstanceKnowledge(status, facts));
         recovery = new RecoveryDesk(here, member, rows, news);
         discovery = new PeerDiscovery(here, member);

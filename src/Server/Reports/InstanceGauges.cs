@@ -1,12 +1,14 @@
 using Microsoft.Extensions.Logging;
 using Picodata.Cluster;
 using Picodata.Replication;
+using Picodata.Sql;
 
 namespace Picodata.Server;
 
 /// <summary>What an instance tells of itself to monitoring: metrics, probes, and the log when it lacks a partner.</summary>
 internal sealed class InstanceGauges(
-    InstanceContext here, Membership member, InstanceRows rows, StatusDesk status, InstanceBackups backups, StandbyDesk standby)
+    InstanceContext here, Membership member, InstanceRows rows, SqlInRole sql, StatusDesk status, InstanceBackups backups,
+    StandbyDesk standby)
 {
     /// <summary>Advice may name many instances; a label is kept for as long as the monitoring keeps anything.</summary>
     private const int LongestLabel = 300;
@@ -48,6 +50,14 @@ internal sealed class InstanceGauges(
             StorageGauges.Measure(scrape, path.Database, here.Config.HasTableMetrics);
             MeasureReplication(scrape, path.Node);
             backups.Measure(scrape);
+        }
+
+        if (here.Config.HasTableMetrics && sql.Beside is Coordination coordination)
+        {
+            foreach (SpreadObstacle obstacle in coordination.SpreadObstacles)
+            {
+                scrape.Set("pico_table_unspread", 1, obstacle.StoredName, obstacle.Reason, Label(obstacle.Remedy));
+            }
         }
 
         if (member.CatalogIfOpen is { } words && member.SelfIfKnown is { } row)

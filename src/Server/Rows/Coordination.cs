@@ -25,6 +25,9 @@ internal sealed class Coordination(Database database, Owners owners, Coordinator
     /// <inheritdoc cref="BucketMover.ForgetObstacles"/>
     public void ForgetObstacles() => mover?.ForgetObstacles();
 
+    /// <inheritdoc cref="SqlEngine.SpreadObstacles"/>
+    public IReadOnlyList<SpreadObstacle> SpreadObstacles => engine?.SpreadObstacles ?? [];
+
     public IReadOnlyList<SpreadTable> Tables => engine!.SpreadTables;
 
     public IReadOnlyList<(int Last, string Owner)> RangesOf(SpreadTable table) => coordinator.RangesOf(table);

@@ -28,21 +28,10 @@ public sealed record SpreadTable(uint SpaceId, int BucketCount, IReadOnlyList<in
     /// </summary>
     public SpaceDef? Definition { get; init; }
 
-    /// <summary>
-    /// Null for a table whose rows have to stay together: it is not sharded by columns; nobody else would know its definition; or a key that has to be unique does not tell the place of its row, so that
-    /// no place could check it alone; or equal values of the distribution key may be written in more than one way (numeric 1 and 1.0), and so be in different buckets.
-    /// </summary>
-    internal static SpreadTable? Of(TableDef table)
-    {
-        IReadOnlyList<int> key = table.Distribution.Columns;
-        if (table.Distribution.Kind != DistributionKind.ShardedByColumns || key.Count == 0 || table.IsSystem || table.IsUnlogged || table.Space.IsLocal || table.PrimaryIndex is not { } primary
-            || table.Columns.Any(column => column.IsForeign) || !key.All(column => CanDistribute(table.Columns[column])) || !table.Indexes.All(index => index.IsUsable && !index.IsDeferrable && (!index.IsUnique || key.All(column => index.Parts.Any(part => part.Ordinal == column)))))
-        {
-            return null;
-        }
-
-        return new SpreadTable(table.SpaceId, table.BucketCount, [.. key], [.. primary.Parts.Select(part => part.Ordinal)]) { Tier = table.Tier, Definition = table.Space };
-    }
+    /// <summary>Null for a table that is not sharded, or has a <see cref="SpreadObstacle"/>.</summary>
+    internal static SpreadTable? Of(TableDef table) => SpreadObstacle.IsSharded(table) && SpreadObstacle.Find(table) is null
+        ? new SpreadTable(table.SpaceId, table.BucketCount, [.. table.Distribution.Columns], [.. table.PrimaryIndex!.Parts.Select(part => part.Ordinal)]) { Tier = table.Tier, Definition = table.Space }
+        : null;
 
     /// <summary>Equal values of the column are written in one way only.</summary>
     internal static bool CanDistribute(ColumnDef column) =>

@@ -53,6 +53,7 @@ internal sealed class ExplainCommand(
             running = instance.Time.GetElapsedTime(start).TotalMilliseconds;
         }
 
+        TellOfUnspreadTables(plan);
         Statement target = explain.Target;
         int from = Math.Clamp(target.Position - 1, 0, sql.Length);
         bool isTimed = explain.Facets.All(facet => facet.Name != "timing" || explain.Has("timing"));
@@ -95,6 +96,21 @@ internal sealed class ExplainCommand(
         string time = isTimed ? string.Create(CultureInfo.InvariantCulture, $" time={place.Time.TotalMilliseconds:F3} ms") : "";
         return string.Create(
             CultureInfo.InvariantCulture, $"  {place.Replicaset}: rows={place.Rows} bytes={place.Bytes} sent={place.Sent}{time}");
+    }
+
+    /// <summary>Uses notices, so that the plan keeps the form that programs parse.</summary>
+    private void TellOfUnspreadTables(CachedPlan plan)
+    {
+        if (instance.Shards is not { } shards)
+        {
+            return;
+        }
+
+        IEnumerable<Relation> used = plan.Bound.Accesses.Select(access => access.Relation);
+        foreach (SpreadObstacle obstacle in SpreadObstacle.Among(used, transaction.Catalog.Catalog, shards.SpreadsTier))
+        {
+            notices.Add(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, obstacle.Message, obstacle.Remedy);
+        }
     }
 
     private PlannedStatement ExplainTarget(Statement target) => target switch

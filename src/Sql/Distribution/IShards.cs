@@ -15,6 +15,9 @@ public interface IShards
     /// <summary>True when any table is spread: then a REPEATABLE READ transaction, which has one moment for its whole life, begins here with its first statement, whatever that reads.</summary>
     bool HasSpread { get; }
 
+    /// <summary>True when the cluster assigns buckets of the tier to other replicasets than the home.</summary>
+    bool SpreadsTier(string tier) => false;
+
     /// <summary>Rows of a table that are not at home, roughly; 0 for tables that are not spread. Never waits.</summary>
     long EstimateRows(uint spaceId);
 

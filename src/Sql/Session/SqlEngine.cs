@@ -73,6 +73,12 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
     /// <summary>The tables whose rows may be spread over several replicasets, as the newest committed catalog has them.</summary>
     public IReadOnlyList<SpreadTable> SpreadTables => [.. State.Catalog.AllRelations.OfType<TableDef>().Select(table => table.Spread).OfType<SpreadTable>()];
 
+    /// <summary>Why tables stay on the home although their tier is spread, by the newest committed catalog.</summary>
+    public IReadOnlyList<SpreadObstacle> SpreadObstacles =>
+        (Options.Shards, State.Catalog) is ({ } shards, var catalog)
+            ? [.. SpreadObstacle.Among(catalog.AllRelations, catalog, shards.SpreadsTier)]
+            : [];
+
     /// <summary>All objects of the newest committed catalog.</summary>
     public IReadOnlyList<CatalogObject> CatalogObjects => CatalogListing.Of(State);
 

@@ -11,7 +11,7 @@ using Picodata.Unit.Sharding;
 namespace Picodata.Unit.Sql.Spread;
 
 /// <summary>A whole engine at home, and owners in this process that have the home's global rows whenever a branch wants them: what a cluster is, without a network.</summary>
-internal sealed class SpreadPlaces : IAsyncDisposable
+internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
 {
     private const string Home = "home";
 
@@ -53,6 +53,9 @@ internal sealed class SpreadPlaces : IAsyncDisposable
 
     /// <summary>What the coordinator is told of the members' versions.</summary>
     public bool AreMembersCurrent { get; set; } = true;
+
+    /// <summary>The cluster's catalog assigns buckets to an owner.</summary>
+    public bool SpreadsTier { get; set; }
 
     /// <summary>False: a member runs 0.2.0.</summary>
     public bool IsUpgraded { get; set; } = true;
@@ -194,8 +197,13 @@ internal sealed class SpreadPlaces : IAsyncDisposable
             Random = new Random(1),
             AreMembersCurrent = () => AreMembersCurrent,
             KnowsParts = () => IsUpgraded,
+            Tiers = this,
         });
     }
+
+    IReadOnlyList<BucketRange>? ITierPlaces.PlacesIn(string tier) => SpreadsTier ? [new BucketRange(1, 3000, owners.Keys.First())] : [];
+
+    ValueTask ITierPlaces.ClaimAsync(string tier, CancellationToken cancel) => default;
 
     /// <summary>S6: the owner has the definitions that the home has.</summary>
     private async Task CopyGlobalAsync(Database home, string owner)

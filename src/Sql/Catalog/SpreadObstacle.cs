@@ -1,0 +1,111 @@
+namespace Picodata.Sql;
+
+/// <summary>Why a sharded table cannot be spread over several replicasets, and what its owner can do about it.</summary>
+public sealed class SpreadObstacle
+{
+    private const string Recreate = "copy the rows into a new table";
+
+    private readonly TableDef table;
+    private readonly Cause cause;
+
+    /// <summary>The name of the index or column that is the cause.</summary>
+    private readonly string? culprit;
+
+    private SpreadObstacle(TableDef table, Cause cause, string? culprit = null) =>
+        (this.table, this.cause, this.culprit) = (table, cause, culprit);
+
+    private enum Cause
+    {
+        Unlogged,
+        ForeignFormat,
+        KeyType,
+        NoPrimaryKey,
+        UniqueKey,
+        DeferrableKey,
+    }
+
+    /// <summary>The table's name in the files, which metrics use too.</summary>
+    public string StoredName => table.StoredName;
+
+    /// <summary>A fixed word for each kind of cause. Metrics show it.</summary>
+    public string Reason => cause switch
+    {
+        Cause.Unlogged => "unlogged",
+        Cause.ForeignFormat => "foreign_format",
+        Cause.KeyType => "key_type",
+        Cause.NoPrimaryKey => "no_primary_key",
+        Cause.UniqueKey => "unique_key",
+        _ => "deferrable_key",
+    };
+
+    public string Message => $"table \"{table.Name}\" stays on the home replicaset: " + cause switch
+    {
+        Cause.Unlogged => "it is UNLOGGED",
+        Cause.ForeignFormat => "another program has created it",
+        Cause.KeyType => $"the type of column \"{culprit}\" cannot be in a distribution key",
+        Cause.NoPrimaryKey => "it has DISTRIBUTED BY and no primary key",
+        Cause.UniqueKey => $"key \"{culprit}\" does not contain the distribution key ({Key})",
+        _ => $"key \"{culprit}\" is deferrable",
+    };
+
+    public string Remedy => cause switch
+    {
+        Cause.Unlogged => $"{Recreate} that is not UNLOGGED",
+        Cause.ForeignFormat => $"{Recreate} that is made by CREATE TABLE",
+        Cause.KeyType => $"{Recreate} that is DISTRIBUTED BY an integer, text, uuid or date column",
+        Cause.NoPrimaryKey => $"add a primary key that contains ({Key})",
+        Cause.UniqueKey => $"replace \"{culprit}\" by a key that contains ({Key}), or {Recreate} with another DISTRIBUTED BY",
+        _ => $"replace \"{culprit}\" by a key that is NOT DEFERRABLE",
+    };
+
+    private string Key => string.Join(", ", table.Distribution.Columns.Select(ordinal => table.Columns[ordinal].Name));
+
+    /// <summary>False for a table that is not meant to be spread: a global or system table, or one without a distribution key.</summary>
+    internal static bool IsSharded(TableDef table) =>
+        table is { Distribution: { Kind: DistributionKind.ShardedByColumns, Columns.Count: > 0 }, IsSystem: false, Space.IsLocal: false };
+
+    /// <summary>Returns the first obstacle of a sharded table, or null if it can be spread.</summary>
+    internal static SpreadObstacle? Find(TableDef table)
+    {
+        IReadOnlyList<int> key = table.Distribution.Columns;
+        if (table.IsUnlogged)
+        {
+            return new SpreadObstacle(table, Cause.Unlogged);
+        }
+
+        if (table.PrimaryIndex is null || table.Columns.Any(column => column.IsForeign) || table.Indexes.Any(index => !index.IsUsable))
+        {
+            return new SpreadObstacle(table, Cause.ForeignFormat);
+        }
+
+        // Equal values with several forms, such as the numerics 1 and 1.0, would be in different buckets.
+        if (key.Select(ordinal => table.Columns[ordinal]).FirstOrDefault(column => !SpreadTable.CanDistribute(column)) is { } column)
+        {
+            return new SpreadObstacle(table, Cause.KeyType, column.Name);
+        }
+
+        // One replicaset must be able to check a key alone.
+        if (table.Indexes.FirstOrDefault(index => index.IsUnique && !key.All(ordinal => index.Parts.Any(part => part.Ordinal == ordinal)))
+            is { } unique)
+        {
+            return new SpreadObstacle(
+                table, unique.IsPrimary && table.PrimaryKeyName is null ? Cause.NoPrimaryKey : Cause.UniqueKey, unique.Name);
+        }
+
+        return table.Indexes.FirstOrDefault(index => index.IsDeferrable) is { } deferrable
+            ? new SpreadObstacle(table, Cause.DeferrableKey, deferrable.Name)
+            : null;
+    }
+
+    /// <summary>
+    /// The obstacles that a user should hear of: those of permanent tables, in tiers whose other tables are spread.
+    /// A partition stands for the root of its tree, which stores the rows.
+    /// </summary>
+    /// <param name="isSpread">Is asked once for each tier, by its name.</param>
+    internal static IEnumerable<SpreadObstacle> Among(
+        IEnumerable<Relation> relations, CatalogSnapshot catalog, Predicate<string> isSpread) =>
+        relations.OfType<TableDef>().Select(table => catalog.FindTableBySpace(table.SpaceId)).OfType<TableDef>().Distinct()
+            .Where(table => IsSharded(table) && table.PartitionLink is null && !catalog.SchemaOf(table).IsTemporary)
+            .Select(Find).OfType<SpreadObstacle>()
+            .GroupBy(obstacle => obstacle.table.Tier).Where(tier => isSpread(tier.Key)).SelectMany(tier => tier);
+}

@@ -1,0 +1,54 @@
+using Picodata.Unit.Sql.Execution;
+using Xunit;
+
+namespace Picodata.Unit.Sql.Spread;
+
+/// <summary>A table that cannot be spread is named, with its reason and a remedy that works.</summary>
+public sealed class SpreadObstacleTests
+{
+    [Theory]
+    [InlineData(
+        "create table t (k int primary key, email text unique)", "unique_key",
+        "key \"t_email_key\" does not contain the distribution key (k)",
+        "alter table t drop constraint t_email_key, add unique (email, k)")]
+    [InlineData(
+        "create table t (k int, n int primary key) distributed by (k)", "unique_key",
+        "key \"t_pkey\" does not contain the distribution key (k)",
+        "alter table t drop constraint t_pkey, add primary key (k, n)")]
+    [InlineData(
+        "create table t (k int, n int) distributed by (k)", "no_primary_key", "it has DISTRIBUTED BY and no primary key",
+        "alter table t add primary key (k, n)")]
+    [InlineData(
+        "create table t (k int primary key, n int, unique (k, n) deferrable)", "deferrable_key", "key \"t_k_n_key\" is deferrable",
+        "alter table t drop constraint t_k_n_key, add unique (k, n)")]
+    [InlineData(
+        "create table t (k numeric primary key)", "key_type", "the type of column \"k\" cannot be in a distribution key",
+        "create table u (k bigint primary key); insert into u select k from t; drop table t")]
+    [InlineData(
+        "create unlogged table t (k int primary key)", "unlogged", "it is UNLOGGED",
+        "create table u (k int primary key); insert into u select k from t; drop table t")]
+    [InlineData(
+        "create table t (k int, n int) partition by list (n) distributed by (k); create table p partition of t for values in (1)",
+        "no_primary_key", "it has DISTRIBUTED BY and no primary key", "alter table t add primary key (k, n)")]
+    public async Task The_remedy_makes_the_table_spread(string definition, string reason, string message, string remedy)
+    {
+        await using SpreadPlaces places = await SpreadPlaces.OpenAsync(2);
+        await using var client = new SqlClient(places.Bench.Session());
+        await client.RunAsync($"{definition}; create temp table own (k int); create table g (k numeric primary key) distributed globally");
+        Assert.Empty(places.Bench.Engine.SpreadObstacles);
+
+        places.SpreadsTier = true;
+        var obstacle = Assert.Single(places.Bench.Engine.SpreadObstacles);
+        Assert.Equal(
+            ("t", reason, $"table \"t\" stays on the home replicaset: {message}"),
+            (obstacle.StoredName, obstacle.Reason, obstacle.Message));
+        Assert.DoesNotContain(places.Bench.Engine.SpreadTables, table => table.Name == "t");
+
+        await client.RunAsync(remedy);
+        await places.SpreadAsync();
+        Assert.Empty(places.Bench.Engine.SpreadObstacles);
+        Assert.Contains(
+            places.Coordinator.RangesOf(places.Bench.Engine.SpreadTables.Single(table => table.Name is "t" or "u")),
+            range => range.Owner == "owner1");
+    }
+}
