@@ -198,7 +198,8 @@ public sealed partial class Database
     /// <param name="lastLsn">No further than this, in whole transactions.</param>
     public LogCatchUp? OpenCatchUp(long afterLsn, long lastLsn = long.MaxValue) =>
         LogCatchUp.Open(
-            environment.Files, options.Directory, LogComponent, afterLsn, Math.Min(lastLsn, pipeline.SyncedLogLsn), Engine.WorkMemory);
+            environment.Files, options.Directory, LogComponent, afterLsn, Math.Min(lastLsn, pipeline.SyncedLogLsn),
+            new LogReadOptions { Memory = Engine.WorkMemory, Shared = pipeline.LargeBlocks });
 
     /// <summary>Asked when files are removed: the LSN from which on logs are needed by others; null: none is. See <see cref="StorageOptions.PinnedLogShare"/>.</summary>
     public void PinLog(Func<long?> neededAfter) => removal.Pin(LogComponent, neededAfter);

@@ -66,11 +66,12 @@ public sealed class MemoryLimitTests : IDisposable
 
         // The next commit pushes the large one out of memory, so that it is read back from the files.
         await cluster[await cluster.PrimaryAsync()].ScalarAsync("INSERT INTO t VALUES (1)");
+
+        // The archive, the returning replica and the backup read it at the same time.
+        await Task.WhenAll(cluster.StartAgainAsync("i3"), cluster["i1"].ScalarAsync($"{backup} INCREMENTAL"));
+        await cluster.UntilInSyncAsync(3);
         await cluster.UntilAsync("the rows are archived", () => Task.FromResult(
             new DirectoryInfo(archive).GetFiles("*.xlog", SearchOption.AllDirectories).Sum(file => file.Length) > rows * (width + 20L)));
-        await cluster.StartAgainAsync("i3");
-        await cluster.UntilInSyncAsync(3);
-        await cluster["i1"].ScalarAsync($"{backup} INCREMENTAL");
         InstanceProcess[] all = [.. cluster.Running];
         Assert.All(all, instance => RequireUnderLimit(instance, 2 * Limit));
 

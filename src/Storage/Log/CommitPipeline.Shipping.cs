@@ -38,6 +38,8 @@ internal sealed partial class CommitPipeline
         }
     }
 
+    public LargeBlocks LargeBlocks => writer.LargeBlocks;
+
     public void SetListener(ILogListener? newListener) => listener = newListener;
 
     /// <summary>From here on nothing behind <paramref name="lsn"/> is acknowledged until <see cref="Release"/> allows it.</summary>
@@ -128,7 +130,7 @@ internal sealed partial class CommitPipeline
     private void TellWritten(CommitBatch batch, ILargeBlock large)
     {
         if (batch.End.Own != written.Own)
-            listener?.WrittenLarge(written.Own, batch.End.Own, () => large.CopySharedRows(clock.Component));
+            listener?.WrittenLarge(written.Own, batch.End.Own, () => large.CopySharedRows(clock.Component, LargeBlocks));
     }
 
     private void TellWritten(CommitBatch batch, ReadOnlySpan<byte> rows)

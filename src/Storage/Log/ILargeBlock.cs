@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Storage.Files;
 
 namespace Picodata.Storage.Log;
 
@@ -12,5 +13,6 @@ internal interface ILargeBlock
     void WriteTo(IFile file, long position);
 
     /// <summary>The encoded rows that the replicaset shares, as <see cref="SharedRows"/> gives them. The caller may keep them.</summary>
-    ReadOnlyMemory<byte> CopySharedRows(int component);
+    /// <param name="readers">Is offered the copy, if that is the whole block.</param>
+    ReadOnlyMemory<byte> CopySharedRows(int component, LargeBlocks readers);
 }

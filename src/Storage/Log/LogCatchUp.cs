@@ -15,16 +15,16 @@ public sealed class LogCatchUp : IDisposable
     private readonly Queue<string> paths;
     private readonly int component;
     private readonly long limit;
-    private readonly MemoryShare memory;
+    private readonly LogReadOptions options;
     private readonly MsgPackWriter copied = new();
     private LogFileReader? reader;
 
     /// <summary>The next transaction, if it is not copied. The reader neither pools nor reuses so large a buffer.</summary>
     private (ReadOnlyMemory<byte> Rows, long LastLsn) large;
 
-    private LogCatchUp(IFileSystem files, Queue<string> paths, int component, long afterLsn, long limit, MemoryShare memory)
+    private LogCatchUp(IFileSystem files, Queue<string> paths, int component, long afterLsn, long limit, LogReadOptions options)
     {
-        this.memory = memory;
+        this.options = options;
         this.files = files;
         this.paths = paths;
         this.component = component;
@@ -44,19 +44,14 @@ public sealed class LogCatchUp : IDisposable
     {
         rows = default;
         copied.Clear();
-        while (large.Rows.IsEmpty && LastLsn < limit && copied.Length < bytes)
+        try
         {
-            if (reader is null && !TryOpenNext())
-                throw Hole($"rows up to LSN {limit}", $"the end of the last log at LSN {LastLsn}", directory: "the log");
-            if (reader!.TryReadTransaction(out LogTransaction transaction))
-            {
-                Take(transaction);
-            }
-            else
-            {
-                reader.Dispose();
-                reader = null;
-            }
+            while (large.Rows.IsEmpty && LastLsn < limit && copied.Length < bytes)
+                ReadTransaction();
+        }
+        finally
+        {
+            options.Shared?.EndTurn();
         }
         rows = copied.WrittenMemory;
         if (rows.IsEmpty && !large.Rows.IsEmpty)
@@ -66,13 +61,13 @@ public sealed class LogCatchUp : IDisposable
 
     public void Dispose() => reader?.Dispose();
 
-    internal static LogCatchUp? Open(IFileSystem files, string directory, int component, long afterLsn, long limit, MemoryShare memory)
+    internal static LogCatchUp? Open(IFileSystem files, string directory, int component, long afterLsn, long limit, LogReadOptions options)
     {
         List<string> logs = Logs(files, directory);
         for (int i = logs.Count - 1; i >= 0; i--)
         {
             if (LogFileReader.ReadHeader(files, logs[i]).VClock[component] <= afterLsn)
-                return new LogCatchUp(files, new Queue<string>(logs.Skip(i)), component, afterLsn, limit, memory);
+                return new LogCatchUp(files, new Queue<string>(logs.Skip(i)), component, afterLsn, limit, options);
         }
         return null;
     }
@@ -89,11 +84,27 @@ public sealed class LogCatchUp : IDisposable
         return logs;
     }
 
+    private void ReadTransaction()
+    {
+        if (reader is null && !TryOpenNext())
+            throw Hole($"rows up to LSN {limit}", $"the end of the last log at LSN {LastLsn}", directory: "the log");
+        if (reader!.TryReadTransaction(out LogTransaction transaction))
+        {
+            Take(transaction);
+            reader.ReleaseTransaction();
+        }
+        else
+        {
+            reader.Dispose();
+            reader = null;
+        }
+    }
+
     private bool TryOpenNext()
     {
         if (!paths.TryDequeue(out string? path))
             return false;
-        reader = LogFileReader.Open(files, path, new LogReadOptions { Memory = memory });
+        reader = LogFileReader.Open(files, path, options);
         long start = reader.Header.VClock[component];
         return start <= LastLsn ? true : throw Hole($"a log that begins at LSN {LastLsn}", $"{start}", path);
     }

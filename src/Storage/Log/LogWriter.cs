@@ -13,6 +13,9 @@ internal sealed class LogWriter(StorageEnvironment environment, Func<StorageOpti
     private LogSegment? segment;
     private FinishedLog? previous = previous;
 
+    /// <summary>The large blocks of these files that are in memory. Any thread may use it.</summary>
+    public LargeBlocks LargeBlocks { get; } = new();
+
     public string? Path => segment?.Path;
 
     /// <summary>The segment that takes the next block; <paramref name="start"/> is the clock before its first row.</summary>

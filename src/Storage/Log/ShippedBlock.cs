@@ -19,5 +19,5 @@ internal sealed class ShippedBlock(ReadOnlyMemory<byte> rows) : ILargeBlock
         file.Write(position + header.Length, rows.Span);
     }
 
-    public ReadOnlyMemory<byte> CopySharedRows(int component) => rows;
+    public ReadOnlyMemory<byte> CopySharedRows(int component, LargeBlocks readers) => rows;
 }

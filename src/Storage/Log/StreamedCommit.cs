@@ -53,11 +53,25 @@ internal sealed class StreamedCommit(CommitUndo undo, TransactionEncoder start) 
         });
     }
 
-    public ReadOnlyMemory<byte> CopySharedRows(int component)
+    public ReadOnlyMemory<byte> CopySharedRows(int component, LargeBlocks readers)
     {
-        var shared = new MsgPackWriter((int)Payload.Length);
-        ForEachPiece(undo.LocalRows == 0 ? rows => shared.WriteRaw(rows) : rows => SharedRows.Copy(rows, component, shared));
-        return shared.WrittenMemory;
+        if (undo.LocalRows > 0)
+        {
+            var shared = new MsgPackWriter((int)Payload.Length);
+            ForEachPiece(rows => SharedRows.Copy(rows, component, shared));
+            return shared.WrittenMemory;
+        }
+
+        byte[] block = GC.AllocateUninitializedArray<byte>((int)Length);
+        int end = BlockFormat.FixheaderSize;
+        BlockFormat.WriteFixheader(block.AsSpan(0, end), false, (uint)Payload.Length, Payload.Checksum);
+        ForEachPiece(rows =>
+        {
+            rows.CopyTo(block.AsSpan(end));
+            end += rows.Length;
+        });
+        readers.Offer(block);
+        return block.AsMemory(BlockFormat.FixheaderSize);
     }
 
     private static long MostBytes(CommitUndo undo) => undo.LoggedBytes + ((long)(undo.SharedRows + undo.LocalRows + 1) * RowOverhead);

@@ -46,6 +46,7 @@ public sealed class LargeTransactionTests
         await using ArchivedHistory history = await ArchivedHistory.BeginAsync();
         history.Create();
         WriteLarge(history);
+        GC.Collect(); // The history has read the commit too, and the next reader would share that buffer.
         using var log = history.Database.OpenCatchUp(history.Moments[^3].LastLsn)!;
 
         long before = GC.GetAllocatedBytesForCurrentThread();

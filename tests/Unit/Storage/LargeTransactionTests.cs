@@ -1,7 +1,10 @@
+using System.Runtime.InteropServices;
 using Picodata.Core;
 using Picodata.Harness;
 using Picodata.Harness.Disk;
 using Picodata.Storage;
+using Picodata.Storage.Files;
+using Picodata.Storage.Log;
 using Picodata.Unit.Durability;
 using Xunit;
 using static Picodata.Unit.Storage.TestEngine;
@@ -134,7 +137,7 @@ public sealed class LargeTransactionTests
 
         Assert.Empty(listener.Failures);
         (long after, long last, ReadOnlyMemory<byte> rows) = Assert.Single(listener.Large);
-        var shipped = new Picodata.Storage.Log.ShippedTransactions(rows, component: 1, after);
+        var shipped = new ShippedTransactions(rows, component: 1, after);
         Assert.True(shipped.MoveNext());
         Assert.Equal((last, rows.Length, 80_002), (shipped.LastLsn, shipped.Bytes.Length, shipped.Rows.Length));
 
@@ -166,6 +169,53 @@ public sealed class LargeTransactionTests
         Assert.Equal([7], TestTables.Read(database, Table).Keys);
         Assert.Equal([7], TestTables.Read(again, Table).Keys);
     }
+
+    /// <param name="isListenedTo">The first holder is the log's listener, as on a primary. Otherwise it is a reader of the files.</param>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Readers_of_a_large_commit_share_one_buffer(bool isListenedTo)
+    {
+        const int rowBytes = 512 << 10, rows = (BlockFormat.LargePayload / rowBytes) + 1;
+        var listener = new Listener();
+        await using Database database = await OpenAsync(new ModelledDisk(), MemoryShare.Free);
+        database.Reconfigure(options => options with { MemtxMemory = 256 << 20 });
+        database.SetLogListener(isListenedTo ? listener : null);
+        long before = database.LogLsn;
+        foreach (int first in (int[])[0, rows])
+        {
+            byte[] RowOf(int key) => Tuple(key, 1, new string('x', rowBytes));
+            Commit(database, large => Assert.All(Enumerable.Range(first + 1000, rows), key => Done(large.Insert(Table, RowOf(key)))));
+        }
+
+        await database.WaitDurableAsync(Commit(database, small => TestTables.Put(small, Table, 7, 7)), CancellationToken.None);
+        (byte[] Buffer, long LastLsn)[] Read()
+        {
+            using LogCatchUp log = database.OpenCatchUp(before)!;
+            var pieces = new List<(byte[], long)>();
+            while (log.TryRead(1 << 20, out ReadOnlyMemory<byte> piece))
+            {
+                pieces.Add((BufferOf(piece), log.LastLsn));
+            }
+
+            return [.. pieces];
+        }
+
+        (byte[] Buffer, long LastLsn)[][] readers = await Task.WhenAll(Task.Run(Read), Task.Run(Read), Task.Run(Read));
+        byte[][] held = isListenedTo
+            ? [.. listener.Large.Select(one => BufferOf(one.Rows))]
+            : [readers[0][0].Buffer, readers[0][1].Buffer];
+        Assert.NotSame(held[0], held[1]);
+        Assert.All(readers, pieces =>
+        {
+            Assert.Equal([rows, 2 * rows, (2 * rows) + 1], pieces.Select(piece => piece.LastLsn - before));
+            Assert.Same(held[0], pieces[0].Buffer);
+            Assert.Same(held[1], pieces[1].Buffer);
+        });
+    }
+
+    private static byte[] BufferOf(ReadOnlyMemory<byte> rows) =>
+        MemoryMarshal.TryGetArray(rows, out ArraySegment<byte> part) ? part.Array! : [];
 
     private static void Fill(Transaction rows)
     {

@@ -44,6 +44,19 @@ internal sealed class BlockPipeline(BlockScanner scanner, BlockDecoder decoder, 
         return Current is not null;
     }
 
+    /// <summary>If the current block is large, frees it at once and returns its stored bytes. Otherwise returns null.</summary>
+    public byte[]? ReleaseLarge()
+    {
+        if (unit is not { IsLarge: true, Count: 1 } large)
+        {
+            return null;
+        }
+
+        byte[] stored = large.Stored;
+        large.Discard();
+        return stored;
+    }
+
     /// <summary>Remarks of the scanner up to here, each given once.</summary>
     public IReadOnlyList<LogProblem> TakeRemarks()
     {

@@ -10,7 +10,7 @@ namespace Picodata.Storage.Files;
 ///   fixheader invalid: damage; r &lt; 19 + length: unfinished, unless something valid follows, then the length is damaged.
 /// </summary>
 /// <param name="length">Length of the file when it was opened; what is appended later is not looked at.</param>
-internal sealed class BlockScanner(IFile file, long length, LogFileKind kind, long start, MemoryShare memory)
+internal sealed class BlockScanner(IFile file, long length, LogFileKind kind, long start, MemoryShare memory, LargeBlocks? shared)
 {
     private const int UnitSize = 256 * 1024;
 
@@ -101,8 +101,16 @@ internal sealed class BlockScanner(IFile file, long length, LogFileKind kind, lo
                 return Damaged(unit, DamageKinds.BlockTooLarge, $"a block of at most {Array.MaxLength} bytes", $"{size} bytes");
             }
 
+            byte[]? known = size >= BlockFormat.LargePayload ? shared?.BeginTurn(unit.Stored.AsSpan(0, loaded), size) : null;
             memory.Expect(size * Expansion);
-            Load(unit, (int)size);
+            if (known is null)
+            {
+                Load(unit, (int)size);
+            }
+            else
+            {
+                unit.Share(known);
+            }
         }
 
         unit.AddBlock(Position, size, isCompressed, crc);

@@ -74,6 +74,13 @@ internal sealed class BlockUnit : IDisposable
         return Stored.AsSpan(0, length);
     }
 
+    /// <summary>Uses the buffer of a large block that another reader has loaded.</summary>
+    public void Share(byte[] block)
+    {
+        Return(Stored);
+        (Stored, StoredLength) = (block, block.Length);
+    }
+
     public void AddBlock(long offset, long storedSize, bool isCompressed, uint crc)
     {
         if (Count == blocks.Count)

@@ -35,7 +35,7 @@ public sealed class LogFileReader : IDisposable
         Header = header;
         HeaderLength = headerLength;
         Length = file.Length;
-        var scanner = new BlockScanner(file, Length, header.Kind, headerLength, options.Memory);
+        var scanner = new BlockScanner(file, Length, header.Kind, headerLength, options.Memory, options.Shared);
         pipeline = new BlockPipeline(scanner, new BlockDecoder(header.Kind, options.MaxUnpacked), options.Parallelism);
         lsns = new LsnCheck(header);
         transactions = new TransactionAssembler(Report);
@@ -204,6 +204,15 @@ public sealed class LogFileReader : IDisposable
             }
 
             nextRow = 0;
+        }
+    }
+
+    /// <summary>The caller is done with the last transaction. If that ends a large block, its parsed rows are freed before the next step.</summary>
+    internal void ReleaseTransaction()
+    {
+        if (open is { Problem: null } block && nextRow == block.Rows.Length && pipeline.ReleaseLarge() is { Length: >= BlockFormat.LargePayload } stored)
+        {
+            options.Shared?.Offer(stored);
         }
     }
 

@@ -37,6 +37,9 @@ public sealed record LogReadOptions
 
     /// <summary>Is told before a large block is read, so that the buffers of earlier ones can be collected first.</summary>
     public MemoryShare Memory { get; init; } = MemoryShare.Free;
+
+    /// <summary>Null: it shares no blocks with other readers. Whoever sets it must end the turn that a step may begin.</summary>
+    internal LargeBlocks? Shared { get; init; }
 }
 
 /// <summary>Where and how a file ended.</summary>
