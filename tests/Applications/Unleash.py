@@ -1,7 +1,7 @@
 """Unleash: users, feature flags with strategies, segments and tags, searches, what its clients fetch."""
 import uuid
 
-from application import INSTALLED, PASSWORD, Application, Client, equal
+from application import INSTALLED, PASSWORD, Application, Client, equal, until
 
 FLAGS = "/api/admin/projects/default/features"
 TOKEN = "default:development.only-for-this-test"
@@ -36,6 +36,8 @@ class Unleash(Application):
         web("PATCH", f"{FLAGS}/river-05", [{"op": "replace", "path": "/description", "value": "Changed"}])
         web("DELETE", f"{FLAGS}/river-10")
         web("DELETE", f"{FLAGS}/river-11")
+        # Unleash inserts this stage in the background. After the flag's deletion, that insert would violate its foreign key.
+        until("the flag is archived", lambda: "archived" in [one["stage"] for one in web("GET", f"{FLAGS}/river-11/lifecycle")])
         web("DELETE", "/api/admin/archive/river-11")
 
     def check(self, web: Client) -> None:
