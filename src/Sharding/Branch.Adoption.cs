@@ -11,9 +11,9 @@ public sealed partial class Branch
 
     public ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements)
     {
-        lock (prepared.Commits.Turn)
+        lock (reign.Commits.Turn)
         {
-            adopting = prepared.Blocks.Enter(block, statements) ?? throw LostBlock();
+            adopting = reign.Blocks.Enter(block, statements) ?? throw LostBlock();
         }
 
         transaction.Dispose();

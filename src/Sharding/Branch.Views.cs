@@ -1,92 +1,67 @@
+using Picodata.Storage;
+
 namespace Picodata.Sharding;
 
-/// <summary>A branch's views, and the holds that make them one moment with those of other places (docs/internals/direct.md).</summary>
+/// <summary>A branch's views, and its calls for cuts (docs/internals/cuts.md).</summary>
 public sealed partial class Branch
 {
-    private DirectCommits.Hold? hold;
+    /// <summary>The cut that this branch holds and opens for others.</summary>
+    private PlaceCut? held;
 
-    /// <summary>Keep the wide blocks that the view lacks undecided, as long as <see cref="hold"/> stands.</summary>
-    private DeciderHolds? atDeciders;
-
-    private BranchCut? cut;
+    private BranchCut? image;
 
     public PartOptions Parts { get; init; } = new();
 
-    private BranchCut Cut => cut ?? throw new InvalidDataException("a call that needs a cut, without one");
+    private BranchCut Image => image ?? throw new InvalidDataException("a call that needs an image, without one");
 
-    public async ValueTask<long> CutAsync(CancellationToken cancel)
+    public async ValueTask<bool> TryBeginStatementAsync(long cut, ReadScope scope, CancellationToken cancel)
     {
-        // the view applies the blocks that are decided, and the holds keep the others undecided until the image is open
-        await BeginStatementAsync(opensView: true, cancel).ConfigureAwait(false);
-        cut = new BranchCut(database, Parts);
-        return cut.Activity;
+        await BeginStatementAsync(opensView: false, cancel).ConfigureAwait(false);
+        return cut == NoCut.Alone
+            ? await reign.Questions.TryOpenViewAsync(scope, transaction, cancel).ConfigureAwait(false)
+            : await TryUseAsync(cut, scope, transaction.RenewView).ConfigureAwait(false);
     }
 
-    public ValueTask<CutPosition> ConfirmCutAsync() => Cut.ConfirmAsync(statement);
+    public ValueTask<HoldAnswer> HoldAsync(long cut, TimeSpan length, CancellationToken cancel)
+    {
+        held?.Dispose();
+        held = new PlaceCut(reign, cut, length);
+        return held.AnswerHoldAsync(cancel);
+    }
+
+    public ValueTask<OpenAnswer> OpenCutAsync(OpenOrder order, CancellationToken cancel) =>
+        (held ?? throw new InvalidDataException("OPEN without HOLD")).OpenAsync(order, cancel);
+
+    public async ValueTask<long?> OpenImageAsync(long cut, CancellationToken cancel)
+    {
+        statement = cancel;
+        await TryUseAsync(cut, default, view => image = new BranchCut(database, view.OpenImage(), Parts)).ConfigureAwait(false);
+        return image?.Activity;
+    }
+
+    public ValueTask<CutPosition> ConfirmCutAsync() => Image.ConfirmAsync(statement);
 
     public ValueTask<ReadOnlyMemory<byte>> MakePartAsync(ReadOnlyMemory<byte> order, CancellationToken stop) =>
-        Cut.NextAsync(order, statement, stop);
+        Image.NextAsync(order, statement, stop);
 
     public ValueTask<LogProgress> ProgressAsync() => new(new LogProgress(database.Activity, Parts.ArchivedLsn()));
 
-    public ValueTask HoldAsync(TimeSpan length)
-    {
-        EndHold();
-        hold = prepared.Commits.Begin(length);
-        return default;
-    }
-
-    public ValueTask ReleaseAsync()
-    {
-        EndHold();
-        return default;
-    }
-
-    public async ValueTask<bool> ConfirmHoldAsync()
-    {
-        (DeciderHolds? others, atDeciders) = (atDeciders, null);
-        bool wasKept = EndHold();
-        return (others is null || await others.ConfirmAsync().ConfigureAwait(false)) && wasKept;
-    }
-
-    /// <summary>True when there was a hold, and no direct commit here since it began.</summary>
-    private bool EndHold()
-    {
-        atDeciders?.Release();
-        (DirectCommits.Hold? over, hold, atDeciders) = (hold, null, null);
-        return over is not null && prepared.Commits.Release(over);
-    }
+    private ValueTask<bool> TryUseAsync(long cut, ReadScope scope, Action<SharedView> use) =>
+        reign.Cuts.TryGetValue(cut, out PlaceCut? open) ? open.TryUseAsync(scope, use, statement) : new ValueTask<bool>(false);
 
     private ValueTask EndCutAsync()
     {
-        (BranchCut? over, cut) = (cut, null);
+        held?.Dispose();
+        (BranchCut? over, image, held) = (image, null, null);
         return over?.DisposeAsync() ?? default;
     }
 
-    /// <summary>Nothing when there is a view. Else opens one that has all wide blocks which are decided.</summary>
-    private async ValueTask OpenViewAsync(ReadScope scope)
-    {
-        if (transaction.HasView || prepared.Wide is not { Parts: var parts })
-        {
-            transaction.OpenView();
-            return;
-        }
+    /// <summary>Does nothing when there is a view. Otherwise waits until no prepared part writes the scope, and opens one.</summary>
+    /// <param name="isGated">The home's gate orders the view against the home's own parts.</param>
+    private ValueTask OpenViewAsync(ReadScope scope, bool isGated = false) =>
+        transaction.HasView ? default : reign.Questions.OpenViewAsync(scope, transaction, isGated, statement);
 
-        DeciderHolds? others = await parts.OpenViewAsync(scope, transaction, hold?.Length, statement).ConfigureAwait(false);
-        atDeciders?.Release();
-        atDeciders = others;
-        if (hold is null)
-        {
-            EndHold();
-        }
-    }
-
-    /// <summary>Before the newest version of a row is read without its lock.</summary>
-    private async ValueTask CatchUpAsync(uint spaceId)
-    {
-        if (prepared.Wide is { Parts: var parts })
-        {
-            (await parts.OpenViewAsync(new ReadScope(spaceId), null, null, statement).ConfigureAwait(false))?.Release();
-        }
-    }
+    /// <summary>Before the newest version of a row is read without its lock: applies the parts that are decided.</summary>
+    private ValueTask CatchUpAsync(uint spaceId) =>
+        reign.Questions.CatchUpAsync(reign.Parts.FindAll(part => part.Buckets.Touches(new ReadScope(spaceId))), statement);
 }

@@ -11,8 +11,7 @@ namespace Picodata.Sharding;
 /// Nothing leaves it before all that it may tell of is acknowledged (B2): the outcomes of writes too.
 /// docs/internals/row-locks.md says how it waits for locks.
 /// </summary>
-/// <param name="prepared">Of the owner; one for all branches there.</param>
-public sealed partial class Branch(PreparedBranches prepared, IsolationLevel isolation) : IBranch
+public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) : IBranch
 {
     /// <summary>A page of a scan ends with the row that makes it as long as this.</summary>
     private const int PageLength = 64 << 10;
@@ -25,16 +24,15 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     /// <summary>A branch with more writes ends on another thread, so that its caller can send heartbeats meanwhile.</summary>
     private const int LargeWrites = 10_000;
 
-    private readonly Database database = prepared.Database;
+    private readonly Database database = reign.Database;
     private readonly MsgPackWriter given = new();
     private readonly Stack<(Dictionary<int, Scan> Scans, CancellationToken Statement)> suspended = [];
-    private Transaction transaction = prepared.Database.BeginTransaction(isolation, readOnly: false);
+    private Transaction transaction = reign.Database.BeginTransaction(isolation, readOnly: false);
     private Dictionary<int, Scan> scans = [];
     private CancellationToken statement;
     private BranchLocks? locks;
     private int lastScan;
     private Guid preparedAs;
-    private bool isLarge;
     private bool isOver;
 
     /// <summary>The owner's SQL engine; null where there is none.</summary>
@@ -48,10 +46,10 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     public ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel, ReadScope scope = default)
     {
         EndScans();
-        lock (prepared.Commits.Turn)
+        lock (reign.Commits.Turn)
             statement = cancel; // behind a direct commit whose permit has run out while it was being applied
         transaction.BeginStatement();
-        return opensView ? OpenViewAsync(scope) : default;
+        return opensView ? OpenViewAsync(scope, isGated: true) : default;
     }
 
     public ValueTask EndStatementAsync(bool takesBack)
@@ -83,7 +81,7 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     public async ValueTask<ReadOnlyMemory<byte>> GetAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> key, bool isLatest)
     {
         given.Clear();
-        await (isLatest ? CatchUpAsync(spaceId) : OpenViewAsync(default)).ConfigureAwait(false);
+        await (isLatest ? CatchUpAsync(spaceId) : OpenViewAsync(new ReadScope(spaceId))).ConfigureAwait(false);
         if (isLatest ? transaction.TryGetLatest(spaceId, indexId, key.Span, out ReadOnlySpan<byte> tuple) : transaction.TryGet(spaceId, indexId, key.Span, out tuple))
             given.WriteRaw(tuple);
         await WaitAcknowledgedAsync().ConfigureAwait(false);
@@ -92,15 +90,15 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
 
     public async ValueTask<BranchRows> ScanAsync(uint spaceId, uint indexId, KeyRange range, bool descending)
     {
-        await OpenViewAsync(default).ConfigureAwait(false);
+        await OpenViewAsync(new ReadScope(spaceId)).ConfigureAwait(false);
         return await BeginScanAsync(new Scan(transaction.OpenCursor(spaceId, indexId, in range, descending), null, [])).ConfigureAwait(false);
     }
 
     public async ValueTask<BranchRows> FindAsync(SpreadTable table, IReadOnlyList<int> buckets)
     {
         // a replicaset without rows may be expelled, and nobody could ask it then
-        await (prepared.Wide?.Decider.WaitToldAsync(statement) ?? Task.CompletedTask).ConfigureAwait(false);
-        await OpenViewAsync(default).ConfigureAwait(false);
+        await reign.Decider.WaitToldAsync(statement).ConfigureAwait(false);
+        await OpenViewAsync(new ReadScope(table.SpaceId)).ConfigureAwait(false);
         return await BeginScanAsync(new Scan(transaction.OpenCursor(table.SpaceId, 0, KeyRange.All, descending: false), table, [.. buckets])).ConfigureAwait(false);
     }
 
@@ -152,7 +150,7 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     public ValueTask UseTicketAsync(long ticket, bool seizes)
     {
         (transaction.Ticket, transaction.RowLockUse) = (ticket, seizes ? RowLockUse.Seize : RowLockUse.Report);
-        locks = new BranchLocks(transaction, prepared.Time);
+        locks = new BranchLocks(transaction, reign.Time);
         return default;
     }
 
@@ -181,8 +179,12 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
     public async ValueTask<BranchAnswer> LockAsync(
         uint spaceId, ReadOnlyMemory<byte> primaryKey, bool asFound, RowLockMode mode = RowLockMode.NoKeyUpdate)
     {
-        // this mode does not wait for a wide block that has inserted the row
-        await (mode == RowLockMode.KeyShare && !asFound ? CatchUpAsync(spaceId) : default).ConfigureAwait(false);
+        BranchAnswer answer = await AnswerAsync(() => Lock(spaceId, primaryKey.Span, asFound, mode)).ConfigureAwait(false);
+        if (mode != RowLockMode.KeyShare || asFound || answer.Outcome == WriteOutcome.MustWait || !answer.Tuple.IsEmpty)
+            return answer;
+
+        // this mode does not wait for a prepared part that inserts the row
+        await CatchUpAsync(spaceId).ConfigureAwait(false);
         return await AnswerAsync(() => Lock(spaceId, primaryKey.Span, asFound, mode)).ConfigureAwait(false);
     }
 
@@ -290,34 +292,33 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
         EndScans();
         if (WriteCount > LargeWrites)
             await PoolThread.Anew;
-        long number = transaction.Commit();
+        long number;
+        using (transaction.HasWrites ? await reign.Commits.EnterAsync().ConfigureAwait(false) : (CommitTurn.Entry?)null)
+            number = transaction.Commit();
         return number == 0 ? Task.CompletedTask : database.WaitDurableAsync(number, CancellationToken.None).AsTask();
     }
 
-    public async ValueTask PrepareAsync(Guid transaction, bool precedesDefinitions = false)
+    public async ValueTask PrepareAsync(PartPromise promise)
     {
         EndScans();
-        isLarge = WriteCount > LargeWrites;
-        if (isLarge)
+        if (WriteCount > LargeWrites)
             await PoolThread.Anew;
-        Task durable = prepared.Prepare(transaction, this.transaction, precedesDefinitions);
-        preparedAs = transaction;
-        await durable.WaitAsync(statement).ConfigureAwait(false);
+        long number = await reign.Parts.PrepareAsync(promise, transaction).ConfigureAwait(false);
+        preparedAs = promise.Id;
+        await database.WaitDurableAsync(number, statement).ConfigureAwait(false);
     }
 
     public async ValueTask<Task> CommitPreparedAsync()
     {
-        if (isLarge)
-            await PoolThread.Anew;
-        Task durable = prepared.End(preparedAs, commits: true);
+        Task? acknowledged = await reign.Parts.ApplyAsync(preparedAs).ConfigureAwait(false);
         isOver = true;
-        return durable;
+        return acknowledged!;
     }
 
     public ValueTask RollbackAsync()
     {
         if (preparedAs != default && !isOver)
-            _ = prepared.End(preparedAs, commits: false);
+            reign.Parts.Undo(preparedAs);
         isOver = true;
         return LeaveAsync();
     }
@@ -331,7 +332,6 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
 
     private ValueTask LeaveAsync()
     {
-        EndHold();
         adopting?.GiveUp();
         while (suspended.Count > 0)
         {
@@ -341,6 +341,8 @@ public sealed partial class Branch(PreparedBranches prepared, IsolationLevel iso
         EndScans();
         if (preparedAs == default)
             transaction.Rollback();
+        else
+            reign.Parts.Orphan(preparedAs);
         return EndCutAsync();
     }
 

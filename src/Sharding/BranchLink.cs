@@ -5,10 +5,10 @@ using Picodata.Storage.Files;
 namespace Picodata.Sharding;
 
 /// <summary>The coordinator's end of one stream of <see cref="BranchWire"/>. Used by one branch at a time.</summary>
-/// <param name="number">Of the handshake that the stream belongs to.</param>
+/// <param name="epoch">See <see cref="OwnerLinks"/>.</param>
 /// <param name="isPrimary">Asked while a call takes long: one who was deposed, and does not know it, would wait for ever.</param>
 /// <param name="lost">Told when the stream broke, or stayed silent, in a call.</param>
-internal sealed class BranchLink(Stream stream, long number, TimeProvider time, Func<bool> isPrimary, Action<BranchLink> lost)
+internal sealed class BranchLink(Stream stream, long epoch, TimeProvider time, Func<bool> isPrimary, Action<BranchLink> lost)
 {
     private readonly BranchFrames frames = new(stream);
     private volatile string? end;
@@ -22,7 +22,7 @@ internal sealed class BranchLink(Stream stream, long number, TimeProvider time, 
     /// <summary>The owner has asked for <see cref="BranchCall.Trace"/>.</summary>
     public bool TakesTraces { get; set; }
 
-    public long Number => number;
+    public long Epoch => epoch;
 
     /// <summary>False when the stream is known to have ended.</summary>
     public bool IsAlive => end is null && !frames.ReadAhead(keepsBody: false, CancellationToken.None).IsCompleted;
@@ -144,13 +144,9 @@ internal sealed class BranchLink(Stream stream, long number, TimeProvider time, 
         }
     }
 
-    /// <summary>The owner's question of a handshake.</summary>
-    public async ValueTask<IReadOnlyList<Guid>> PreparedAsync(CancellationToken cancel)
-    {
-        return await ReadAsync(cancel).ConfigureAwait(false) && frames.Kind == BranchCall.Prepared
-            ? Uuids(frames.Body.Span)
-            : throw new EndOfStreamException("its primary ended the handshake");
-    }
+    /// <summary>The body of a frame that the owner sends first, in a handshake.</summary>
+    public async ValueTask<ReadOnlyMemory<byte>> ExpectAsync(BranchCall kind, CancellationToken cancel) =>
+        await ReadAsync(cancel).ConfigureAwait(false) && frames.Kind == kind ? frames.Body : throw new EndOfStreamException("its primary ended the handshake");
 
     public void Close(string reason)
     {
@@ -159,15 +155,6 @@ internal sealed class BranchLink(Stream stream, long number, TimeProvider time, 
     }
 
     private static bool IsLoss(Exception failure) => failure is IOException or TimeoutException or InvalidDataException or ObjectDisposedException or OperationCanceledException;
-
-    private static List<Guid> Uuids(ReadOnlySpan<byte> body)
-    {
-        var reader = new MsgPackReader(body);
-        var found = new List<Guid>();
-        while (!reader.AtEnd)
-            found.Add(new Guid(reader.ReadBinary()));
-        return found;
-    }
 
     private void Break(Exception failure)
     {

@@ -2,7 +2,6 @@ using Microsoft.Extensions.Logging;
 using Picodata.Core;
 using Picodata.Sql;
 using Picodata.Storage;
-using Picodata.Storage.Files;
 
 namespace Picodata.Sharding;
 
@@ -10,30 +9,36 @@ namespace Picodata.Sharding;
 /// The owner's side of <see cref="BranchWire"/>, for one reign of its primary: made when that has begun, before anybody else can write sharded rows, and disposed of before it ends or the database is closed.
 /// Thread-safe.
 /// </summary>
-/// <param name="cluster">UUID of the cluster.</param>
-/// <param name="waitDefinitions">Completes when the global rows are here as the home had them at an LSN of its log; throws a <see cref="DbException"/> when nobody can tell in time.</param>
-public sealed class BranchService(Database database, Guid cluster, Func<long, CancellationToken, ValueTask> waitDefinitions, TimeProvider time, ILogger log) : IAsyncDisposable
+public sealed class BranchService : IAsyncDisposable
 {
     public const string Service = BranchWire.Service, PartProcedure = PartWire.Procedure;
 
     private readonly Lock gate = new();
-    private readonly PreparedBranches prepared = new(database, time);
     private readonly List<Visit> visits = [];
-    private BranchOpening? known;
-    private bool isSettled, isDisposed;
-    private PermitClient? permit;
+    private readonly OwnerReign reign;
+    private readonly PermitClient? permit;
+    private readonly Guid cluster;
+    private readonly Func<long, CancellationToken, ValueTask> waitDefinitions;
+    private readonly ILogger log;
 
-    /// <summary>How to get the home's permit for direct statements; without it there are none.</summary>
-    public PermitOptions? Permit
+    /// <summary>The first stream of the present epoch.</summary>
+    private BranchOpening? known;
+
+    /// <summary>Completes when the streams of earlier epochs have ended.</summary>
+    private Task fence = Task.CompletedTask;
+
+    private bool isShaken, isDisposed;
+
+    /// <param name="cluster">UUID of the cluster.</param>
+    /// <param name="waitDefinitions">Completes when the global rows are here as the home had them at an LSN of its log; throws a <see cref="DbException"/> when nobody can tell in time.</param>
+    /// <param name="peers">How to reach the home and other owners; without it there are no direct statements.</param>
+    public BranchService(Database database, Guid cluster, Func<long, CancellationToken, ValueTask> waitDefinitions, PermitOptions? peers, TimeProvider time, ILogger log)
     {
-        init
-        {
-            permit = value is null ? null : new PermitClient(prepared, value, cluster, waitDefinitions, time, log);
-            prepared.Wide = value is null ? null : new WideBlocks(prepared, value, log);
-        }
+        (this.cluster, this.waitDefinitions, this.log, reign) = (cluster, waitDefinitions, log, new OwnerReign(database, peers, time, log));
+        permit = peers is null ? null : new PermitClient(reign, peers, cluster, waitDefinitions, time, log);
     }
 
-    /// <summary>The rows here, for direct statements; null without <see cref="Permit"/>.</summary>
+    /// <summary>The rows here, for direct statements; null without peers.</summary>
     public IDirectRows? Direct => permit;
 
     /// <summary>Gives the instance's SQL engine, for fragments; null as long as there is none.</summary>
@@ -44,7 +49,7 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
     public PartOptions Parts { get; init; } = new();
 
     /// <inheritdoc cref="Database.Activity"/>
-    public long Activity => database.Activity;
+    public long Activity => reign.Database.Activity;
 
     /// <summary>Serves one stream until it ends.</summary>
     public async Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
@@ -54,13 +59,12 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
             throw new PeerException(PeerFailure.Refused, $"{asked.Name} belongs to cluster {asked.Cluster}, not to {cluster}");
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel);
         var visit = new Visit(ending);
-        Visit[] older = Admit(asked, visit);
+        Task fenced = Admit(asked, visit);
         try
         {
             var frames = new BranchFrames(stream);
-            var serving = new BranchStream(prepared, frames, waitDefinitions, term => CheckTerm(asked, term), time, ending) { Fragments = Fragments, Counters = Counters, Parts = Parts };
-            if (asked.IsHandshake)
-                await ShakeAsync(asked, older, frames, serving, ending.Token).ConfigureAwait(false);
+            var serving = new BranchStream(reign, frames, waitDefinitions, term => CheckTerm(asked, term), reign.Time, ending) { Fragments = Fragments, Counters = Counters, Parts = Parts };
+            await (asked.Kind == StreamKind.Handshake ? ShakeAsync(asked, fenced, frames, serving, ending.Token) : serving.WaitAsync(EndEarlierAsync(fenced, ending.Token)).AsTask()).ConfigureAwait(false);
             await serving.RunAsync().ConfigureAwait(false);
         }
         catch (Exception ended) when (ended is IOException or OperationCanceledException or InvalidDataException or ObjectDisposedException or PeerException or DbException)
@@ -75,9 +79,8 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
         }
     }
 
-    /// <summary>Answers another owner's call of <see cref="PartProcedure"/>. Throws <see cref="PeerException"/> when this reign cannot tell.</summary>
-    public ValueTask<ReadOnlyMemory<byte>> AnswerPartAsync(ReadOnlyMemory<byte> arguments) =>
-        prepared.Wide?.AnswerAsync(arguments) ?? throw new PeerException(PeerFailure.Refused, "this instance does not run direct statements");
+    /// <summary>Answers a call of <see cref="PartProcedure"/>. Throws <see cref="PeerException"/> when this reign cannot tell.</summary>
+    public ValueTask<ReadOnlyMemory<byte>> AnswerPartAsync(ReadOnlyMemory<byte> arguments) => reign.Desk.AnswerAsync(arguments);
 
     public async ValueTask DisposeAsync()
     {
@@ -87,14 +90,13 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
             isDisposed = true;
             open = [.. visits];
         }
-        await EndAsync(open).ConfigureAwait(false);
+        await Task.WhenAll(EndAsync(open), fence).ConfigureAwait(false);
         await (permit?.DisposeAsync() ?? default).ConfigureAwait(false);
-        await (prepared.Wide?.DisposeAsync() ?? default).ConfigureAwait(false);
-        prepared.Leave();
+        await reign.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>S5. Gives the visits that a handshake has to end.</summary>
-    private Visit[] Admit(BranchOpening asked, Visit visit)
+    /// <summary>S5. Gives the fence of the stream's epoch.</summary>
+    private Task Admit(BranchOpening asked, Visit visit)
     {
         lock (gate)
         {
@@ -103,20 +105,20 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
                 throw new PeerException(PeerFailure.Refused, "the instance is no longer primary");
             if (LaterTerm(asked.Term) is { } later)
                 throw Older(asked, later);
-            if (known is { } last && !(asked.IsLaterThan(last) || (!asked.IsHandshake && asked.Process == last.Process)))
-                throw Older(asked, last.Term);
-            if (!asked.IsHandshake && (!isSettled || !asked.IsOfSameHandshake(known!)))
-                throw new PeerException(PeerFailure.Refused, "a handshake is required first", BranchWire.NotShaken);
-            Visit[] older = [];
-            if (asked.IsHandshake)
-                (older, known, isSettled) = ([.. visits], asked, false);
+            bool isLater = known is null || asked.IsLaterThan(known);
+            if (!isLater && asked.Process != known!.Process)
+                throw Older(asked, known.Term);
+            if (isLater ? asked.Kind == StreamKind.AfterHandshake : !asked.IsOfSameEpoch(known!) || (asked.Kind != StreamKind.Plain && !isShaken))
+                throw new PeerException(PeerFailure.Refused, "the stream is not of the present epoch", BranchWire.WrongEpoch);
+            if (isLater)
+                (known, isShaken, fence) = (asked, false, FenceAsync(asked, fence, [.. visits]));
             visits.Add(visit);
-            return older;
+            return fence;
         }
     }
 
     /// <summary>The rows of the home tell of a new reign before its coordinator comes himself.</summary>
-    private long? LaterTerm(long term) => database.GlobalPosition() is { } position && position.Term > term ? position.Term : null;
+    private long? LaterTerm(long term) => reign.Database.GlobalPosition() is { } position && position.Term > term ? position.Term : null;
 
     /// <summary>Before a branch commits, or promises to. The transaction can be run again: the coordinator may be the same in a new reign.</summary>
     private void CheckTerm(BranchOpening asked, long term)
@@ -133,41 +135,29 @@ public sealed class BranchService(Database database, Guid cluster, Func<long, Ca
     private static PeerException Older(BranchOpening asked, long term) =>
         new(PeerFailure.Refused, $"{asked.Name} coordinates in term {asked.Term}, but there is already a coordinator of term {term}");
 
-    private async Task ShakeAsync(BranchOpening asked, Visit[] older, BranchFrames frames, BranchStream serving, CancellationToken cancel)
+    private async Task FenceAsync(BranchOpening asked, Task earlier, Visit[] older)
     {
+        await PoolThread.Anew;
+        await earlier.ConfigureAwait(false);
         await (permit?.ChangeToAsync(asked.Process) ?? Task.CompletedTask).ConfigureAwait(false);
         await EndAsync(older).ConfigureAwait(false);
-        IReadOnlyList<Guid> open = prepared.Open;
-        MsgPackWriter question = frames.Open(BranchCall.Prepared);
-        foreach (Guid id in open)
-            question.WriteBinary(id.ToByteArray());
-        await frames.SendAsync(cancel).ConfigureAwait(false);
-        if (!await frames.ReadAsync(cancel).ConfigureAwait(false) || frames.Kind != BranchCall.Decided)
-            throw new InvalidDataException("the coordinator did not report the outcome of prepared transactions");
-        HashSet<Guid> committed = Committed(open, frames.Body.Span);
-        await serving.WaitAsync(SettleAsync(committed, cancel)).ConfigureAwait(false);
-        log.LogInformation("{Coordinator} is the transaction coordinator in term {Term}; {Committed} of {Count} prepared transactions were committed", asked.Name, asked.Term, committed.Count, open.Count);
-        lock (gate)
-            isSettled = asked.IsOfSameHandshake(known!);
-        await frames.SendAsync(new BranchReply(Traces.IsOn ? BranchWire.TakesTraces : 0, 0, 0, default), cancel).ConfigureAwait(false);
+        log.LogInformation("{Coordinator} is the transaction coordinator in term {Term}", asked.Name, asked.Term);
     }
 
-    private async ValueTask<bool> SettleAsync(HashSet<Guid> committed, CancellationToken cancel)
+    private async ValueTask<bool> EndEarlierAsync(Task fenced, CancellationToken cancel)
     {
-        await prepared.SettleAsync(committed).WaitAsync(cancel).ConfigureAwait(false);
+        await fenced.WaitAsync(cancel).ConfigureAwait(false);
+        await reign.Questions.EndOrphansAsync(cancel).ConfigureAwait(false);
         return true;
     }
 
-    private static HashSet<Guid> Committed(IReadOnlyList<Guid> open, ReadOnlySpan<byte> answers)
+    private async Task ShakeAsync(BranchOpening asked, Task fenced, BranchFrames frames, BranchStream serving, CancellationToken cancel)
     {
-        var reader = new MsgPackReader(answers);
-        var committed = new HashSet<Guid>();
-        foreach (Guid id in open)
-        {
-            if (reader.ReadBoolean())
-                committed.Add(id);
-        }
-        return committed;
+        await fenced.WaitAsync(cancel).ConfigureAwait(false);
+        await Handshakes.ServeAsync(reign, frames, serving, cancel).ConfigureAwait(false);
+        lock (gate)
+            isShaken = asked.IsOfSameEpoch(known!);
+        await frames.SendAsync(Handshakes.Done(), cancel).ConfigureAwait(false);
     }
 
     private static async Task EndAsync(Visit[] visits)

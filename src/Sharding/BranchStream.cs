@@ -7,11 +7,10 @@ using Picodata.Storage.Files;
 namespace Picodata.Sharding;
 
 /// <summary>The owner's end of one stream of <see cref="BranchWire"/>: does what the coordinator says, one call after the other.</summary>
-/// <param name="prepared">Of the owner.</param>
 /// <param name="waitDefinitions">Completes when the definitions are here as the home had them at an LSN of its log (S6).</param>
 /// <param name="checkTerm">Throws when a later coordinator is known than the one of a term (S5).</param>
 internal sealed class BranchStream(
-    PreparedBranches prepared, BranchFrames frames, Func<long, CancellationToken, ValueTask> waitDefinitions, Action<long> checkTerm, TimeProvider time, CancellationTokenSource ending)
+    OwnerReign reign, BranchFrames frames, Func<long, CancellationToken, ValueTask> waitDefinitions, Action<long> checkTerm, TimeProvider time, CancellationTokenSource ending)
 {
     /// <summary>Calls that take no longer than this end before anybody looks whether the coordinator is still there.</summary>
     private static readonly TimeSpan Brief = TimeSpan.FromMilliseconds(20);
@@ -163,19 +162,13 @@ internal sealed class BranchStream(
                 return default;
             case BranchCall.Stop:
                 return default; // what it was meant for has ended
+            case BranchCall.Fence or BranchCall.HoldDirect or BranchCall.ReleaseDirect or BranchCall.KeepLocks or BranchCall.ConfirmDirect:
+                return new BranchReply(1, 0, 0, default);
             case BranchCall.Rollback or BranchCall.RollbackPrepared:
                 problem = null;
                 await Running.RollbackAsync().ConfigureAwait(false);
                 return default;
-            case BranchCall.Hold:
-                await Running.HoldAsync(TimeSpan.FromMicroseconds(new MsgPackReader(body.Span).ReadInt64())).ConfigureAwait(false);
-                return default;
-            case BranchCall.Release:
-                await Running.ReleaseAsync().ConfigureAwait(false);
-                return default;
-            case BranchCall.ConfirmHold:
-                return new BranchReply(await Running.ConfirmHoldAsync().ConfigureAwait(false) ? 1 : 0, 0, 0, default);
-            case BranchCall.Cut or BranchCall.ConfirmCut or BranchCall.MakePart or BranchCall.Progress:
+            case BranchCall.Hold or BranchCall.Open or BranchCall.Image or BranchCall.ConfirmCut or BranchCall.MakePart or BranchCall.Progress:
                 return await DoInCutAsync(call, body).ConfigureAwait(false);
             case BranchCall.Certify:
                 await Running.CertifyAsync().ConfigureAwait(false);
@@ -200,9 +193,15 @@ internal sealed class BranchStream(
     {
         switch (call)
         {
-            case BranchCall.Cut:
+            case BranchCall.Hold:
                 await waitDefinitions(new MsgPackReader(body.Span).ReadInt64(), ending.Token).ConfigureAwait(false);
-                return new BranchReply(await Running.CutAsync(ending.Token).ConfigureAwait(false), 0, 0, default);
+                return new BranchReply(0, 0, 0, (await Hold(new MsgPackReader(body.Span)).ConfigureAwait(false)).Encode());
+            case BranchCall.Open:
+                OpenAnswer opened = await Running.OpenCutAsync(OpenOrder.Decode(body.Span), ending.Token).ConfigureAwait(false);
+                return new BranchReply(opened.IsOpen ? 1 : 0, opened.HasDelayed ? 1 : 0, 0, default);
+            case BranchCall.Image:
+                long? activity = await Running.OpenImageAsync(new MsgPackReader(body.Span).ReadInt64(), ending.Token).ConfigureAwait(false);
+                return new BranchReply(activity is null ? 0 : 1, activity ?? 0, 0, default);
             case BranchCall.ConfirmCut:
                 return new BranchReply(0, 0, 0, (await Running.ConfirmCutAsync().ConfigureAwait(false)).Encode());
             case BranchCall.MakePart:
@@ -217,13 +216,14 @@ internal sealed class BranchStream(
     {
         switch (call)
         {
-            case BranchCall.Statement or BranchCall.View:
+            case BranchCall.Statement or BranchCall.View or BranchCall.TryView:
                 // whatever happens to the wait, it has begun: who takes it back must not take back the one before
                 await Running.BeginStatementAsync(opensView: false, ending.Token).ConfigureAwait(false);
                 await waitDefinitions(new MsgPackReader(body.Span).ReadInt64(), ending.Token).ConfigureAwait(false);
+                (ReadScope scope, long cut) = ViewOf(new MsgPackReader(body.Span));
                 if (call == BranchCall.View)
-                    await Running.BeginStatementAsync(opensView: true, ending.Token, ScopeOf(new MsgPackReader(body.Span))).ConfigureAwait(false);
-                return default;
+                    await Running.BeginStatementAsync(opensView: true, ending.Token, scope).ConfigureAwait(false);
+                return new BranchReply(call == BranchCall.TryView && await Running.TryBeginStatementAsync(cut, scope, ending.Token).ConfigureAwait(false) ? 1 : 0, 0, 0, default);
             case BranchCall.EndStatement:
                 await Running.EndStatementAsync(new MsgPackReader(body.Span).ReadBoolean()).ConfigureAwait(false);
                 return default;
@@ -232,8 +232,6 @@ internal sealed class BranchStream(
                 return default;
             case BranchCall.EndScan:
                 await Running.EndScanAsync((int)new MsgPackReader(body.Span).ReadInt64()).ConfigureAwait(false);
-                return default;
-            case BranchCall.KeepLocks:
                 return default;
             case BranchCall.Savepoint:
                 await Running.SavepointAsync().ConfigureAwait(false);
@@ -272,7 +270,7 @@ internal sealed class BranchStream(
 
     private void Begin(MsgPackReader reader)
     {
-        branch = new Branch(prepared, (IsolationLevel)reader.ReadInt64()) { Fragments = Fragments(), Parts = Parts };
+        branch = new Branch(reign, (IsolationLevel)reader.ReadInt64()) { Fragments = Fragments(), Parts = Parts };
         term = reader.ReadInt64();
     }
 
@@ -290,8 +288,14 @@ internal sealed class BranchStream(
     /// <summary>The token that the next STOP cancels.</summary>
     private CancellationToken NextStop() => (making = making.IsCancellationRequested ? new CancellationTokenSource() : making).Token;
 
-    private ValueTask Prepare(MsgPackReader reader) =>
-        Running.PrepareAsync(new Guid(reader.ReadBinary()), !reader.AtEnd && reader.ReadBoolean());
+    private ValueTask Prepare(MsgPackReader reader) => Running.PrepareAsync(
+        new PartPromise(new Guid(reader.ReadBinary()), !reader.AtEnd && reader.ReadBoolean()) { Tables = reader.AtEnd ? [] : reader.ReadList(BranchWire.ReadTable) });
+
+    private ValueTask<HoldAnswer> Hold(MsgPackReader reader)
+    {
+        reader.Skip();
+        return Running.HoldAsync(reader.ReadInt64(), TimeSpan.FromMicroseconds(reader.ReadInt64()), ending.Token);
+    }
 
     private ValueTask<int> FindMissing(ReadOnlyMemory<byte> body)
     {
@@ -320,11 +324,11 @@ internal sealed class BranchStream(
             return Running.WritesAsync();
         if (call == BranchCall.RowLocks)
             return Running.RowLocksAsync();
+        if (call == BranchCall.Find)
+            return Running.FindAsync(BranchWire.ReadTable(ref reader), reader.ReadNumbers());
         uint space = reader.ReadUInt32();
         if (call == BranchCall.Take)
             return Running.TakeAsync(space, body[reader.Position..]);
-        if (call == BranchCall.Find)
-            return Running.FindAsync(new SpreadTable(space, (int)reader.ReadInt64(), Numbers(ref reader), Numbers(ref reader)), Numbers(ref reader));
         uint index = reader.ReadUInt32();
         bool descending = reader.ReadBoolean();
         var range = new KeyRange(reader.ReadBinary().ToArray(), reader.ReadBoolean(), reader.ReadBinary().ToArray(), reader.ReadBoolean());
@@ -349,18 +353,10 @@ internal sealed class BranchStream(
         return Running.WriteAsync(write, space, key, body.Slice(reader.Position - length, length));
     }
 
-    private static ReadScope ScopeOf(MsgPackReader view)
+    private static (ReadScope Scope, long Cut) ViewOf(MsgPackReader view)
     {
         view.Skip();
-        return view.AtEnd ? default : new ReadScope(view.ReadUInt32(), (int)view.ReadInt64());
-    }
-
-    private static int[] Numbers(ref MsgPackReader reader)
-    {
-        int[] numbers = new int[reader.ReadArrayHead()];
-        for (int i = 0; i < numbers.Length; i++)
-            numbers[i] = (int)reader.ReadInt64();
-        return numbers;
+        return (view.AtEnd ? default : new ReadScope(view.ReadUInt32(), (int)view.ReadInt64()), view.AtEnd ? NoCut.Gated : view.ReadInt64());
     }
 
     private async ValueTask LeaveAsync()

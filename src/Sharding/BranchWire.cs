@@ -1,4 +1,5 @@
 using Picodata.Core;
+using Picodata.Sql;
 using Picodata.Storage;
 using Picodata.Storage.Files;
 
@@ -7,14 +8,12 @@ namespace Picodata.Sharding;
 /// <summary>
 /// The service <c>branch</c>: how the coordinator drives its branches at the primary of another replicaset (docs/internals/sharding.md). Version 1:
 ///
-/// The coordinator opens streams with a <see cref="BranchOpening"/>. A refusal is a <see cref="PeerException"/>; with code <see cref="NotShaken"/> a handshake is due.
+/// The coordinator opens streams with a <see cref="BranchOpening"/>. A refusal is a <see cref="PeerException"/>; with code <see cref="WrongEpoch"/> the coordinator begins a new epoch.
 /// A frame is length (4, little endian, of what follows), kind (1) and a body of MessagePack values. One call at a time is on its way, and only STOP comes beside it; what has no answer rides with the next call that has one, and an error of it is
 /// that call's answer.
 ///
-/// A handshake: a stream that is opened with a number that no other has had. The owner ends all older streams with their branches, and sends
-///   PREPARED        UUIDs of the transactions that are prepared; the coordinator answers
-///   DECIDED         for each of them whether it was committed; the owner ends them so, and when all is acknowledged by its in-sync set, sends
-///   DONE            from then on streams with that number are taken, and this one is the first. Its first number is <see cref="TakesTraces"/> when the owner wants TRACE.
+/// Each stream names an epoch. Before the owner serves a stream, it ends those of earlier epochs and coordinators with their branches, and resolves the parts that these have prepared.
+/// While a member runs 0.2.0, an epoch begins with one of the <see cref="Handshakes"/>.
 ///
 /// A stream serves one branch after the other. Kinds of calls are those of <see cref="BranchCall"/>; answers:
 ///   DONE            three numbers, then raw bytes: see <see cref="BranchReply"/>
@@ -23,18 +22,25 @@ namespace Picodata.Sharding;
 /// and behind DONE of a commit, when its end is known, a second DONE or FAILED.
 ///
 /// W1 When a stream ends its branch ends, unless it is prepared.
-/// W2 When an answer does not come, nobody knows whether the call was done. A coordinator that has lost a stream in a call shakes hands before it opens another.
+/// W2 When an answer does not come, nobody knows whether the call was done. A coordinator that has lost a stream in a call begins a new epoch.
 /// </summary>
 internal static class BranchWire
 {
     public const string Service = "branch";
 
-    public const int Version = 1, NotShaken = 1001, MostBytes = 256 << 20;
-
-    /// <summary>An owner that traces nothing says 0, as does one that is too old to know TRACE.</summary>
-    public const long TakesTraces = 1;
+    public const int Version = 1, WrongEpoch = 1001, MostBytes = 256 << 20;
 
     public static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(1), Silence = TimeSpan.FromSeconds(4);
+
+    public static void WriteTable(MsgPackWriter writer, SpreadTable table)
+    {
+        writer.WriteUInt64(table.SpaceId);
+        writer.WriteInt64(table.BucketCount);
+        writer.WriteNumbers(table.KeyFields);
+        writer.WriteNumbers(table.PrimaryFields);
+    }
+
+    public static SpreadTable ReadTable(ref MsgPackReader reader) => new(reader.ReadUInt32(), (int)reader.ReadInt64(), reader.ReadNumbers(), reader.ReadNumbers());
 
     /// <summary>True for calls that somebody waits for.</summary>
     public static bool IsAnswered(BranchCall call) =>
@@ -69,18 +75,17 @@ internal enum BranchCall : byte
 
     Resume = 9,
 
-    /// <summary>The traceparent of the call that follows. Only to an owner that has asked for it in the handshake.</summary>
+    /// <summary>The traceparent of the call that follows. After a handshake, only to an owner that has asked for it there.</summary>
     Trace = 10,
 
-    /// <summary>Microseconds. Since 0.2.0, as RELEASE, CONFIRM HOLD and the permits that need them.</summary>
-    Hold = 11,
+    /// <summary>This and the next two are sent by 0.2.0, and ignored: no direct statement runs under its coordinator.</summary>
+    HoldDirect = 11,
 
-    Release = 12,
+    ReleaseDirect = 12,
 
-    /// <summary>Sent by 0.2.0, and ignored: no direct statement runs under its coordinator.</summary>
     KeepLocks = 13,
 
-    /// <summary>As <see cref="Statement"/>, with a view; since 0.2.0 the fields of a <see cref="ReadScope"/> follow. From here on calls are answered.</summary>
+    /// <summary>As <see cref="Statement"/>, with a view that is <see cref="NoCut.Gated"/>; since 0.2.0 the fields of a <see cref="ReadScope"/> follow. From here on calls are answered.</summary>
     View = 16,
 
     /// <summary>Space, index, true for the latest, key.</summary>
@@ -106,7 +111,7 @@ internal enum BranchCall : byte
 
     Commit = 24,
 
-    /// <summary>UUID; since 0.3.0, true follows when the transaction changes definitions.</summary>
+    /// <summary>UUID; since 0.3.0, the other fields of a <see cref="PartPromise"/> may follow.</summary>
     Prepare = 25,
 
     CommitPrepared = 26,
@@ -131,8 +136,8 @@ internal enum BranchCall : byte
     /// <summary>Nothing; answered as a scan. Since 0.2.0, as PREPARE TRANSACTION, which needs it.</summary>
     Writes = 33,
 
-    /// <summary>Nothing. The answer's first number is 1 when the hold was kept.</summary>
-    ConfirmHold = 34,
+    /// <summary>Sent by 0.2.0 after <see cref="HoldDirect"/>. The answer's first number is 1: there was no direct commit.</summary>
+    ConfirmDirect = 34,
 
     /// <summary>Space, most tuples. The answer's numbers are the table's rows and writes. Since 0.2.0.</summary>
     Sample = 35,
@@ -142,8 +147,8 @@ internal enum BranchCall : byte
 
     ConfirmAdoption = 37,
 
-    /// <summary>As <see cref="Statement"/>. The answer's first number is the activity. Since 0.3.0, as the next three.</summary>
-    Cut = 48,
+    /// <summary>The number of a cut. The answer's numbers are 1 when the image is open, and the activity. Since 0.3.0, as the next three.</summary>
+    Image = 48,
 
     /// <summary>Nothing. The answer's bytes are the replicaset's UUID, then term, start of the term and LSN.</summary>
     ConfirmCut = 49,
@@ -175,6 +180,18 @@ internal enum BranchCall : byte
 
     /// <summary>The rows that stay.</summary>
     TrimBatch = 59,
+
+    /// <summary>As <see cref="Statement"/>, then the number of a cut and microseconds. Gives a <see cref="HoldAnswer"/>. Since 0.3.0, as the next three.</summary>
+    Hold = 60,
+
+    /// <summary>An <see cref="OpenOrder"/>. The answer's numbers are the fields of an <see cref="OpenAnswer"/>.</summary>
+    Open = 61,
+
+    /// <summary>As <see cref="View"/>, then the number of a cut, or 0. The answer's first number is 1 when there is a view.</summary>
+    TryView = 62,
+
+    /// <summary>Nothing, and needs no branch. The answer shows that the earlier epochs have ended.</summary>
+    Fence = 63,
 
     Prepared = 64,
 
@@ -213,26 +230,39 @@ internal readonly record struct BranchReply(long First, long Second, long Savepo
         answer.Conflict is { } conflict ? LockWire.Encode(conflict) : answer.Tuple);
 }
 
+/// <summary>How a stream relates to <see cref="Handshakes"/>.</summary>
+internal enum StreamKind
+{
+    /// <summary>It needs none. Since 0.3.0.</summary>
+    Plain,
+
+    Handshake,
+
+    /// <summary>It is refused unless its epoch has had one.</summary>
+    AfterHandshake,
+}
+
 /// <summary>What the coordinator says when it opens a stream.</summary>
 /// <param name="Cluster">UUID of the cluster.</param>
 /// <param name="Name">Instance that coordinates.</param>
 /// <param name="Term">Reign of the home replicaset in which it does. It may get a new one and go on.</param>
 /// <param name="Process">The coordinator's own UUID, another one in each life.</param>
-/// <param name="Number">Of the handshake; grows within a process.</param>
-/// <param name="IsHandshake">The stream is the handshake with that number.</param>
-internal sealed record BranchOpening(Guid Cluster, string Name, long Term, Guid Process, long Number, bool IsHandshake)
+/// <param name="Epoch">Grows within a process.</param>
+internal sealed record BranchOpening(Guid Cluster, string Name, long Term, Guid Process, long Epoch, StreamKind Kind)
 {
     public byte[] Encode()
     {
         var writer = new MsgPackWriter(128);
-        writer.WriteArrayHead(7);
+        writer.WriteArrayHead(Kind == StreamKind.Plain ? 8 : 7);
         writer.WriteInt64(BranchWire.Version);
         writer.WriteString(Cluster.ToString("D"));
         writer.WriteString(Name);
         writer.WriteInt64(Term);
         writer.WriteString(Process.ToString("D"));
-        writer.WriteInt64(Number);
-        writer.WriteBoolean(IsHandshake);
+        writer.WriteInt64(Epoch);
+        writer.WriteBoolean(Kind == StreamKind.Handshake);
+        if (Kind == StreamKind.Plain)
+            writer.WriteBoolean(true);
         return writer.ToArray();
     }
 
@@ -243,13 +273,13 @@ internal sealed record BranchOpening(Guid Cluster, string Name, long Term, Guid 
         return reader.TryReadArrayHead(out int fields) && fields >= 7 && reader.TryReadInt64(out long version) && version == BranchWire.Version
             && reader.TryReadString(out ReadOnlySpan<byte> uuid) && Guid.TryParse(uuid, out Guid cluster) && reader.TryReadString(out ReadOnlySpan<byte> name)
             && reader.TryReadInt64(out long term) && reader.TryReadString(out ReadOnlySpan<byte> life) && Guid.TryParse(life, out Guid process)
-            && reader.TryReadInt64(out long number) && reader.TryReadBoolean(out bool isHandshake)
-            ? new BranchOpening(cluster, System.Text.Encoding.UTF8.GetString(name), term, process, number, isHandshake)
+            && reader.TryReadInt64(out long epoch) && reader.TryReadBoolean(out bool isHandshake)
+            ? new BranchOpening(cluster, System.Text.Encoding.UTF8.GetString(name), term, process, epoch, isHandshake ? StreamKind.Handshake : fields > 7 ? StreamKind.Plain : StreamKind.AfterHandshake)
             : throw new PeerException(PeerFailure.Refused, $"invalid request for a transaction stream: expected protocol version {BranchWire.Version}");
     }
 
-    /// <summary>True when this handshake ends what was opened by the other (S5).</summary>
-    public bool IsLaterThan(BranchOpening other) => Process == other.Process ? Number > other.Number : Term >= other.Term;
+    /// <summary>True when this stream ends what was opened by the other (S5).</summary>
+    public bool IsLaterThan(BranchOpening other) => Process == other.Process ? Epoch > other.Epoch : Term >= other.Term;
 
-    public bool IsOfSameHandshake(BranchOpening other) => (Process, Number) == (other.Process, other.Number);
+    public bool IsOfSameEpoch(BranchOpening other) => (Process, Epoch) == (other.Process, other.Epoch);
 }

@@ -51,7 +51,8 @@ public sealed partial class Coordinator
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, life.Token);
         try
         {
-            await new PermitStream(this, owner, new BranchFrames(stream), Locks.Upgrade.IsComplete).RunAsync(ending.Token).ConfigureAwait(false);
+            await new PermitStream(this, owner, new BranchFrames(stream), () => Gate.IsGone && Locks.Upgrade.IsComplete())
+                .RunAsync(ending.Token).ConfigureAwait(false);
         }
         catch (Exception ended) when (PermitWire.IsLoss(ended))
         {

@@ -39,7 +39,7 @@ public sealed record CoordinatorEnvironment
     /// <summary>About a failover. All times of permits for direct statements are multiples of it, the same in all reigns; zero: none are given.</summary>
     public TimeSpan PermitTime { get; init; }
 
-    /// <summary>How long owners hold direct commits for views of one moment at most, at the first try. Some round trips.</summary>
+    /// <summary>The shortest time after which the hold of a cut expires. Some round trips.</summary>
     public TimeSpan HoldTime { get; init; } = TimeSpan.FromMilliseconds(20);
 
     /// <summary>A statement waits for the owners' answers when it has sent so many writes.</summary>
@@ -68,18 +68,16 @@ public interface ITierPlaces
 
 /// <summary>
 /// The coordinator of all transactions on spread tables (docs/internals/sharding.md): one for each reign of the home's primary. Everything that has to outlive it is in rows: maps (<see cref="ShardMap"/>) and decisions
-/// (<see cref="Decisions"/>). What it has in memory is what makes one moment: the gate, and which commits are being applied.
+/// (<see cref="Decisions"/>).
 /// </summary>
 public sealed partial class Coordinator : IShards, IAsyncDisposable
 {
-    /// <summary>An owner that does not answer for so long lets go of the gate.</summary>
-    internal static readonly TimeSpan GatePatience = TimeSpan.FromMilliseconds(200);
-
     private readonly IOwners owners;
     private readonly CoordinatorEnvironment environment;
     private readonly ConcurrentDictionary<string, Owner> known = new();
     private readonly CancellationTokenSource life = new();
     private readonly OwnerSamples samples;
+    private readonly HomeDecider deciding;
     private ImmutableHashSet<uint> spread;
     private long mapChanges;
 
@@ -94,18 +92,19 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
         this.owners = owners;
         this.environment = environment;
         Maps = new ShardMaps(home);
-        Locks = new LockHolders(new LockUpgrade(() => environment.KnowsParts() && environment.AreMembersCurrent()));
+        Gate = new UpgradeGate(() => environment.KnowsParts() && environment.AreMembersCurrent(), environment.Time);
+        Locks = new LockHolders(new LockUpgrade(() => Gate.IsUpgraded));
         Marks = new Marker(this, environment, life.Token);
         samples = new OwnerSamples(this, environment.AreMembersCurrent, life.Token);
-        Decisions = new Decisions(database, environment.Random.NextInt64(), environment.Log);
-        owners.Ask(Decisions);
+        deciding = new HomeDecider(this, owners, environment);
+        Cuts = new CutOpener(this, deciding.Work, environment.HoldTime, environment.Random.NextInt64(long.MaxValue / 2));
         using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
         spread = [.. ShardMaps.Tables(transaction)];
         Permits = new Permits(database, environment.Time, environment.PermitTime);
         foreach (string owner in Maps.Owners(transaction))
-            Permits.Inherit(spread.Where(table => Maps.OwnersOf(transaction, table).Contains(owner)), Owner(owner).Shaken);
-        // what the last reign left prepared holds locks there, though nobody may ever come
-        foreach (string owner in Maps.Owners(transaction).Union(Decisions.Owners))
+            Permits.Inherit(spread.Where(table => Maps.OwnersOf(transaction, table).Contains(owner)), Owner(owner).Fenced);
+        // what the last reign left open holds locks there, though nobody may ever come
+        foreach (string owner in Maps.Owners(transaction))
             Owner(owner).Restore();
     }
 
@@ -128,11 +127,14 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
 
     internal bool AreMembersCurrent => environment.AreMembersCurrent();
 
-    internal TimeSpan HoldTime => environment.HoldTime;
-
     internal int MostUnheardWrites => environment.MostUnheardWrites;
 
-    internal Decisions Decisions { get; }
+    internal Decisions Decisions => deciding.Decisions;
+
+    internal Decider Decider => deciding.Decider;
+
+    /// <inheritdoc cref="HomeDecider.Commits"/>
+    internal CommitTurn Commits => deciding.Commits;
 
     internal Permits Permits { get; }
 
@@ -140,11 +142,9 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
 
     internal CertifiedCommits CertifiedCommits { get; } = new();
 
-    /// <summary>Keeps commits from being applied while views of one moment are opened.</summary>
-    internal MomentGate Gate { get; } = new();
+    internal CutOpener Cuts { get; }
 
-    /// <summary>Keeps transactions from being decided while all places are cut at one moment: no part of one is missing then.</summary>
-    internal MomentGate Cut { get; } = new();
+    internal UpgradeGate Gate { get; }
 
     /// <summary>Counts changes of maps: each is counted when it can be seen at home, before any owner gives up a row.</summary>
     internal long MapChanges => Volatile.Read(ref mapChanges);
@@ -184,24 +184,8 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     /// <inheritdoc/>
     public IShardedTransaction Begin(Transaction home, IsolationLevel isolation) => new ShardedTransaction(this, home, isolation);
 
-    /// <summary>
-    /// Holds all commits that concern owners until the result is disposed of: then every place can be cut at one moment. A transaction is in all cuts or in none, but for parts of decided ones at an owner that is away; what is
-    /// prepared and not decided is in none.
-    /// </summary>
-    public async ValueTask<IDisposable> HoldAsync(CancellationToken cancel)
-    {
-        await Cut.EnterAsync(GateSide.Views, cancel).ConfigureAwait(false);
-        try
-        {
-            await Gate.EnterAsync(GateSide.Views, cancel).ConfigureAwait(false);
-        }
-        catch
-        {
-            Cut.Leave();
-            throw;
-        }
-        return new Held(this);
-    }
+    /// <summary>Answers an owner's call of <see cref="BranchService.PartProcedure"/>. Throws <see cref="PeerException"/> when this reign cannot tell.</summary>
+    public ValueTask<ReadOnlyMemory<byte>> AnswerPartAsync(ReadOnlyMemory<byte> arguments) => deciding.Desk.AnswerAsync(arguments);
 
     /// <summary>Opens images of all replicasets at one instant. 08006 when one that holds rows is away.</summary>
     public Task<ClusterCut> CutAsync(CutOrder order, CancellationToken cancel) => new Cutter(this, order, cancel).CutAsync();
@@ -222,33 +206,11 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
         await life.CancelAsync().ConfigureAwait(false);
         await Marks.StopAsync().ConfigureAwait(false);
         await EndPermitsAsync().ConfigureAwait(false);
-        await Decisions.StopAsync().ConfigureAwait(false);
+        await deciding.DisposeAsync().ConfigureAwait(false);
     }
 
     internal Owner Owner(string name) =>
-        known.GetOrAdd(name, static (name, self) => new Owner(name, self.owners, self.Decisions, self.environment, self.life.Token), this);
-
-    /// <summary>Waits in the gate: true when the task has ended, however; false when others have waited for long enough.</summary>
-    internal async ValueTask<bool> EndsSoonAsync(Task task)
-    {
-        if (!task.IsCompleted)
-            await task.WaitAsync(GatePatience, environment.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return task.IsCompleted;
-    }
+        known.GetOrAdd(name, static (name, self) => new Owner(name, self.owners, self.environment, self.life.Token), this);
 
     internal void NoteMapChange() => Interlocked.Increment(ref mapChanges);
-
-    private sealed class Held(Coordinator coordinator) : IDisposable
-    {
-        private bool isOver;
-
-        public void Dispose()
-        {
-            if (isOver)
-                return;
-            isOver = true;
-            coordinator.Gate.Leave();
-            coordinator.Cut.Leave();
-        }
-    }
 }

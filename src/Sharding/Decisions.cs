@@ -7,18 +7,18 @@ using Picodata.Storage.Files;
 namespace Picodata.Sharding;
 
 /// <summary>One transaction that writes in several places, from before its first part is prepared until nobody can ask for it any more. Its state belongs to <see cref="Decisions"/>.</summary>
-internal sealed class Decision(Guid id, Dictionary<string, long> owners)
+internal sealed class Decision(Guid id, IReadOnlyList<string> places)
 {
     public Guid Id => id;
 
-    /// <summary>Owners that may still have it prepared, with the epochs (<see cref="Owner.Epoch"/>) of its branches there.</summary>
-    public Dictionary<string, long> Owners => owners;
+    /// <summary>The replicasets that have a part, except the decider.</summary>
+    public IReadOnlyList<string> Places => places;
+
+    /// <summary>Those that may still have it prepared.</summary>
+    public HashSet<string> Owners { get; } = [.. places];
 
     /// <summary>Set when the coordinator is about to write the decision: from then on <see cref="Outcome"/> tells.</summary>
     public bool IsDeciding { get; set; }
-
-    /// <summary>Its row is acknowledged. The home tells <see cref="Outcome"/> a moment later.</summary>
-    public bool IsAcknowledged { get; set; }
 
     /// <summary>An owner was told that it will not be committed.</summary>
     public bool IsRefused { get; set; }
@@ -60,13 +60,15 @@ internal sealed class Decisions : IDecisions
             _ = ConfirmAsync([.. known.Values], home.AppliedLsn);
     }
 
+    public Database Database => home;
+
     /// <summary>Owners that may have parts of decided transactions which are not applied.</summary>
     public IReadOnlyCollection<string> Owners
     {
         get
         {
             lock (gate)
-                return [.. known.Values.SelectMany(decision => decision.Owners.Keys).Distinct()];
+                return [.. known.Values.SelectMany(decision => decision.Owners).Distinct()];
         }
     }
 
@@ -83,23 +85,20 @@ internal sealed class Decisions : IDecisions
     /// <summary>The decisions that have a row, acknowledged or not, each with all its owners.</summary>
     public static List<Decision> StoredIn(Database database) => SchemaRows.Read(database, Prefix).ConvertAll(row => Read(row));
 
-    /// <summary>As the other, for a transaction that has a name.</summary>
+    /// <summary>Begins a transaction's decision, before anything is prepared.</summary>
     public Decision Begin(Guid id, IEnumerable<string> owners)
     {
         lock (gate)
-            return Add(new Decision(id, owners.ToDictionary(owner => owner, _ => 0L)));
+            return Add(new Decision(id, [.. owners]));
     }
 
-    /// <summary>Begins a transaction's decision, before anything is prepared.</summary>
-    public Decision Begin(Dictionary<string, long> owners)
+    /// <summary>A name that no other transaction has.</summary>
+    public Guid NewId()
     {
-        lock (gate)
-        {
-            Span<byte> id = stackalloc byte[16];
-            BinaryPrimitives.WriteInt64BigEndian(id, reign);
-            BinaryPrimitives.WriteInt64BigEndian(id[8..], ++last);
-            return Add(new Decision(new Guid(id, bigEndian: true), owners));
-        }
+        Span<byte> id = stackalloc byte[16];
+        BinaryPrimitives.WriteInt64BigEndian(id, reign);
+        BinaryPrimitives.WriteInt64BigEndian(id[8..], Interlocked.Increment(ref last));
+        return new Guid(id, bigEndian: true);
     }
 
     /// <summary>False when an owner was told already that the transaction will not be committed, or the reign is over. Otherwise owners that ask wait for <see cref="Committed"/>, <see cref="Failed"/> or <see cref="Lost"/>.</summary>
@@ -115,9 +114,7 @@ internal sealed class Decisions : IDecisions
         var row = new MsgPackWriter(128);
         row.WriteArrayHead(2);
         row.WriteRaw(SystemSpaces.SchemaKey(Prefix + decision.Id.ToString("N")).AsSpan(1));
-        row.WriteArrayHead(decision.Owners.Count);
-        foreach (string owner in decision.Owners.Keys)
-            row.WriteString(owner);
+        row.WriteTexts(decision.Places);
         if (part.Insert(SystemSpaces.Schema, row.WrittenSpan) is { Outcome: not WriteOutcome.Done } refused)
             throw new DbException(SqlStates.InternalError, $"the commit decision of a transaction could not be written: {refused.Outcome}");
     }
@@ -155,19 +152,6 @@ internal sealed class Decisions : IDecisions
         }
     }
 
-    /// <summary>A handshake has ended all branches of epochs before this one, and settled and acknowledged what was prepared.</summary>
-    public void Settled(string owner, long epoch)
-    {
-        lock (gate)
-        {
-            foreach (Decision decision in known.Values.Where(decision => decision.IsDeciding && decision.Owners.TryGetValue(owner, out long of) && of < epoch).ToList())
-            {
-                decision.Owners.Remove(owner);
-                ForgetIfApplied(decision);
-            }
-        }
-    }
-
     public async ValueTask<bool> WasDecidedAsync(Guid transaction, CancellationToken cancel) => await OutcomeOf(transaction, refuses: true)!.WaitAsync(cancel).ConfigureAwait(false);
 
     /// <summary>Tells whether a transaction was committed; null while it can still go either way.</summary>
@@ -198,10 +182,7 @@ internal sealed class Decisions : IDecisions
         var reader = new MsgPackReader(row);
         reader.ReadArrayHead();
         Guid id = Guid.ParseExact(reader.ReadString()[Prefix.Length..], "N");
-        var owners = new Dictionary<string, long>();
-        for (int count = reader.ReadArrayHead(); count > 0; count--)
-            owners.Add(reader.ReadString(), 0);
-        return new Decision(id, owners) { IsDeciding = true };
+        return new Decision(id, reader.ReadTexts()) { IsDeciding = true };
     }
 
     private Decision Add(Decision decision)

@@ -37,6 +37,14 @@ public readonly record struct AdoptedBlock(int Writes, ReadOnlyMemory<byte> Lock
 /// <param name="Bucket">0 for all buckets.</param>
 public readonly record struct ReadScope(uint SpaceId, int Bucket = 0);
 
+/// <summary>What a branch is prepared as.</summary>
+/// <param name="PrecedesDefinitions">The home commits definitions with it. The owner applies those after this part.</param>
+public sealed record PartPromise(Guid Id, bool PrecedesDefinitions = false)
+{
+    /// <summary>Lets the owner tell which buckets the part writes. In other tables it counts as writing all.</summary>
+    public IReadOnlyList<SpreadTable> Tables { get; init; } = [];
+}
+
 /// <summary>Part of a scan at an owner.</summary>
 /// <param name="Rows">Tuples one after the other, in the order of the scan.</param>
 /// <param name="Scan">Number to go on with; 0 when these were the last rows.</param>
@@ -54,31 +62,32 @@ public readonly record struct BranchSample(long Rows, long Writes, ReadOnlyMemor
 /// B1 Errors that a client may see are <see cref="Core.DbException"/>, as the owner's engine gives them. When the owner is lost it is a <see cref="Core.PeerException"/>, and the branch is gone unless it was prepared.
 /// B2 What is given of rows was committed by the owner's in-sync set, or written by this branch.
 /// B3 Memory that is given stays as it is until the next call.
-/// B4 Disposing ends a branch without a trace unless it was prepared: then it waits for the word of a handshake. Calls on a branch that is over do nothing.
+/// B4 Disposing ends a branch without a trace unless it was prepared: then its part asks the home. Calls on a branch that is over do nothing.
 /// </summary>
 public interface IBranch : IAsyncDisposable
 {
     /// <summary>Begins a statement, behind the end of the one before.</summary>
-    /// <param name="opensView">A view is opened before the call ends, for this statement (READ COMMITTED) or for all (REPEATABLE READ).</param>
+    /// <param name="opensView">A view is opened before the call ends, as <see cref="NoCut.Gated"/>: it may lack a part that the home has decided.</param>
     /// <param name="cancel">Ends the waits of this call and of the statement's others.</param>
     /// <param name="scope">Nothing else is read in the view. 08006 when a wide block writes there, and its decider is away.</param>
     ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel, ReadScope scope = default);
 
-    /// <summary>The owner applies no direct commit until the hold is released, for this time at most. Only where the home has given permits.</summary>
-    ValueTask HoldAsync(TimeSpan length);
-
-    /// <summary>Ends the hold.</summary>
-    ValueTask ReleaseAsync();
-
-    /// <summary>Ends the hold. True when no direct commit was applied or decided for this owner since it began, whether or not its time has run out.</summary>
-    ValueTask<bool> ConfirmHoldAsync();
-
     /// <summary>
-    /// As the first call after a hold: opens an image of the replicaset that has all decided transactions. Returns the
-    /// <see cref="Database.Activity"/> at that image.
+    /// Begins a statement with a view, for this statement (READ COMMITTED) or for all (REPEATABLE READ). Returns false, without a view, when a prepared part may write the scope, or the cut is not open here.
+    /// 08006 when that part's decider stays away.
     /// </summary>
-    /// <param name="cancel">Ends the waits of this call and of the cut's others.</param>
-    ValueTask<long> CutAsync(CancellationToken cancel);
+    /// <param name="cut">The number of a cut, or <see cref="NoCut.Alone"/>.</param>
+    ValueTask<bool> TryBeginStatementAsync(long cut, ReadScope scope, CancellationToken cancel);
+
+    /// <summary>HOLD (docs/internals/cuts.md). The owner holds back commits, prepares and decisions until OPEN or the end of this branch, for this time at most.</summary>
+    ValueTask<HoldAnswer> HoldAsync(long cut, TimeSpan length, CancellationToken cancel);
+
+    /// <summary>OPEN: applies the decided parts, opens the cut's view and ends the hold. Other branches can adopt the view until this one ends.</summary>
+    ValueTask<OpenAnswer> OpenCutAsync(OpenOrder order, CancellationToken cancel);
+
+    /// <summary>Adopts the view of a cut as an image of the replicaset, and returns the <see cref="Database.Activity"/> at it. Null where <see cref="TryBeginStatementAsync"/> gives false.</summary>
+    /// <param name="cancel">Ends the waits of this call and of the image's others.</param>
+    ValueTask<long?> OpenImageAsync(long cut, CancellationToken cancel);
 
     /// <summary>Waits until all commits in the image are acknowledged.</summary>
     ValueTask<CutPosition> ConfirmCutAsync();
@@ -202,17 +211,16 @@ public interface IBranch : IAsyncDisposable
     ValueTask<Task> CommitAsync();
 
     /// <summary>The writes are acknowledged in the owner's log as prepared under this number when the call ends: from now on only the coordinator's word ends the branch (S3).</summary>
-    /// <param name="precedesDefinitions">The home commits definitions with it. The owner applies those after this branch.</param>
-    ValueTask PrepareAsync(Guid transaction, bool precedesDefinitions = false);
+    ValueTask PrepareAsync(PartPromise promise);
 
-    /// <summary>Applies a prepared branch. As <see cref="CommitAsync"/>; safe to be repeated for the same transaction by another branch's handshake.</summary>
+    /// <summary>Applies a prepared branch. As <see cref="CommitAsync"/>; a cut or a question may have applied it already.</summary>
     ValueTask<Task> CommitPreparedAsync();
 
     /// <summary>Ends the branch without a trace, prepared or not.</summary>
     ValueTask RollbackAsync();
 }
 
-/// <summary>The coordinator's word about transactions that are found prepared at owners (S3).</summary>
+/// <summary>The home's word about the parts that an owner names in one of the <see cref="Handshakes"/>.</summary>
 public interface IDecisions
 {
     /// <summary>
@@ -229,16 +237,17 @@ public interface IOwners
     Guid Process { get; }
 
     /// <summary>Says whom to ask at handshakes; once, before anything else.</summary>
-    void Ask(IDecisions decisions);
+    /// <param name="isUpgraded">True from the time when no member needs handshakes.</param>
+    void Ask(IDecisions decisions, Func<bool> isUpgraded);
 
-    /// <summary>
-    /// Begins a branch at the primary of a replicaset, shaking hands first when that is due: all that was prepared there by transactions of the past is settled before. 08006 when the owner cannot be reached.
-    /// </summary>
+    /// <summary>Begins a branch at the primary of a replicaset. 08006 when the owner cannot be reached.</summary>
     ValueTask<IBranch> BeginAsync(string replicaset, IsolationLevel isolation, CancellationToken cancel);
 
     /// <summary>
-    /// Shakes hands anew whatever is thought of the connection, because the end of a commit there was not heard: all branches there end, and when the call ends, all that was prepared is settled and acknowledged by the
-    /// owner's in-sync set. 08006 when the owner cannot be reached.
+    /// Ends all branches that this coordinator or an earlier one has at a replicaset, and the parts that they have prepared. No call that was sent before has an effect after this. 08006 when the owner cannot be reached.
     /// </summary>
-    ValueTask SettleAsync(string replicaset, CancellationToken cancel);
+    ValueTask FenceAsync(string replicaset, CancellationToken cancel);
+
+    /// <summary>Calls <see cref="BranchService.PartProcedure"/> at the primary of a replicaset. Throws <see cref="Core.PeerException"/>.</summary>
+    ValueTask<ReadOnlyMemory<byte>> CallAsync(string replicaset, ReadOnlyMemory<byte> arguments, CancellationToken cancel);
 }

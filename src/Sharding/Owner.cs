@@ -6,30 +6,34 @@ namespace Picodata.Sharding;
 /// <summary>
 /// One other replicaset as the coordinator deals with it. Thread-safe.
 ///
-/// O1 When the end of a commit, or of a prepared branch, was not heard, the owner is in doubt: nobody gets a branch there, and no branch of before is used any more, until a handshake has settled what is there. So what was
-/// acknowledged is seen by every later statement, though the owner had not answered.
+/// O1 When the end of a commit, or of a prepared branch, was not heard, the owner is in doubt: nobody gets a branch there, and no branch of before is used any more, until a fence has ended those. So no
+/// call that was given up takes effect behind a later statement.
 /// O2 Who needs a new branch at an owner that was lost a moment ago waits: mostly another member takes over in less time than a client needs to try again. Of one that stays away statements learn at once.
 /// </summary>
-internal sealed class Owner(string name, IOwners owners, Decisions decisions, CoordinatorEnvironment environment, CancellationToken life)
+internal sealed class Owner(string name, IOwners owners, CoordinatorEnvironment environment, CancellationToken life)
 {
+    /// <summary>Other readers do not wait longer for an owner.</summary>
+    public static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(200);
+
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(500), LookPause = TimeSpan.FromMilliseconds(20);
 
     private readonly TimeProvider time = environment.Time;
     private readonly Lock gate = new();
-    private readonly List<Task> applying = [];
-    private readonly TaskCompletionSource shaken = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource fenced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long epoch = 1;
-    private long definitions = -1;
     private long awaySince;
     private bool isInDoubt = true;
     private bool isRestoring;
-    private bool isSilent;
-    private Task settling = Task.CompletedTask;
+    private volatile Task answering = Task.CompletedTask;
+    private Task fencing = Task.CompletedTask;
 
     public string Name => name;
 
-    /// <summary>Completes behind the first handshake of this reign.</summary>
-    public Task Shaken => shaken.Task;
+    /// <summary>Completes behind the first fence of this reign.</summary>
+    public Task Fenced => fenced.Task;
+
+    /// <summary>Completes when no call that <see cref="FallSilent"/> was told of is on its way. It never fails.</summary>
+    public Task Answering => answering;
 
     /// <summary>Grows whenever the owner falls in doubt: branches of earlier epochs are over.</summary>
     public long Epoch => Volatile.Read(ref epoch);
@@ -38,7 +42,7 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Co
     public static DbException Away(string name, Exception? cause) => new(
         SqlStates.ConnectionFailure, $"replicaset {name} cannot be reached{(cause is null ? "" : ": " + cause.Message)}", hint: "run the transaction again when the replicaset has a primary", cause: cause);
 
-    /// <summary>Begins a branch, behind the handshake that is due. Never called in the gate.</summary>
+    /// <summary>Begins a branch, behind the fence that is due.</summary>
     public async ValueTask<Place> BeginAsync(IsolationLevel isolation, CancellationToken cancel)
     {
         while (true)
@@ -84,29 +88,14 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Co
         }
     }
 
-    /// <summary>Waits for what nobody shall wait for in the gate: that the owner answers, and has the home's definitions up to an LSN (S6).</summary>
-    public async ValueTask CatchUpAsync(long lsn, ReadScope scope, CancellationToken cancel)
+    /// <summary>A call has taken too long for others to wait. Readers that need this owner wait for its end before they ask for a moment.</summary>
+    public void FallSilent(Task call)
     {
-        if (Volatile.Read(ref definitions) >= lsn && !Volatile.Read(ref isSilent))
-            return;
-        Place look = await BeginAsync(IsolationLevel.ReadCommitted, cancel).ConfigureAwait(false);
-        try
-        {
-            await look.OpenViewAsync(statement: 1, cancel, scope).ConfigureAwait(false);
-        }
-        finally
-        {
-            _ = look.RollbackAsync();
-        }
-        Volatile.Write(ref isSilent, false);
         lock (gate)
-            Volatile.Write(ref definitions, Math.Max(definitions, lsn));
+            answering = Timing.QuietAsync(Task.WhenAll(answering, call));
     }
 
-    /// <summary>It did not answer in the gate: who needs it next makes sure, outside, that it does.</summary>
-    public void FallSilent() => Volatile.Write(ref isSilent, true);
-
-    /// <summary>A branch was lost whose end matters (O1). Goes on settling it until that is done.</summary>
+    /// <summary>A branch was lost whose end matters (O1). Goes on fencing it until that is done.</summary>
     /// <param name="of">The branch's epoch: of an older one this is known already.</param>
     public void Doubt(long of)
     {
@@ -120,7 +109,7 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Co
         Restore();
     }
 
-    /// <summary>Settles what is there, in the background, until it is done: nobody else may need this owner for long.</summary>
+    /// <summary>Fences what is there, in the background, until it is done: nobody else may need this owner for long.</summary>
     public void Restore()
     {
         lock (gate)
@@ -132,40 +121,8 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Co
         _ = RestoreAsync();
     }
 
-    /// <summary>A commit is about to be applied here of which others may see a part elsewhere, or that has left the gate.</summary>
-    /// <param name="end">Ends when it is applied, or the owner is in doubt.</param>
-    public void Applying(Task end)
-    {
-        lock (gate)
-        {
-            applying.RemoveAll(task => task.IsCompleted);
-            applying.Add(end);
-        }
-    }
-
-    /// <summary>Something that <see cref="Applying"/> has told of is not applied yet. While views are opened that is so only when the owner takes long.</summary>
-    public bool IsApplying
-    {
-        get
-        {
-            lock (gate)
-                return applying.Exists(task => !task.IsCompleted);
-        }
-    }
-
-    /// <summary>Completes when all that <see cref="Applying"/> has told of is applied.</summary>
-    public Task AppliedAsync()
-    {
-        lock (gate)
-        {
-            applying.RemoveAll(task => task.IsCompleted);
-            return applying.Count == 0 ? Task.CompletedTask : Task.WhenAll(applying.Select(EndOf));
-        }
-    }
-
-    private static async Task EndOf(Task end) => await end.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-    private async ValueTask TrustAsync(CancellationToken cancel)
+    /// <summary>Completes when the owner is not in doubt. 08006 when the fence that is due fails.</summary>
+    public async ValueTask TrustAsync(CancellationToken cancel)
     {
         while (true)
         {
@@ -174,25 +131,24 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Co
             {
                 if (!isInDoubt)
                     return;
-                attempt = settling = settling.IsCompleted ? SettleAsync(epoch) : settling;
+                attempt = fencing = fencing.IsCompleted ? FenceAsync(epoch) : fencing;
             }
             await attempt.WaitAsync(cancel).ConfigureAwait(false);
         }
     }
 
-    private async Task SettleAsync(long at)
+    private async Task FenceAsync(long at)
     {
         await PoolThread.Anew;
         try
         {
-            await owners.SettleAsync(name, life).ConfigureAwait(false);
+            await owners.FenceAsync(name, life).ConfigureAwait(false);
         }
         catch (Exception lost) when (lost is PeerException or OperationCanceledException)
         {
             throw Away(name, lost);
         }
-        decisions.Settled(name, at);
-        shaken.TrySetResult();
+        fenced.TrySetResult();
         lock (gate)
             isInDoubt = epoch != at;
     }
@@ -217,8 +173,7 @@ internal sealed class Owner(string name, IOwners owners, Decisions decisions, Co
                 }
                 catch (DbException) when (environment.FateOf(name) == ReplicasetFate.Settled)
                 {
-                    // it will never ask; a new replicaset of this name begins with a handshake
-                    decisions.Settled(name, long.MaxValue);
+                    // a new replicaset of this name begins with a fence
                     lock (gate)
                         isRestoring = false;
                     return;

@@ -34,11 +34,11 @@ public sealed class Owners(IPeerNetwork network, OwnersOptions options, ILogger 
 {
     private readonly ConcurrentDictionary<string, OwnerLinks> owners = new(StringComparer.Ordinal);
     private readonly CancellationTokenSource life = new();
-    private IDecisions? decisions;
+    private (IDecisions Decisions, Func<bool> IsUpgraded)? handshakes;
 
     public Guid Process => options.Process;
 
-    public void Ask(IDecisions decisions) => this.decisions = decisions;
+    public void Ask(IDecisions decisions, Func<bool> isUpgraded) => handshakes = (decisions, isUpgraded);
 
     public async ValueTask<IBranch> BeginAsync(string replicaset, IsolationLevel isolation, CancellationToken cancel)
     {
@@ -47,7 +47,10 @@ public sealed class Owners(IPeerNetwork network, OwnersOptions options, ILogger 
         return new RemoteBranch(link, isolation, options, owner.Return);
     }
 
-    public async ValueTask SettleAsync(string replicaset, CancellationToken cancel) => await AtAsync(replicaset, Of(replicaset).SettleAsync, cancel).ConfigureAwait(false);
+    public async ValueTask FenceAsync(string replicaset, CancellationToken cancel) => await AtAsync(replicaset, Of(replicaset).FenceAsync, cancel).ConfigureAwait(false);
+
+    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string replicaset, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
+        network.CallAsync(options.AddressOf(replicaset) ?? throw new PeerException(PeerFailure.Unreachable, "it has no primary"), PartWire.Procedure, arguments, cancel);
 
     public async ValueTask DisposeAsync()
     {
@@ -57,7 +60,7 @@ public sealed class Owners(IPeerNetwork network, OwnersOptions options, ILogger 
     }
 
     private OwnerLinks Of(string replicaset) => owners.GetOrAdd(
-        replicaset, name => new OwnerLinks(name, network, options, decisions ?? throw new InvalidOperationException("nobody to ask about decisions"), log));
+        replicaset, name => handshakes is var (decisions, isUpgraded) ? new OwnerLinks(name, network, options, decisions, isUpgraded, log) : throw new InvalidOperationException("nobody to ask about decisions"));
 
     private async ValueTask<T> AtAsync<T>(string replicaset, Func<CancellationToken, ValueTask<T>> call, CancellationToken cancel)
     {

@@ -21,7 +21,6 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     private DbException? failure;
     private int writesBefore;
     private bool isPrepared;
-    private Task? opening;
 
     /// <summary>The last call, if it takes more writes.</summary>
     private WriteQueue? queued;
@@ -41,9 +40,6 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
 
     /// <summary>The running statement may read here.</summary>
     public bool HasView { get; private set; }
-
-    /// <summary>The owner has answered the newest <see cref="OpenViewAsync"/> with success.</summary>
-    public bool HasOpenedView => opening is { IsCompletedSuccessfully: true };
 
     /// <summary>A statement has read, locked or written here.</summary>
     public bool IsUsed { get; set; }
@@ -110,11 +106,12 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
         }
     });
 
-    /// <summary>Begins a statement, with a view of this moment.</summary>
-    public Task OpenViewAsync(int statement, CancellationToken cancel, ReadScope scope = default)
+    /// <summary>Begins a statement with a view. After false, the caller tries again before it reads.</summary>
+    /// <param name="cut">The number of a cut, or one of <see cref="NoCut"/>.</param>
+    public Task<bool> OpenViewAsync(int statement, long cut, ReadScope scope, CancellationToken cancel)
     {
         Begin(statement, hasView: true);
-        return opening = AskAsync(branch => branch.BeginStatementAsync(opensView: true, cancel, scope));
+        return cut == NoCut.Gated ? AskAsync(branch => branch.BeginStatementAsync(opensView: true, cancel, scope)) : AskAsync(branch => branch.TryBeginStatementAsync(cut, scope, cancel));
     }
 
     /// <summary>Begins a statement.</summary>
@@ -175,13 +172,13 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
     }
 
     /// <summary>From the beginning of this call on the branch may be prepared, and is no longer ended by <see cref="RollbackAsync"/>.</summary>
-    public Task PrepareAsync(Guid transaction, bool precedesDefinitions)
+    public Task PrepareAsync(PartPromise promise)
     {
         isPrepared = true;
-        return AskAsync(branch => branch.PrepareAsync(transaction, precedesDefinitions && Writes > 0));
+        return AskAsync(branch => branch.PrepareAsync(Writes > 0 ? promise : new PartPromise(promise.Id)));
     }
 
-    /// <summary>Ends a prepared branch without a trace. If the owner does not hear of it, its next handshake does that.</summary>
+    /// <summary>Ends a prepared branch without a trace. If the owner does not hear of it, the part asks the home.</summary>
     public async Task RollbackPreparedAsync()
     {
         try

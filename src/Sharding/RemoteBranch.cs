@@ -28,13 +28,15 @@ internal sealed class RemoteBranch : IBranch
 
     public async ValueTask BeginStatementAsync(bool opensView, CancellationToken cancel, ReadScope scope = default)
     {
-        (statement, before, hasView) = (cancel, savepoint, opensView);
-        MsgPackWriter call = link.Open(opensView ? BranchCall.View : BranchCall.Statement);
-        call.WriteInt64(options.Definitions());
-        call.WriteUInt64(scope.SpaceId);
-        call.WriteInt64(scope.Bucket);
+        BeginStatement(opensView ? BranchCall.View : BranchCall.Statement, scope, cancel);
         if (opensView)
             await CallAsync().ConfigureAwait(false);
+    }
+
+    public async ValueTask<bool> TryBeginStatementAsync(long cut, ReadScope scope, CancellationToken cancel)
+    {
+        BeginStatement(BranchCall.TryView, scope, cancel).WriteInt64(cut);
+        return (await CallAsync().ConfigureAwait(false)).First != 0;
     }
 
     /// <remarks>A view of one statement is not kept open at the owner for a session that may do nothing for a while.</remarks>
@@ -45,29 +47,27 @@ internal sealed class RemoteBranch : IBranch
         return hasView && !keepsView ? link.SendAsync() : default;
     }
 
-    public ValueTask HoldAsync(TimeSpan length)
+    public async ValueTask<HoldAnswer> HoldAsync(long cut, TimeSpan length, CancellationToken cancel)
     {
-        link.Open(BranchCall.Hold).WriteInt64((long)length.TotalMicroseconds);
-        return default;
+        MsgPackWriter call = link.Open(BranchCall.Hold);
+        call.WriteInt64(options.Definitions());
+        call.WriteInt64(cut);
+        call.WriteInt64((long)length.TotalMicroseconds);
+        return HoldAnswer.Decode((await link.CallAsync(cancel).ConfigureAwait(false)).Bytes.Span);
     }
 
-    public ValueTask ReleaseAsync()
+    public async ValueTask<OpenAnswer> OpenCutAsync(OpenOrder order, CancellationToken cancel)
     {
-        link.Open(BranchCall.Release);
-        return link.SendAsync();
+        order.Write(link.Open(BranchCall.Open));
+        BranchReply reply = await link.CallAsync(cancel).ConfigureAwait(false);
+        return new OpenAnswer(reply.First != 0, reply.Second != 0);
     }
 
-    public async ValueTask<bool> ConfirmHoldAsync()
-    {
-        link.Open(BranchCall.ConfirmHold);
-        return (await link.CallAsync(CancellationToken.None).ConfigureAwait(false)).First != 0;
-    }
-
-    public async ValueTask<long> CutAsync(CancellationToken cancel)
+    public async ValueTask<long?> OpenImageAsync(long cut, CancellationToken cancel)
     {
         statement = cancel;
-        link.Open(BranchCall.Cut).WriteInt64(options.Definitions());
-        return (await CallAsync().ConfigureAwait(false)).First;
+        link.Open(BranchCall.Image).WriteInt64(cut);
+        return await CallAsync().ConfigureAwait(false) is { First: not 0 } reply ? reply.Second : null;
     }
 
     public async ValueTask<CutPosition> ConfirmCutAsync()
@@ -145,14 +145,8 @@ internal sealed class RemoteBranch : IBranch
     public ValueTask<BranchRows> FindAsync(SpreadTable table, IReadOnlyList<int> buckets)
     {
         MsgPackWriter call = link.Open(BranchCall.Find);
-        call.WriteUInt64(table.SpaceId);
-        call.WriteInt64(table.BucketCount);
-        foreach (IReadOnlyList<int> numbers in (ReadOnlySpan<IReadOnlyList<int>>)[table.KeyFields, table.PrimaryFields, buckets])
-        {
-            call.WriteArrayHead(numbers.Count);
-            foreach (int number in numbers)
-                call.WriteInt64(number);
-        }
+        BranchWire.WriteTable(call, table);
+        call.WriteNumbers(buckets);
         return RowsAsync();
     }
 
@@ -325,13 +319,16 @@ internal sealed class RemoteBranch : IBranch
         return EndAsync();
     }
 
-    public async ValueTask PrepareAsync(Guid transaction, bool precedesDefinitions)
+    public async ValueTask PrepareAsync(PartPromise promise)
     {
         mayBePrepared = true;
         MsgPackWriter call = link.Open(BranchCall.Prepare);
-        call.WriteBinary(transaction.ToByteArray());
-        if (precedesDefinitions)
-            call.WriteBoolean(true);
+        call.WriteBinary(promise.Id.ToByteArray());
+        if (promise.PrecedesDefinitions || promise.Tables.Count > 0)
+        {
+            call.WriteBoolean(promise.PrecedesDefinitions);
+            call.WriteList(promise.Tables, table => BranchWire.WriteTable(call, table));
+        }
         await link.CallAsync(CancellationToken.None).ConfigureAwait(false);
     }
 
@@ -365,6 +362,16 @@ internal sealed class RemoteBranch : IBranch
             Free();
         else
             await RollbackAsync().ConfigureAwait(false);
+    }
+
+    private MsgPackWriter BeginStatement(BranchCall kind, ReadScope scope, CancellationToken cancel)
+    {
+        (statement, before, hasView) = (cancel, savepoint, kind != BranchCall.Statement);
+        MsgPackWriter call = link.Open(kind);
+        call.WriteInt64(options.Definitions());
+        call.WriteUInt64(scope.SpaceId);
+        call.WriteInt64(scope.Bucket);
+        return call;
     }
 
     private async ValueTask<BranchReply> CallAsync(CancellationToken stop = default)

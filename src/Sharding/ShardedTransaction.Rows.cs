@@ -182,6 +182,8 @@ internal sealed partial class ShardedTransaction
         string now = map.OwnerOf(bucket);
         if ((locking.AsFound || (IsForLife && locking != RowLocking.ForKey)) && ReachOf(table).Map.OwnerOf(bucket) != now)
             return new WriteResult(IsForLife ? WriteOutcome.Conflict : WriteOutcome.Gone);
+        if (now != coordinator.Home && locking != RowLocking.ForKey)
+            (usedTables ??= [])[table.SpaceId] = table;
         owner = now;
         return default;
     }
@@ -224,11 +226,11 @@ internal sealed partial class ShardedTransaction
         return result;
     }
 
-    /// <summary>Before a read that has no view and waits for no writer. The session may have seen another part of a commit.</summary>
+    /// <summary>Before a read that has no view and waits for no writer. An owner of 0.2.0 does not look whether one of the home's parts is decided.</summary>
     private void WaitApplied(string owner)
     {
-        if (owner != coordinator.Home)
-            coordinator.Owner(owner).AppliedAsync().Wait(cancel);
+        if (owner != coordinator.Home && !coordinator.Gate.IsUpgraded)
+            coordinator.Gate.AppliedAsync(coordinator.Owner(owner)).Wait(cancel);
     }
 
     /// <summary>Updates a row at its owner, or deletes it when the tuple is empty.</summary>

@@ -13,6 +13,7 @@ namespace Picodata.Sharding;
 /// </summary>
 internal sealed partial class ShardedTransaction
 {
+    /// <summary>The tables that may be written at owners, and with SERIALIZABLE those that are read.</summary>
     private Dictionary<uint, SpreadTable>? usedTables;
 
     /// <summary>Those of <see cref="CertifiedCommits"/> that ran when the views were opened.</summary>

@@ -12,7 +12,7 @@ namespace Picodata.Sharding;
 /// </summary>
 internal sealed partial class ShardedTransaction(Coordinator coordinator, Transaction home, IsolationLevel isolation) : IShardedTransaction
 {
-    /// <summary>How often a statement that has not read yet looks for its places: they move, and connections break.</summary>
+    /// <summary>How often a statement at one place looks for it before it takes a cut: buckets move, and connections break.</summary>
     private const int Attempts = 3;
 
     private readonly Dictionary<string, Place> places = [];
@@ -55,10 +55,11 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
             return;
         }
         ShardAccess[] reads = [.. accesses.Where(access => access.NeedsView)];
-        if (reads.Length == 0 || (reads.Length == 1 && !readsHome && !reads[0].Key.IsEmpty && await TryOpenOneAsync(reads[0]).ConfigureAwait(false)))
+        if (reads.Length == 0)
             return;
-        uint space = reads[0].Table.SpaceId;
-        await OpenTogetherAsync(() => Reaches(reads), Array.TrueForAll(reads, read => read.Table.SpaceId == space) ? new ReadScope(space) : default).ConfigureAwait(false);
+        ReadScope scope = ScopeOf(reads);
+        if (!await TryOpenAloneAsync(reads, readsHome, scope).ConfigureAwait(false))
+            await OpenTogetherAsync(() => Reaches(reads), scope).ConfigureAwait(false);
     }
 
     public void EndStatement() => EndStatement(takesBack: false);
@@ -111,39 +112,36 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         }
     }
 
-    /// <summary>
-    /// One distribution key is all that is read: its owner's view is enough. It needs no gate, but must not be older than what the session may have seen of a commit elsewhere, and the bucket must still be there.
-    /// </summary>
-    private async ValueTask<bool> TryOpenOneAsync(ShardAccess access)
+    /// <summary>The table and the bucket that all reads have in common, if any.</summary>
+    private static ReadScope ScopeOf(ShardAccess[] reads) => reads
+        .Select(read => new ReadScope(read.Table.SpaceId, read.Key.IsEmpty ? 0 : ShardMap.BucketOf(read)))
+        .Aggregate((one, other) => new ReadScope(one.SpaceId == other.SpaceId ? one.SpaceId : 0, one.Bucket == other.Bucket ? one.Bucket : 0));
+
+    /// <summary>A statement that reads at one place needs no cut. Its buckets must still be there when the view is open.</summary>
+    private async ValueTask<bool> TryOpenAloneAsync(ShardAccess[] reads, bool readsHome, ReadScope scope)
     {
         for (int attempt = 1; attempt <= Attempts; attempt++)
         {
             long moves = coordinator.MapChanges;
             home.RenewView();
-            Reach one = ReachOf(access);
-            if (one.Owners.Contains(coordinator.Home))
-            {
-                reach[access.Table.SpaceId] = one;
-                return true;
-            }
-            Place place = await PlaceAsync(one.Owners.Single()).ConfigureAwait(false);
-#if PLANTED_BUGS
-            if (!PlantedBugs.ReadsKeysAtOnce)
-#endif
-            await place.Owner.AppliedAsync().WaitAsync(cancel).ConfigureAwait(false);
+            string[] owners = [.. Reaches(reads)];
+            if (owners.Length != 1 || readsHome || reach.Values.Any(table => table.Owners.Contains(coordinator.Home)) || (scope.Bucket == 0 && !coordinator.Gate.IsUpgraded))
+                return owners.Length == 0;
+            Place place = Entered(await PlaceAsync(owners[0]).ConfigureAwait(false));
             try
             {
-                await Entered(place).OpenViewAsync(statement, cancel, new ReadScope(access.Table.SpaceId, ShardMap.BucketOf(access))).ConfigureAwait(false);
+                if (!await (coordinator.Gate.TryOpenAloneAsync(place.Owner, () => place.OpenViewAsync(statement, NoCut.Gated, scope, cancel), cancel)
+                    ?? place.OpenViewAsync(statement, NoCut.Alone, scope, cancel)).ConfigureAwait(false))
+                {
+                    return false;
+                }
             }
             catch (DbException) when (attempt < Attempts && place.IsLost)
             {
                 continue;
             }
             if (coordinator.MapChanges == moves)
-            {
-                reach[access.Table.SpaceId] = one;
                 return true;
-            }
         }
         return false;
     }
@@ -159,13 +157,6 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         hasTriedLife = true;
         LeavePlaces(); // of an attempt that was cancelled
         await OpenTogetherAsync(() => coordinator.Maps.Owners(home)).ConfigureAwait(false);
-
-        // a branch without a view would open one at its first write, and miss the conflicts with all that was committed until then
-        foreach ((string owner, Place place) in places.Where(pair => !pair.Value.HasOpenedView).ToArray())
-        {
-            _ = place.RollbackAsync();
-            places.Remove(owner);
-        }
         hasLifeViews = true;
     }
 
@@ -175,77 +166,36 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
     /// <param name="wanted">Tells the owners, from the home's view.</param>
     private async ValueTask OpenTogetherAsync(Func<IEnumerable<string>> wanted, ReadScope scope = default)
     {
-        var away = new HashSet<string>();
-        int failures = 0;
-        home.RenewView();
-        for (int attempt = 1; ; attempt++)
+        ViewUses uses = !IsSerializable ? ViewUses.None : home.IsDeferrable ? ViewUses.Serializable | ViewUses.Deferrable : ViewUses.Serializable;
+        var search = new MomentSearch(coordinator, uses, cancel) { MayLeaveOut = (_, _) => IsForLife };
+        while (true)
         {
-            // outside of the gate: a handshake may take long, and so may definitions
-            foreach (string owner in wanted().Except(away).ToList())
-                await ReachAsync(owner, away, scope).ConfigureAwait(false);
-            Task late = Task.CompletedTask;
-            await coordinator.Gate.EnterAsync(GateSide.Views, cancel).ConfigureAwait(false);
-            try
-            {
-#if PLANTED_BUGS
-                if (!PlantedBugs.ReadsMapEarly)
-#endif
-                home.RenewView();
-                earlierCommits = IsSerializable ? coordinator.CertifiedCommits.Running : [];
-                List<string> owners = [.. wanted().Except(away)];
-                if (owners.TrueForAll(places.ContainsKey))
-                {
-                    Place[] all = [.. owners.Select(owner => places[owner])];
-                    if (Array.Find(all, place => place.Owner.IsApplying) is { } waiting)
-                        late = waiting.Owner.AppliedAsync();
-                    else if (await OpenViewsAsync(all, scope, failures++).ConfigureAwait(false))
-                        return;
-                }
-            }
-            catch (DbException) when ((IsForLife || attempt < Attempts) && places.Values.Any(place => place.IsLost))
-            {
-                // a connection of before broke: it is made anew. In REPEATABLE READ the other views are open for ever by now: what concerns the lost one fails
-                if (IsForLife)
-                    return;
-            }
-            finally
-            {
-                coordinator.Gate.Leave();
-            }
-            await late.WaitAsync(cancel).ConfigureAwait(false);
+            home.RenewView();
+            earlierCommits = IsSerializable ? coordinator.CertifiedCommits.Running : [];
+            string[] owners = [.. wanted().Except(search.Away)];
+            if (owners.Length == 0)
+                return;
+            foreach (string owner in owners)
+                await search.ReachAsync(owner, PlaceAsync).ConfigureAwait(false);
+            if (await TryOpenTogetherAsync(search, [.. owners.Except(search.Away)], wanted, scope).ConfigureAwait(false))
+                return;
+            if (IsForLife)
+                LeavePlaces();
         }
     }
 
-    /// <summary>In the gate. False when an owner takes long to answer, or has applied a direct commit meanwhile: then everything begins anew.</summary>
-    /// <param name="failures">Tries before this one.</param>
-    private async ValueTask<bool> OpenViewsAsync(Place[] all, ReadScope scope, int failures)
+    private async ValueTask<bool> TryOpenTogetherAsync(MomentSearch search, string[] reached, Func<IEnumerable<string>> wanted, ReadScope scope)
     {
-        var hold = new CommitHold(coordinator, all, failures);
-        Task[] views = Array.ConvertAll(all, place => Entered(place).OpenViewAsync(statement, cancel, scope));
-        Task together = Task.WhenAll(views);
-        // an owner that is there and waits for a decider is asked again outside of the gate, as a silent one is
-        bool IsStuck(int i) => !views[i].IsCompleted || (views[i].Exception?.InnerException is DbException { SqlState: SqlStates.ConnectionFailure } && !all[i].IsLost);
-        if (await coordinator.EndsSoonAsync(together).ConfigureAwait(false) && !(together.IsFaulted && Enumerable.Range(0, all.Length).Any(IsStuck)))
-        {
+        using IMoment moment = await search.NextAsync(reached).ConfigureAwait(false);
 #if PLANTED_BUGS
-            if (!PlantedBugs.OpensHomeFirst && !PlantedBugs.ReadsMapEarly)
+        if (!PlantedBugs.ReadsMapEarly)
 #endif
-            home.RenewView(); // nothing holds the home's own commits, so its view is the last
-            if (await hold.ConfirmAsync().ConfigureAwait(false))
-            {
-                await together.ConfigureAwait(false);
-                return true;
-            }
-        }
-        hold.Release();
-        for (int i = 0; i < all.Length; i++)
-        {
-            if (IsStuck(i))
-                all[i].Owner.FallSilent();
-        }
-        if (IsForLife)
-            LeavePlaces();
-        return false;
+        home.RenewView(moment.Home.View);
+        earlierCommits = IsSerializable ? moment.Home.EarlierCommits : [];
+
+        // all that were reached get views: a branch for life without one would miss conflicts
+        return wanted().Except(search.Away).All(reached.Contains)
+            && await search.TryOpenAsync(moment, Array.ConvertAll(reached, owner => places[owner]), (place, cut) => Entered(place).OpenViewAsync(statement, cut, scope, cancel)).ConfigureAwait(false);
     }
 
     /// <summary>Views for life are not opened twice in one branch.</summary>
@@ -254,19 +204,6 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         foreach (Place place in places.Values)
             _ = place.RollbackAsync();
         places.Clear();
-    }
-
-    private async ValueTask ReachAsync(string owner, HashSet<string> away, ReadScope scope)
-    {
-        try
-        {
-            Place place = await PlaceAsync(owner).ConfigureAwait(false);
-            await place.Owner.CatchUpAsync(coordinator.Database.DefinitionsLsn, scope, cancel).ConfigureAwait(false);
-        }
-        catch (DbException) when (IsForLife)
-        {
-            away.Add(owner);
-        }
     }
 
     /// <summary>Notes what the statement may read, by the maps of the home's view; gives the owners.</summary>

@@ -211,6 +211,15 @@ public sealed partial class Database
             return new DatabaseImage(Engine.OpenReadView(), pipeline.AppliedClock, LogComponent, pipeline.LogLsn) { MostBytes = Engine.UsedMemory };
     }
 
+    /// <summary>Fixes the present state for several readers. Without special uses it does not wait for a large commit.</summary>
+    public SharedView OpenSharedView(ViewUses uses)
+    {
+        if (uses == ViewUses.None)
+            return new SharedView(Engine, uses);
+        lock (Engine.Gate)
+            return new SharedView(Engine, uses) { Log = uses.HasFlag(ViewUses.Image) ? (pipeline.AppliedClock, LogComponent, pipeline.LogLsn) : null };
+    }
+
     /// <summary>Rows of the replica-local spaces, in the order of a snapshot: what a new copy of another's rows takes over from the old files.</summary>
     public IReadOnlyList<(uint SpaceId, ReadOnlyMemory<byte> Tuple)> LocalRows()
     {

@@ -76,7 +76,8 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     }
 
     /// <summary>As the primary of another replicaset: its rows of spread tables, for the home's primary.</summary>
-    public BranchService ServeBranches(DataPath path) => branches = new BranchService(path.Database, member.Identity.ClusterUuid, WaitDefinitionsAsync, here.Time, here.Loggers.CreateLogger("Sharding"))
+    public BranchService ServeBranches(DataPath path) => branches = new BranchService(
+        path.Database, member.Identity.ClusterUuid, WaitDefinitionsAsync, PeersOf(path), here.Time, here.Loggers.CreateLogger("Sharding"))
     {
         Fragments = () => sql.Fragments,
         Counters = here.Files.Metrics.Branches,
@@ -85,13 +86,6 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
             Maker = PartMakerOf(path.Database),
             ArchivedLsn = ArchivedLsn,
             Confirmed = activity => Volatile.Write(ref cutActivity, activity),
-        },
-        Permit = new PermitOptions(member.Self.ReplicasetName, here.Network, member.HomePrimaryAddress, PermitTime)
-        {
-            AddressOf = replicaset => member.PrimaryAddress(_ => replicaset),
-            FateOf = FateOf,
-            NotesHavePlaces = member.AllKnowClusterRestores,
-            Term = path.Node.PrimaryTerm,
         },
     };
 
@@ -129,8 +123,17 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     public Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         Branches.ServeAsync(opening, stream, cancel);
 
-    /// <summary>As the primary of another replicaset than the home: a call of another such primary about a block that writes at both.</summary>
-    public ValueTask<ReadOnlyMemory<byte>> AnswerPartAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel) => Branches.AnswerPartAsync(arguments);
+    /// <summary>As any primary: a call of another primary about a transaction that writes at both.</summary>
+    public ValueTask<ReadOnlyMemory<byte>> AnswerPartAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
+        sql.Beside is Coordination reign ? reign.Coordinator.AnswerPartAsync(arguments) : Branches.AnswerPartAsync(arguments);
+
+    private PermitOptions PeersOf(DataPath path) => new(member.Self.ReplicasetName, here.Network, member.HomePrimaryAddress, PermitTime)
+    {
+        AddressOf = replicaset => member.PrimaryAddress(_ => replicaset),
+        FateOf = FateOf,
+        AreAllUpgraded = member.AllKnowClusterRestores,
+        Term = path.Node.PrimaryTerm,
+    };
 
     private ReplicasetFate FateOf(string replicaset)
     {

@@ -56,11 +56,10 @@ public readonly record struct LogProgress(long Activity, long? ArchivedLsn);
 /// <summary>
 /// One replicaset's side of a cut: its image, and the part of a backup that is written from it. Calls come one at a time.
 /// </summary>
-internal sealed class BranchCut(Database database, PartOptions options) : IAsyncDisposable
+internal sealed class BranchCut(Database database, DatabaseImage image, PartOptions options) : IAsyncDisposable
 {
     private const int MessagesAhead = 4;
 
-    private readonly DatabaseImage image = database.OpenImage();
     private readonly CancellationTokenSource ending = new();
     private Channel<byte[]>? messages;
     private Task making = Task.CompletedTask;

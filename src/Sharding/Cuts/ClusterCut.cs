@@ -33,6 +33,9 @@ public sealed class ClusterCut : IDisposable
 
     internal IReadOnlyCollection<string> Unreached { get; init; } = [];
 
+    /// <summary>False when the maps of the image name a replicaset that is neither in the cut nor known to be left out.</summary>
+    internal bool AccountsForAllOwners => tables.Value.All(owner => places.ContainsKey(owner.Key) || Unreached.Contains(owner.Key));
+
     /// <summary>The <see cref="Database.Activity"/> of each replicaset at its image.</summary>
     internal IReadOnlyDictionary<string, long> Activities { get; init; } = new Dictionary<string, long>();
 

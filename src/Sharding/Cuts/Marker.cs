@@ -14,7 +14,7 @@ namespace Picodata.Sharding;
 public sealed class Marker
 {
     /// <summary>A cut that needs more attempts is left to the next round.</summary>
-    private const int Attempts = 2;
+    private const int Attempts = 4;
 
     /// <summary>After a cut the marker rests so many times as long as the cut took.</summary>
     private const int RestFactor = 3;
@@ -144,7 +144,8 @@ public sealed class Marker
         ClusterCut cut;
         try
         {
-            cut = await coordinator.CutAsync(new CutOrder { Absent = absent, Attempts = Attempts }, life).ConfigureAwait(false);
+            cut = await coordinator.CutAsync(new CutOrder { Absent = absent, Attempts = Attempts, MostFailures = 1 }, life)
+                .ConfigureAwait(false);
         }
         finally
         {

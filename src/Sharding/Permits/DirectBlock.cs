@@ -46,7 +46,7 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
 
     public bool IsLost => lost.IsCancellationRequested;
 
-    private Lock Turn => owner.Prepared.Commits.Turn;
+    private Lock Turn => owner.Reign.Commits.Turn;
 
     /// <summary>In the turn.</summary>
     public bool TryEnter(int known)
@@ -68,7 +68,7 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
 
         lock (Turn)
         {
-            if (!ticket.Holds || (permit is null ? !owner.TakesBlocks || !owner.Prepared.Blocks.TryAdd(this) : !IsAlive))
+            if (!ticket.Holds || (permit is null ? !owner.TakesBlocks || !owner.Reign.Blocks.TryAdd(this) : !IsAlive))
             {
                 return false;
             }
@@ -83,8 +83,9 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
         bool ends = true;
         try
         {
-            long? number = others.Count > 0 ? await owner.Prepared.Wide!.Decider.CommitAsync(this, others).ConfigureAwait(false)
-                : transaction.HasWrites ? await owner.Prepared.Commits.ApplyAsync(this, static block => block.IsAlive, static block => block.Transaction.Commit()).ConfigureAwait(false)
+            long? number = others.Count > 0
+                ? (await owner.Reign.Decider.CommitAsync(new BlockCommit(owner.Reign, this, others)).ConfigureAwait(false))?.Number
+                : transaction.HasWrites ? await owner.Reign.Commits.ApplyAsync(this, static block => block.IsAlive, static block => block.Transaction.Commit()).ConfigureAwait(false)
                 : 0;
             ends = number is not null;
             return number;
@@ -103,7 +104,7 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
         lock (Turn)
         {
             isOver = true;
-            owner.Prepared.Blocks.Remove(this);
+            owner.Reign.Blocks.Remove(this);
             if (!isEntered)
             {
                 transaction.Dispose();

@@ -10,7 +10,7 @@ namespace Picodata.Sharding;
 /// </summary>
 /// <param name="replicaset">This one, as maps name it.</param>
 /// <param name="permitTime">About a failover; a grant holds longer (<see cref="PermitWire.LifeOf"/>).</param>
-internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, TimeProvider time, TimeSpan permitTime)
+internal sealed class OwnerPermit(OwnerReign reign, string replicaset, TimeProvider time, TimeSpan permitTime)
 {
     /// <summary>A block that is older than so many permit times has lost its client's instance: that would have handed it over.</summary>
     private const int BlockLife = 3;
@@ -30,12 +30,12 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
     /// <summary>There is a permit whose time has not run out.</summary>
     public bool IsHeld => grant is { } now && Holds(now);
 
-    public PreparedBranches Prepared => prepared;
+    public OwnerReign Reign => reign;
 
     public Ticket Begin(bool isInBlock = false)
     {
         IsUsed = true;
-        return new Ticket(this, grant is { } now && Holds(now) && (isInBlock || !isRecalled) ? now : null, prepared.Buckets.Now);
+        return new Ticket(this, grant is { } now && Holds(now) && (isInBlock || !isRecalled) ? now : null, reign.Buckets.Now);
     }
 
     /// <inheritdoc cref="IDirectRows.Enter"/>
@@ -43,12 +43,12 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
     {
         if (statements == 0)
         {
-            return new DirectBlock(this, id, prepared.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false), lost) { BegunAt = time.GetTimestamp() };
+            return new DirectBlock(this, id, reign.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false), lost) { BegunAt = time.GetTimestamp() };
         }
 
-        lock (prepared.Commits.Turn)
+        lock (reign.Commits.Turn)
         {
-            return prepared.Blocks.Enter(id, statements);
+            return reign.Blocks.Enter(id, statements);
         }
     }
 
@@ -58,7 +58,7 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
     public void Take(IEnumerable<byte[]> maps, long askedAt, long lsn)
     {
         FrozenDictionary<uint, ShardMap> tables = maps.ToFrozenDictionary(row => ShardMap.SpaceOf(row), row => ShardMap.Read(row, home: ""));
-        lock (prepared.Commits.Turn)
+        lock (reign.Commits.Turn)
         {
             // in a gap the home may have changed anything, and so it may a table that is missing now
             bool renews = grant is { } before && Holds(before) && before.Tables.Keys.All(tables.ContainsKey);
@@ -69,17 +69,17 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
     /// <summary>Nothing new begins. Completes when the open blocks have ended, or the home has taken them over.</summary>
     public Task RecallAsync()
     {
-        lock (prepared.Commits.Turn)
+        lock (reign.Commits.Turn)
         {
             isRecalled = true;
-            return prepared.Blocks.Emptied;
+            return reign.Blocks.Emptied;
         }
     }
 
     /// <summary>From here on no statement that runs is committed or shown, and open blocks are lost.</summary>
     public void Drop()
     {
-        lock (prepared.Commits.Turn)
+        lock (reign.Commits.Turn)
         {
             (grant, isRecalled) = (null, false);
             EndLostBlocks();
@@ -89,9 +89,9 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
     /// <summary>Rolls back the blocks that nobody is going to end.</summary>
     public void EndLostBlocks()
     {
-        lock (prepared.Commits.Turn)
+        lock (reign.Commits.Turn)
         {
-            prepared.Blocks.GiveUp(block => !block.IsAlive || block.IsLost || time.GetElapsedTime(block.BegunAt) > permitTime * BlockLife);
+            reign.Blocks.GiveUp(block => !block.IsAlive || block.IsLost || time.GetElapsedTime(block.BegunAt) > permitTime * BlockLife);
         }
     }
 
@@ -124,7 +124,7 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
 
         public bool Admits(SpreadTable table, int bucket)
         {
-            owner.Prepared.Buckets.Learn(table);
+            owner.Reign.Buckets.Learn(table);
             var scope = new ReadScope(table.SpaceId, bucket);
             bool isPrepared = atStart.EndOfThoseIn(scope) is not null;
 #if PLANTED_BUGS
@@ -161,11 +161,11 @@ internal sealed class OwnerPermit(PreparedBranches prepared, string replicaset, 
 #if PLANTED_BUGS
             PlantedBugs.WritesOtherBucket ||
 #endif
-            transaction.WriteCount == first || owner.Prepared.Buckets.BucketsOf(transaction, first).All(IsAdmitted);
+            transaction.WriteCount == first || owner.Reign.Buckets.BucketsOf(transaction, first).All(IsAdmitted);
 
         public ValueTask<long?> CommitAsync(Transaction transaction) =>
             !transaction.HasWrites ? new ValueTask<long?>(Holds ? transaction.Commit() : null)
-            : HasAdmitted(transaction, 0) ? owner.Prepared.Commits.ApplyAsync((Ticket: this, Transaction: transaction), static own => own.Ticket.Holds, static own => own.Transaction.Commit())
+            : HasAdmitted(transaction, 0) ? owner.Reign.Commits.ApplyAsync((Ticket: this, Transaction: transaction), static own => own.Ticket.Holds, static own => own.Transaction.Commit())
             : default;
 
         private bool IsAdmitted((uint SpaceId, int Bucket) written) => new ReadScope(written.SpaceId, written.Bucket) is var scope && (scope == admitted || further?.Contains(scope) == true);

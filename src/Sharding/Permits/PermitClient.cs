@@ -9,13 +9,13 @@ namespace Picodata.Sharding;
 /// <summary>The owner's end of <see cref="PermitWire"/>. It has a stream only while statements come. Thread-safe.</summary>
 /// <param name="waitDefinitions">Completes when the global rows are here as the home had them at an LSN of its log.</param>
 internal sealed class PermitClient(
-    PreparedBranches prepared, PermitOptions options, Guid cluster, Func<long, CancellationToken, ValueTask> waitDefinitions, TimeProvider time, ILogger log) : IDirectRows, IAsyncDisposable
+    OwnerReign reign, PermitOptions options, Guid cluster, Func<long, CancellationToken, ValueTask> waitDefinitions, TimeProvider time, ILogger log) : IDirectRows, IAsyncDisposable
 {
     /// <summary>So many renewals without a statement end the permit.</summary>
     private const int IdleRenewals = 8;
 
     private readonly Lock gate = new();
-    private readonly OwnerPermit permit = new(prepared, options.Replicaset, time, options.PermitTime);
+    private readonly OwnerPermit permit = new(reign, options.Replicaset, time, options.PermitTime);
     private readonly CancellationTokenSource life = new();
     private readonly HashSet<uint> wanted = [];
     private TaskCompletionSource woken = NewSignal();
@@ -64,7 +64,7 @@ internal sealed class PermitClient(
         }
     }
 
-    /// <summary>At a handshake. A new coordinator counts the permits of those before it as ended behind it, so it renews this one now, or that is given up.</summary>
+    /// <summary>At a fence. A new coordinator counts the permits of those before it as ended behind it, so it renews this one now, or that is given up.</summary>
     public async Task ChangeToAsync(Guid coordinator)
     {
 #if PLANTED_BUGS
@@ -201,7 +201,7 @@ internal sealed class PermitClient(
         try
         {
             string address = options.HomeAddress() ?? throw new PeerException(PeerFailure.Unreachable, "the home has no primary");
-            await prepared.Database.WaitDurableAsync(prepared.Database.AppliedLsn, ending.Token).ConfigureAwait(false);
+            await reign.Database.WaitDurableAsync(reign.Database.AppliedLsn, ending.Token).ConfigureAwait(false);
             byte[] opening = PermitWire.Opening(cluster, options.Replicaset, options.Term);
             Stream stream = await options.Network.OpenAsync(address, PermitWire.Service, opening, ending.Token).ConfigureAwait(false);
             await using (stream.ConfigureAwait(false))
@@ -327,7 +327,7 @@ internal sealed class PermitClient(
             await waitDefinitions(lsn, either.Token).ConfigureAwait(false);
 
             // a full disk could take them back
-            Database database = prepared.Database;
+            Database database = reign.Database;
             await database.WaitDurableAsync(database.AppliedLsn, either.Token).ConfigureAwait(false);
             definitions = lsn;
         }

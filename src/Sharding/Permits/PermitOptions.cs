@@ -2,7 +2,7 @@ using Picodata.Core;
 
 namespace Picodata.Sharding;
 
-/// <summary>How an owner's primary reaches the home for its permit, and other owners for wide blocks.</summary>
+/// <summary>How an owner's primary reaches the home for its permit, and the deciders of its parts.</summary>
 /// <param name="Replicaset">The owner.</param>
 /// <param name="Network">The way to other instances.</param>
 /// <param name="HomeAddress">iproto address of the home's primary; null when it has none.</param>
@@ -15,8 +15,8 @@ public sealed record PermitOptions(string Replicaset, IPeerNetwork Network, Func
     /// <summary>Tells what the catalog says of a replicaset.</summary>
     public Func<string, ReplicasetFate> FateOf { get; init; } = _ => ReplicasetFate.Member;
 
-    /// <summary>False while a member runs a version before 0.3.0, which cannot read the places in a <see cref="PartNote"/>.</summary>
-    public Func<bool> NotesHavePlaces { get; init; } = () => true;
+    /// <summary>False while a member runs a version before 0.3.0, which knows neither a note's places nor questions to the home.</summary>
+    public Func<bool> AreAllUpgraded { get; init; } = () => true;
 
     /// <summary>Of the owner, when this primary began.</summary>
     public required long Term { get; init; }

@@ -4,7 +4,7 @@ using Picodata.Storage.Files;
 namespace Picodata.Sharding;
 
 /// <summary>The home's end of one stream of <see cref="PermitWire"/>. When the stream ends, its permit stays until its time has run out.</summary>
-/// <param name="mayGive">False while a transaction may have row locks at the home alone.</param>
+/// <param name="mayGive">False while a reader may rely on the gate, or a transaction may have row locks at the home alone.</param>
 internal sealed class PermitStream(Coordinator coordinator, PermitHolder owner, BranchFrames frames, Func<bool> mayGive)
 {
     /// <summary>Rows of the maps of the permitted tables, by the ids of their spaces.</summary>

@@ -10,25 +10,24 @@ internal sealed class Permits(Database database, TimeProvider time, TimeSpan per
     private readonly List<GivenPermit> given = [];
     private readonly List<GivenPermit> inherited = [];
     private readonly Dictionary<uint, long> restingSince = [];
-    private long count;
     private int recalls;
     private bool isClosed;
 
-    /// <summary>Whether an owner may have a permit of this reign now, and how many there have been.</summary>
-    public (bool AreOut, long Count) State
+    /// <summary>Whether an owner may have a permit of this reign now.</summary>
+    public bool AreOut
     {
         get
         {
             lock (gate)
             {
                 given.RemoveAll(permit => permit.Ended.IsCompleted);
-                return (given.Count > 0, count);
+                return given.Count > 0;
             }
         }
     }
 
-    /// <summary>An owner may have a permit of the reign before. It counts as given until its time has run out, or a handshake has ended it.</summary>
-    public void Inherit(IEnumerable<uint> tables, Task shaken)
+    /// <summary>An owner may have a permit of the reign before. It counts as given until its time has run out, or a fence has ended it.</summary>
+    public void Inherit(IEnumerable<uint> tables, Task fenced)
     {
         if (permitTime == TimeSpan.Zero)
         {
@@ -46,7 +45,7 @@ internal sealed class Permits(Database database, TimeProvider time, TimeSpan per
             inherited.Add(permit);
         }
 
-        _ = shaken.ContinueWith(_ => permit.End(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+        _ = fenced.ContinueWith(_ => permit.End(), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
     }
 
     /// <summary>A new permit without tables; null while none may be given.</summary>
@@ -61,7 +60,6 @@ internal sealed class Permits(Database database, TimeProvider time, TimeSpan per
 
             given.RemoveAll(permit => permit.Ended.IsCompleted);
             given.Add(new GivenPermit(database, time, PermitWire.AtHome(permitTime)) { Owner = owner });
-            count++;
             return given[^1];
         }
     }

@@ -36,9 +36,11 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
     }
 
     /// <summary>What <see cref="Add"/> needs of a transaction.</summary>
-    public HashSet<(uint SpaceId, int Bucket)>? Of(Transaction transaction) => tables.IsEmpty || transaction.WriteCount > MostWrites ? null : [.. BucketsOf(transaction)];
+    /// <param name="named">Its tables, as its coordinator has described them.</param>
+    public HashSet<(uint SpaceId, int Bucket)>? Of(Transaction transaction, IReadOnlyList<SpreadTable> named) =>
+        transaction.WriteCount > MostWrites ? null : [.. BucketsOf(transaction, named: named)];
 
-    /// <summary>Before a transaction is prepared.</summary>
+    /// <summary>Before the decider hears that a transaction is prepared.</summary>
     /// <param name="buckets">Null for all.</param>
     public Entry Add(Guid id, HashSet<(uint SpaceId, int Bucket)>? buckets)
     {
@@ -61,13 +63,14 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
     }
 
     /// <summary>Spaces and buckets of a transaction's writes, from a savepoint on.</summary>
-    public IEnumerable<(uint SpaceId, int Bucket)> BucketsOf(Transaction transaction, int first = 0)
+    public IEnumerable<(uint SpaceId, int Bucket)> BucketsOf(
+        Transaction transaction, int first = 0, IReadOnlyList<SpreadTable>? named = null)
     {
         using IndexCursor writes = transaction.OpenWrites(first);
         while (writes.MoveNext())
         {
             KeptWrite write = KeptWrite.ReadAll(writes.Current.ToArray()).First();
-            if (!tables.TryGetValue(write.SpaceId, out SpreadTable? table) || (table.Definition is { } known && !ReferenceEquals(known, database.Schema.Space(write.SpaceId))))
+            if ((Find(named, write.SpaceId) ?? Learnt(write.SpaceId)) is not { } table)
             {
                 yield return (write.SpaceId, AnyBucket);
                 continue;
@@ -85,6 +88,15 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
         }
     }
 
+    private static SpreadTable? Find(IReadOnlyList<SpreadTable>? named, uint spaceId) =>
+        named?.FirstOrDefault(table => table.SpaceId == spaceId);
+
+    private SpreadTable? Learnt(uint spaceId) =>
+        tables.GetValueOrDefault(spaceId) is { } table
+        && (table.Definition is null || ReferenceEquals(table.Definition, database.Schema.Space(spaceId)))
+            ? table
+            : null;
+
     /// <summary>One prepared transaction.</summary>
     /// <param name="buckets">Null for all.</param>
     public sealed class Entry(HashSet<(uint SpaceId, int Bucket)>? buckets)
@@ -100,10 +112,12 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
         public Entry? Next { get => next; set => next = value; }
 
         public bool Touches(ReadScope scope) =>
-            scope.SpaceId == 0 || buckets is null || buckets.Contains((scope.SpaceId, scope.Bucket)) || buckets.Contains((scope.SpaceId, AnyBucket))
-            || (scope.Bucket == AnyBucket && HasSpace(scope.SpaceId));
+            scope == default || buckets is null
+            || buckets.Contains((scope.SpaceId, scope.Bucket)) || buckets.Contains((scope.SpaceId, AnyBucket))
+            || ((scope.SpaceId == 0 || scope.Bucket == AnyBucket) && HasAnyIn(scope));
 
-        private bool HasSpace(uint spaceId) => buckets!.Any(written => written.SpaceId == spaceId);
+        private bool HasAnyIn(ReadScope scope) => buckets!.Any(written =>
+            scope.SpaceId == 0 ? written.Bucket == scope.Bucket || written.Bucket == AnyBucket : written.SpaceId == scope.SpaceId);
     }
 
     /// <summary>The prepared transactions of one moment.</summary>

@@ -22,12 +22,12 @@ public sealed record OpenDecision(Guid Id, IReadOnlyList<string> Places);
 public sealed record OwnerDoubts(
     string Replicaset, IReadOnlyList<WaitingPart> Parts, IReadOnlyList<Guid> Applied, IReadOnlyList<OpenDecision> Decided)
 {
-    /// <summary>Of an owner, in the turn of direct commits.</summary>
-    internal static OwnerDoubts Of(string replicaset, PreparedBranches prepared)
+    /// <summary>Of an owner, under <see cref="CommitTurn.Turn"/>.</summary>
+    internal static OwnerDoubts Of(OwnerReign reign)
     {
-        Database database = prepared.Database;
-        WaitingPart[] parts = [.. database.PreparedTransactions().Select(id => PartOf(prepared, id))];
-        return new OwnerDoubts(replicaset, parts, [.. AppliedParts.StoredIn(database).Keys], DecisionsIn(database));
+        Database database = reign.Database;
+        WaitingPart[] parts = [.. database.PreparedTransactions().Select(id => PartOf(reign, id))];
+        return new OwnerDoubts(reign.Wire.Replicaset, parts, [.. AppliedParts.StoredIn(database).Keys], DecisionsIn(database));
     }
 
     /// <summary>The home has no parts.</summary>
@@ -65,14 +65,14 @@ public sealed record OwnerDoubts(
     }
 
     private static List<OpenDecision> DecisionsIn(Database database) =>
-        Decisions.StoredIn(database).ConvertAll(decision => new OpenDecision(decision.Id, [.. decision.Owners.Keys]));
+        Decisions.StoredIn(database).ConvertAll(decision => new OpenDecision(decision.Id, decision.Places));
 
-    private static WaitingPart PartOf(PreparedBranches prepared, Guid id)
+    private static WaitingPart PartOf(OwnerReign reign, Guid id)
     {
-        Database database = prepared.Database;
-        PartNote note = database.NoteOfPrepared(id) is { } bytes ? PartNote.Read(bytes) : new PartNote("", null, []);
-        TimeSpan age = prepared.Buckets.Now.Open.GetValueOrDefault(id) is { } open
-            ? prepared.Time.GetElapsedTime(open.PreparedAt) : default;
+        Database database = reign.Database;
+        PartNote note = PartNote.Of(database, id);
+        TimeSpan age = reign.Buckets.Now.Open.GetValueOrDefault(id) is { } open
+            ? reign.Time.GetElapsedTime(open.PreparedAt) : default;
         string[] tables = [.. database.TablesOfPrepared(id).Select(space => database.Schema.Space(space)?.Name).OfType<string>()];
         return new WaitingPart(id, note.Decider, note.Places, age, tables);
     }

@@ -19,17 +19,17 @@ internal sealed class AppliedParts
     private const int SweepPauses = 10;
 
     private readonly ConcurrentDictionary<Guid, string> deciders;
-    private readonly PreparedBranches prepared;
+    private readonly Database database;
     private readonly PartWire wire;
     private readonly ReignWork work;
     private readonly ILogger log;
     private int isSweeping;
 
     /// <summary>Takes up the rows of earlier reigns.</summary>
-    public AppliedParts(PreparedBranches prepared, PartWire wire, ReignWork work, ILogger log)
+    public AppliedParts(Database database, PartWire wire, ReignWork work, ILogger log)
     {
-        (this.prepared, this.wire, this.work, this.log) = (prepared, wire, work, log);
-        deciders = new ConcurrentDictionary<Guid, string>(StoredIn(prepared.Database));
+        (this.database, this.wire, this.work, this.log) = (database, wire, work, log);
+        deciders = new ConcurrentDictionary<Guid, string>(StoredIn(database));
         BeginSweep();
     }
 
@@ -65,13 +65,13 @@ internal sealed class AppliedParts
 
     private async Task SweepAsync()
     {
-        await prepared.Time.WaitAsync(wire.Pause * SweepPauses, work.Life).ConfigureAwait(false);
+        await wire.Time.WaitAsync(wire.Pause * SweepPauses, work.Life).ConfigureAwait(false);
         IEnumerable<Task<Guid[]>> answers = deciders.GroupBy(pair => pair.Value, pair => pair.Key).Select(ForgottenAsync);
         Guid[] forgotten = [.. (await Task.WhenAll(answers).ConfigureAwait(false)).SelectMany(blocks => blocks)];
         try
         {
-            long number = await SchemaRows.DeleteAsync(prepared.Database, Prefix, forgotten).ConfigureAwait(false);
-            await prepared.Database.WaitDurableAsync(number, work.Life).ConfigureAwait(false);
+            long number = await SchemaRows.DeleteAsync(database, Prefix, forgotten).ConfigureAwait(false);
+            await database.WaitDurableAsync(number, work.Life).ConfigureAwait(false);
             Array.ForEach(forgotten, block => deciders.TryRemove(block, out _));
         }
         catch (DbException failure)
@@ -92,7 +92,7 @@ internal sealed class AppliedParts
         }
 
         List<(Guid, bool)> question = [.. blocks.Select(block => (block, false))];
-        bool?[]? outcomes = await wire.AskAsync(blocks.Key, wire.NameHold(), TimeSpan.Zero, question).ConfigureAwait(false);
+        bool?[]? outcomes = await wire.AskAsync(blocks.Key, question).ConfigureAwait(false);
         return [.. blocks.Where((_, at) => outcomes?[at] == false)];
     }
 }

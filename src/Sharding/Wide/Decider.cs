@@ -1,102 +1,112 @@
 using System.Collections.Concurrent;
-using Microsoft.Extensions.Logging;
 using Picodata.Core;
-using Picodata.Sql;
 using Picodata.Storage;
 
 namespace Picodata.Sharding;
 
 /// <summary>
-/// Commits wide blocks from one of their owners (docs/internals/direct.md). The other parts are prepared; this one is committed with the decision.
-/// The decision stays until all have applied theirs. Thread-safe.
+/// The one protocol for transactions that write at several places (docs/internals/commits.md). The other parts are prepared, and the
+/// decider's own part is committed with the decision. The decision stays until all parts are applied. Thread-safe.
 /// </summary>
 internal sealed class Decider
 {
     /// <summary>An owner that stays away is told ever more rarely, down to once in so many pauses.</summary>
     private const int MostPauses = 40;
 
-    private readonly PreparedBranches prepared;
+    private readonly Decisions decisions;
     private readonly PartWire wire;
     private readonly ReignWork work;
-    private readonly Decisions decisions;
+    private readonly Func<string, Guid, Task<bool>> tell;
 
     /// <summary>For each decision that is written: completes when all parts have applied it.</summary>
     private readonly ConcurrentDictionary<Guid, Task> telling = new();
 
     /// <summary>Goes on with the decisions of earlier reigns.</summary>
-    public Decider(PreparedBranches prepared, PartWire wire, ReignWork work, ILogger log)
+    /// <param name="tell">Tells a place that a transaction is committed. Returns true when its part is applied and acknowledged.</param>
+    public Decider(Decisions decisions, PartWire wire, ReignWork work, Func<string, Guid, Task<bool>> tell)
     {
-        (this.prepared, this.wire, this.work, decisions) = (prepared, wire, work, new Decisions(prepared.Database, reign: 0, log));
+        (this.decisions, this.wire, this.work, this.tell) = (decisions, wire, work, tell);
         foreach (Decision found in decisions.All)
         {
-            Tell(found, () => found.Outcome.Task.WaitAsync(work.Life));
+            Finish(found, TellFoundAsync(found));
         }
     }
 
-    private Database Database => prepared.Database;
+    private Database Database => decisions.Database;
 
-    /// <inheritdoc cref="IDirectBlock.CommitAsync"/>
-    public async Task<long?> CommitAsync(DirectBlock block, IReadOnlyList<BlockPart> others)
+    /// <summary>Returns null when the transaction was backed out. It is backed out too when this throws.</summary>
+    public async Task<WrittenDecision?> CommitAsync(IWideCommit commit)
     {
-        Decision decision = decisions.Begin(block.Id, others.Select(part => part.Owner));
+        Decision decision = decisions.Begin(commit.Id, commit.Places);
         long? number = null;
         try
         {
-            bool[] answers = await wire.PrepareAsync(block.Id, others).ConfigureAwait(false);
+            bool isPrepared = await commit.PrepareAsync().ConfigureAwait(false);
 #if PLANTED_BUGS
-            answers = PlantedBugs.DecidesUnprepared ? [] : answers;
+            isPrepared |= PlantedBugs.DecidesUnprepared;
 #endif
-            if (!answers.Contains(false))
-            {
-                number = await prepared.Commits.ApplyAsync(block, own => own.IsAlive, own => Decide(decision, own.Transaction)).ConfigureAwait(false);
-            }
-
-            return number;
+            number = isPrepared ? await commit.CommitAsync(own => TryDecide(decision, own)).ConfigureAwait(false) : null;
         }
         finally
         {
             if (number is null)
             {
-                // in this order: a part that is told "no" is rolled back, and the home could not take it over
-                await Task.WhenAll(others.Select(part => wire.TellAsync(part.Owner, PartCall.BackOut, block.Id))).ConfigureAwait(false);
+                // In this order: a part that is told "no" is rolled back, and the home could not adopt its block.
+                await commit.BackOutAsync().ConfigureAwait(false);
                 decisions.Failed(decision);
             }
         }
+
+        if (number is not { } written)
+        {
+            return null;
+        }
+
+        Task<Task<bool>[]> told = work.RunAsync(async () =>
+        {
+            await ConfirmAsync(decision, written).ConfigureAwait(false);
+            return await Task.WhenAll(decision.Places.Select(commit.TellAsync)).ConfigureAwait(false);
+        });
+        Finish(decision, told);
+        return new WrittenDecision(written, told);
     }
 
     /// <summary>Answers <see cref="PartCall.Ask"/>.</summary>
-    public async Task<bool?[]> AnswerAsync(string hold, TimeSpan length, List<(Guid Block, bool Refuses)> blocks)
+    public async Task<bool?[]> AnswerAsync(List<(Guid Id, bool Refuses)> parts)
     {
-        List<Task<bool>?> outcomes;
-        lock (prepared.Commits.Turn)
-        {
-            outcomes = blocks.ConvertAll(asked => decisions.OutcomeOf(asked.Block, asked.Refuses));
-            prepared.Commits.Release(hold);
-#if PLANTED_BUGS
-            length = PlantedBugs.DecidesWhileHeld ? TimeSpan.Zero : length;
-#endif
-            if (length > TimeSpan.Zero && outcomes.Contains(null))
-            {
-                prepared.Commits.Begin(length, hold);
-            }
-        }
-
+        List<Task<bool>?> outcomes = parts.ConvertAll(asked => decisions.OutcomeOf(asked.Id, asked.Refuses));
         bool?[] answers = new bool?[outcomes.Count];
         for (int i = 0; i < answers.Length; i++)
         {
             answers[i] = outcomes[i] is { } outcome ? await outcome.WaitAsync(work.Life).ConfigureAwait(false) : null;
         }
 
-        // this waits for the lease too: a primary that may have been deposed does not know all decisions
+        // This waits for the lease too: a primary that may have been deposed does not know all decisions.
         await (answers.Contains(false) ? Database.WaitDurableAsync(Database.AppliedLsn, work.Life) : default).ConfigureAwait(false);
         return answers;
     }
 
-    /// <summary>Completes when nobody needs the decisions that are written now. 08006 when one of their owners stays away.</summary>
+    /// <summary>Under a hold: waits until the unfinished decisions are acknowledged, and lists them.</summary>
+    public async ValueTask<List<Guid>> ListDecidedAsync(CancellationToken cancel)
+    {
+        var decided = new List<Guid>();
+        foreach (Decision decision in decisions.All.Where(decision => decision.IsDeciding).ToList())
+        {
+            await ReadWait.Retriable(new ValueTask(decision.Outcome.Task.WaitAsync(cancel))).ConfigureAwait(false);
+            if (await decision.Outcome.Task.ConfigureAwait(false))
+            {
+                decided.Add(decision.Id);
+            }
+        }
+
+        return decided;
+    }
+
+    /// <summary>Completes when nobody needs the decisions that are written now. 08006 when one of their places stays away.</summary>
     public async Task WaitToldAsync(CancellationToken cancel)
     {
         Task told = Task.WhenAll(telling.Values);
-        await told.WaitAsync(wire.Patience, prepared.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await told.WaitAsync(wire.Patience, wire.Time, cancel).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancel.ThrowIfCancellationRequested();
         if (!told.IsCompletedSuccessfully)
         {
@@ -107,33 +117,30 @@ internal sealed class Decider
     /// <inheritdoc cref="Decisions.StopAsync"/>
     public Task StopAsync() => decisions.StopAsync();
 
-    /// <summary>In the turn. Null when a part was told that the block will not be committed.</summary>
-    private long? Decide(Decision decision, Transaction transaction)
+    private bool TryDecide(Decision decision, Transaction own)
     {
 #if PLANTED_BUGS
         decision.IsRefused &= !PlantedBugs.DecidesRefused;
 #endif
         if (!decisions.TryDecide(decision))
         {
-            return null;
+            return false;
         }
 
-        transaction.BeginStatement();
+        own.BeginStatement();
 #if PLANTED_BUGS
         if (!PlantedBugs.KeepsDecisionInMemory)
 #endif
         {
-            Decisions.Write(decision, transaction);
+            Decisions.Write(decision, own);
         }
 
-        transaction.EndStatement();
-        long number = transaction.Commit();
-        Tell(decision, () => ConfirmAsync(decision, number));
-        return number;
+        own.EndStatement();
+        return true;
     }
 
-    /// <summary>False when the decision was taken back, or is left to the next reign. The parts learn of that by asking.</summary>
-    private async Task<bool> ConfirmAsync(Decision decision, long number)
+    /// <summary>Throws when the decision was taken back, or is left to the next reign. The parts learn of that by asking.</summary>
+    private async Task ConfirmAsync(Decision decision, long number)
     {
         try
         {
@@ -145,35 +152,48 @@ internal sealed class Decider
             }
 
             decisions.Committed(decision);
-            return true;
         }
         catch (DbException failure) when (failure.SqlState is SqlStates.DiskFull or SqlStates.IoError)
         {
             decisions.Failed(decision);
+            throw;
         }
         catch (Exception unknown) when (unknown is DbException or OperationCanceledException)
         {
             Decisions.Lost(decision);
+            throw;
         }
-
-        return false;
     }
 
-    private void Tell(Decision decision, Func<Task<bool>> isCommitted)
+    private Task<Task<bool>[]> TellFoundAsync(Decision found) => work.RunAsync(async () =>
     {
-        Task told = telling[decision.Id] = work.Begin(async () =>
+        await PoolThread.Anew;
+        await found.Outcome.Task.WaitAsync(work.Life).ConfigureAwait(false);
+        return found.Places.Select(place => tell(place, found.Id)).ToArray();
+    });
+
+    /// <param name="firstTries">In the order of the decision's places.</param>
+    private void Finish(Decision decision, Task<Task<bool>[]> firstTries)
+    {
+        Task told = telling[decision.Id] = work.RunAsync(async () =>
         {
-            if (await isCommitted().ConfigureAwait(false))
+            await ((Task)firstTries).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (firstTries.IsCompletedSuccessfully)
             {
-                await Task.WhenAll(decision.Owners.Keys.ToList().Select(owner => TellAsync(decision, owner))).ConfigureAwait(false);
+                Task<bool>[] tries = await firstTries.ConfigureAwait(false);
+                await Task.WhenAll(decision.Places.Select((place, i) => InsistAsync(decision, place, tries[i]))).ConfigureAwait(false);
             }
+
+            return true;
         });
-        _ = told.ContinueWith(_ => telling.TryRemove(decision.Id, out Task? _), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion, TaskScheduler.Default);
+        _ = told.ContinueWith(
+            _ => telling.TryRemove(decision.Id, out Task? _), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion,
+            TaskScheduler.Default);
     }
 
-    private async Task TellAsync(Decision decision, string owner)
+    private async Task InsistAsync(Decision decision, string place, Task<bool> attempt)
     {
-        for (int tries = 1; !await wire.TellAsync(owner, PartCall.Commit, decision.Id).ConfigureAwait(false); tries++)
+        for (int tries = 1; !await attempt.WaitAsync(work.Life).ConfigureAwait(false); tries++)
         {
 #if PLANTED_BUGS
             if (PlantedBugs.ForgetsUntoldDecision)
@@ -182,15 +202,16 @@ internal sealed class Decider
             }
 #endif
 
-            if (wire.FateOf(owner) == ReplicasetFate.Settled)
+            if (wire.FateOf(place) == ReplicasetFate.Settled)
             {
                 break;
             }
 
-            // an owner that comes back asks by itself
-            await prepared.Time.WaitAsync(wire.Pause * Math.Min(tries, MostPauses), work.Life).ConfigureAwait(false);
+            // An owner that comes back asks by itself.
+            await wire.Time.WaitAsync(wire.Pause * Math.Min(tries, MostPauses), work.Life).ConfigureAwait(false);
+            attempt = tell(place, decision.Id);
         }
 
-        decisions.Applied(decision, owner);
+        decisions.Applied(decision, place);
     }
 }

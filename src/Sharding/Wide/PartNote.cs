@@ -1,3 +1,4 @@
+using Picodata.Storage;
 using Picodata.Storage.Files;
 
 namespace Picodata.Sharding;
@@ -10,10 +11,16 @@ namespace Picodata.Sharding;
 /// <param name="Places">All replicasets that have a part, except the decider. Empty while a member runs an older version.</param>
 internal sealed record PartNote(string Decider, HashSet<(uint SpaceId, int Bucket)>? Buckets, IReadOnlyList<string> Places)
 {
+    /// <summary>Stands for the home as a decider. Its parts' records have no note.</summary>
+    public const string Home = "";
+
     /// <summary>
     /// Another part may have to know what became of this one. Then it has a record even without writes, and leaves a trace.
     /// </summary>
     public bool HasSiblings => Places.Count > 1;
+
+    public static PartNote Of(Database database, Guid id) =>
+        database.NoteOfPrepared(id) is { } note ? Read(note) : new PartNote(Home, null, []);
 
     public static PartNote Read(ReadOnlySpan<byte> note)
     {

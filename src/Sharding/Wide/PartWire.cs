@@ -12,15 +12,16 @@ internal enum PartCall
     /// </summary>
     Prepare = 1,
 
-    /// <summary>The block's UUID. Answered when the part is applied and acknowledged, also for a second time.</summary>
+    /// <summary>The transaction's UUID. Answered when the part is applied and acknowledged, also for a second time.</summary>
     Commit = 2,
 
     /// <summary>The block's UUID. The part is an open block again.</summary>
     BackOut = 3,
 
     /// <summary>
-    /// To the decider: the name of a hold, and its length in microseconds; 0 releases it. Then the UUID of each block, and true when it is not to be decided any more.
-    /// The answer has for each block true when it is committed, false when it never will be, and nil while it is open.
+    /// To the decider, since 0.3.0 also to the home: a text and a number that only 0.2.0 uses, for a hold. Then the UUID of each
+    /// transaction, and true when it is not to be decided any more. The answer has for each true when it is committed, false when it never
+    /// will be, and nil while it is open.
     /// </summary>
     Ask = 4,
 
@@ -35,31 +36,37 @@ internal enum PartCall
     Settle = 6,
 }
 
+/// <summary>Calls <see cref="PartWire.Procedure"/> at the primary of a replicaset. Throws <see cref="PeerException"/>.</summary>
+internal delegate ValueTask<ReadOnlyMemory<byte>> PartCaller(string replicaset, ReadOnlyMemory<byte> arguments, CancellationToken cancel);
+
 /// <summary>
-/// How the primaries of owners call each other about wide blocks (docs/internals/direct.md). The arguments begin with a <see cref="PartCall"/>.
+/// How deciders and parts call each other (docs/internals/commits.md). The arguments begin with a <see cref="PartCall"/>.
 /// Any call may be lost, and any but PREPARE may come twice. Thread-safe.
 /// </summary>
+/// <param name="failoverTime">About a failover; zero for a second.</param>
 /// <param name="life">Cancelled when this reign is over.</param>
-internal sealed class PartWire(PermitOptions options, TimeProvider time, CancellationToken life)
+internal sealed class PartWire(PartCaller caller, TimeSpan failoverTime, TimeProvider time, CancellationToken life)
 {
     public const string Procedure = ".proc_block_part";
 
-    private long lastHold;
+    private readonly TimeSpan failover = failoverTime > TimeSpan.Zero ? failoverTime : TimeSpan.FromSeconds(1);
 
     /// <summary>This one.</summary>
-    public string Replicaset => options.Replicaset;
-
-    /// <summary>Between two tries of a call.</summary>
-    public TimeSpan Pause => options.PermitTime / 40;
-
-    /// <summary>An owner that is away for longer is not waited for: a failover takes less.</summary>
-    public TimeSpan Patience => options.PermitTime * 3;
+    public required string Replicaset { get; init; }
 
     /// <inheritdoc cref="PermitOptions.FateOf"/>
-    public ReplicasetFate FateOf(string replicaset) => options.FateOf(replicaset);
+    public required Func<string, ReplicasetFate> FateOf { get; init; }
 
-    /// <summary>A name that no other hold has.</summary>
-    public string NameHold() => $"{options.Replicaset} {options.Term} {Interlocked.Increment(ref lastHold)}";
+    /// <inheritdoc cref="PermitOptions.AreAllUpgraded"/>
+    public required Func<bool> AreAllUpgraded { get; init; }
+
+    public TimeProvider Time => time;
+
+    /// <summary>Between two tries of a call.</summary>
+    public TimeSpan Pause => failover / 40;
+
+    /// <summary>An owner that is away for longer is not waited for: a failover takes less.</summary>
+    public TimeSpan Patience => failover * 3;
 
     /// <summary>False also when there is no answer.</summary>
     public Task<bool> TellAsync(string owner, PartCall call, Guid block)
@@ -72,31 +79,50 @@ internal sealed class PartWire(PermitOptions options, TimeProvider time, Cancell
     /// <summary>Has all parts but the decider's prepared. False for each that has not answered.</summary>
     public Task<bool[]> PrepareAsync(Guid block, IReadOnlyList<BlockPart> parts)
     {
-        string[] places = options.NotesHavePlaces() ? [.. parts.Select(part => part.Owner)] : [];
+        string[] places = AreAllUpgraded() ? [.. parts.Select(part => part.Owner)] : [];
         return Task.WhenAll(parts.Select(part =>
         {
             MsgPackWriter arguments = Begin(PartCall.Prepare, 4);
             arguments.WriteBinary(block.ToByteArray());
             arguments.WriteInt64(part.Statements);
-            arguments.WriteString(options.Replicaset);
+            arguments.WriteString(Replicaset);
             arguments.WriteTexts(places);
             return TellAsync(part.Owner, arguments);
         }));
     }
 
-    /// <summary>The outcomes, in the order of the blocks; null when there is no answer.</summary>
-    public async Task<bool?[]?> AskAsync(string decider, string hold, TimeSpan length, IReadOnlyList<(Guid Block, bool Refuses)> blocks)
+    /// <summary>The outcomes, in the order of the parts; null when there is no answer.</summary>
+    public async Task<bool?[]?> AskAsync(string decider, IReadOnlyList<(Guid Id, bool Refuses)> parts)
     {
-        MsgPackWriter arguments = Begin(PartCall.Ask, 2 + (2 * blocks.Count));
-        arguments.WriteString(hold);
-        arguments.WriteInt64((long)length.TotalMicroseconds);
-        foreach ((Guid block, bool refuses) in blocks)
+        if (decider == PartNote.Home && !AreAllUpgraded())
         {
-            arguments.WriteBinary(block.ToByteArray());
+            return null;
+        }
+
+        MsgPackWriter arguments = Begin(PartCall.Ask, 2 + (2 * parts.Count));
+        arguments.WriteString("");
+        arguments.WriteInt64(0);
+        foreach ((Guid id, bool refuses) in parts)
+        {
+            arguments.WriteBinary(id.ToByteArray());
             arguments.WriteBoolean(refuses);
         }
 
         return await CallAsync(decider, arguments).ConfigureAwait(false) is { } answer ? Outcomes(new MsgPackReader(answer.Span)) : null;
+    }
+
+    /// <summary>Reads the arguments of ASK.</summary>
+    public static List<(Guid Id, bool Refuses)> ReadQuestion(ref MsgPackReader arguments)
+    {
+        arguments.Skip();
+        arguments.Skip();
+        var parts = new List<(Guid, bool)>();
+        while (!arguments.AtEnd)
+        {
+            parts.Add((new Guid(arguments.ReadBinary()), arguments.ReadBoolean()));
+        }
+
+        return parts;
     }
 
     /// <summary>The answer to ASK.</summary>
@@ -152,16 +178,11 @@ internal sealed class PartWire(PermitOptions options, TimeProvider time, Cancell
 
     private async ValueTask<ReadOnlyMemory<byte>?> CallAsync(string owner, MsgPackWriter arguments)
     {
-        if (options.AddressOf(owner) is not { } address)
-        {
-            return null;
-        }
-
         // a silent primary may have a successor by then
-        using TimeLimit limit = time.Limit(options.PermitTime / 2, life);
+        using TimeLimit limit = time.Limit(failover / 2, life);
         try
         {
-            return await options.Network.CallAsync(address, Procedure, arguments.WrittenMemory, limit.Token).AsTask().WaitAsync(limit.Token).ConfigureAwait(false);
+            return await caller(owner, arguments.WrittenMemory, limit.Token).AsTask().WaitAsync(limit.Token).ConfigureAwait(false);
         }
         catch (Exception lost) when (lost is PeerException or OperationCanceledException)
         {

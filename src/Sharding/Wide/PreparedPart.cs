@@ -2,36 +2,48 @@ using Picodata.Storage;
 
 namespace Picodata.Sharding;
 
-/// <summary>
-/// The part of a wide block that waits for its decider. Its state changes in the turn of direct commits.
-/// </summary>
+/// <summary>A part that waits for its decider. Its state changes under <see cref="CommitTurn.Turn"/>.</summary>
 /// <param name="Holder">Has its locks.</param>
-/// <param name="Block">Null when it was prepared in an earlier reign.</param>
+/// <param name="Block">Null for a branch, and for a part of an earlier reign.</param>
 internal sealed record PreparedPart(Guid Id, PartNote Note, PreparedBuckets.Entry Buckets, Transaction Holder, DirectBlock? Block)
 {
     public string Decider => Note.Decider;
 
+    public bool IsOfHome => Decider == PartNote.Home;
+
     /// <summary>A timestamp.</summary>
     public long PreparedAt => Buckets.PreparedAt;
 
-    /// <summary>False when no permit stands for it any more. The home may change its tables then, so it must not stay open.</summary>
-    public bool IsAlive => Block?.IsAlive == true;
+    /// <summary>False when it has only locks, and these are in memory alone.</summary>
+    public required bool HasRecord { get; init; }
 
-    /// <summary>Not null while its commit is on the way to the in-sync set.</summary>
-    public Task? Applying { get; set; }
+    /// <summary>Its branch is still open, so the home's word is going to come by that stream.</summary>
+    public bool HasBranch { get; set; }
+
+    /// <summary>False when neither a branch nor a permit stands for it. The home may change its tables then, so it must end.</summary>
+    public bool IsAlive => HasBranch || Block?.IsAlive == true;
+
+    /// <summary>The decider's word has come.</summary>
+    public bool IsCommitted { get; set; }
 
     /// <summary>The log has told that its decider is away.</summary>
     public bool IsReported { get; set; }
 
-    /// <summary>In the turn.</summary>
-    /// <param name="keepsBlock">Its block is open again, with its writes and locks.</param>
+    /// <summary>Frees its locks.</summary>
+    /// <param name="keepsBlock">Its block is open again instead, with its writes and locks.</param>
     public void Leave(bool keepsBlock)
     {
-        if (!keepsBlock)
+        if (Block is null)
         {
-            Block?.GiveUp();
+            Holder.EndKept(IsCommitted);
+            return;
         }
 
-        ((IDisposable?)Block ?? Holder).Dispose();
+        if (!keepsBlock)
+        {
+            Block.GiveUp();
+        }
+
+        Block.Dispose();
     }
 }

@@ -5,54 +5,74 @@ using Picodata.Storage;
 namespace Picodata.Sharding;
 
 /// <summary>
-/// An owner's prepared parts of wide blocks (docs/internals/direct.md).
-/// Only its decider's word ends a part, or the home's when the decider is lost.
-/// It keeps its locks and its buckets until its commit is acknowledged.
-/// Thread-safe.
+/// An owner's prepared parts, of branches and of direct blocks (docs/internals/commits.md). Only its decider's word ends a part, or the
+/// home's when the decider is lost. A part keeps its locks and its buckets until its commit is acknowledged. Thread-safe.
 /// </summary>
-internal sealed partial class PreparedParts
+internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger log)
 {
     private readonly Dictionary<Guid, PreparedPart> parts = [];
-    private readonly PreparedBranches prepared;
-    private readonly PartWire wire;
-    private readonly ReignWork work;
-    private readonly AppliedParts applied;
-    private readonly ILogger log;
+    private readonly AppliedParts applied = new(reign.Database, reign.Wire, work, log);
 
-    /// <summary>Takes up the parts of earlier reigns, with their locks.</summary>
-    public PreparedParts(PreparedBranches prepared, PartWire wire, ReignWork work, ILogger log)
+    private Database Database => reign.Database;
+
+    private Lock Turn => reign.Commits.Turn;
+
+    /// <summary>Makes parts of records that earlier reigns have left, and locks their rows.</summary>
+    /// <param name="only">Null for all records.</param>
+    public void TakeUp(Guid? only = null)
     {
-        (this.prepared, this.wire, this.work, this.log) = (prepared, wire, work, log);
-        applied = new AppliedParts(prepared, wire, work, log);
         lock (Turn)
         {
-            foreach (Guid id in Database.PreparedTransactions())
+            foreach (Guid id in Database.PreparedTransactions().Where(id => id == (only ?? id)))
             {
-                if (Database.NoteOfPrepared(id) is { } note)
-                {
-                    Add(id, PartNote.Read(note), Database.LockPrepared(id), null);
-                }
+                PartNote note = PartNote.Of(Database, id);
+                Add(new PreparedPart(id, note, reign.Buckets.Add(id, note.Buckets), Database.LockPrepared(id), null) { HasRecord = true });
             }
         }
     }
 
-    private Database Database => prepared.Database;
+    public List<PreparedPart> FindAll(Func<PreparedPart, bool> isWanted)
+    {
+        lock (Turn)
+        {
+            return parts.Count == 0 ? [] : [.. parts.Values.Where(isWanted)];
+        }
+    }
 
-    private Lock Turn => prepared.Commits.Turn;
+    /// <summary>Prepares a branch, and returns the number to wait for. When this throws, nothing has happened.</summary>
+    public async ValueTask<long> PrepareAsync(PartPromise promise, Transaction transaction)
+    {
+        using CommitTurn.Entry entry = await reign.Commits.EnterAsync().ConfigureAwait(false);
+        var note = new PartNote(PartNote.Home, reign.Buckets.Of(transaction, promise.Tables), []);
 
-    /// <summary>Answers <see cref="PartCall.Prepare"/>. Behind false the block is as it was, or lost.</summary>
+        // The record of a part with locks alone makes the next primary wait for the decision.
+        bool always = transaction.Ticket != 0;
+#if PLANTED_BUGS
+        always &= !PlantedBugs.PreparesLocksInMemory;
+#endif
+        long number = transaction.Prepare(promise.Id, always, promise.PrecedesDefinitions);
+        lock (Turn)
+        {
+            PreparedBuckets.Entry buckets = reign.Buckets.Add(promise.Id, note.Buckets);
+            Add(new PreparedPart(promise.Id, note, buckets, transaction, null) { HasRecord = number != 0, HasBranch = true });
+        }
+
+        return number;
+    }
+
+    /// <summary>Answers <see cref="PartCall.Prepare"/>. After false the block is as it was, or lost.</summary>
     public async Task<bool> PrepareAsync(Guid id, int statements, string decider, IReadOnlyList<string> places)
     {
         DirectBlock? block;
         lock (Turn)
         {
-            block = prepared.Blocks.Enter(id, statements);
+            block = reign.Blocks.Enter(id, statements);
         }
 
         long? number = null;
         try
         {
-            number = block is null ? null : await prepared.Commits
+            number = block is null ? null : await reign.Commits
                 .ApplyAsync(block, own => own.IsAlive && IsMember(decider), own => Promise(own, decider, places)).ConfigureAwait(false);
         }
         finally
@@ -67,54 +87,100 @@ internal sealed partial class PreparedParts
         number = PlantedBugs.PromisesUnsynced && number is not null ? 0 : number;
 #endif
 
-        // a part that has only locked rows has no record, and waits for the lease alone
+        // A part that has only locked rows has no record, and waits for the lease alone.
         await (number is { } promised ? Database.WaitDurableAsync(promised, work.Life) : default).ConfigureAwait(false);
         return number is not null;
     }
 
-    /// <summary>Applies a part. When this ends well that is acknowledged; else the part is prepared as before.</summary>
-    /// <param name="isSettled">The word is the home's. That of a decider that was expelled gives false.</param>
-    public async Task<bool> CommitAsync(Guid id, bool isSettled = false)
+    /// <summary>The part's branch has ended. From now on the part asks the home.</summary>
+    public void Orphan(Guid id)
     {
-        Task applying;
         lock (Turn)
         {
-            PreparedPart? part = parts.GetValueOrDefault(id);
-            if (part is not null && !isSettled && !IsMember(part.Decider))
+            parts.GetValueOrDefault(id)?.HasBranch = false;
+        }
+    }
+
+    /// <summary>Applies a part, and waits until that is acknowledged. Returns false where <see cref="Apply"/> returns null.</summary>
+    public async Task<bool> CommitAsync(Guid id, bool isSettled = false)
+    {
+        Task? acknowledged = await ApplyAsync(id, isSettled).ConfigureAwait(false);
+        await (acknowledged ?? Task.CompletedTask).ConfigureAwait(false);
+        return acknowledged is not null;
+    }
+
+    /// <summary>As <see cref="Apply"/>, after the hold that stands.</summary>
+    public async ValueTask<Task?> ApplyAsync(Guid id, bool isSettled = false)
+    {
+        await LeaveThreadIfLargeAsync([id]).ConfigureAwait(false);
+        using CommitTurn.Entry entry = await reign.Commits.EnterAsync().ConfigureAwait(false);
+        return Apply(id, isSettled);
+    }
+
+    /// <summary>
+    /// Applies a part, inside a <see cref="CommitTurn.Entry"/>. A second call does no harm. The task completes when the commit is
+    /// acknowledged. If it fails, the part is prepared as before. Returns null when the word is that of an expelled decider.
+    /// </summary>
+    /// <param name="isSettled">The word is the home's, in the place of a lost decider.</param>
+    public Task? Apply(Guid id, bool isSettled = false)
+    {
+        PreparedPart? part;
+        lock (Turn)
+        {
+            if (!parts.TryGetValue(id, out part))
+            {
+                // It has ended before, and a primary with a lease knows that.
+                return Database.WaitDurableAsync(Database.AppliedLsn, work.Life).AsTask();
+            }
+
+            if (!isSettled && !IsMember(part.Decider))
+            {
+                return null;
+            }
+
+            // A settlement must not list a block between that check and its commit. A branch may be too large for the lock.
+            part.IsCommitted = true;
+            if (!part.IsOfHome)
+            {
+                return End(part);
+            }
+        }
+
+        return End(part);
+    }
+
+    /// <summary>Lets the caller's stream send heartbeats while one of these parts is applied.</summary>
+    public async ValueTask LeaveThreadIfLargeAsync(IReadOnlyList<Guid> ids)
+    {
+        if (FindAll(part => part.Note.Buckets is null && ids.Contains(part.Id)).Count > 0)
+        {
+            await PoolThread.Anew;
+        }
+    }
+
+    /// <summary>Ends a part without its commit. Returns false when there is no such part.</summary>
+    /// <param name="keepsBlock">Its block is open again.</param>
+    /// <param name="isSettled">As for <see cref="Apply"/>.</param>
+    public bool Undo(Guid id, bool keepsBlock = false, bool isSettled = false)
+    {
+        long number;
+        lock (Turn)
+        {
+            // A decider forgets a transaction that is applied everywhere, and says "no" from then on.
+            if (parts.GetValueOrDefault(id) is not { IsCommitted: false } part || !(isSettled || IsMember(part.Decider)))
             {
                 return false;
             }
 
-            // it has ended before, and a primary with a lease knows that
-            applying = part is null ? Database.WaitDurableAsync(Database.AppliedLsn, work.Life).AsTask()
-                : part.Applying is { IsCompleted: false } running ? running
-                : part.Applying = AcknowledgeAsync(part, Database.EndPrepared(id, commits: true, TraceOf(part)));
+            number = Database.EndPrepared(id, commits: false);
+            Remove(part, keepsBlock);
         }
 
-        await applying.ConfigureAwait(false);
+        _ = work.Begin(() => TakeUpIfUndoneAsync(id, number));
         return true;
     }
 
-    /// <summary>Ends a part without its commit. Should its record come back, the decider says the same again. False when there is no such part.</summary>
-    /// <param name="keepsBlock">Its block is open again.</param>
-    /// <param name="isSettled">As for <see cref="CommitAsync"/>.</param>
-    public bool Undo(Guid id, bool keepsBlock, bool isSettled = false)
-    {
-        lock (Turn)
-        {
-            // a decider forgets a block that is applied everywhere, and says "no" from then on
-            if (parts.GetValueOrDefault(id) is not { Applying: null } part || !(isSettled || IsMember(part.Decider)))
-            {
-                return false;
-            }
-
-            Database.EndPrepared(id, commits: false);
-            Remove(part, keepsBlock);
-            return true;
-        }
-    }
-
-    /// <summary>Answers <see cref="PartCall.Settle"/>.</summary>
+    /// <summary>Ends a part by the home's word, and waits until that is acknowledged.</summary>
     public async Task<bool> SettleAsync(Guid id, bool commits)
     {
         if (commits)
@@ -122,12 +188,12 @@ internal sealed partial class PreparedParts
             return await CommitAsync(id, isSettled: true).ConfigureAwait(false);
         }
 
-        Undo(id, keepsBlock: false, isSettled: true);
+        Undo(id, isSettled: true);
         await Database.WaitDurableAsync(Database.AppliedLsn, work.Life).ConfigureAwait(false);
         return true;
     }
 
-    /// <summary>Lets go of all locks: another one is the primary now.</summary>
+    /// <summary>Frees all locks: another instance is the primary now.</summary>
     public void Leave()
     {
         lock (Turn)
@@ -136,8 +202,8 @@ internal sealed partial class PreparedParts
         }
     }
 
-    /// <summary>In the turn: what the home has heard of the parts of an expelled decider stays true.</summary>
-    private bool IsMember(string decider) => wire.FateOf(decider) == ReplicasetFate.Member;
+    /// <summary>Under the lock: what the home has heard of the parts of an expelled decider stays true.</summary>
+    private bool IsMember(string decider) => decider == PartNote.Home || reign.Wire.FateOf(decider) == ReplicasetFate.Member;
 
     private byte[] TraceOf(PreparedPart part) =>
 #if PLANTED_BUGS
@@ -145,19 +211,22 @@ internal sealed partial class PreparedParts
 #endif
         part.Note.HasSiblings ? applied.Add(part.Id, part.Decider) : [];
 
-    /// <summary>In the turn.</summary>
+    /// <summary>Under the lock.</summary>
     private long Promise(DirectBlock block, string decider, IReadOnlyList<string> places)
     {
-        var note = new PartNote(decider, prepared.Buckets.Of(block.Transaction), places);
+        var note = new PartNote(decider, reign.Buckets.Of(block.Transaction, []), places);
         long number = block.Transaction.Promise(block.Id, note.ToBytes(), always: note.HasSiblings);
-        Add(block.Id, note, block.Transaction, block);
+        Add(new PreparedPart(block.Id, note, reign.Buckets.Add(block.Id, note.Buckets), block.Transaction, block)
+        {
+            HasRecord = number != 0,
+        });
         return number;
     }
 
-    private void Add(Guid id, PartNote note, Transaction holder, DirectBlock? block)
+    private void Add(PreparedPart part)
     {
-        parts.Add(id, new PreparedPart(id, note, prepared.Buckets.Add(id, note.Buckets), holder, block));
-        Watch();
+        parts.Add(part.Id, part);
+        reign.Questions.Watch();
     }
 
     private void Remove(PreparedPart part, bool keepsBlock)
@@ -165,8 +234,15 @@ internal sealed partial class PreparedParts
         if (parts.Remove(part.Id))
         {
             part.Leave(keepsBlock);
-            prepared.Buckets.Remove(part.Id);
+            reign.Buckets.Remove(part.Id);
         }
+    }
+
+    private Task End(PreparedPart part)
+    {
+        long number = Database.EndPrepared(part.Id, commits: true, TraceOf(part));
+        part.Holder.NoteCommitted(isKnown: true);
+        return AcknowledgeAsync(part, number);
     }
 
     private async Task AcknowledgeAsync(PreparedPart part, long number)
@@ -175,6 +251,19 @@ internal sealed partial class PreparedParts
         lock (Turn)
         {
             Remove(part, keepsBlock: false);
+        }
+    }
+
+    /// <summary>A full disk brings a deleted record back. Its part then asks again, and gets the same answer.</summary>
+    private async Task TakeUpIfUndoneAsync(Guid id, long number)
+    {
+        try
+        {
+            await Database.WaitDurableAsync(number, work.Life).ConfigureAwait(false);
+        }
+        catch (DbException takenBack) when (takenBack.SqlState is SqlStates.DiskFull or SqlStates.IoError)
+        {
+            TakeUp(id);
         }
     }
 }

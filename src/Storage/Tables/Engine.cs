@@ -223,12 +223,12 @@ internal sealed partial class Engine : IDisposable
         }
     }
 
-    /// <summary>As <see cref="OpenReadView"/>, for transactions: the object may have been used before, and goes back by <see cref="ReturnView"/>.</summary>
-    internal ReadView RentView()
+    /// <summary>As <see cref="OpenReadView"/>, for transactions: the object may have been used before, and goes back by <see cref="ReturnView"/>. With <paramref name="same"/> it copies that open view.</summary>
+    internal ReadView RentView(ReadView? same = null)
     {
         using ReadersTurn turn = EnterToRead();
         ReadView view = spareViews.TryPop(out ReadView? spare) ? spare : new ReadView(this);
-        if (turn.Lent is { } shown)
+        if ((same ?? turn.Lent) is { } shown)
         {
             view.FillAs(shown);
             Epochs.OpenBefore(view, shown);

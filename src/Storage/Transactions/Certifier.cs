@@ -35,6 +35,14 @@ internal sealed class Certifier
         return set;
     }
 
+    /// <summary>A transaction adopts the view of a running one.</summary>
+    public ReadWriteSet BeginWith(ReadWriteSet other)
+    {
+        var set = new ReadWriteSet { Start = other.Start };
+        running.AddAfter(other.Node, set.Node);
+        return set;
+    }
+
     /// <summary>A part that was certified by another process, and has not ended.</summary>
     public ReadWriteSet BeginCertified()
     {

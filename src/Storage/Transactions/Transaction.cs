@@ -143,15 +143,15 @@ public sealed unsafe partial class Transaction : IDisposable
     /// <summary>Fixes what the statement reads, definitions included, at this moment instead of at its first read.</summary>
     public void OpenView() => EnsureView();
 
-    /// <summary>As <see cref="OpenView"/>, also when there is a view: for who has to fix several databases at one moment, before anything that was read counts.</summary>
-    public void RenewView()
+    /// <summary>As <see cref="OpenView"/>, also when there is a view whose reads do not count yet. With <paramref name="shared"/> it adopts that state.</summary>
+    public void RenewView(SharedView? shared = null)
     {
         if (!SharesView)
         {
             CloseView();
         }
 
-        EnsureView();
+        EnsureView(shared);
     }
 
     public void EndStatement()
@@ -382,12 +382,12 @@ public sealed unsafe partial class Transaction : IDisposable
         }
     }
 
-    private void EnsureView()
+    private void EnsureView(SharedView? shared = null)
     {
         if (view is null)
         {
             CheckNotOver();
-            view = isolation == IsolationLevel.Serializable ? OpenSerializableView() : engine.RentView();
+            view = isolation == IsolationLevel.Serializable ? OpenSerializableView(shared) : engine.RentView(shared?.View);
             if (firstGeneration < 0)
             {
                 firstGeneration = view.Generation;

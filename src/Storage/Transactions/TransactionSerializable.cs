@@ -62,7 +62,7 @@ public sealed unsafe partial class Transaction
     private static bool IsOfUsers(Space space) =>
         space.Id >= SystemSpaces.FirstUserSpace || (space.Id >= FirstForeignSpace && !space.Def.Name.StartsWith("_pico_", StringComparison.Ordinal));
 
-    private ReadView OpenSerializableView()
+    private ReadView OpenSerializableView(SharedView? shared)
     {
         lock (engine.Gate)
         {
@@ -73,10 +73,10 @@ public sealed unsafe partial class Transaction
             }
             else
             {
-                readWriteSet = engine.Certifier.Begin();
+                readWriteSet = shared is null ? engine.Certifier.Begin() : engine.Certifier.BeginWith(shared.Start!);
             }
 
-            return engine.RentView();
+            return engine.RentView(shared?.View);
         }
     }
 

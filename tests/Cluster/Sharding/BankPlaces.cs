@@ -110,10 +110,10 @@ internal sealed class ReplicatedPlace(TestReplicaset set, HomeWay way) : IBankPl
     }
 }
 
-/// <summary>The home's side of permits.</summary>
+/// <summary>The home's side of permits, and of the questions of parts.</summary>
 internal sealed class PermitDoor(Picodata.Sharding.Coordinator coordinator) : IPeerService
 {
-    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => throw new NotSupportedException();
+    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => coordinator.AnswerPartAsync(arguments);
 
     public Task ServeAsync(string service, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         coordinator.ServePermitsAsync(TestOwner.Cluster, opening, stream, cancel);
@@ -124,12 +124,11 @@ internal sealed class WaysToPlaces(IReadOnlyDictionary<string, IBankPlace> place
 {
     public string? AddressOf(string place) => places.GetValueOrDefault(place) is { } there ? $"{place}/{there.Address}" : null;
 
-    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => throw new NotSupportedException();
+    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
+        WayTo(address).CallAsync(address.Split('/')[1], procedure, arguments, cancel);
 
-    public ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel)
-    {
-        string[] parts = address.Split('/');
-        IBankPlace place = places.GetValueOrDefault(parts[0]) ?? throw new PeerException(PeerFailure.Unreachable, $"{parts[0]} is gone");
-        return place.From(home).OpenAsync(parts[1], service, opening, cancel);
-    }
+    public ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel) =>
+        WayTo(address).OpenAsync(address.Split('/')[1], service, opening, cancel);
+
+    private IPeerNetwork WayTo(string address) => places.GetValueOrDefault(address.Split('/')[0])?.From(home) ?? throw new PeerException(PeerFailure.Unreachable, $"{address} is gone");
 }

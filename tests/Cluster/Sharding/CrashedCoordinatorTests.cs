@@ -210,7 +210,8 @@ public sealed class CrashedCoordinatorTests
             return keys;
         }
 
-        public ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => throw new PeerException(PeerFailure.Refused, "no procedures here");
+        public ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
+            Owners[address].Network.From("home:1").CallAsync(Owners[address].Address, procedure, arguments, cancel);
 
         public ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel) =>
             Owners[address].Network.From("home:1").OpenAsync(Owners[address].Address, service, opening, cancel);
@@ -230,6 +231,8 @@ public sealed class CrashedCoordinatorTests
             var options = new OwnersOptions { Cluster = TestOwner.Cluster, Name = "home", Term = () => present, Process = new Guid((int)term, 0, 0, new byte[8]), AddressOf = name => name, Definitions = () => 0 };
             owners = new Owners(this, options, NullLogger.Instance);
             Coordinator = new Coordinator(Database, "home", owners, new CoordinatorEnvironment { Random = new Random((int)term) });
+            foreach (TestOwner owner in Owners.Values)
+                owner.AskHome = Coordinator.AnswerPartAsync;
         }
 
         private async Task CloseAsync()

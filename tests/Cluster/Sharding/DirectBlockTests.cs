@@ -177,17 +177,17 @@ public sealed class DirectBlockTests
     }
 
     [Fact]
-    public async Task A_handshake_ends_blocks_only_when_the_coordinator_is_a_new_one()
+    public async Task A_fence_ends_blocks_only_when_the_coordinator_is_a_new_one()
     {
         await using SpreadBank bank = await StartAsync();
         using TestBlock block = await OpenAsync(bank);
-        await bank.Owners.SettleAsync("east", CancellationToken.None);
+        await bank.Owners.FenceAsync("east", CancellationToken.None);
         Assert.True(await InsertAsync(block, Keys[1]));
 
         // the old one does not know of the new one, and goes on giving its permit
         await using Picodata.Sharding.Owners next = bank.OwnersOf(term: 2);
-        next.Ask(new TestDecisions());
-        await next.SettleAsync("east", CancellationToken.None);
+        next.Ask(new TestDecisions(), () => true);
+        await next.FenceAsync("east", CancellationToken.None);
 
         Assert.False(await block.TryCommitAsync());
     }

@@ -27,11 +27,11 @@ internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpa
             Term = ++term,
         };
 
-    /// <summary>Streams lead to the home, calls to other owners by their names.</summary>
+    /// <summary>Streams lead to the home. Calls lead there by its address, and to other owners by their names.</summary>
     public sealed class Ways(IPeerNetwork toHome, OwnerCalls calls, string from) : IPeerNetwork
     {
         public ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
-            calls.CallAsync(from, address, arguments.ToArray(), cancel);
+            calls.CallAsync(from, address, arguments.ToArray(), toHome, cancel);
 
         public ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel) => toHome.OpenAsync(address, service, opening, cancel);
     }
@@ -51,13 +51,15 @@ internal sealed class OwnerCalls(IReadOnlyDictionary<string, IBankPlace> places)
     /// <summary>The home's calls of owners, by their names.</summary>
     public DoubtCalls FromHome() => new(new HomeWay.Ways(null!, this, "home"), name => name, Surroundings.Time);
 
-    public async ValueTask<ReadOnlyMemory<byte>> CallAsync(string from, string to, byte[] arguments, CancellationToken cancel)
+    public async ValueTask<ReadOnlyMemory<byte>> CallAsync(
+        string from, string to, byte[] arguments, IPeerNetwork toHome, CancellationToken cancel)
     {
         var call = new OwnerCall(from, to, KindOf(arguments), IsAnswer: false);
         await PassAsync(call);
-        IBankPlace place = places.GetValueOrDefault(to) ?? throw new PeerException(PeerFailure.Unreachable, $"{to} is gone");
-        ReadOnlyMemory<byte> answer = await place.Network.From(from)
-            .CallAsync(place.Address, BranchService.PartProcedure, arguments, cancel);
+        (IPeerNetwork network, string address) = to.StartsWith("home", StringComparison.Ordinal) ? (toHome, to)
+            : places.GetValueOrDefault(to) is { } place ? (place.Network.From(from), place.Address)
+            : throw new PeerException(PeerFailure.Unreachable, $"{to} is gone");
+        ReadOnlyMemory<byte> answer = await network.CallAsync(address, BranchService.PartProcedure, arguments, cancel);
         await PassAsync(call with { IsAnswer = true });
         return answer;
     }

@@ -22,10 +22,7 @@ public sealed class KeptLocksTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task A_parent_at_the_home_stays_locked_after_the_decision() => Assert.False(await IsFreeAfterDecisionAsync("home", 0.2));
-
-    [Fact]
-    public async Task A_parent_stays_locked_through_a_restart_of_its_owner() => Assert.False(await IsFreeAfterDecisionAsync("r2", 1));
+    public async Task A_parent_at_the_home_stays_locked_after_the_decision() => Assert.False(await IsFreeAfterDecisionAsync(0.2));
 
     [Fact]
     public async Task The_parent_can_be_deleted_when_locks_are_freed_early()
@@ -33,7 +30,7 @@ public sealed class KeptLocksTests
         PlantedBugs.FreesLocksEarly = true;
         try
         {
-            Assert.True(await IsFreeAfterDecisionAsync("home", Patience.TotalSeconds));
+            Assert.True(await IsFreeAfterDecisionAsync(Patience.TotalSeconds));
         }
         finally
         {
@@ -41,47 +38,48 @@ public sealed class KeptLocksTests
         }
     }
 
-    private static async Task<bool> IsFreeAfterDecisionAsync(string placeOfParent, double seconds)
+    /// <summary>The owner has lost the lock, so it serves nobody until the transaction cannot commit any more.</summary>
+    [Fact]
+    public async Task A_parent_stays_locked_through_a_restart_of_its_owner()
     {
-        var network = new MemoryNetwork();
-        await using TestOwner r2 = await TestOwner.StartAsync("r2", network), r3 = await TestOwner.StartAsync("r3", network);
-        await using Database home = await OpenHomeAsync();
-        var options = new OwnersOptions
+        await using Family family = await Family.StartAsync("r2");
+        CommitTurn.Hold undecided = family.Coordinator.Commits.Begin(Patience);
+        Task inserting = family.InsertChildrenAsync();
+        await Poll.UntilAsync(() => undecided.Waiters == 1, "all parts are prepared");
+        var answers = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        family.R2.AskHome = async question =>
         {
-            Cluster = TestOwner.Cluster,
-            Name = "home",
-            Term = () => 1,
-            Process = new Guid(1, 0, 0, new byte[8]),
-            AddressOf = name => $"{name}:1",
-            Definitions = () => 0,
+            await answers.Task;
+            return await family.Coordinator.AnswerPartAsync(question);
         };
-        await using var owners = new Owners(network.From("home:1"), options, NullLogger.Instance);
-        await using var coordinator = new Coordinator(home, "home", owners, new CoordinatorEnvironment { Random = new Random(1) });
-        await coordinator.MoveAsync(Parents, [1], placeOfParent, CancellationToken.None);
-        await coordinator.MoveAsync(Parents, [2], "r3", CancellationToken.None);
-        await coordinator.MoveAsync(Parents, [3], placeOfParent == "home" ? "r2" : "r3", CancellationToken.None);
-        byte[] parent = TestTables.Tuple(KeyIn(1));
-        await RunAsync(coordinator, rows => TestTables.Done(rows.Insert(Parents, TestTables.Tuple(KeyIn(1), 0))), commits: true);
-        await Poll.UntilAsync(() => !DecisionRows.AreIn(home));
+        await family.R2.LosePowerAsync();
+        Task deleting = family.UntilParentIsFreeAsync();
 
-        // somebody opens views: the children are decided, and wait to be applied
-        await coordinator.Gate.EnterAsync(GateSide.Views, CancellationToken.None);
-        Task inserting = Task.Run(() => RunAsync(coordinator, InsertChildren, commits: true));
-        await Poll.UntilAsync(() => DecisionRows.AreIn(home));
-        await (placeOfParent == "r2" ? r2.LosePowerAsync() : Task.CompletedTask);
-        Task deleting = Task.Run(() => Poll.UntilAsync(() => CanDeleteAsync(coordinator, parent), "the parent is free"));
+        bool wasFree = await Poll.TryUntilAsync(() => deleting.IsCompleted, 0.5);
+        answers.SetResult();
+        await deleting.WaitAsync(Patience);
+        family.Coordinator.Commits.Release(undecided);
+
+        Exception? refusal = await Record.ExceptionAsync(() => inserting);
+        Assert.False(wasFree);
+        Assert.Equal(SqlStates.ConnectionFailure, Assert.IsType<DbException>(refusal).SqlState);
+        Assert.Empty(family.R3.Rows());
+    }
+
+    private static async Task<bool> IsFreeAfterDecisionAsync(double seconds)
+    {
+        await using Family family = await Family.StartAsync("home");
+        var applies = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        family.BeforeSending = () => DecisionRows.AreIn(family.Coordinator.Database) ? applies.Task : Task.CompletedTask;
+        Task inserting = family.InsertChildrenAsync();
+        await Poll.UntilAsync(() => DecisionRows.AreIn(family.Coordinator.Database));
+        Task deleting = family.UntilParentIsFreeAsync();
 
         bool isFree = await Poll.TryUntilAsync(() => deleting.IsCompleted, seconds);
-        coordinator.Gate.Leave();
+        applies.SetResult();
         await Task.WhenAll(inserting, deleting).WaitAsync(Patience);
-        Assert.NotEmpty(r3.Rows());
+        Assert.NotEmpty(family.R3.Rows());
         return isFree;
-
-        void InsertChildren(IShardedTransaction rows)
-        {
-            Assert.Null(rows.ShareKey(Parents, parent, out _));
-            TestTables.Done(rows.InsertAll(Parents, [TestTables.Tuple(KeyIn(2), 0), TestTables.Tuple(KeyIn(3), 0)], out _));
-        }
     }
 
     private static async Task<bool> CanDeleteAsync(Coordinator coordinator, byte[] key)
@@ -121,5 +119,71 @@ public sealed class KeptLocksTests
         rows.EndStatement();
         transaction.EndStatement();
         await (commits ? rows.CommitAsync() : default);
+    }
+
+    /// <summary>A home and two owners, with the parent in place.</summary>
+    private sealed class Family : IAsyncDisposable
+    {
+        private static readonly byte[] Parent = TestTables.Tuple(KeyIn(1));
+
+        private readonly Owners owners;
+
+        private Family(MemoryNetwork network, Database home, TestOwner r2, TestOwner r3)
+        {
+            var options = new OwnersOptions
+            {
+                Cluster = TestOwner.Cluster,
+                Name = "home",
+                Term = () => 1,
+                Process = new Guid(1, 0, 0, new byte[8]),
+                AddressOf = name => $"{name}:1",
+                Definitions = () => 0,
+            };
+            owners = new Owners(new CuttingNetwork(network.From("home:1")) { Pause = () => BeforeSending() }, options, NullLogger.Instance);
+            (Coordinator, R2, R3) = (new Coordinator(home, "home", owners, new CoordinatorEnvironment { Random = new Random(1) }), r2, r3);
+            r2.AskHome = r3.AskHome = Coordinator.AnswerPartAsync;
+        }
+
+        public Coordinator Coordinator { get; }
+
+        public TestOwner R2 { get; }
+
+        public TestOwner R3 { get; }
+
+        public Func<Task> BeforeSending { get; set; } = () => Task.CompletedTask;
+
+        public static async Task<Family> StartAsync(string placeOfParent)
+        {
+            var network = new MemoryNetwork();
+            var family = new Family(
+                network, await OpenHomeAsync(), await TestOwner.StartAsync("r2", network), await TestOwner.StartAsync("r3", network));
+            Coordinator coordinator = family.Coordinator;
+            await coordinator.MoveAsync(Parents, [1], placeOfParent, CancellationToken.None);
+            await coordinator.MoveAsync(Parents, [2], "r3", CancellationToken.None);
+            await coordinator.MoveAsync(Parents, [3], placeOfParent == "home" ? "r2" : "r3", CancellationToken.None);
+            await RunAsync(coordinator, rows => TestTables.Done(rows.Insert(Parents, TestTables.Tuple(KeyIn(1), 0))), commits: true);
+            await Poll.UntilAsync(() => !DecisionRows.AreIn(coordinator.Database));
+            return family;
+        }
+
+        public Task InsertChildrenAsync() => Task.Run(() => RunAsync(Coordinator, InsertChildren, commits: true));
+
+        public Task UntilParentIsFreeAsync() =>
+            Task.Run(() => Poll.UntilAsync(() => CanDeleteAsync(Coordinator, Parent), "the parent is free"));
+
+        public async ValueTask DisposeAsync()
+        {
+            await Coordinator.DisposeAsync();
+            await owners.DisposeAsync();
+            await R2.DisposeAsync();
+            await R3.DisposeAsync();
+            await Coordinator.Database.DisposeAsync();
+        }
+
+        private static void InsertChildren(IShardedTransaction rows)
+        {
+            Assert.Null(rows.ShareKey(Parents, Parent, out _));
+            TestTables.Done(rows.InsertAll(Parents, [TestTables.Tuple(KeyIn(2), 0), TestTables.Tuple(KeyIn(3), 0)], out _));
+        }
     }
 }

@@ -27,7 +27,7 @@ internal static class Leftovers
     private static IEnumerable<string> In(SpreadBank bank) =>
         bank.Places.SelectMany(place => In(place.Value.Database).Select(what => $"{what} at {place.Key}"))
             .Concat(In(bank.Home).Select(what => $"{what} at the home"))
-            .Concat(bank.Coordinator.Permits.State.AreOut ? ["a permit"] : [])
+            .Concat(bank.Coordinator.Permits.AreOut ? ["a permit"] : [])
             .Concat(bank.Coordinator.Locks.IsEmpty ? [] : ["a ticket"]);
 
     private static IEnumerable<string> In(Database database)

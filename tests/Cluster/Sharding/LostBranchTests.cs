@@ -19,11 +19,15 @@ public sealed class LostBranchTests
     [InlineData(nameof(Cut.BeforeWrite), true)]
     [InlineData(nameof(Cut.AfterWrite), true)]
     [InlineData(nameof(Cut.AtRead), true)]
-    public async Task Wherever_the_line_breaks(string cut, bool prepares)
+    [InlineData(nameof(Cut.BeforeWrite), true, false)]
+    [InlineData(nameof(Cut.AfterWrite), true, false)]
+    [InlineData(nameof(Cut.AtRead), true, false)]
+    public async Task Wherever_the_line_breaks(string cut, bool prepares, bool isUpgraded = true)
     {
         for (int at = 1; ; at++)
         {
             await using TestOwner owner = await TestOwner.StartAsync();
+            owner.IsUpgraded = isUpgraded;
             var network = new CuttingNetwork(owner.Network.From("home1:1"));
             var decisions = new TestDecisions();
             await using Owners owners = owner.Coordinator(decisions, network: network);
@@ -36,7 +40,7 @@ public sealed class LostBranchTests
             if (!hasCut)
             {
                 Assert.Equal(Told.Committed, told);
-                Assert.True(at > 3);
+                Assert.True(at > 2);
                 return;
             }
         }
@@ -71,12 +75,14 @@ public sealed class LostBranchTests
     [Theory]
     [InlineData(0, false)]
     [InlineData(1, false)]
-    [InlineData(2, true)]
+    [InlineData(2, true, false)]
+    [InlineData(3, true, false)]
     [InlineData(3, true)]
     [InlineData(4, true)]
-    public async Task Whenever_the_owner_starts_again(int step, bool survives)
+    public async Task Whenever_the_owner_starts_again(int step, bool survives, bool isUpgraded = true)
     {
         await using TestOwner owner = await TestOwner.StartAsync();
+        owner.IsUpgraded = isUpgraded;
         var decisions = new TestDecisions();
         await using Owners owners = owner.Coordinator(decisions);
         Func<int, Task> before = now => now == step ? owner.LosePowerAsync() : Task.CompletedTask;
@@ -101,9 +107,10 @@ public sealed class LostBranchTests
                 await await CommitAloneAsync(branch, failure => told = failure);
                 return Told.Committed;
             }
-            await branch.PrepareAsync(Id);
+            await branch.PrepareAsync(new PartPromise(Id));
             await before(2);
-            decisions.Decide(Id);
+            if (!decisions.Decide(Id))
+                return told; // the part has asked already
             told = Told.Committed;
             await before(3);
             Task durable = await branch.CommitPreparedAsync();
@@ -141,6 +148,7 @@ public sealed class LostBranchTests
         Assert.True(told == Told.NobodyKnows || isThere == (told == Told.Committed), $"{where}: told {told}, there: {isThere}");
         Assert.False(prepares && told == Told.NobodyKnows);
         Assert.Empty(owner.Database.PreparedTransactions());
+        await owner.Database.WaitDurableAsync(owner.Database.AppliedLsn, CancellationToken.None);
         // what was settled is durable, and stays so whoever asks again
         await owner.LosePowerAsync();
         await SettleAsync(owners);
@@ -157,11 +165,11 @@ public sealed class LostBranchTests
     {
         try
         {
-            await owners.SettleAsync(TestOwner.Name, CancellationToken.None);
+            await owners.FenceAsync(TestOwner.Name, CancellationToken.None);
         }
         catch (DbException)
         {
-            await owners.SettleAsync(TestOwner.Name, CancellationToken.None);
+            await owners.FenceAsync(TestOwner.Name, CancellationToken.None);
         }
     }
 }

@@ -3,6 +3,7 @@ using Picodata.ClusterUnit.Replication;
 using Picodata.Core;
 using Picodata.Sharding;
 using Picodata.Storage;
+using Picodata.Unit.Sharding;
 using Xunit;
 
 namespace Picodata.ClusterUnit.Sharding;
@@ -14,21 +15,23 @@ public sealed class OwnerFailoverTests
     private static readonly Guid First = RemoteBranchTests.Id(1), Second = RemoteBranchTests.Id(2), Third = RemoteBranchTests.Id(3);
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task What_is_prepared_ends_at_the_next_primary_as_the_coordinator_says(bool isAlive)
+    [InlineData(false, true)]
+    [InlineData(true, true)]
+    [InlineData(true, false)]
+    public async Task What_is_prepared_ends_at_the_next_primary_as_the_coordinator_says(bool isAlive, bool isUpgraded)
     {
         await using TestReplicaset set = await TestReplicaset.StartAsync(2);
         await set["a"].Database.WaitDurableAsync(set["a"].CreateTable(), CancellationToken.None);
         var decisions = new TestDecisions();
-        await using Owners owners = Coordinator(set, decisions);
+        await using Owners owners = Coordinator(set, decisions, isUpgraded);
+        PermitOptions peers = new QuestionsToHome(decisions.AnswerAsync).For("owner", () => isUpgraded);
         await using var old = new OwnerPrimary(set, "a");
         IBranch[] branches = [.. await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => RemoteBranchTests.BeginAsync(owners)))];
         for (int key = 0; key < branches.Length; key++)
             await RemoteBranchTests.WriteAsync(branches[key], BranchWrite.Insert, key, key);
-        await branches[0].PrepareAsync(First);
-        await branches[1].PrepareAsync(Second);
-        await branches[2].PrepareAsync(Third);
+        await branches[0].PrepareAsync(new PartPromise(First));
+        await branches[1].PrepareAsync(new PartPromise(Second));
+        await branches[2].PrepareAsync(new PartPromise(Third));
         decisions.Decide(First);
         decisions.Decide(Second);
 
@@ -42,12 +45,13 @@ public sealed class OwnerFailoverTests
             await old.CrashAsync();
         set.Authority.Promote("b", ["b"]);
         await set["b"].Node!.ApplyReignAsync(set.Authority.Current, CancellationToken.None);
-        await using var next = new OwnerPrimary(set, "b");
+        Assert.Equal(3, set["b"].Database.PreparedTransactions().Count);
+        await using var next = new OwnerPrimary(set, "b", peers: peers);
         await Assert.ThrowsAsync<PeerException>(() => alone);
         await Assert.ThrowsAsync<PeerException>(() => applied);
 
-        Assert.Equal(3, set["b"].Database.PreparedTransactions().Count);
         await using IBranch after = await RemoteBranchTests.BeginAsync(owners);
+        await after.ProgressAsync();
         Assert.Equal([First, Second, Third], decisions.Asked.Order());
         Assert.Equal([new(0, 0), new(1, 1)], set["b"].Rows());
         await RemoteBranchTests.WriteAsync(after, BranchWrite.Insert, 2, 22);
@@ -55,14 +59,14 @@ public sealed class OwnerFailoverTests
         Assert.Equal([new(0, 0), new(1, 1), new(2, 22)], set["b"].Rows());
     }
 
-    private static Owners Coordinator(TestReplicaset set, TestDecisions decisions)
+    private static Owners Coordinator(TestReplicaset set, TestDecisions decisions, bool isUpgraded)
     {
         var options = new OwnersOptions
         {
             Cluster = TestReplicaset.Cluster, Name = "home", Term = () => 1, Process = Guid.Empty, AddressOf = _ => set[set.Authority.Current.Primary].Address, Definitions = () => 0,
         };
         var owners = new Owners(set.Network.From("home:1"), options, NullLogger.Instance);
-        owners.Ask(decisions);
+        owners.Ask(decisions, () => isUpgraded);
         return owners;
     }
 }

@@ -13,12 +13,12 @@ internal sealed class OwnerPrimary : IPeerService, IAsyncDisposable
     private readonly TestReplicaset set;
     private readonly BranchService service;
 
-    public OwnerPrimary(TestReplicaset set, string name, HomeWay? home = null)
+    public OwnerPrimary(TestReplicaset set, string name, HomeWay? home = null, PermitOptions? peers = null)
     {
         (this.set, Member) = (set, set[name]);
-        service = new BranchService(Member.Database, TestReplicaset.Cluster, (version, cancel) => home?.Definitions?.BringAsync(Member.Database, version, cancel) ?? default, Surroundings.Time, NullLogger.Instance)
+        service = new BranchService(Member.Database, TestReplicaset.Cluster, (version, cancel) => home?.Definitions?.BringAsync(Member.Database, version, cancel) ?? default, peers ?? home?.From(set.Network, Member.Address), Surroundings.Time, NullLogger.Instance)
         {
-            Permit = home?.From(set.Network, Member.Address), Parts = home?.Parts(Member.Database) ?? new PartOptions(),
+            Parts = home?.Parts(Member.Database) ?? new PartOptions(),
         };
         Direct = new OwnerSessions(Member.Database, service);
         set.Network.Listen(Member.Address, this);

@@ -182,10 +182,13 @@ public sealed class RemoteBranchTests
         Assert.Equal(TestTables.Tuple(1, 10), (await next.LockAsync(TestOwner.Table, TestTables.Tuple(1), asFound: true)).Tuple.ToArray());
     }
 
-    [Fact]
-    public async Task A_later_coordinator_ends_the_branches_of_an_older_one_who_is_refused_from_then_on()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_later_coordinator_ends_the_branches_of_an_older_one_who_is_refused_from_then_on(bool isUpgraded)
     {
         await using TestOwner owner = await TestOwner.StartAsync();
+        owner.IsUpgraded = isUpgraded;
         var decisions = new TestDecisions();
         await using Owners old = owner.Coordinator(decisions), later = owner.Coordinator(decisions, term: 2);
         await using IBranch writing = await BeginAsync(old), preparing = await BeginAsync(old), decided = await BeginAsync(old);
@@ -193,11 +196,12 @@ public sealed class RemoteBranchTests
         await WriteAsync(preparing, BranchWrite.Insert, 2, 2);
         await WriteAsync(decided, BranchWrite.Insert, 3, 3);
         Guid undecided = Id(2), committed = Id(3);
-        await preparing.PrepareAsync(undecided);
-        await decided.PrepareAsync(committed);
+        await preparing.PrepareAsync(new PartPromise(undecided));
+        await decided.PrepareAsync(new PartPromise(committed));
         decisions.Decide(committed);
 
         await using IBranch next = await BeginAsync(later);
+        await next.ProgressAsync();
         Assert.Equal([undecided, committed], decisions.Asked.Order());
         Assert.Equal([new(3, 3)], owner.Rows());
         await WriteAsync(next, BranchWrite.Insert, 1, 11);
@@ -205,7 +209,7 @@ public sealed class RemoteBranchTests
         foreach (Func<Task> call in (Func<Task>[])[async () => await await writing.CommitAsync(), async () => await await decided.CommitPreparedAsync(), async () => await preparing.RollbackAsync()])
             await Assert.ThrowsAsync<PeerException>(call);
         Assert.Equal(SqlStates.ConnectionFailure, (await Assert.ThrowsAsync<DbException>(() => BeginAsync(old))).SqlState);
-        Assert.Equal(SqlStates.ConnectionFailure, (await Assert.ThrowsAsync<DbException>(async () => await old.SettleAsync(TestOwner.Name, CancellationToken.None))).SqlState);
+        Assert.Equal(SqlStates.ConnectionFailure, (await Assert.ThrowsAsync<DbException>(async () => await old.FenceAsync(TestOwner.Name, CancellationToken.None))).SqlState);
         await await next.CommitAsync();
         Assert.Equal([new(1, 11), new(2, 22), new(3, 3)], owner.Rows());
     }
@@ -216,10 +220,10 @@ public sealed class RemoteBranchTests
     public async Task A_coordinator_that_comes_when_the_owner_has_stopped_is_refused()
     {
         Database database = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, new StorageEnvironment(new ModelledDisk()), CancellationToken.None);
-        var service = new BranchService(database, TestOwner.Cluster, (_, _) => default, TimeProvider.System, NullLogger.Instance);
+        var service = new BranchService(database, TestOwner.Cluster, (_, _) => default, null, TimeProvider.System, NullLogger.Instance);
         await service.DisposeAsync();
         await database.DisposeAsync();
-        byte[] opening = new BranchOpening(TestOwner.Cluster, "home", 1, Guid.Empty, 1, IsHandshake: true).Encode();
+        byte[] opening = new BranchOpening(TestOwner.Cluster, "home", 1, Guid.Empty, 1, StreamKind.Plain).Encode();
         PeerException refused = await Assert.ThrowsAsync<PeerException>(() => service.ServeAsync(opening, Stream.Null, CancellationToken.None));
         Assert.Equal("the instance is no longer primary", refused.Message);
     }
@@ -236,9 +240,9 @@ public sealed class RemoteBranchTests
         await branch.DisposeAsync();
         await using IBranch another = await BeginAsync(owners);
         await WriteAsync(another, BranchWrite.Insert, 1, 1);
-        await Assert.ThrowsAsync<DbException>(async () => await another.PrepareAsync(Id(1)));
+        await Assert.ThrowsAsync<DbException>(async () => await another.PrepareAsync(new PartPromise(Id(1))));
         Assert.Empty(owner.Rows());
-        await Assert.ThrowsAsync<DbException>(async () => await owners.SettleAsync(TestOwner.Name, CancellationToken.None));
+        await Assert.ThrowsAsync<DbException>(async () => await owners.FenceAsync(TestOwner.Name, CancellationToken.None));
     }
 
     [Fact]
@@ -278,7 +282,7 @@ public sealed class RemoteBranchTests
         await await reader.CommitAsync();
         await WriteAsync(writer, BranchWrite.Insert, 1, 20);
         await writer.CertifyAsync();
-        await writer.PrepareAsync(Id(1));
+        await writer.PrepareAsync(new PartPromise(Id(1)));
         await await writer.CommitPreparedAsync();
         Assert.Equal(SqlStates.SerializationFailure, (await Assert.ThrowsAsync<DbException>(() => late.CertifyAsync().AsTask())).SqlState);
         await using IBranch next = await ReadAsync();

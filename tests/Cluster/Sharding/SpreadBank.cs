@@ -53,7 +53,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     /// <summary>False: the coordinator takes the places for ones of 0.2.0.</summary>
     public bool KnowsParts { get; set; } = true;
 
-    /// <summary>False: a coordinator that has not locked rows at owners yet locks them at the home.</summary>
+    /// <summary>False: a coordinator that has not yet seen true locks rows at the home, shakes hands, and uses its gate.</summary>
     public bool KnowsTickets { get; set; } = true;
 
     public static TimeSpan AbsentAfter => TimeSpan.FromMinutes(1);
@@ -82,9 +82,9 @@ internal sealed class SpreadBank : IAsyncDisposable
     public Owners Owners => owners;
 
     /// <param name="hasNorth">A third owner has half of the buckets that the home would have.</param>
-    public static async Task<SpreadBank> StartAsync(int seed, bool isReplicated, TimeSpan? permitTime = null, bool hasNorth = false, Func<SpreadBank, Task>? beforeSpreading = null)
+    public static async Task<SpreadBank> StartAsync(int seed, bool isReplicated, TimeSpan? permitTime = null, bool hasNorth = false, Func<SpreadBank, Task>? beforeSpreading = null, bool isUpgraded = true)
     {
-        var bank = new SpreadBank(seed, permitTime ?? ShortPermit);
+        var bank = new SpreadBank(seed, permitTime ?? ShortPermit) { KnowsTickets = isUpgraded };
         foreach (string name in ((string[])["east", "west", "north"])[..(hasNorth ? 3 : 2)])
         {
             var way = new HomeWay(name, () => $"home{bank.term}:1", bank.PermitTime, bank.Calls) { Parts = database => bank.Backups.PartsOf(name, database), Definitions = bank.Definitions };

@@ -7,7 +7,7 @@ using Picodata.Sql;
 namespace Picodata.ClusterUnit.Sharding;
 
 /// <summary>Clients of a <see cref="SpreadBank"/> at work while lines break, calls are lost, owners and the coordinator lose their power, and buckets move. Under a <see cref="Scheduler"/>, one seed gives one run.</summary>
-internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts cuts, SpreadSchema schema, int seed)
+internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts cuts, SpreadSchema schema, int seed, bool staysOld)
 {
     private const int Payers = 2, ListClients = 4, DirectClients = 2, BlockClients = 3, DirectPayers = 2;
 
@@ -24,14 +24,14 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
     {
         if (options.PlantedBug is { } bug)
             typeof(Picodata.Sharding.PlantedBugs).GetProperty(bug)!.SetValue(null, true);
-        SpreadBank bank = await SpreadBank.StartAsync(seed, options.IsReplicated, hasNorth: true, beforeSpreading: seed % 3 == 0 ? BackUpAsync : null);
+        SpreadBank bank = await SpreadBank.StartAsync(seed, options.IsReplicated, hasNorth: true, beforeSpreading: seed % 3 == 0 ? BackUpAsync : null, isUpgraded: !options.StaysOld);
         await (seed % 3 == 0 ? Task.CompletedTask : BackUpAsync(bank));
         bank.Calls.Passes = _ => Task.FromResult(Surroundings.Chance.Next(CallsForOneLost) != 0);
         var lists = new SpreadLists(bank);
         var schema = new SpreadSchema(bank, lists.History.Now);
         await using var standby = new BankStandby(bank.Backups);
         var cuts = new SpreadCuts(bank, lists, schema, standby);
-        var chaos = new SpreadChaos(bank, lists, cuts, schema, seed);
+        var chaos = new SpreadChaos(bank, lists, cuts, schema, seed, options.StaysOld);
         for (int round = 0; round < options.Rounds; round++)
             await chaos.RunRoundAsync(round);
         await Leftovers.CheckAsync(bank, $"seed {seed}");
@@ -99,7 +99,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         {
             await Surroundings.DelayAsync(random.Next(MostPause));
             await TroubleAsync();
-            bank.KnowsTickets = true;
+            bank.KnowsTickets = !staysOld;
         }
         await Surroundings.DelayAsync(random.Next(MostPause));
         if (losesHome)
@@ -110,7 +110,7 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         else
             await MoveAsync(LastMoveTries); // under full load few moves get their turn; this one competes with the last transactions
         await Task.WhenAll(clients).WaitAsync(TimeSpan.FromSeconds(60), Surroundings.Time);
-        bank.KnowsTickets = seed % 4 != 0; // the next reign then begins as a rolling upgrade, which ends under load
+        bank.KnowsTickets = seed % 4 != 0 && !staysOld; // the next reign then begins as a rolling upgrade, which ends under load
         if (losesHome)
             await bank.BeginReignAsync(random.Next(2) == 0 ? Survival.Nothing : Survival.Everything);
         return losesHome;
@@ -138,7 +138,8 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
 /// <param name="Rounds">Each has some faults, and ends with all checks.</param>
 /// <param name="IsReplicated">Each owner has a replica, which takes over from it.</param>
 /// <param name="PlantedBug">It stays on for the rest of the process.</param>
-internal sealed record ChaosOptions(int Rounds, bool IsReplicated = false, string? PlantedBug = null);
+/// <param name="StaysOld">The home works as it does while a member runs 0.2.0, from the first transaction to the last.</param>
+internal sealed record ChaosOptions(int Rounds, bool IsReplicated = false, string? PlantedBug = null, bool StaysOld = false);
 
 /// <summary>What runs of <see cref="SpreadChaos"/> have done.</summary>
 /// <param name="Transactions">Acknowledged ones; the direct statements and blocks are among them.</param>

@@ -16,6 +16,11 @@ public sealed class SpreadChaosTests
     public async Task Transactions_stay_whole_and_isolated() => Assert.All(
         await new Seeds(1, 3).PassAsync(SpreadChaos.RunAsync, new ChaosOptions(Rounds: 2)), run => Assert.NotEqual(0, run.Result.Transactions));
 
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task So_they_do_with_the_gate_and_the_handshakes_of_an_upgrade() => Assert.All(
+        await Seeds.Chosen(8).PassAsync(SpreadChaos.RunAsync, new ChaosOptions(Rounds: 2, StaysOld: true)), run => Assert.NotEqual(0, run.Result.Transactions));
+
     /// <summary>The second process begins with another seed, so nothing may pass from one run to the next.</summary>
     [Theory]
     [InlineData(false)]

@@ -11,7 +11,7 @@ public sealed class SpreadPlantedBugTests
     /// <summary>Bugs that need an order of events which seeds do not bring, or do harm that no history shows. Each has a test that must fail with it.</summary>
     private static readonly Dictionary<string, Func<Task>> Scenes = new()
     {
-        [nameof(PlantedBugs.KeepsPermitOfOldReign)] = new DirectBlockTests().A_handshake_ends_blocks_only_when_the_coordinator_is_a_new_one,
+        [nameof(PlantedBugs.KeepsPermitOfOldReign)] = new DirectBlockTests().A_fence_ends_blocks_only_when_the_coordinator_is_a_new_one,
         [nameof(PlantedBugs.BlockOutlivesPermit)] = new DirectBlockTests().A_block_whose_permit_has_run_out_is_neither_committed_nor_adopted,
         [nameof(PlantedBugs.ReturnsPermitOfOpenBlock)] = new DirectBlockTests().Who_wants_the_table_waits_for_an_open_block_and_no_new_one_begins,
         [nameof(PlantedBugs.AcceptsOldDefinitions)] = new PermitTests().Not_before_the_owner_has_the_definitions,
@@ -24,11 +24,11 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.PromisesUnsynced)] = new WideBlockTests().A_part_that_has_promised_keeps_that_when_its_power_goes,
         [nameof(PlantedBugs.DecidesRefused)] = new WideBlockTests().A_block_is_not_decided_behind_a_view_that_its_permit_has_not_kept_away,
         [nameof(PlantedBugs.LeavesLapsedPartOpen)] = new WideBlockTests().A_block_is_not_decided_behind_a_view_that_its_permit_has_not_kept_away,
-        [nameof(PlantedBugs.DecidesWhileHeld)] = new WideBlockTests().A_view_that_lacks_a_block_keeps_it_open_or_knows_that_it_has_not,
-        [nameof(PlantedBugs.TrustsOldDeciderHold)] = new WideBlockTests().A_view_that_lacks_a_block_keeps_it_open_or_knows_that_it_has_not,
+        [nameof(PlantedBugs.IgnoresUnheardDecider)] = new WideBlockTests().A_cut_without_the_decider_does_not_serve_the_buckets_of_its_block,
+        [nameof(PlantedBugs.ServesBeforeOrphansEnd)] = new KeptLocksTests().A_parent_stays_locked_through_a_restart_of_its_owner,
         [nameof(PlantedBugs.LeavesNoTrace)] =
             new SettlementTests().A_part_that_another_place_has_applied_is_committed_and_cannot_be_rolled_back,
-        [nameof(PlantedBugs.KeepsReturnedPermit)] = new DirectBlockTests().A_handshake_ends_blocks_only_when_the_coordinator_is_a_new_one,
+        [nameof(PlantedBugs.KeepsReturnedPermit)] = new DirectBlockTests().A_fence_ends_blocks_only_when_the_coordinator_is_a_new_one,
         [nameof(PlantedBugs.ForgetsUnansweredStatement)] =
             new DirectBlockTests().A_block_with_a_statement_that_its_client_has_not_heard_of_is_not_adopted,
         [nameof(PlantedBugs.TellsUnsyncedDecision)] =
@@ -68,7 +68,7 @@ public sealed class SpreadPlantedBugTests
     [Trait("speed", "long")]
     public async Task Planted_bugs_are_found(string name)
     {
-        var options = new ChaosOptions(Rounds: 2, PlantedBug: name);
+        var options = new ChaosOptions(Rounds: 2, PlantedBug: name, StaysOld: name == nameof(PlantedBugs.SkipsGate));
         SimulatedRun<ChaosCounts> last = (await Seeds.Chosen(2000).RunAsync(SpreadChaos.RunAsync, options))[^1];
         Assert.True(last.Failure is not null, $"{name} was not found up to seed {last.Seed}");
         Console.WriteLine($"{name}, seed {last.Seed}: {last.Failure.Split('\n')[0]}");

@@ -6,7 +6,9 @@ using Picodata.Harness.Scheduling;
 using Picodata.Sharding;
 using Picodata.Sql;
 using Picodata.Storage;
+using Picodata.Storage.Files;
 using Picodata.Unit.Durability;
+using Picodata.Unit.Sharding;
 
 namespace Picodata.ClusterUnit.Sharding;
 
@@ -38,6 +40,12 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
     /// <summary>How long definitions take.</summary>
     public TimeSpan Lag { get; set; }
 
+    /// <summary>False: the home runs 0.2.0, and shakes hands.</summary>
+    public bool IsUpgraded { get; set; } = true;
+
+    /// <summary>Answers the questions of parts when there is no <see cref="HomeWay"/>.</summary>
+    public Func<ReadOnlyMemory<byte>, ValueTask<ReadOnlyMemory<byte>>> AskHome { get; set; } = _ => throw new PeerException(PeerFailure.Unreachable, "there is no home");
+
     /// <summary>Streams that were asked for.</summary>
     public int Streams { get; private set; }
 
@@ -56,13 +64,14 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
 
     /// <summary>A coordinator, of another process for each term.</summary>
     /// <param name="now">Its term when that changes.</param>
-    public Owners Coordinator(IDecisions decisions, int term = 1, IPeerNetwork? network = null, Func<long>? now = null)
+    public Owners Coordinator(TestDecisions decisions, int term = 1, IPeerNetwork? network = null, Func<long>? now = null)
     {
         var owners = new Owners(
             network ?? Network.From($"home{term}:1"),
             new OwnersOptions { Cluster = Cluster, Name = $"home{term}", Term = now ?? (() => term), Process = new Guid(term, 0, 0, new byte[8]), AddressOf = replicaset => $"{replicaset}:1", Definitions = () => 42 },
             NullLogger.Instance);
-        owners.Ask(decisions);
+        owners.Ask(decisions, () => IsUpgraded);
+        AskHome = decisions.AnswerAsync;
         return owners;
     }
 
@@ -100,9 +109,10 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
         Database = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, Surroundings.StorageOn(Disk), CancellationToken.None);
         if (home is not null)
             await Database.WaitDurableAsync(Database.BeginReign(Database.Reigns().LastOrDefault().Term + 1).Number, CancellationToken.None);
-        service = new BranchService(Database, Cluster, WaitDefinitionsAsync, Surroundings.Time, NullLogger.Instance)
+        PermitOptions peers = home?.From(network, Address) ?? new QuestionsToHome(arguments => AskHome(arguments)).For(name, () => IsUpgraded);
+        service = new BranchService(Database, Cluster, WaitDefinitionsAsync, peers, Surroundings.Time, NullLogger.Instance)
         {
-            Fragments = () => Fragments, Permit = home?.From(network, Address), Parts = home?.Parts(Database) ?? new PartOptions(),
+            Fragments = () => Fragments, Parts = home?.Parts(Database) ?? new PartOptions(),
         };
         Direct = new OwnerSessions(Database, service);
         Network.Listen(Address, this);
@@ -139,20 +149,38 @@ internal sealed class TestDecisions : IDecisions
     private readonly HashSet<Guid> decided = [];
     private readonly List<Guid> asked = [];
 
-    /// <summary>What owners have asked about.</summary>
+    /// <summary>What owners have asked about, each once.</summary>
     public IReadOnlyList<Guid> Asked
     {
         get
         {
             lock (asked)
-                return [.. asked];
+                return [.. asked.Distinct()];
         }
     }
 
-    public void Decide(Guid transaction)
+    /// <summary>False when an owner was told already that the transaction is not committed.</summary>
+    public bool Decide(Guid transaction)
     {
         lock (asked)
-            decided.Add(transaction);
+            return !asked.Contains(transaction) && decided.Add(transaction);
+    }
+
+    /// <summary>As the home answers a part.</summary>
+    public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> arguments)
+    {
+        var outcomes = new List<bool?>();
+        foreach ((Guid id, _) in QuestionIn(arguments.Span))
+            outcomes.Add(await WasDecidedAsync(id, default));
+        return PartWire.Answer(outcomes);
+    }
+
+    private static List<(Guid Id, bool Refuses)> QuestionIn(ReadOnlySpan<byte> arguments)
+    {
+        var reader = new MsgPackReader(arguments);
+        reader.ReadArrayHead();
+        reader.Skip();
+        return PartWire.ReadQuestion(ref reader);
     }
 
     public ValueTask<bool> WasDecidedAsync(Guid transaction, CancellationToken cancel)

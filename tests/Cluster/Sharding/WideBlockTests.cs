@@ -99,31 +99,44 @@ public sealed class WideBlockTests
         using TestBlock block = await OpenAsync(bank);
         (Task<bool> commit, TaskCompletionSource goOn) = await CommitUntilPreparedAsync(bank, block);
 
-        // another coordinator's handshake ends the permit of "west" alone
+        // another coordinator's fence ends the permit of "west" alone
         await using Owners next = bank.OwnersOf(term: 2);
-        next.Ask(new TestDecisions());
-        await next.SettleAsync("west", CancellationToken.None);
-        await using IBranch branch = await next.BeginAsync("west", IsolationLevel.ReadCommitted, CancellationToken.None);
-        await branch.BeginStatementAsync(opensView: true, CancellationToken.None);
+        next.Ask(new TestDecisions(), () => true);
+        await using IBranch cut = await BeginAsync(next, "west"), reader = await BeginAsync(next, "west");
+        await cut.HoldAsync(1, Patience, default);
+        await cut.OpenCutAsync(new OpenOrder(ViewUses.None, null, [], []), default);
+        await reader.TryBeginStatementAsync(1, default, default);
         goOn.SetResult();
 
         Assert.False(await commit);
     }
 
     [Fact]
-    public async Task A_view_that_lacks_a_block_keeps_it_open_or_knows_that_it_has_not()
+    public async Task A_hold_keeps_a_decider_from_deciding()
     {
         await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(20));
         using TestBlock block = await OpenAsync(bank);
         (Task<bool> commit, TaskCompletionSource goOn) = await CommitUntilPreparedAsync(bank, block);
-        await using IBranch held = await HoldAsync(bank, Patience), lapsed = await HoldAsync(bank, TimeSpan.FromMilliseconds(1));
+        await using IBranch east = await BeginAsync(bank.Owners, "east");
+        Assert.Empty((await east.HoldAsync(1, Patience, default)).Decided);
 
         goOn.SetResult();
-        Assert.NotSame(commit, await Task.WhenAny(commit, Task.Delay(TimeSpan.FromSeconds(1))));
-        Assert.True(await held.ConfirmHoldAsync());
+        Assert.False(await Poll.TryUntilAsync(() => commit.IsCompleted, 0.3));
 
+        Assert.True((await east.OpenCutAsync(new OpenOrder(ViewUses.None, null, [], []), default)).IsOpen);
         Assert.True(await commit);
-        Assert.False(await lapsed.ConfirmHoldAsync());
+    }
+
+    [Fact]
+    public async Task A_cut_without_the_decider_does_not_serve_the_buckets_of_its_block()
+    {
+        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(0.4));
+        using TestBlock block = await OpenAsync(bank);
+        bank.Calls.Passes = call => Task.FromResult(call.Kind == PartCall.Prepare);
+        Assert.True(await block.TryCommitAsync());
+
+        // The first cut holds "west" alone. A later one includes the decider, and so learns the outcome.
+        Assert.True(await ReadKeyAsync(bank, West));
     }
 
     [Fact]
@@ -133,6 +146,8 @@ public sealed class WideBlockTests
         using TestBlock block = await OpenAsync(bank);
         bank.Calls.Passes = call => Task.FromResult(call.Kind == PartCall.Prepare);
         Assert.True(await block.TryCommitAsync());
+        IBankPlace east = bank.Places["east"];
+        east.Network.Cut("home1:1", east.Address);
         long other = KeysAt(1).First(key => BucketOf(key) != BucketOf(West));
 
         Assert.False(await ReadKeyAsync(bank, other));
@@ -140,6 +155,7 @@ public sealed class WideBlockTests
         DbException closed = await Assert.ThrowsAsync<DbException>(() => ReadKeyAsync(bank, West));
         Assert.Equal((SqlStates.ConnectionFailure, "replicaset east cannot be reached"), (closed.SqlState, closed.Message));
 
+        east.Network.Mend("home1:1", east.Address);
         Assert.True(await bank.MoveAsync(SpreadBank.Tables[0], "home", bucket => bucket == 1, tries: 1));
 
         // it would be expelled without its rows
@@ -182,14 +198,8 @@ public sealed class WideBlockTests
         return sharded.TryGet(Table, 0, TestTables.Tuple(key), out _);
     }
 
-    /// <summary>A branch at "west" with a view under a hold.</summary>
-    private static async Task<IBranch> HoldAsync(SpreadBank bank, TimeSpan length)
-    {
-        IBranch branch = await bank.Owners.BeginAsync("west", IsolationLevel.ReadCommitted, CancellationToken.None);
-        await branch.HoldAsync(length);
-        await branch.BeginStatementAsync(opensView: true, CancellationToken.None);
-        return branch;
-    }
+    private static ValueTask<IBranch> BeginAsync(Owners owners, string place) =>
+        owners.BeginAsync(place, IsolationLevel.ReadCommitted, CancellationToken.None);
 
     /// <summary>The decider hears of the promise when the test says so.</summary>
     private static async Task<(Task<bool> Commit, TaskCompletionSource GoOn)> CommitUntilPreparedAsync(SpreadBank bank, TestBlock block)

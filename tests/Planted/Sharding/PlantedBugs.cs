@@ -5,11 +5,8 @@ namespace Picodata.Sharding;
 /// </summary>
 internal static class PlantedBugs
 {
-    /// <summary>C2: commits in several places are applied while views are being opened.</summary>
+    /// <summary>During an upgrade, commits are applied while views are being opened.</summary>
     public static bool SkipsGate { get; set; }
-
-    /// <summary>C3: owners apply their parts before the decision is acknowledged.</summary>
-    public static bool AppliesUndecided { get; set; }
 
     /// <summary>C3: a decided transaction frees its locks before it is applied everywhere.</summary>
     public static bool FreesLocksEarly { get; set; }
@@ -20,22 +17,16 @@ internal static class PlantedBugs
     /// <summary>T2: a statement goes by the map of before its moment.</summary>
     public static bool ReadsMapEarly { get; set; }
 
-    /// <summary>A statement that reads one key does not wait for commits that others have seen in part.</summary>
-    public static bool ReadsKeysAtOnce { get; set; }
-
-    /// <summary>BACKUP opens its views while commits in several places go on.</summary>
-    public static bool CutsUnheld { get; set; }
-
     /// <summary>What is written while rows that move are looked for is not noted.</summary>
     public static bool ForgetsMovingWrites { get; set; }
 
-    /// <summary>An owner applies direct commits while views of one moment are being opened.</summary>
+    /// <summary>A place commits, prepares and decides while it is held.</summary>
     public static bool CommitsWhileHeld { get; set; }
 
     /// <summary>The home's view is older than the holds at the owners.</summary>
     public static bool OpensHomeFirst { get; set; }
 
-    /// <summary>A hold whose time has run out is taken for kept.</summary>
+    /// <summary>A hold that has ended is taken for kept.</summary>
     public static bool TrustsOldHold { get; set; }
 
     /// <summary>A direct statement reads a bucket that a prepared transaction writes.</summary>
@@ -44,7 +35,7 @@ internal static class PlantedBugs
     /// <summary>An owner goes on with a permit that it has returned.</summary>
     public static bool KeepsReturnedPermit { get; set; }
 
-    /// <summary>An owner goes on with the permit of an earlier coordinator behind a handshake.</summary>
+    /// <summary>An owner goes on with the permit of an earlier coordinator behind a fence.</summary>
     public static bool KeepsPermitOfOldReign { get; set; }
 
     /// <summary>A block goes on when the permit of its beginning has ended.</summary>
@@ -98,7 +89,7 @@ internal static class PlantedBugs
     /// <summary>A decider writes no decision.</summary>
     public static bool KeepsDecisionInMemory { get; set; }
 
-    /// <summary>Parts of a wide block are applied before the decision is acknowledged.</summary>
+    /// <summary>Parts are applied before the decision is acknowledged.</summary>
     public static bool TellsUnsyncedDecision { get; set; }
 
     /// <summary>A decider forgets a decision that a part has not heard.</summary>
@@ -107,15 +98,18 @@ internal static class PlantedBugs
     /// <summary>A decider commits a block of which it has said that it will not.</summary>
     public static bool DecidesRefused { get; set; }
 
-    /// <summary>A view is opened without a look at the parts that are prepared.</summary>
+    /// <summary>A view at one place is opened without a look at the parts that are prepared.</summary>
     public static bool OpensViewPastParts { get; set; }
-
-    /// <summary>A decider does not keep a block open for a view that lacks it.</summary>
-    public static bool DecidesWhileHeld { get; set; }
-
-    /// <summary>A hold at a decider whose time has run out is taken for kept.</summary>
-    public static bool TrustsOldDeciderHold { get; set; }
 
     /// <summary>A part whose permit has ended can still be decided behind a view.</summary>
     public static bool LeavesLapsedPartOpen { get; set; }
+
+    /// <summary>OPEN does not apply the parts that are decided.</summary>
+    public static bool OpensCutPastParts { get; set; }
+
+    /// <summary>A cut serves buckets whose part waits for a decider that is not in it.</summary>
+    public static bool IgnoresUnheardDecider { get; set; }
+
+    /// <summary>An owner serves branches while the home's parts of earlier epochs are unresolved.</summary>
+    public static bool ServesBeforeOrphansEnd { get; set; }
 }

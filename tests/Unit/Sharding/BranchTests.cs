@@ -98,7 +98,7 @@ public sealed class BranchTests : IAsyncLifetime
         await await second.CommitAsync();
         Assert.Empty(TestTables.Read(database, Table));
 
-        await using Branch holding = await BeginAsync(), cancelled = new(new PreparedBranches(database), IsolationLevel.ReadCommitted);
+        await using Branch holding = await BeginAsync(), cancelled = new(new OwnerReign(database), IsolationLevel.ReadCommitted);
         await WriteAsync(holding, BranchWrite.Insert, 2, 20);
         using var cancel = new CancellationTokenSource();
         await cancelled.BeginStatementAsync(opensView: false, cancel.Token);
@@ -170,7 +170,7 @@ public sealed class BranchTests : IAsyncLifetime
             await WriteAsync(filling, BranchWrite.Insert, 1, 10);
             await await filling.CommitAsync();
         }
-        await using Branch branch = new(new PreparedBranches(database), IsolationLevel.RepeatableRead), other = await BeginAsync();
+        await using Branch branch = new(new OwnerReign(database), IsolationLevel.RepeatableRead), other = await BeginAsync();
         await branch.BeginStatementAsync(opensView: true, CancellationToken.None);
         await WriteAsync(other, BranchWrite.Update, 1, 11);
         await await other.CommitAsync();
@@ -194,7 +194,7 @@ public sealed class BranchTests : IAsyncLifetime
 
     private async Task<Branch> BeginAsync()
     {
-        var branch = new Branch(new PreparedBranches(database), IsolationLevel.ReadCommitted);
+        var branch = new Branch(new OwnerReign(database), IsolationLevel.ReadCommitted);
         await branch.BeginStatementAsync(opensView: true, CancellationToken.None);
         return branch;
     }

@@ -21,18 +21,18 @@ public sealed class LostCallTests
     private enum Told { Committed, NotCommitted, NobodyKnows }
 
     [Theory]
-    [InlineData(1, false)]
-    [InlineData(2, false)]
-    [InlineData(3, true)]
-    [InlineData(4, true)]
-    public Task All_or_nothing_and_the_truth(int seed, bool changesReign) => RunAsync(seed, changesReign);
+    [InlineData(1, false, true)]
+    [InlineData(2, false, false)]
+    [InlineData(3, true, true)]
+    [InlineData(4, true, false)]
+    public Task All_or_nothing_and_the_truth(int seed, bool changesReign, bool isUpgraded) => RunAsync(seed, changesReign, isUpgraded);
 
     [Fact]
     [Trait("speed", "long")]
     public async Task All_or_nothing_and_the_truth_long()
     {
         for (int seed = 100; seed < 200; seed++)
-            await RunAsync(seed, seed % 2 == 0);
+            await RunAsync(seed, seed % 2 == 0, seed % 3 != 0);
     }
 
     /// <summary>The home is deposed while its in-sync set has not said whether it has the decision: the owners wait for the next reign's word.</summary>
@@ -87,11 +87,10 @@ public sealed class LostCallTests
         await using TestShards shards = await TestShards.StartAsync(1, "east");
         await FillAsync(shards);
         await shards.SpreadEvenlyAsync();
-        int calls = 0;
-        shards.Coordinator.Owner("east").FallSilent();
-        shards.Owners.FateOf = (_, call) => call == "statement" && Interlocked.Increment(ref calls) == 1 ? (Fate)1 : Fate.Arrives;
+        shards.Owners.FateOf = (_, call) => call == "statement" ? Fate.IsLost : Fate.Arrives;
         using TestSession early = shards.Begin(IsolationLevel.RepeatableRead);
         await early.RunAsync(new ShardAccess(TestShards.Spread, default, NeedsView: true), readsHome: false, _ => null);
+        shards.Owners.FateOf = (_, _) => Fate.Arrives;
         await InTransactionAsync(shards, IsolationLevel.ReadCommitted, async later =>
         {
             for (int account = 0; account < Accounts; account++)
@@ -119,9 +118,10 @@ public sealed class LostCallTests
         }
     }
 
-    private static async Task RunAsync(int seed, bool changesReign)
+    private static async Task RunAsync(int seed, bool changesReign, bool isUpgraded)
     {
         await using TestShards shards = await TestShards.StartAsync(seed, "east", "west");
+        shards.IsUpgraded = isUpgraded;
         await FillAsync(shards);
         await shards.SpreadEvenlyAsync();
         var random = new Random(seed);
@@ -156,7 +156,7 @@ public sealed class LostCallTests
         }
         catch (DbException away) when (away.SqlState == SqlStates.ConnectionFailure)
         {
-            // a handshake in the background had drawn its fate before
+            // a fence in the background had drawn its fate before
             await CheckAsync(shards, told, $"seed {seed}");
         }
     }

@@ -12,11 +12,13 @@ namespace Picodata.Unit.Sharding;
 /// <summary>Statements that come at the worst moment of a commit, each held there on purpose.</summary>
 public sealed class OneMomentTests
 {
-    /// <summary>Who has seen the home's part of a transaction sees the rest by key too, though no gate is asked for one key.</summary>
-    [Fact]
-    public async Task What_was_seen_in_part_is_seen_whole_by_the_next_statement()
+    /// <summary>Who has seen the home's part of a transaction sees the rest by key too, with a cut or with the gate of an upgrade.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task What_was_seen_in_part_is_seen_whole_by_the_next_statement(bool isUpgraded)
     {
-        await using TestShards shards = await StartAsync();
+        await using TestShards shards = await StartAsync(isUpgraded);
         long atHome = KeyAt(shards, "home"), inEast = KeyAt(shards, "east");
         TaskCompletionSource apply = Hold(shards, "east", "apply", out _);
         Task commit = InTransactionAsync(shards, IsolationLevel.ReadCommitted, async session =>
@@ -109,12 +111,16 @@ public sealed class OneMomentTests
 
     /// <summary>An owner takes long to open a view, or to apply a commit: what does not concern it goes on, and who needed it sees one moment still.</summary>
     [Theory]
-    [InlineData("statement")]
-    [InlineData("commit")]
-    [InlineData("apply")]
-    public async Task An_owner_that_does_not_answer_keeps_nobody_from_others(string call)
+    [InlineData("hold", true)]
+    [InlineData("open", true)]
+    [InlineData("apply", true)]
+    [InlineData("statement", false)]
+    [InlineData("commit", false)]
+    [InlineData("apply", false)]
+    public async Task An_owner_that_does_not_answer_keeps_nobody_from_others(string call, bool isUpgraded)
     {
-        await using TestShards shards = await StartAsync();
+        await using TestShards shards = await StartAsync(isUpgraded);
+        bool isOfView = call is "hold" or "open" or "statement";
         long atHome = KeyAt(shards, "home"), inEast = KeyAt(shards, "east"), inWest = KeyAt(shards, "west");
         var answer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var isHeld = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -125,7 +131,7 @@ public sealed class OneMomentTests
             return owner == "west" && isHeld.Task.IsCompleted ? answer.Task : Task.CompletedTask;
         };
         using TestSession stuck = shards.Begin(IsolationLevel.RepeatableRead);
-        Task<Dictionary<long, long>>? scan = call == "statement" ? Task.Run(() => ScanAsync(stuck)) : null;
+        Task<Dictionary<long, long>>? scan = isOfView ? Task.Run(() => ScanAsync(stuck)) : null;
         Task commit = scan ?? InTransactionAsync(shards, IsolationLevel.ReadCommitted, async session =>
         {
             await SetAsync(session, inWest, 1);
@@ -143,7 +149,7 @@ public sealed class OneMomentTests
         Assert.False(commit.IsCompleted || all.IsCompleted);
         answer.SetResult();
         await commit;
-        Assert.Equal(call == "statement" ? Balance : 1, (await all)[inWest]);
+        Assert.Equal(isOfView ? Balance : 1, (await all)[inWest]);
         if (scan is not null)
             Assert.Equal((2, 2), ((await scan)[atHome], (await scan)[inEast])); // its moment is the one in which all had answered
     }
@@ -181,11 +187,11 @@ public sealed class OneMomentTests
         Assert.Equal(9, await GetAsync(after, key));
     }
 
-    /// <summary>While everything is held for a cut no transaction is between two places, and all go on afterwards.</summary>
+    /// <summary>Readers and backups use the gate at first, and cuts after the last member is upgraded.</summary>
     [Fact]
-    public async Task A_cut_through_all_places_holds_whole_transactions()
+    public async Task Transactions_are_seen_whole_before_during_and_after_an_upgrade()
     {
-        await using TestShards shards = await StartAsync();
+        await using TestShards shards = await StartAsync(isUpgraded: false);
         using var end = new CancellationTokenSource();
         Task[] writers = [.. Enumerable.Range(0, 4).Select(writer => Task.Run(async () =>
         {
@@ -199,26 +205,44 @@ public sealed class OneMomentTests
                 });
             }
         }))];
-        for (int cut = 0; cut < 40; cut++)
+        await Task.WhenAll(Enumerable.Range(0, 2).Select(reader => Task.Run(async () =>
         {
-            using (await shards.Coordinator.HoldAsync(CancellationToken.None))
-                Assert.Equal(Accounts * (long)Balance, shards.Databases.Values.Sum(database => TestTables.Read(database, TestShards.Table).Values.Sum()));
-            await Task.Yield();
-        }
+            for (int round = 0; round < 40; round++)
+            {
+                shards.IsUpgraded |= round == 20 && reader == 0;
+                using TestSession session = shards.Begin(round % 2 == 0 ? IsolationLevel.ReadCommitted : IsolationLevel.RepeatableRead);
+                Assert.Equal(Accounts * (long)Balance, (await ScanAsync(session)).Values.Sum());
+                using ClusterCut cut = await shards.Coordinator.CutAsync(new CutOrder(), CancellationToken.None);
+                if (!cut.HasParts)
+                    Assert.Equal(Accounts * (long)Balance, await Task.Run(() => SumOf(cut)));
+            }
+        })));
+        Assert.True(shards.Coordinator.Gate.IsGone);
         await end.CancelAsync();
         await Task.WhenAll(writers);
     }
 
-    private static async Task<TestShards> StartAsync()
+    private static long SumOf(ClusterCut cut)
+    {
+        cut.MergeRows();
+        cut.Image.Restrict(space => space == TestShards.Table);
+        long sum = 0;
+        while (cut.Image.MoveNext())
+            sum += ValueOf(cut.Image.Tuple);
+        return sum;
+    }
+
+    internal static async Task<TestShards> StartAsync(bool isUpgraded = true)
     {
         TestShards shards = await TestShards.StartAsync(1, "east", "west");
+        shards.IsUpgraded = isUpgraded;
         await FillAsync(shards);
         await shards.SpreadEvenlyAsync();
         return shards;
     }
 
     /// <summary>Two keys in one moment, without a question to the owners of others.</summary>
-    private static async Task<(long First, long Second)> ReadTwoAsync(TestShards shards, long first, long second)
+    internal static async Task<(long First, long Second)> ReadTwoAsync(TestShards shards, long first, long second)
     {
         using TestSession session = shards.Begin(IsolationLevel.ReadCommitted);
         session.Home.BeginStatement();
@@ -230,15 +254,15 @@ public sealed class OneMomentTests
         return (value, ValueOf(other));
     }
 
-    private static Task WriteAsync(TestShards shards, long key, long value) => InTransactionAsync(shards, IsolationLevel.ReadCommitted, session => SetAsync(session, key, value));
+    internal static Task WriteAsync(TestShards shards, long key, long value) => InTransactionAsync(shards, IsolationLevel.ReadCommitted, session => SetAsync(session, key, value));
 
-    private static int BucketOf(long key) => BucketHash.Of(TestTables.Tuple(key), [0], TestShards.Spread.BucketCount);
+    internal static int BucketOf(long key) => BucketHash.Of(TestTables.Tuple(key), [0], TestShards.Spread.BucketCount);
 
-    private static long KeyAt(TestShards shards, string place) =>
+    internal static long KeyAt(TestShards shards, string place) =>
         Enumerable.Range(0, Accounts).First(key => shards.Coordinator.RangesOf(TestShards.Spread).First(range => range.Last >= BucketOf(key)).Owner == place);
 
     /// <summary>The next call of this name at an owner waits for the result.</summary>
-    private static TaskCompletionSource Hold(TestShards shards, string owner, string call, out Task isHeld)
+    internal static TaskCompletionSource Hold(TestShards shards, string owner, string call, out Task isHeld)
     {
         var go = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Harness.Disk;
+using Picodata.Peers;
 using Picodata.Sharding;
 using Picodata.Storage;
 using Picodata.Storage.Files;
@@ -30,16 +31,18 @@ public sealed class PreparedBranchTests
     {
         var disk = new ModelledDisk();
         Database database = await MakeAsync(disk);
-        var prepared = new PreparedBranches(database);
+        var prepared = new OwnerReign(database);
         await PrepareAsync(prepared);
         if (losesPower)
         {
             disk = disk.AfterPowerLoss(Survival.Nothing, 1);
+            await prepared.DisposeAsync();
             await CloseAsync(database);
             database = await OpenAsync(disk);
-            prepared = new PreparedBranches(database);
+            prepared = new OwnerReign(database);
         }
         await using Database open = database;
+        await using OwnerReign reign = prepared;
         Assert.Equal(Before, Rows(database));
         Assert.Equal([Id], database.PreparedTransactions());
         (BranchWrite Write, int Key, object?[] Tuple)[] blocked =
@@ -52,7 +55,7 @@ public sealed class PreparedBranchTests
             waiting.Add((branch, branch.WriteAsync(write, Table, TestEngine.Tuple(key), TestEngine.Tuple(tuple)).AsTask()));
         }
         Assert.DoesNotContain(waiting, wait => wait.Answer.IsCompleted);
-        await prepared.End(Id, commits);
+        await prepared.Parts.SettleAsync(Id, commits);
         Assert.Equal(commits ? After : Before, Rows(database));
         Assert.Empty(database.PreparedTransactions());
         foreach ((Branch branch, Task<BranchAnswer> answer) in waiting)
@@ -60,7 +63,7 @@ public sealed class PreparedBranchTests
             await answer;
             await branch.DisposeAsync();
         }
-        await prepared.End(Id, commits: true);
+        await prepared.Parts.SettleAsync(Id, commits: true);
         Assert.Equal(commits ? After : Before, Rows(database));
     }
 
@@ -69,19 +72,37 @@ public sealed class PreparedBranchTests
     {
         var disk = new ModelledDisk();
         await using Database database = await MakeAsync(disk);
-        var prepared = new PreparedBranches(database);
+        await using var prepared = new OwnerReign(database);
         await PrepareAsync(prepared);
         disk.Faults = operation => operation.Kind == DiskOperationKind.Write ? DiskFault.Full : DiskFault.None;
-        Assert.Equal(SqlStates.DiskFull, (await Assert.ThrowsAsync<DbException>(() => prepared.End(Id, commits: true))).SqlState);
+        Assert.Equal(SqlStates.DiskFull, (await Assert.ThrowsAsync<DbException>(() => prepared.Parts.SettleAsync(Id, commits: true))).SqlState);
         disk.Faults = null;
         Assert.Equal(Before, Rows(database));
         await using Branch other = new(prepared, IsolationLevel.ReadCommitted);
         await other.BeginStatementAsync(opensView: false, CancellationToken.None);
         Task<BranchAnswer> waiting = other.LockAsync(Table, TestEngine.Tuple(1), asFound: false).AsTask();
         Assert.False(waiting.IsCompleted);
-        await prepared.SettleAsync(new HashSet<Guid> { Id });
+        await prepared.Parts.SettleAsync(Id, commits: true);
         Assert.Equal(After, Rows(database));
         Assert.Equal(TestEngine.Tuple(1, 1, "A"), (await waiting).Tuple.ToArray());
+    }
+
+    [Fact]
+    public async Task A_rollback_that_a_full_disk_takes_back_leaves_a_part_that_can_be_ended()
+    {
+        var disk = new ModelledDisk();
+        await using Database database = await MakeAsync(disk);
+        await using var prepared = new OwnerReign(database);
+        await PrepareAsync(prepared);
+        disk.Faults = operation => operation.Kind == DiskOperationKind.Write ? DiskFault.Full : DiskFault.None;
+        Assert.True(prepared.Parts.Undo(Id));
+        await Poll.UntilAsync(() => prepared.Parts.FindAll(_ => true).Count == 1, "the part is back");
+        disk.Faults = null;
+
+        await prepared.Parts.SettleAsync(Id, commits: false);
+
+        Assert.Empty(database.PreparedTransactions());
+        Assert.Equal(Before, Rows(database));
     }
 
     [Fact]
@@ -89,13 +110,13 @@ public sealed class PreparedBranchTests
     {
         var disk = new ModelledDisk();
         await using Database database = await MakeAsync(disk);
-        var prepared = new PreparedBranches(database);
+        await using var prepared = new OwnerReign(database);
         await using Branch branch = new(prepared, IsolationLevel.RepeatableRead);
         await branch.BeginStatementAsync(opensView: true, CancellationToken.None);
         string text = new('t', 900_000);
         for (int key = 10; key < 13; key++)
             Assert.Equal(WriteOutcome.Done, (await branch.WriteAsync(BranchWrite.Insert, Table, default, TestEngine.Tuple(key, key, text))).Outcome);
-        await branch.PrepareAsync(Id);
+        await branch.PrepareAsync(new PartPromise(Id));
         long before = database.LogStatistics.Commits;
         await await branch.CommitPreparedAsync();
         Assert.Equal(before + 1, database.LogStatistics.Commits);
@@ -163,10 +184,10 @@ public sealed class PreparedBranchTests
             bool isPrepared = false, isCommitted = false;
             try
             {
-                var prepared = new PreparedBranches(database);
+                await using var prepared = new OwnerReign(database);
                 await PrepareAsync(prepared);
                 isPrepared = true;
-                await prepared.End(Id, commits: true);
+                await prepared.Parts.SettleAsync(Id, commits: true);
                 isCommitted = true;
             }
             catch (DbException)
@@ -185,7 +206,8 @@ public sealed class PreparedBranchTests
             bool waits = again.PreparedTransactions().Count == 1;
             string[] rows = Rows(again);
             Assert.True(rows.SequenceEqual(After) ? isPrepared && !waits : rows.SequenceEqual(Before) && !isCommitted && (waits || !isPrepared), $"operation {at}: {string.Join("; ", rows)}; prepared {isPrepared}, waits {waits}");
-            await new PreparedBranches(again).SettleAsync(isPrepared ? new HashSet<Guid> { Id } : []);
+            await using var next = new OwnerReign(again);
+            await next.Parts.SettleAsync(Id, isPrepared);
             Assert.Equal(isPrepared ? After : Before, Rows(again));
         }
     }
@@ -198,18 +220,19 @@ public sealed class PreparedBranchTests
     {
         var disk = new ModelledDisk();
         await using Database database = await MakeAsync(disk);
-        var prepared = new PreparedBranches(database);
+        await using var prepared = new OwnerReign(database);
         await using Branch open = await WriteAsync(prepared), branch = new(prepared, IsolationLevel.ReadCommitted);
         await branch.BeginStatementAsync(opensView: false, CancellationToken.None);
         await branch.WriteAsync(BranchWrite.Insert, Table, default, TestEngine.Tuple(7, 7, "g"));
         await branch.WriteAsync(BranchWrite.Insert, Other, default, TestEngine.Tuple(7, 7, "g"));
-        await branch.PrepareAsync(Id);
+        await branch.PrepareAsync(new PartPromise(Id));
         database.ContinueGlobalCopy().Apply(FromHome(drops
             ? [(SystemSpaces.Index, TestEngine.Tuple(Table, 1), false), (SystemSpaces.Index, TestEngine.Tuple(Table, 0), false), (SystemSpaces.Space, TestEngine.Tuple(Table), false)]
             : [(SystemSpaces.Truncate, TestEngine.Tuple(Table, 1), true)]), term: 1);
 
         Assert.Equal(SqlStates.SerializationFailure, (await Assert.ThrowsAsync<DbException>(async () => await open.CommitAsync())).SqlState);
-        await new PreparedBranches(database).End(Id, commits: true);
+        await using var next = new OwnerReign(database);
+        await next.Parts.SettleAsync(Id, commits: true);
         Assert.Equal(["7,7,g"], Rows(database, Other));
         if (!drops)
             Assert.Empty(Rows(database));
@@ -230,14 +253,14 @@ public sealed class PreparedBranchTests
         return log.ToArray();
     }
 
-    private static async Task PrepareAsync(PreparedBranches prepared)
+    private static async Task PrepareAsync(OwnerReign prepared)
     {
         Branch branch = await WriteAsync(prepared);
-        await branch.PrepareAsync(Id);
+        await branch.PrepareAsync(new PartPromise(Id));
         await branch.DisposeAsync();
     }
 
-    private static async Task<Branch> WriteAsync(PreparedBranches prepared)
+    private static async Task<Branch> WriteAsync(OwnerReign prepared)
     {
         var branch = new Branch(prepared, IsolationLevel.ReadCommitted);
         await branch.BeginStatementAsync(opensView: false, CancellationToken.None);

@@ -16,25 +16,32 @@ internal enum Fate
     /// <summary>The connection breaks before the answer is back.</summary>
     AnswerIsLost,
 
-    /// <summary>The coordinator gives up, and the owner does it later, unless a handshake has ended the branch by then.</summary>
+    /// <summary>The coordinator gives up, and the owner does it later, unless a fence has ended the branch by then.</summary>
     ComesLate,
 }
 
 /// <summary>
-/// Owners in this process, each a database, on a way that loses what a test says. As real ones they end a branch whose connection broke, but for prepared ones; a handshake ends all, and asks what became of those.
+/// Owners in this process, each a database, on a way that loses what a test says. As real ones they end a branch whose connection broke, but for prepared ones; a fence ends all, and resolves those.
 /// </summary>
-internal sealed class TestOwners(IReadOnlyDictionary<string, PreparedBranches> owners) : IOwners
+internal sealed class TestOwners : IOwners, IAsyncDisposable
 {
     private readonly Lock gate = new();
-    private readonly Dictionary<string, List<TestBranch>> open = owners.Keys.ToDictionary(name => name, _ => new List<TestBranch>());
-    private readonly Dictionary<string, SemaphoreSlim> shaking = owners.Keys.ToDictionary(name => name, _ => new SemaphoreSlim(1));
+    private readonly Dictionary<string, OwnerReign> owners;
+    private readonly Dictionary<string, List<TestBranch>> open;
+    private readonly Dictionary<string, SemaphoreSlim> shaking;
     private IDecisions? decisions;
+    private Func<bool> isUpgraded = () => true;
     private int reign;
 
     public TestOwners(IReadOnlyDictionary<string, Database> databases)
-        : this(databases.ToDictionary(pair => pair.Key, pair => new PreparedBranches(pair.Value)))
     {
+        open = databases.Keys.ToDictionary(name => name, _ => new List<TestBranch>());
+        shaking = databases.Keys.ToDictionary(name => name, _ => new SemaphoreSlim(1));
+        owners = databases.ToDictionary(pair => pair.Key, pair => new OwnerReign(pair.Value, new QuestionsToHome(arguments => AskHomeAsync(pair.Key, arguments)).For(pair.Key, () => isUpgraded())));
     }
+
+    /// <summary>Answers the questions of parts.</summary>
+    public Coordinator? Home { get; set; }
 
     public Guid Process { get; } = Guid.NewGuid();
 
@@ -47,10 +54,32 @@ internal sealed class TestOwners(IReadOnlyDictionary<string, PreparedBranches> o
     /// <summary>An owner's SQL engine.</summary>
     public Func<string, IFragments?> Fragments { get; set; } = _ => null;
 
-    /// <summary>Handshakes so far.</summary>
-    public int Handshakes { get; private set; }
+    public void Ask(IDecisions decisions, Func<bool> isUpgraded) => (this.decisions, this.isUpgraded) = (decisions, isUpgraded);
 
-    public void Ask(IDecisions decisions) => this.decisions = decisions;
+    public async ValueTask<ReadOnlyMemory<byte>> CallAsync(string replicaset, ReadOnlyMemory<byte> arguments, CancellationToken cancel)
+    {
+        await PassAsync(replicaset, "tell");
+        return await owners[replicaset].Desk.AnswerAsync(arguments);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (OwnerReign owner in owners.Values)
+            await owner.DisposeAsync();
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> AskHomeAsync(string replicaset, ReadOnlyMemory<byte> arguments)
+    {
+        await PassAsync(replicaset, "ask");
+        return await (Home ?? throw Lost("home")).AnswerPartAsync(arguments);
+    }
+
+    private async Task PassAsync(string replicaset, string call)
+    {
+        await Delay(replicaset, call);
+        if (FateOf(replicaset, call) != Fate.Arrives)
+            throw Lost(replicaset);
+    }
 
     /// <summary>The way of the next coordinator. From here on owners refuse those before it (S5), also what these have begun to ask.</summary>
     public IOwners ForNextReign()
@@ -58,18 +87,16 @@ internal sealed class TestOwners(IReadOnlyDictionary<string, PreparedBranches> o
         int of;
         lock (gate)
             of = ++reign;
-        return new Way(this, (replicaset, isolation) => BeginAsync(replicaset, isolation, of), (replicaset, cancel) => SettleAsync(replicaset, of, cancel));
+        return new Way(this, (replicaset, isolation) => BeginAsync(replicaset, isolation, of), (replicaset, cancel) => FenceAsync(replicaset, of, cancel));
     }
 
     public ValueTask<IBranch> BeginAsync(string replicaset, IsolationLevel isolation, CancellationToken cancel) => BeginAsync(replicaset, isolation, reign);
 
-    public ValueTask SettleAsync(string replicaset, CancellationToken cancel) => SettleAsync(replicaset, reign, cancel);
+    public ValueTask FenceAsync(string replicaset, CancellationToken cancel) => FenceAsync(replicaset, reign, cancel);
 
     private async ValueTask<IBranch> BeginAsync(string replicaset, IsolationLevel isolation, int of)
     {
-        await Delay(replicaset, "begin");
-        if (FateOf(replicaset, "begin") != Fate.Arrives)
-            throw Lost(replicaset);
+        await PassAsync(replicaset, "begin");
         var branch = new TestBranch(this, replicaset, new Branch(owners[replicaset], isolation) { Fragments = Fragments(replicaset) });
         lock (gate)
         {
@@ -80,11 +107,9 @@ internal sealed class TestOwners(IReadOnlyDictionary<string, PreparedBranches> o
         return branch;
     }
 
-    private async ValueTask SettleAsync(string replicaset, int of, CancellationToken cancel)
+    private async ValueTask FenceAsync(string replicaset, int of, CancellationToken cancel)
     {
-        await Delay(replicaset, "settle");
-        if (FateOf(replicaset, "settle") != Fate.Arrives)
-            throw Lost(replicaset);
+        await PassAsync(replicaset, "fence");
         await shaking[replicaset].WaitAsync(cancel);
         try
         {
@@ -103,18 +128,17 @@ internal sealed class TestOwners(IReadOnlyDictionary<string, PreparedBranches> o
         {
             if (of != reign)
                 throw Lost(replicaset);
-            Handshakes++;
             all = [.. open[replicaset]];
         }
         foreach (TestBranch branch in all)
             await branch.BreakAsync();
-        var committed = new HashSet<Guid>();
-        foreach (Guid transaction in owners[replicaset].Open)
+        if (isUpgraded())
         {
-            if (await decisions!.WasDecidedAsync(transaction, cancel))
-                committed.Add(transaction);
+            await owners[replicaset].Questions.EndOrphansAsync(cancel);
+            return;
         }
-        await owners[replicaset].SettleAsync(committed);
+        foreach (PreparedPart part in owners[replicaset].Parts.FindAll(_ => true))
+            await owners[replicaset].Parts.SettleAsync(part.Id, await decisions!.WasDecidedAsync(part.Id, cancel));
     }
 
     public static PeerException Lost(string owner) => new(PeerFailure.Unknown, $"the connection to {owner} broke");
@@ -127,15 +151,17 @@ internal sealed class TestOwners(IReadOnlyDictionary<string, PreparedBranches> o
 }
 
 /// <summary>The owners as one coordinator reaches them.</summary>
-internal sealed class Way(TestOwners owners, Func<string, IsolationLevel, ValueTask<IBranch>> begin, Func<string, CancellationToken, ValueTask> settle) : IOwners
+internal sealed class Way(TestOwners owners, Func<string, IsolationLevel, ValueTask<IBranch>> begin, Func<string, CancellationToken, ValueTask> fence) : IOwners
 {
     public Guid Process { get; } = Guid.NewGuid();
 
-    public void Ask(IDecisions decisions) => owners.Ask(decisions);
+    public void Ask(IDecisions decisions, Func<bool> isUpgraded) => owners.Ask(decisions, isUpgraded);
 
     public ValueTask<IBranch> BeginAsync(string replicaset, IsolationLevel isolation, CancellationToken cancel) => begin(replicaset, isolation);
 
-    public ValueTask SettleAsync(string replicaset, CancellationToken cancel) => settle(replicaset, cancel);
+    public ValueTask FenceAsync(string replicaset, CancellationToken cancel) => fence(replicaset, cancel);
+
+    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string replicaset, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => owners.CallAsync(replicaset, arguments, cancel);
 }
 
 /// <summary>One branch behind a connection that may break.</summary>
@@ -156,13 +182,17 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask EndStatementAsync(bool takesBack) => CallAsync("end", () => branch.EndStatementAsync(takesBack));
 
-    public ValueTask HoldAsync(TimeSpan length) => CallAsync("hold", () => branch.HoldAsync(length));
+    public ValueTask<bool> TryBeginStatementAsync(long cut, ReadScope scope, CancellationToken cancel)
+    {
+        statement = CancellationTokenSource.CreateLinkedTokenSource(cancel, ending.Token);
+        return CallAsync("statement", () => branch.TryBeginStatementAsync(cut, scope, statement.Token));
+    }
 
-    public ValueTask ReleaseAsync() => CallAsync("release", branch.ReleaseAsync);
+    public ValueTask<HoldAnswer> HoldAsync(long cut, TimeSpan length, CancellationToken cancel) => CallAsync("hold", () => branch.HoldAsync(cut, length, ending.Token));
 
-    public ValueTask<bool> ConfirmHoldAsync() => CallAsync("release", branch.ConfirmHoldAsync);
+    public ValueTask<OpenAnswer> OpenCutAsync(OpenOrder order, CancellationToken cancel) => CallAsync("open", () => branch.OpenCutAsync(order, ending.Token));
 
-    public ValueTask<long> CutAsync(CancellationToken cancel) => CallAsync("statement", () => branch.CutAsync(cancel));
+    public ValueTask<long?> OpenImageAsync(long cut, CancellationToken cancel) => CallAsync("statement", () => branch.OpenImageAsync(cut, cancel));
 
     public ValueTask<CutPosition> ConfirmCutAsync() => CallAsync("cut", branch.ConfirmCutAsync);
 
@@ -234,8 +264,7 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
     public ValueTask<int> FindMissingAsync(uint spaceId, uint indexId, ReadOnlyMemory<byte> keys) =>
         CallAsync("missing", () => branch.FindMissingAsync(spaceId, indexId, keys));
 
-    public ValueTask PrepareAsync(Guid transaction, bool precedesDefinitions) =>
-        CallAsync("prepare", () => branch.PrepareAsync(transaction, precedesDefinitions));
+    public ValueTask PrepareAsync(PartPromise promise) => CallAsync("prepare", () => branch.PrepareAsync(promise));
 
     public ValueTask<Task> CommitPreparedAsync() => CallAsync("apply", branch.CommitPreparedAsync);
 

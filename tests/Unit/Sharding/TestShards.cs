@@ -21,6 +21,9 @@ internal sealed class TestShards : IAsyncDisposable
 
     private TestShards(int seed) => random = new Random(seed);
 
+    /// <summary>False: a member runs 0.2.0. It must be set before the first transaction.</summary>
+    public bool IsUpgraded { get; set; } = true;
+
     public Database Database => databases[Home];
 
     public Coordinator Coordinator { get; private set; } = null!;
@@ -69,11 +72,12 @@ internal sealed class TestShards : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Coordinator.DisposeAsync();
+        await Owners.DisposeAsync();
         foreach (Database database in databases.Values)
             await database.DisposeAsync();
     }
 
-    private void Begin() => Coordinator = new Coordinator(Database, Home, Owners.ForNextReign(), new CoordinatorEnvironment { Random = random });
+    private void Begin() => Owners.Home = Coordinator = new Coordinator(Database, Home, Owners.ForNextReign(), new CoordinatorEnvironment { Random = random, KnowsParts = () => IsUpgraded });
 }
 
 /// <summary>What a session of the SQL engine does: statements over the home and the other places, run again when they had to wait.</summary>

@@ -98,6 +98,7 @@ public sealed class TransferTests
                         TestTables.Done(sharded.Insert(TestShards.Spread, TestTables.Tuple(Extra + i, 0)));
                         return null;
                     }));
+                shards.IsUpgraded = false; // so that the home reads all rows; the coordinator goes on with cuts
                 using ClusterCut cut = await shards.Coordinator.CutAsync(new CutOrder(), CancellationToken.None);
                 cut.MergeRows();
                 List<(long Key, long Value)> rows = Read(cut);

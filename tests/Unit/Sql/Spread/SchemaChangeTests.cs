@@ -180,7 +180,7 @@ public sealed class SchemaChangeTests
     public async Task A_definition_waits_for_the_rows_that_it_was_committed_with(string change)
     {
         await using Twins twins = await Twins.OpenAsync();
-        twins.Places.FateOf = (owner, call) => owner == "owner1" && call is "apply" or "settle" ? Fate.IsLost : Fate.Arrives;
+        twins.Places.FateOf = (owner, call) => owner == "owner1" && call is "apply" or "ask" or "tell" ? Fate.IsLost : Fate.Arrives;
         await twins.RunAsync(change);
 
         Task copying = twins.Places.Owners["owner1"].ContinueGlobalCopy().WaitForPreparedAsync(TimeProvider.System, default).AsTask();

@@ -21,6 +21,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
     private readonly SemaphoreSlim copying = new(1);
 
     private readonly Lock gate = new();
+    private TestOwners? way;
     private int computing;
     private TaskCompletionSource changed = new();
 
@@ -154,6 +155,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
     {
         await Bench.Engine.DisposeAsync();
         await Coordinator.DisposeAsync();
+        await way!.DisposeAsync();
         await Bench.DisposeAsync();
         foreach (SqlEngine engine in engines.Values)
         {
@@ -174,13 +176,13 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
 
     private Coordinator MakeCoordinator(Database database)
     {
-        var way = new TestOwners(owners.ToDictionary(pair => pair.Key, pair => new PreparedBranches(pair.Value)))
+        way ??= new TestOwners(owners)
         {
             Delay = async (owner, call) =>
             {
-                if (call is "begin" or "statement")
+                if (call is "begin" or "statement" or "hold")
                 {
-                    await CopyGlobalAsync(database, owner);
+                    await CopyGlobalAsync(Coordinator.Database, owner);
                 }
 
                 await Silence(call);
@@ -192,7 +194,7 @@ internal sealed class SpreadPlaces : IAsyncDisposable, ITierPlaces
             FateOf = (owner, call) => FateOf(owner, call),
             Fragments = owner => new WatchedFragments(engines[owner], CountComputing),
         };
-        return Coordinator = new Coordinator(database, Home, way, new CoordinatorEnvironment
+        return way.Home = Coordinator = new Coordinator(database, Home, way, new CoordinatorEnvironment
         {
             Random = new Random(1),
             AreMembersCurrent = () => AreMembersCurrent,

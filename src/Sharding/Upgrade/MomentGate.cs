@@ -11,7 +11,7 @@ internal enum GateSide
 }
 
 /// <summary>
-/// What makes one moment over several replicasets (docs/internals/sharding.md): while anybody of one side is in, nobody of the other is. Thread-safe.
+/// The lock of <see cref="UpgradeGate"/>: while anybody of one side is in, nobody of the other is. Thread-safe.
 ///
 /// M1 Everybody of a side shares the gate. M2 The sides take turns: who comes while the other side waits waits for the next turn, so nobody starves. M3 A turn begins with all who wait for it.
 /// </summary>

@@ -1,0 +1,117 @@
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>
+/// An owner's side of one cut: the hold, and then the view that branches adopt (docs/internals/cuts.md). One branch holds, opens and
+/// disposes of it. Any thread may call <see cref="TryUseAsync"/>.
+/// </summary>
+internal sealed class PlaceCut : IDisposable
+{
+    private readonly Lock gate = new();
+    private readonly TaskCompletionSource answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly OwnerReign reign;
+    private readonly long number;
+    private readonly CommitTurn.Hold hold;
+    private SharedView? view;
+
+    /// <summary>The parts that the view may lack although they are committed. Their buckets cannot be read in it.</summary>
+    private List<PreparedPart> closed = [];
+
+    public PlaceCut(OwnerReign reign, long number, TimeSpan length)
+    {
+        (this.reign, this.number, hold) = (reign, number, reign.Commits.Begin(length));
+        reign.Cuts[number] = this;
+    }
+
+    public async ValueTask<HoldAnswer> AnswerHoldAsync(CancellationToken cancel)
+    {
+        await hold.Quiet.Task.WaitAsync(cancel).ConfigureAwait(false);
+        List<Guid> decided = await reign.Decider.ListDecidedAsync(cancel).ConfigureAwait(false);
+        return new HoldAnswer(decided, reign.Parts.FindAll(_ => true).ConvertAll(part => (part.Id, part.Decider)));
+    }
+
+    public async ValueTask<OpenAnswer> OpenAsync(OpenOrder order, CancellationToken cancel)
+    {
+        try
+        {
+            HashSet<Guid> missing = [.. order.Unheard, .. await ApplyAsync(order.Decided).ConfigureAwait(false)];
+            SharedView opened = reign.Database.OpenSharedView(order.Uses);
+            List<PreparedPart> doubtful = reign.Parts.FindAll(part => missing.Contains(part.Id) || IsLapsed(part, order));
+            bool isOpen = reign.Commits.Release(hold) && !(order.HomeLsn is { } home && opened.HomePosition?.Lsn > home);
+#if PLANTED_BUGS
+            doubtful.RemoveAll(part => PlantedBugs.IgnoresUnheardDecider && part.IsAlive);
+#endif
+            lock (gate)
+            {
+                (view, closed) = (opened, doubtful);
+            }
+
+            // A primary that has lost its lease may lack a decision of its successor.
+            await ReadWait.Retriable(reign.Database.WaitDurableAsync(0, cancel)).ConfigureAwait(false);
+            return new OpenAnswer(isOpen, hold.Waiters > 0);
+        }
+        finally
+        {
+            answered.TrySetResult();
+        }
+    }
+
+    /// <summary>
+    /// Waits for OPEN, and passes the view on. Returns false when there is none, or when the scope is closed in it. Then the reader needs
+    /// another cut. The view counts only if the home confirms the cut.
+    /// </summary>
+    public async ValueTask<bool> TryUseAsync(ReadScope scope, Action<SharedView> use, CancellationToken cancel)
+    {
+        await answered.Task.WaitAsync(cancel).ConfigureAwait(false);
+        List<PreparedPart> obstacles;
+        lock (gate)
+        {
+            obstacles = closed.FindAll(part => part.Buckets.Touches(scope));
+            if (view is not null && obstacles.Count == 0)
+            {
+                use(view);
+                return true;
+            }
+        }
+
+        await reign.Questions.CatchUpAsync(obstacles, cancel).ConfigureAwait(false);
+        return false;
+    }
+
+    public void Dispose()
+    {
+        reign.Cuts.TryRemove(number, out _);
+        reign.Commits.Release(hold);
+        lock (gate)
+        {
+            view?.Dispose();
+            view = null;
+        }
+
+        answered.TrySetResult();
+    }
+
+    /// <summary>No table lock protects such a part, so the reader may be a change of its table. It must not be decided later.</summary>
+    private static bool IsLapsed(PreparedPart part, OpenOrder order) =>
+#if PLANTED_BUGS
+        !PlantedBugs.LeavesLapsedPartOpen &&
+#endif
+        !part.IsAlive && !order.Decided.Contains(part.Id);
+
+    /// <summary>Returns the parts that were not applied.</summary>
+    private async ValueTask<IReadOnlyList<Guid>> ApplyAsync(IReadOnlyList<Guid> decided)
+    {
+#if PLANTED_BUGS
+        decided = PlantedBugs.OpensCutPastParts ? [] : decided;
+#endif
+        if (decided.Count == 0)
+        {
+            return decided;
+        }
+
+        await reign.Parts.LeaveThreadIfLargeAsync(decided).ConfigureAwait(false);
+        using CommitTurn.Entry? entry = reign.Commits.TryEnter(hold);
+        return [.. decided.Where(id => entry is null || reign.Parts.Apply(id) is null)];
+    }
+}

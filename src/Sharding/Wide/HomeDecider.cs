@@ -1,0 +1,63 @@
+using Picodata.Core;
+
+namespace Picodata.Sharding;
+
+/// <summary>What the home needs to decide transactions, for one reign (docs/internals/commits.md). Thread-safe.</summary>
+internal sealed class HomeDecider : IAsyncDisposable
+{
+    private readonly Coordinator coordinator;
+    private readonly PartWire wire;
+
+    /// <summary>Goes on with the decisions of earlier reigns. The coordinator must be able to reach its owners.</summary>
+    public HomeDecider(Coordinator coordinator, IOwners owners, CoordinatorEnvironment environment)
+    {
+        this.coordinator = coordinator;
+        Commits = new CommitTurn(environment.Time);
+        Decisions = new Decisions(coordinator.Database, environment.Random.NextInt64(), environment.Log);
+        owners.Ask(Decisions, () => coordinator.Gate.IsUpgraded);
+        wire = new PartWire(owners.CallAsync, environment.PermitTime, environment.Time, Work.Life)
+        {
+            Replicaset = PartNote.Home,
+            FateOf = environment.FateOf,
+            AreAllUpgraded = () => coordinator.Gate.IsUpgraded,
+        };
+        Decider = new Decider(Decisions, wire, Work, TellAsync);
+        Desk = new PartDesk(Work, Decider, null);
+    }
+
+    public ReignWork Work { get; } = new();
+
+    /// <summary>Only decisions and changes of maps pass it.</summary>
+    public CommitTurn Commits { get; }
+
+    public Decisions Decisions { get; }
+
+    public Decider Decider { get; }
+
+    public PartDesk Desk { get; }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Decider.StopAsync().ConfigureAwait(false);
+        await Work.EndAsync().ConfigureAwait(false);
+    }
+
+    private async Task<bool> TellAsync(string owner, Guid id)
+    {
+        if (wire.AreAllUpgraded())
+        {
+            return await wire.TellAsync(owner, PartCall.Commit, id).ConfigureAwait(false);
+        }
+
+        // Release 0.2.0 would confirm that call without applying the part. The owner is in doubt, and its handshake applies it.
+        try
+        {
+            await coordinator.Owner(owner).TrustAsync(Work.Life).ConfigureAwait(false);
+            return !wire.AreAllUpgraded();
+        }
+        catch (DbException)
+        {
+            return false;
+        }
+    }
+}

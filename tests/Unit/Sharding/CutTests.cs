@@ -1,0 +1,187 @@
+using System.Collections.Concurrent;
+using Picodata.Core;
+using Picodata.Peers;
+using Picodata.Sharding;
+using Picodata.Storage;
+using Picodata.Unit.Durability;
+using Xunit;
+using static Picodata.Unit.Sharding.OneMomentTests;
+using static Picodata.Unit.Sharding.TestBank;
+
+namespace Picodata.Unit.Sharding;
+
+/// <summary>The rules of docs/internals/cuts.md, each in a staged order of events.</summary>
+public sealed class CutTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    [Fact]
+    public async Task Readers_that_ask_during_a_cut_share_the_next_one()
+    {
+        await using TestShards shards = await StartAsync();
+        TaskCompletionSource answer = Hold(shards, "east", "hold", out Task isHeld);
+        Task<IMoment> first = RequestAsync(shards);
+        await isHeld;
+        Task<IMoment>[] later = [RequestAsync(shards), RequestAsync(shards), RequestAsync(shards)];
+        answer.SetResult();
+
+        IMoment[] moments = await Task.WhenAll([first, .. later]);
+
+        Assert.Equal([0, 1, 1, 1], moments.Select(moment => moment.Cut - moments[0].Cut));
+        Array.ForEach(moments, moment => moment.Dispose());
+    }
+
+    [Fact]
+    public async Task A_cut_holds_only_the_owners_that_its_readers_need()
+    {
+        await using TestShards shards = await StartAsync();
+        var held = new ConcurrentBag<string>();
+        shards.Owners.Delay = (owner, call) => Task.Run(() => held.Add($"{call} {owner}"));
+
+        await ReadTwoAsync(shards, KeyAt(shards, "home"), KeyAt(shards, "east"));
+
+        Assert.Equal(["hold east"], held.Where(call => call.StartsWith("hold", StringComparison.Ordinal)).Distinct());
+    }
+
+    [Fact]
+    public async Task A_key_is_read_without_a_cut_while_another_bucket_is_prepared()
+    {
+        await using TestShards shards = await StartAsync();
+        long written = KeyAt(shards, "east");
+        long other = Enumerable.Range(0, Accounts).First(key => BucketOf(key) % 3 == 0 && BucketOf(key) != BucketOf(written));
+        TaskCompletionSource prepare = Hold(shards, "west", "prepare", out _);
+        Task commit = SetAllAsync(shards, written, KeyAt(shards, "west"));
+        await Poll.UntilAsync(() => shards.Databases["east"].PreparedTransactions().Count == 1, pauseMs: 1);
+        int holds = 0;
+        shards.Owners.Delay = (_, call) => Task.FromResult(Interlocked.Add(ref holds, call == "hold" ? 1 : 0));
+        using TestSession reader = shards.Begin(IsolationLevel.ReadCommitted);
+
+        Assert.Equal((Balance, 0), (await GetAsync(reader, other), holds));
+
+        // The part's own bucket needs a cut, and that does not wait for the decision.
+        Assert.Equal(Balance, await GetAsync(reader, written).WaitAsync(Patience));
+        Assert.NotEqual(0, holds);
+        prepare.SetResult();
+        await commit;
+    }
+
+    [Fact]
+    public async Task A_cut_applies_a_decided_part_that_has_not_been_told()
+    {
+        await using TestShards shards = await StartAsync();
+        (long atHome, long inEast) = (KeyAt(shards, "home"), KeyAt(shards, "east"));
+        TaskCompletionSource apply = Hold(shards, "east", "apply", out Task isDecided);
+        Task commit = SetAllAsync(shards, atHome, inEast);
+        await isDecided;
+
+        Assert.Equal((1, 1), await ReadTwoAsync(shards, atHome, inEast).WaitAsync(Patience));
+
+        apply.SetResult();
+        await commit;
+    }
+
+    [Fact]
+    public async Task A_commit_that_passes_an_expired_hold_makes_the_cut_void()
+    {
+        await using TestShards shards = await StartAsync();
+        (long atHome, long inEast) = (KeyAt(shards, "home"), KeyAt(shards, "east"));
+        TaskCompletionSource open = Hold(shards, "east", "open", out Task isHeld);
+        Task<(long, long)> read = Task.Run(() => ReadTwoAsync(shards, atHome, inEast));
+        await isHeld;
+
+        // The home's view is open already. The east's would have the second of these commits without the first.
+        await WriteAsync(shards, atHome, 1);
+        await WriteAsync(shards, inEast, 2);
+        open.SetResult();
+
+        Assert.Equal((1, 2), await read);
+    }
+
+    [Fact]
+    public async Task Commits_that_waited_for_a_hold_pass_before_the_next_one_is_quiet()
+    {
+        var turn = new CommitTurn(TimeProvider.System);
+        CommitTurn.Hold first = turn.Begin(Patience);
+        Task<CommitTurn.Entry> waiting = turn.EnterAsync().AsTask();
+        Assert.False(waiting.IsCompleted);
+
+        CommitTurn.Hold second = turn.Begin(Patience);
+        using (await waiting)
+        {
+            Assert.False(second.Quiet.Task.IsCompleted);
+        }
+
+        Assert.True(await second.Quiet.Task);
+        Assert.Equal((false, true), (turn.Release(first), turn.Release(second)));
+    }
+
+    [Fact]
+    public async Task An_expired_hold_counts_until_a_commit_comes()
+    {
+        var turn = new CommitTurn(TimeProvider.System);
+        Assert.True(turn.Release(turn.Begin(TimeSpan.Zero)));
+
+        CommitTurn.Hold passed = turn.Begin(TimeSpan.Zero);
+        (await turn.EnterAsync()).Dispose();
+        Assert.False(turn.Release(passed));
+    }
+
+    [Fact]
+    public async Task The_gate_stays_until_its_last_reader_has_left()
+    {
+        await using TestShards shards = await StartAsync(isUpgraded: false);
+        UpgradeGate gate = shards.Coordinator.Gate;
+        IMoment reader = (await gate.TryOpenMomentAsync(shards.Coordinator, ViewUses.None, default))!;
+        shards.IsUpgraded = true;
+
+        Assert.Null(await gate.TryOpenMomentAsync(shards.Coordinator, ViewUses.None, default));
+        Task<UpgradeGate.Passage?> commit = gate.EnterAsync([]).AsTask();
+        Assert.False(gate.IsGone || commit.IsCompleted);
+
+        reader.Dispose();
+        (await commit)!.Dispose();
+        Assert.Null(await gate.EnterAsync([]));
+    }
+
+    [Fact]
+    public async Task An_adopted_view_outlives_the_shared_one_and_conflicts_with_later_commits()
+    {
+        await using TestShards shards = await StartAsync();
+        long key = KeyAt(shards, "home");
+        long other = Enumerable.Range(0, Accounts).Last(one => BucketOf(one) % 3 == 1);
+        using TestSession late = shards.Begin(IsolationLevel.Serializable);
+        using (SharedView shared = shards.Database.OpenSharedView(ViewUses.Serializable))
+        {
+            using Transaction early = shards.Database.BeginTransaction(IsolationLevel.Serializable, readOnly: false);
+            Assert.Equal(Balance, CopyPlusOne(early, from: other, to: key));
+            early.Commit();
+            late.Home.RenewView(shared);
+        }
+
+        // Each has read the row that the other writes.
+        Assert.Equal(Balance, CopyPlusOne(late.Home, from: key, to: other));
+        Assert.Equal(SqlStates.SerializationFailure, Assert.Throws<DbException>(() => late.Home.Commit()).SqlState);
+    }
+
+    private static long CopyPlusOne(Transaction transaction, long from, long to)
+    {
+        transaction.BeginStatement();
+        Assert.True(transaction.TryGet(TestShards.Table, 0, TestTables.Tuple(from), out ReadOnlySpan<byte> row));
+        long value = ValueOf(row);
+        TestTables.Done(transaction.Update(TestShards.Table, TestTables.Tuple(to), TestTables.Tuple(to, value + 1)));
+        transaction.EndStatement();
+        return value;
+    }
+
+    private static Task<IMoment> RequestAsync(TestShards shards) =>
+        shards.Coordinator.Cuts.RequestAsync(["east"], [], ViewUses.None, default);
+
+    private static Task SetAllAsync(TestShards shards, params long[] keys) => InTransactionAsync(
+        shards, IsolationLevel.ReadCommitted, async session =>
+        {
+            foreach (long key in keys)
+            {
+                await SetAsync(session, key, 1);
+            }
+        });
+}
