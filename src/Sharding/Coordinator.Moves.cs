@@ -8,12 +8,7 @@ namespace Picodata.Sharding;
 /// <summary>Moving buckets (docs/internals/sharding.md): ordinary transactions, so that there is nothing to repair when anybody dies.</summary>
 public sealed partial class Coordinator
 {
-    /// <summary>Who wants to move buckets waits for the table's lock so long: meanwhile others who come to write wait behind it.</summary>
-    private static readonly TimeSpan LockPatience = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>One move at a time.</summary>
-    private readonly SemaphoreSlim moving = new(1);
-
+    private readonly MoverLocks moving;
     private BucketKeys? keys;
 
     /// <summary>Other replicasets than the home that the maps in a directory name: for who has no coordinator.</summary>
@@ -44,7 +39,7 @@ public sealed partial class Coordinator
     /// <param name="next">Buckets of the table that are going to move after these: when the table has to be looked through, their rows are found too.</param>
     public async Task<MovedBuckets> MoveAsync(SpreadTable table, IReadOnlyCollection<int> buckets, IEnumerable<int> next, string target, CancellationToken cancel)
     {
-        await moving.WaitAsync(cancel).ConfigureAwait(false);
+        await moving.Turn.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
             if (!IsSpread(table.SpaceId))
@@ -66,7 +61,7 @@ public sealed partial class Coordinator
         }
         finally
         {
-            moving.Release();
+            moving.Turn.Release();
         }
     }
 
@@ -95,7 +90,7 @@ public sealed partial class Coordinator
             home.BeginStatement();
             while (home.LockRow(SystemSpaces.Schema, SystemSpaces.SchemaKey(SpreadTable.TablesLock)) is { Outcome: WriteOutcome.MustWait, Wait: { } wait })
             {
-                await wait.WaitAsync(LockPatience, environment.Time, cancel).ConfigureAwait(false);
+                await wait.WaitAsync(MoverLocks.ShortestWait, environment.Time, cancel).ConfigureAwait(false);
                 home.RollbackStatement();
                 home.BeginStatement();
             }
@@ -116,10 +111,10 @@ public sealed partial class Coordinator
     /// <summary>Nothing is going to move for now: what was found for moves is let go.</summary>
     public void EndMoves()
     {
-        if (!moving.Wait(0))
+        if (!moving.Turn.Wait(0))
             return;
         LetGo();
-        moving.Release();
+        moving.Turn.Release();
     }
 
     /// <summary>What has to be told of new rows of a table.</summary>
@@ -136,10 +131,10 @@ public sealed partial class Coordinator
         try
         {
             using (Transaction writers = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))
-                await LockAsync(writers, table, TableLockMode.ShareWrite, cancel).ConfigureAwait(false);
+                await moving.LockAsync(writers, table.SpaceId, TableLockMode.ShareWrite, cancel).ConfigureAwait(false);
             using var look = new ShardedTransaction(this, home, IsolationLevel.ReadCommitted);
             home.BeginStatement();
-            await LockAsync(home, table, TableLockMode.Shared, cancel).ConfigureAwait(false);
+            await moving.LockAsync(home, table.SpaceId, TableLockMode.Shared, cancel).ConfigureAwait(false);
             await look.BeginStatementAsync([new ShardAccess(table, default, NeedsView: true)], readsHome: true, cancel).ConfigureAwait(false);
             await look.FindAsync(found, cancel).ConfigureAwait(false);
             return found;
@@ -175,7 +170,7 @@ public sealed partial class Coordinator
         using Transaction home = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         using var move = new ShardedTransaction(this, home, IsolationLevel.ReadCommitted) { ChangesMap = true };
         home.BeginStatement();
-        await LockAsync(home, table, mode, cancel).ConfigureAwait(false);
+        await moving.LockAsync(home, table.SpaceId, mode, cancel).ConfigureAwait(false);
         if (table.Definition is { } known && !ReferenceEquals(Database.Schema.Space(table.SpaceId), known))
             throw new DbException(SqlStates.LockNotAvailable, "the table was changed concurrently", hint: "its rows may now have to stay on one replicaset");
         await move.BeginStatementAsync([new ShardAccess(table, default, needsView)], readsHome: true, cancel).ConfigureAwait(false);
@@ -183,21 +178,5 @@ public sealed partial class Coordinator
         home.EndStatement();
         await Database.WaitDurableAsync(await move.CommitAsync().ConfigureAwait(false), CancellationToken.None).ConfigureAwait(false);
         return moved;
-    }
-
-    private async Task LockAsync(Transaction transaction, SpreadTable table, TableLockMode mode, CancellationToken cancel)
-    {
-        if (transaction.LockTable(table.SpaceId, mode) is not { Outcome: WriteOutcome.MustWait, Wait: { } wait })
-            return;
-        try
-        {
-            await wait.WaitAsync(LockPatience, environment.Time, cancel).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            // rolling back gives up the wait
-            throw new DbException(SqlStates.LockNotAvailable, "the table is being used by a long-running transaction",
-                hint: "find the transaction in pg_locks or pg_prepared_xacts");
-        }
     }
 }

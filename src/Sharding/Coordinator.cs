@@ -92,6 +92,7 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
         this.owners = owners;
         this.environment = environment;
         Maps = new ShardMaps(home);
+        moving = new MoverLocks(environment.Time);
         Gate = new UpgradeGate(() => environment.KnowsParts() && environment.AreMembersCurrent(), environment.Time);
         Locks = new LockHolders(new LockUpgrade(() => Gate.IsUpgraded));
         Marks = new Marker(this, environment, life.Token);
