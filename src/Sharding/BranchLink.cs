@@ -19,7 +19,7 @@ internal sealed class BranchLink(Stream stream, long epoch, TimeProvider time, F
     /// <summary>The owner's.</summary>
     public required string Replicaset { get; init; }
 
-    /// <summary>The owner has asked for <see cref="BranchCall.Trace"/>.</summary>
+    /// <summary>The owner knows <see cref="BranchCall.Trace"/>.</summary>
     public bool TakesTraces { get; set; }
 
     public long Epoch => epoch;

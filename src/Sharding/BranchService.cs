@@ -108,7 +108,7 @@ public sealed class BranchService : IAsyncDisposable
             bool isLater = known is null || asked.IsLaterThan(known);
             if (!isLater && asked.Process != known!.Process)
                 throw Older(asked, known.Term);
-            if (isLater ? asked.Kind == StreamKind.AfterHandshake : !asked.IsOfSameEpoch(known!) || (asked.Kind != StreamKind.Plain && !isShaken))
+            if (isLater ? !asked.MayBeginEpoch : !asked.IsOfSameEpoch(known!) || (asked.IsOfUpgrade && !isShaken))
                 throw new PeerException(PeerFailure.Refused, "the stream is not of the present epoch", BranchWire.WrongEpoch);
             if (isLater)
                 (known, isShaken, fence) = (asked, false, FenceAsync(asked, fence, [.. visits]));

@@ -78,7 +78,7 @@ internal enum BranchCall : byte
     /// <summary>The traceparent of the call that follows. After a handshake, only to an owner that has asked for it there.</summary>
     Trace = 10,
 
-    /// <summary>This and the next two are sent by 0.2.0, and ignored: no direct statement runs under its coordinator.</summary>
+    /// <summary>This and the next two are sent by 0.2.0, and ignored: no direct statement runs here under its coordinator.</summary>
     HoldDirect = 11,
 
     ReleaseDirect = 12,
@@ -233,8 +233,11 @@ internal readonly record struct BranchReply(long First, long Second, long Savepo
 /// <summary>How a stream relates to <see cref="Handshakes"/>.</summary>
 internal enum StreamKind
 {
-    /// <summary>It needs none. Since 0.3.0.</summary>
-    Plain,
+    /// <summary>It needs none, and no stream of its epoch is open yet. Since 0.3.0, as the next.</summary>
+    First,
+
+    /// <summary>It needs none. A primary that does not know its epoch refuses it: the other streams lead to an earlier primary.</summary>
+    Further,
 
     Handshake,
 
@@ -250,10 +253,14 @@ internal enum StreamKind
 /// <param name="Epoch">Grows within a process.</param>
 internal sealed record BranchOpening(Guid Cluster, string Name, long Term, Guid Process, long Epoch, StreamKind Kind)
 {
+    public bool IsOfUpgrade => Kind is StreamKind.Handshake or StreamKind.AfterHandshake;
+
+    public bool MayBeginEpoch => Kind is StreamKind.Handshake or StreamKind.First;
+
     public byte[] Encode()
     {
         var writer = new MsgPackWriter(128);
-        writer.WriteArrayHead(Kind == StreamKind.Plain ? 8 : 7);
+        writer.WriteArrayHead(IsOfUpgrade ? 7 : 8);
         writer.WriteInt64(BranchWire.Version);
         writer.WriteString(Cluster.ToString("D"));
         writer.WriteString(Name);
@@ -261,8 +268,8 @@ internal sealed record BranchOpening(Guid Cluster, string Name, long Term, Guid 
         writer.WriteString(Process.ToString("D"));
         writer.WriteInt64(Epoch);
         writer.WriteBoolean(Kind == StreamKind.Handshake);
-        if (Kind == StreamKind.Plain)
-            writer.WriteBoolean(true);
+        if (!IsOfUpgrade)
+            writer.WriteBoolean(Kind == StreamKind.First);
         return writer.ToArray();
     }
 
@@ -274,7 +281,7 @@ internal sealed record BranchOpening(Guid Cluster, string Name, long Term, Guid 
             && reader.TryReadString(out ReadOnlySpan<byte> uuid) && Guid.TryParse(uuid, out Guid cluster) && reader.TryReadString(out ReadOnlySpan<byte> name)
             && reader.TryReadInt64(out long term) && reader.TryReadString(out ReadOnlySpan<byte> life) && Guid.TryParse(life, out Guid process)
             && reader.TryReadInt64(out long epoch) && reader.TryReadBoolean(out bool isHandshake)
-            ? new BranchOpening(cluster, System.Text.Encoding.UTF8.GetString(name), term, process, epoch, isHandshake ? StreamKind.Handshake : fields > 7 ? StreamKind.Plain : StreamKind.AfterHandshake)
+            ? new BranchOpening(cluster, System.Text.Encoding.UTF8.GetString(name), term, process, epoch, KindOf(isHandshake, fields > 7 && reader.TryReadBoolean(out bool isFirst) ? isFirst : null))
             : throw new PeerException(PeerFailure.Refused, $"invalid request for a transaction stream: expected protocol version {BranchWire.Version}");
     }
 
@@ -282,4 +289,7 @@ internal sealed record BranchOpening(Guid Cluster, string Name, long Term, Guid 
     public bool IsLaterThan(BranchOpening other) => Process == other.Process ? Epoch > other.Epoch : Term >= other.Term;
 
     public bool IsOfSameEpoch(BranchOpening other) => (Process, Epoch) == (other.Process, other.Epoch);
+
+    private static StreamKind KindOf(bool isHandshake, bool? isFirst) =>
+        isFirst is { } first ? (first ? StreamKind.First : StreamKind.Further) : isHandshake ? StreamKind.Handshake : StreamKind.AfterHandshake;
 }

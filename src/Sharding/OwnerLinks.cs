@@ -7,6 +7,7 @@ namespace Picodata.Sharding;
 /// The coordinator's streams to one owner. Thread-safe.
 ///
 /// L1 Streams belong to an epoch. When one of them breaks in a call, all are given up and a new epoch begins. Its first stream ends what is left of the earlier ones at the owner.
+/// L2 The streams of an epoch lead to one primary. So no branch at an earlier primary is used once the next one serves any.
 /// </summary>
 internal sealed class OwnerLinks
 {
@@ -18,14 +19,16 @@ internal sealed class OwnerLinks
     private readonly string replicaset;
     private readonly IPeerNetwork network;
     private readonly OwnersOptions options;
-    private readonly Func<bool> isUpgraded;
     private readonly Handshakes handshakes;
     private long epoch = 1;
     private bool isClosed;
 
+    /// <summary>Where the streams of this epoch lead; null before the first is open.</summary>
+    private volatile string? primary;
+
     /// <param name="isUpgraded">True from the time when no member needs handshakes.</param>
     public OwnerLinks(string replicaset, IPeerNetwork network, OwnersOptions options, IDecisions decisions, Func<bool> isUpgraded, ILogger log) =>
-        (this.replicaset, this.network, this.options, this.isUpgraded, handshakes) = (replicaset, network, options, isUpgraded, new Handshakes(this, decisions, log));
+        (this.replicaset, this.network, this.options, handshakes) = (replicaset, network, options, new Handshakes(this, decisions, isUpgraded, log));
 
     public long Epoch => Volatile.Read(ref epoch);
 
@@ -34,7 +37,9 @@ internal sealed class OwnerLinks
     {
         for (int attempt = 1; ; attempt++)
         {
-            (long of, StreamKind kind) = isUpgraded() ? (Epoch, StreamKind.Plain) : (await handshakes.ShakeAsync(after: 0, cancel).ConfigureAwait(false), StreamKind.AfterHandshake);
+            (long of, StreamKind kind) = await handshakes.ShakeAsync(after: 0, cancel).ConfigureAwait(false) is { } shaken
+                ? (shaken, StreamKind.AfterHandshake)
+                : (Epoch, primary is null ? StreamKind.First : StreamKind.Further);
             try
             {
                 return TakeIdle() ?? await OpenAsync(of, kind, cancel).ConfigureAwait(false);
@@ -80,8 +85,8 @@ internal sealed class OwnerLinks
     /// <summary>Begins a new epoch, and returns it when the owner has ended the earlier ones.</summary>
     public async ValueTask<long> FenceAsync(CancellationToken cancel)
     {
-        if (!isUpgraded())
-            return await handshakes.ShakeAsync(Epoch, cancel).ConfigureAwait(false);
+        if (await handshakes.ShakeAsync(Epoch, cancel).ConfigureAwait(false) is { } shaken)
+            return shaken;
         GiveUp(Epoch);
         BranchLink link = await TakeAsync(cancel).ConfigureAwait(false);
         try
@@ -114,11 +119,11 @@ internal sealed class OwnerLinks
         var link = new BranchLink(stream, of, options.Time, () => options.AddressOf(replicaset) is not { } now || now == address, lost => GiveUp(lost.Epoch))
         {
             Replicaset = replicaset,
-            TakesTraces = kind == StreamKind.Plain || (kind == StreamKind.AfterHandshake && handshakes.TakesTraces),
+            TakesTraces = kind is StreamKind.First or StreamKind.Further || (kind == StreamKind.AfterHandshake && handshakes.TakesTraces),
         };
         lock (gate)
         {
-            if (!isClosed && of == epoch)
+            if (!isClosed && of == epoch && address == (primary ??= address))
             {
                 open.Add(link);
                 return link;
@@ -136,6 +141,7 @@ internal sealed class OwnerLinks
         {
             if (ended != epoch)
                 return epoch;
+            primary = null;
             Volatile.Write(ref epoch, ended + 1);
             over = [.. open];
             open.Clear();

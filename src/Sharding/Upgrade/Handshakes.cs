@@ -9,7 +9,7 @@ namespace Picodata.Sharding;
 /// <see cref="OwnerLinks"/> begins with a stream on which the owner sends PREPARED and the home answers DECIDED. The owner ends these
 /// parts, and sends DONE when its log is acknowledged. Until then it refuses other streams. Thread-safe.
 /// </summary>
-internal sealed class Handshakes(OwnerLinks links, IDecisions decisions, ILogger log)
+internal sealed class Handshakes(OwnerLinks links, IDecisions decisions, Func<bool> isUpgraded, ILogger log)
 {
     /// <summary>The first number of DONE when the owner wants <see cref="BranchCall.Trace"/>.</summary>
     private const long WantsTraces = 1;
@@ -38,13 +38,18 @@ internal sealed class Handshakes(OwnerLinks links, IDecisions decisions, ILogger
     /// <summary>The owner's last frame of a handshake.</summary>
     public static BranchReply Done() => new(Traces.IsOn ? WantsTraces : 0, 0, 0, default);
 
-    /// <summary>Returns the present epoch, after a handshake unless it has had one.</summary>
+    /// <summary>Returns the present epoch, after a handshake unless it has had one. Returns null after the upgrade.</summary>
     /// <param name="after">The handshake must be of a later epoch than this.</param>
-    public async ValueTask<long> ShakeAsync(long after, CancellationToken cancel)
+    public async ValueTask<long?> ShakeAsync(long after, CancellationToken cancel)
     {
         await shaking.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
+            if (isUpgraded())
+            {
+                return null;
+            }
+
             if (shaken == links.Epoch && shaken > after)
             {
                 return shaken;

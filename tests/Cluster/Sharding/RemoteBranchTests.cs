@@ -214,6 +214,23 @@ public sealed class RemoteBranchTests
         Assert.Equal([new(1, 11), new(2, 22), new(3, 3)], owner.Rows());
     }
 
+    [Fact]
+    public async Task A_branch_that_was_lost_with_an_earlier_primary_does_not_end_those_at_the_next()
+    {
+        await using TestOwner owner = await TestOwner.StartAsync();
+        await using Owners owners = owner.Coordinator(new TestDecisions());
+        await using IBranch idle = await BeginAsync(owners);
+        await WriteAsync(idle, BranchWrite.Insert, 1, 1);
+        await owner.LosePowerAsync();
+        await using IBranch later = await BeginAsync(owners);
+        await WriteAsync(later, BranchWrite.Insert, 2, 2);
+
+        await Assert.ThrowsAsync<PeerException>(() => WriteAsync(idle, BranchWrite.Insert, 3, 3));
+
+        await await later.CommitAsync();
+        Assert.Equal([new(2, 2)], owner.Rows());
+    }
+
     /// <summary>The rows of the home say that there is a new coordinator, and he has not come yet.</summary>
     /// <summary>The database is closed by then: nothing of it may be looked at.</summary>
     [Fact]
@@ -223,7 +240,7 @@ public sealed class RemoteBranchTests
         var service = new BranchService(database, TestOwner.Cluster, (_, _) => default, null, TimeProvider.System, NullLogger.Instance);
         await service.DisposeAsync();
         await database.DisposeAsync();
-        byte[] opening = new BranchOpening(TestOwner.Cluster, "home", 1, Guid.Empty, 1, StreamKind.Plain).Encode();
+        byte[] opening = new BranchOpening(TestOwner.Cluster, "home", 1, Guid.Empty, 1, StreamKind.First).Encode();
         PeerException refused = await Assert.ThrowsAsync<PeerException>(() => service.ServeAsync(opening, Stream.Null, CancellationToken.None));
         Assert.Equal("the instance is no longer primary", refused.Message);
     }
