@@ -44,10 +44,23 @@ public sealed partial class Branch
     public ValueTask<ReadOnlyMemory<byte>> MakePartAsync(ReadOnlyMemory<byte> order, CancellationToken stop) =>
         Image.NextAsync(order, statement, stop);
 
-    public ValueTask<LogProgress> ProgressAsync() => new(new LogProgress(database.Activity, Parts.ArchivedLsn()));
+    public async ValueTask<LogProgress> ProgressAsync()
+    {
+        await (transaction.Ticket == 0 ? default : WaitForLeaseAsync()).ConfigureAwait(false);
+        return new LogProgress(database.Activity, Parts.ArchivedLsn());
+    }
 
-    private ValueTask<bool> TryUseAsync(long cut, ReadScope scope, Action<SharedView> use) =>
-        reign.Cuts.TryGetValue(cut, out PlaceCut? open) ? open.TryUseAsync(scope, use, statement) : new ValueTask<bool>(false);
+    private async ValueTask<bool> TryUseAsync(long cut, ReadScope scope, Action<SharedView> use)
+    {
+        if (reign.Cuts.TryGetValue(cut, out PlaceCut? open))
+        {
+            return await open.TryUseAsync(scope, use, statement).ConfigureAwait(false);
+        }
+
+        // The cut may be at this primary's successor.
+        await WaitForLeaseAsync().ConfigureAwait(false);
+        return false;
+    }
 
     private ValueTask EndCutAsync()
     {

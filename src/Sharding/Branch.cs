@@ -22,7 +22,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     private const int SampleBytes = 256 << 10;
 
     /// <summary>A branch with more writes ends on another thread, so that its caller can send heartbeats meanwhile.</summary>
-    private const int LargeWrites = 10_000;
+    internal const int LargeWrites = 10_000;
 
     private readonly Database database = reign.Database;
     private readonly MsgPackWriter given = new();
@@ -284,7 +284,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     {
         EndScans();
         transaction.CertifyPart();
-        return default;
+        return WaitForLeaseAsync();
     }
 
     public async ValueTask<Task> CommitAsync()
@@ -305,7 +305,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
             await PoolThread.Anew;
         long number = await reign.Parts.PrepareAsync(promise, transaction).ConfigureAwait(false);
         preparedAs = promise.Id;
-        await database.WaitDurableAsync(number, statement).ConfigureAwait(false);
+        await ReadWait.Retriable(database.WaitDurableAsync(number, statement)).ConfigureAwait(false);
     }
 
     public async ValueTask<Task> CommitPreparedAsync()
@@ -387,6 +387,9 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         long number = transaction.ReadLsn;
         return database.MayAnswer(number) ? default : ReadWait.Retriable(database.WaitDurableAsync(number, statement));
     }
+
+    /// <summary>A primary that may have been deposed cannot vouch for its locks, its readers or its cuts.</summary>
+    private ValueTask WaitForLeaseAsync() => ReadWait.Retriable(database.WaitDurableAsync(0, statement));
 
     /// <summary>Length of the first of some values.</summary>
     internal static int LengthOfFirst(ReadOnlySpan<byte> values)

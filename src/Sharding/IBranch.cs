@@ -97,7 +97,7 @@ public interface IBranch : IAsyncDisposable
     /// <param name="stop">As for <see cref="RunAsync"/>.</param>
     ValueTask<ReadOnlyMemory<byte>> MakePartAsync(ReadOnlyMemory<byte> order, CancellationToken stop);
 
-    /// <summary>Says how far the replicaset's log is, without waiting.</summary>
+    /// <summary>Says how far the replicaset's log is. A branch with a ticket waits for the lease, so the answer proves that its locks stand.</summary>
     ValueTask<LogProgress> ProgressAsync();
 
     /// <summary>As the first call: the branch goes on with the transaction of a direct block. 40001 when that is lost, or has run another number of statements.</summary>

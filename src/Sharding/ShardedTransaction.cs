@@ -167,7 +167,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
     private async ValueTask OpenTogetherAsync(Func<IEnumerable<string>> wanted, ReadScope scope = default)
     {
         ViewUses uses = !IsSerializable ? ViewUses.None : home.IsDeferrable ? ViewUses.Serializable | ViewUses.Deferrable : ViewUses.Serializable;
-        var search = new MomentSearch(coordinator, uses, cancel) { MayLeaveOut = (_, _) => IsForLife };
+        var search = new MomentSearch(coordinator, uses, cancel) { MayLeaveOut = (_, _) => IsForLife, MayLeaveOutAnswering = true };
         while (true)
         {
             home.RenewView();

@@ -6,7 +6,7 @@ namespace Picodata.Sharding;
 /// <summary>
 /// Opens the home's cuts, one at a time, each for all readers that have asked before it began (docs/internals/cuts.md). Thread-safe.
 /// </summary>
-/// <param name="shortestHold">A hold that expires too early is twice as long in the next cut.</param>
+/// <param name="shortestHold">A hold that was too short is twice as long in the next cut.</param>
 /// <param name="firstNumber">Positive, and far from the numbers of other coordinators.</param>
 internal sealed class CutOpener(Coordinator coordinator, ReignWork work, TimeSpan shortestHold, long firstNumber)
 {
@@ -117,8 +117,8 @@ internal sealed class CutOpener(Coordinator coordinator, ReignWork work, TimeSpa
             restFrom = Time.GetTimestamp();
         }
 
-        hold = !result.IsWhole && hold < LongestHold ? hold * 2 : result.Took < hold / 4 ? hold / 2 : hold;
-        return result.IsWhole;
+        hold = !result.WasInTime && hold < LongestHold ? hold * 2 : result.Took < hold / 4 ? hold / 2 : hold;
+        return result.WasInTime;
     }
 
     private static void Serve(Request request, IMoment moment)

@@ -9,8 +9,11 @@ internal sealed class MomentSearch(Coordinator coordinator, ViewUses uses, Cance
     private readonly HashSet<string> deciders = [];
     private readonly Dictionary<string, int> failures = [];
 
-    /// <summary>Tells whether the reader can go on without a replicaset that fails. Otherwise the reader gets its error.</summary>
+    /// <summary>Tells whether the reader can go on without a replicaset that is unreachable. Otherwise the reader gets the error.</summary>
     public required Func<string, DbException, bool> MayLeaveOut { get; init; }
+
+    /// <summary>The same may happen to a replicaset that answers with an error, such as that a decider of its parts is away.</summary>
+    public bool MayLeaveOutAnswering { get; init; }
 
     /// <summary>For each replicaset. The first failures may only have found connections to an earlier primary.</summary>
     public int MostFailures { get; init; } = 3;
@@ -55,19 +58,20 @@ internal sealed class MomentSearch(Coordinator coordinator, ViewUses uses, Cance
 
         for (int i = 0; i < places.Length; i++)
         {
-            isWhole &= await SucceedsAsync(places[i].Owner.Name, views.Length > 0 ? views[i] : obstacles[i]).ConfigureAwait(false);
+            isWhole &= await SucceedsAsync(places[i], views.Length > 0 ? views[i] : null, obstacles[i]).ConfigureAwait(false);
         }
 
         moment.Dispose();
         return isWhole;
     }
 
-    private async ValueTask<bool> SucceedsAsync(string owner, Task? call)
+    private async ValueTask<bool> SucceedsAsync(Place place, Task<bool>? view, Task? obstacle)
     {
+        string owner = place.Owner.Name;
         try
         {
-            await (call ?? Task.CompletedTask).WaitAsync(cancel).ConfigureAwait(false);
-            return call is Task<bool> view && await view.ConfigureAwait(false);
+            await (obstacle ?? Task.CompletedTask).WaitAsync(cancel).ConfigureAwait(false);
+            return view is not null && await view.WaitAsync(cancel).ConfigureAwait(false);
         }
         catch (DbException error)
         {
@@ -76,7 +80,7 @@ internal sealed class MomentSearch(Coordinator coordinator, ViewUses uses, Cance
                 return false;
             }
 
-            if (!MayLeaveOut(owner, error))
+            if ((view is not null && !place.IsLost && !MayLeaveOutAnswering) || !MayLeaveOut(owner, error))
             {
                 throw;
             }

@@ -5,10 +5,10 @@ using Picodata.Storage;
 namespace Picodata.Sharding;
 
 /// <summary>How a cut has ended.</summary>
-/// <param name="IsWhole">All holds have stood from their answers until the views were open.</param>
+/// <param name="WasInTime">No hold has ended before its view was open, and no answer was late.</param>
 /// <param name="HasDelayed">A commit has waited for a hold.</param>
 /// <param name="Took">From the first hold to the last answer.</param>
-internal readonly record struct CutResult(bool IsWhole, bool HasDelayed, TimeSpan Took);
+internal readonly record struct CutResult(bool WasInTime, bool HasDelayed, TimeSpan Took);
 
 /// <summary>
 /// The home's side of one cut (docs/internals/cuts.md). Each place has a branch of its own for HOLD and OPEN. These branches keep the
@@ -54,7 +54,8 @@ internal sealed class SharedCut(Coordinator coordinator, long number, TimeSpan l
                 : default;
             isWhole &= coordinator.Commits.Release(hold);
             confirmed.SetResult(isWhole);
-            return new CutResult(isWhole, hasDelayed || hold.Waiters > 0, coordinator.Time.GetElapsedTime(hold.Began));
+            bool wasInTime = isWhole && leftOut.Values.All(call => call.IsFaulted);
+            return new CutResult(wasInTime, hasDelayed || hold.Waiters > 0, coordinator.Time.GetElapsedTime(hold.Began));
         }
         finally
         {

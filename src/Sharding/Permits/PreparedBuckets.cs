@@ -11,7 +11,7 @@ namespace Picodata.Sharding;
 /// </summary>
 internal sealed class PreparedBuckets(Database database, TimeProvider time)
 {
-    /// <summary>A transaction with more writes counts as writing everything.</summary>
+    /// <summary>A transaction with more writes counts as writing all buckets of its tables.</summary>
     private const int MostWrites = 256;
 
     /// <summary>Stands for all buckets of a table.</summary>
@@ -37,8 +37,10 @@ internal sealed class PreparedBuckets(Database database, TimeProvider time)
 
     /// <summary>What <see cref="Add"/> needs of a transaction.</summary>
     /// <param name="named">Its tables, as its coordinator has described them.</param>
-    public HashSet<(uint SpaceId, int Bucket)>? Of(Transaction transaction, IReadOnlyList<SpreadTable> named) =>
-        transaction.WriteCount > MostWrites ? null : [.. BucketsOf(transaction, named: named)];
+    public HashSet<(uint SpaceId, int Bucket)> Of(Transaction transaction, IReadOnlyList<SpreadTable> named) =>
+        transaction.WriteCount > MostWrites
+            ? [.. transaction.TablesLockedForWrites().Select(spaceId => (spaceId, AnyBucket))]
+            : [.. BucketsOf(transaction, named: named)];
 
     /// <summary>Before the decider hears that a transaction is prepared.</summary>
     /// <param name="buckets">Null for all.</param>

@@ -135,18 +135,19 @@ internal sealed class PartQuestions(OwnerReign reign, ReignWork work, ILogger lo
 #if PLANTED_BUGS
         question = PlantedBugs.LeavesLapsedPartOpen ? asked.ConvertAll(part => (part.Id, false)) : question;
 #endif
-        bool?[]? outcomes = asked.TrueForAll(part => part.IsCommitted)
-            ? [.. asked.Select(_ => (bool?)true)]
+        bool?[]? outcomes = asked.TrueForAll(part => part.IsCommitted || part.IsRolledBack)
+            ? [.. asked.Select(part => (bool?)part.IsCommitted)]
             : await Wire.AskAsync(asked[0].Decider, question).ConfigureAwait(false);
 #if PLANTED_BUGS
         outcomes = PlantedBugs.ForgetsPrepared && asked[0].IsOfHome ? outcomes?.Select(outcome => outcome & false).ToArray() : outcomes;
 #endif
-        await Task.WhenAll(asked.Select((part, i) => outcomes?[i] switch
+        Task ends = Task.WhenAll(asked.Select((part, i) => outcomes?[i] switch
         {
             not null when outcomes[i] == true || part.IsCommitted => reign.Parts.CommitAsync(part.Id),
             false => Task.FromResult(reign.Parts.Undo(part.Id)),
             _ => Task.CompletedTask,
-        })).ConfigureAwait(false);
+        }));
+        await ReadWait.Retriable(new ValueTask(ends)).ConfigureAwait(false);
         return [.. asked.Where((part, i) => !part.Buckets.Ended.Task.IsCompleted && (outcomes is null || outcomes[i] is not null))];
     }
 

@@ -26,6 +26,12 @@ internal sealed record PreparedPart(Guid Id, PartNote Note, PreparedBuckets.Entr
     /// <summary>The decider's word has come.</summary>
     public bool IsCommitted { get; set; }
 
+    /// <summary>It was rolled back, and a full disk has brought its record back.</summary>
+    public bool IsRolledBack { get; init; }
+
+    /// <summary>Applying it may take longer than a stream can go without a heartbeat.</summary>
+    public bool IsLarge { get; init; }
+
     /// <summary>The log has told that its decider is away.</summary>
     public bool IsReported { get; set; }
 

@@ -18,15 +18,20 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
     private Lock Turn => reign.Commits.Turn;
 
     /// <summary>Makes parts of records that earlier reigns have left, and locks their rows.</summary>
-    /// <param name="only">Null for all records.</param>
-    public void TakeUp(Guid? only = null)
+    /// <param name="rolledBack">Only this record, whose outcome is known.</param>
+    public void TakeUp(Guid? rolledBack = null)
     {
         lock (Turn)
         {
-            foreach (Guid id in Database.PreparedTransactions().Where(id => id == (only ?? id)))
+            foreach (Guid id in Database.PreparedTransactions().Where(id => id == (rolledBack ?? id)))
             {
                 PartNote note = PartNote.Of(Database, id);
-                Add(new PreparedPart(id, note, reign.Buckets.Add(id, note.Buckets), Database.LockPrepared(id), null) { HasRecord = true });
+                Add(new PreparedPart(id, note, reign.Buckets.Add(id, note.Buckets), Database.LockPrepared(id), null)
+                {
+                    HasRecord = true,
+                    IsLarge = true,
+                    IsRolledBack = rolledBack is not null,
+                });
             }
         }
     }
@@ -43,6 +48,7 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
     public async ValueTask<long> PrepareAsync(PartPromise promise, Transaction transaction)
     {
         using CommitTurn.Entry entry = await reign.Commits.EnterAsync().ConfigureAwait(false);
+        bool isLarge = transaction.WriteCount > Branch.LargeWrites;
         var note = new PartNote(PartNote.Home, reign.Buckets.Of(transaction, promise.Tables), []);
 
         // The record of a part with locks alone makes the next primary wait for the decision.
@@ -54,7 +60,12 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
         lock (Turn)
         {
             PreparedBuckets.Entry buckets = reign.Buckets.Add(promise.Id, note.Buckets);
-            Add(new PreparedPart(promise.Id, note, buckets, transaction, null) { HasRecord = number != 0, HasBranch = true });
+            Add(new PreparedPart(promise.Id, note, buckets, transaction, null)
+            {
+                HasRecord = number != 0,
+                HasBranch = true,
+                IsLarge = isLarge,
+            });
         }
 
         return number;
@@ -152,7 +163,7 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
     /// <summary>Lets the caller's stream send heartbeats while one of these parts is applied.</summary>
     public async ValueTask LeaveThreadIfLargeAsync(IReadOnlyList<Guid> ids)
     {
-        if (FindAll(part => part.Note.Buckets is null && ids.Contains(part.Id)).Count > 0)
+        if (FindAll(part => part.IsLarge && ids.Contains(part.Id)).Count > 0)
         {
             await PoolThread.Anew;
         }
@@ -254,7 +265,7 @@ internal sealed class PreparedParts(OwnerReign reign, ReignWork work, ILogger lo
         }
     }
 
-    /// <summary>A full disk brings a deleted record back. Its part then asks again, and gets the same answer.</summary>
+    /// <summary>A full disk brings a deleted record back. Its part is then rolled back again.</summary>
     private async Task TakeUpIfUndoneAsync(Guid id, long number)
     {
         try

@@ -46,6 +46,10 @@ public static class RemoteLocking
         }
     }
 
+    /// <summary>The spaces that a transaction has written, or has locked rows of.</summary>
+    public static List<uint> TablesLockedForWrites(this Transaction transaction) =>
+        [.. transaction.HeldTables.Where(held => (held.Modes & ~TableLock.Bit(TableLockMode.Shared)) != 0).Select(held => held.Space.Id)];
+
     /// <summary>A position inside of the running statement, for <see cref="TrimTo"/>.</summary>
     public static (int Writes, int Locks) Position(this Transaction transaction) => (transaction.WriteCount, transaction.HeldRows.Count);
 

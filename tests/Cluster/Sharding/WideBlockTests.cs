@@ -155,6 +155,9 @@ public sealed class WideBlockTests
         DbException closed = await Assert.ThrowsAsync<DbException>(() => ReadKeyAsync(bank, West));
         Assert.Equal((SqlStates.ConnectionFailure, "replicaset east cannot be reached"), (closed.SqlState, closed.Message));
 
+        // a partial backup must not take the answering "west" for absent
+        await Assert.ThrowsAsync<DbException>(() => bank.Coordinator.CutAsync(new CutOrder { IsPartial = true }, CancellationToken.None));
+
         east.Network.Mend("home1:1", east.Address);
         Assert.True(await bank.MoveAsync(SpreadBank.Tables[0], "home", bucket => bucket == 1, tries: 1));
 

@@ -66,6 +66,35 @@ public sealed class CutTests
     }
 
     [Fact]
+    public async Task A_large_part_closes_only_the_tables_that_it_writes()
+    {
+        await using TestShards shards = await StartAsync();
+        Database east = shards.Databases["east"];
+        using Transaction large = east.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        large.BeginStatement();
+        for (int key = 1000; key < 1300; key++)
+        {
+            TestTables.Done(large.Insert(TestShards.Table, TestTables.Tuple(key, key)));
+        }
+
+        var buckets = new PreparedBuckets(east, TimeProvider.System);
+        PreparedBuckets.Entry part = buckets.Add(Guid.Empty, buckets.Of(large, [TestShards.Spread]));
+
+        Assert.True(part.Touches(new ReadScope(TestShards.Table, 7)) && part.Touches(new ReadScope(0, 7)));
+        Assert.False(part.Touches(new ReadScope(TestShards.Table + 1)));
+    }
+
+    [Fact]
+    [Trait("speed", "slow")]
+    public async Task An_owner_that_always_answers_late_is_waited_for_in_the_end()
+    {
+        await using TestShards shards = await StartAsync();
+        shards.Owners.Delay = (_, call) => call == "hold" ? Task.Delay(Owner.AnswerTime * 1.2) : Task.CompletedTask;
+
+        Assert.Equal((Balance, Balance), await ReadTwoAsync(shards, KeyAt(shards, "home"), KeyAt(shards, "east")).WaitAsync(Patience));
+    }
+
+    [Fact]
     public async Task A_cut_applies_a_decided_part_that_has_not_been_told()
     {
         await using TestShards shards = await StartAsync();

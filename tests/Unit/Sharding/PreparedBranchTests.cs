@@ -88,7 +88,7 @@ public sealed class PreparedBranchTests
     }
 
     [Fact]
-    public async Task A_rollback_that_a_full_disk_takes_back_leaves_a_part_that_can_be_ended()
+    public async Task A_rollback_that_a_full_disk_takes_back_is_repeated()
     {
         var disk = new ModelledDisk();
         await using Database database = await MakeAsync(disk);
@@ -99,9 +99,7 @@ public sealed class PreparedBranchTests
         await Poll.UntilAsync(() => prepared.Parts.FindAll(_ => true).Count == 1, "the part is back");
         disk.Faults = null;
 
-        await prepared.Parts.SettleAsync(Id, commits: false);
-
-        Assert.Empty(database.PreparedTransactions());
+        await Poll.UntilAsync(() => prepared.Parts.FindAll(_ => true).Count == 0 && database.PreparedTransactions().Count == 0, "it has ended");
         Assert.Equal(Before, Rows(database));
     }
 
