@@ -22,7 +22,6 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
     private CancellationToken cancel;
     private int statement;
     private bool isRunning;
-    private bool hasLifeViews;
     private bool hasTriedLife;
     private bool isLate;
     private bool isOver;
@@ -31,6 +30,8 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
     /// <param name="Map">The map of its moment.</param>
     /// <param name="Owners">Places with a view, the home among them when it has rows.</param>
     private sealed record Reach(ShardMap Map, HashSet<string> Owners);
+
+    public bool HasViewsForLife { get; private set; }
 
     private bool IsForLife => isolation != IsolationLevel.ReadCommitted;
 
@@ -50,7 +51,7 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
         this.cancel = cancel;
         if (IsForLife)
         {
-            if (!hasLifeViews)
+            if (!HasViewsForLife)
                 await OpenForLifeAsync().ConfigureAwait(false);
             return;
         }
@@ -151,13 +152,13 @@ internal sealed partial class ShardedTransaction(Coordinator coordinator, Transa
     {
         if (!hasTriedLife && home.HasView)
         {
-            (isLate, hasLifeViews) = (true, true); // it can still read what was at home in that view
+            (isLate, HasViewsForLife) = (true, true); // it can still read what was at home in that view
             return;
         }
         hasTriedLife = true;
         LeavePlaces(); // of an attempt that was cancelled
         await OpenTogetherAsync(() => coordinator.Maps.Owners(home)).ConfigureAwait(false);
-        hasLifeViews = true;
+        HasViewsForLife = true;
     }
 
     /// <summary>

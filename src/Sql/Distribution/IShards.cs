@@ -86,13 +86,16 @@ public sealed record PlaceFigures(string Replicaset, long Rows, long Bytes, long
 /// </summary>
 public interface IShardedTransaction : IDisposable
 {
+    /// <summary>REPEATABLE READ: false until a statement has opened the views. A cancelled one may not have.</summary>
+    bool HasViewsForLife => true;
+
     /// <summary>
     /// Begins a statement: opens what it needs at other replicasets and, unless the transaction has views for its whole life, views of one moment everywhere, at home too. Call it behind
     /// <see cref="Transaction.BeginStatement"/> and the table locks, before the statement reads anything. In REPEATABLE READ the first call opens views everywhere; an owner that is away then
     /// fails only statements that concern it.
     /// </summary>
     /// <param name="accesses">What concerns spread tables; empty only for the first statement of REPEATABLE READ.</param>
-    /// <param name="readsHome">It reads tables that are not spread too. When false, and one distribution key is all that it reads, that key's owner alone opens a view, which is far cheaper than one moment everywhere.</param>
+    /// <param name="readsHome">It reads tables that are not spread too. When false, and all that it reads is at one owner, that owner alone opens a view, which is far cheaper than one moment everywhere.</param>
     /// <param name="cancel">Ends every call that waits for an owner, up to the end of the statement, by <see cref="OperationCanceledException"/>.</param>
     ValueTask BeginStatementAsync(IReadOnlyList<ShardAccess> accesses, bool readsHome, CancellationToken cancel);
 

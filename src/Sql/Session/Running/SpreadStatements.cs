@@ -37,7 +37,7 @@ internal sealed class SpreadStatements(
         }
 
         transaction.Ensure();
-        return transaction.Isolation != IsolationLevel.ReadCommitted && transaction.Elsewhere is null && shards.HasSpread
+        return transaction.Isolation != IsolationLevel.ReadCommitted && transaction.Elsewhere?.HasViewsForLife != true && shards.HasSpread
             ? FixMomentAsync(shards)
             : ValueTask.CompletedTask;
     }

@@ -222,6 +222,26 @@ public sealed class OwnerLockTests
     }
 
     [Fact]
+    public async Task A_cancelled_first_statement_does_not_give_repeatable_read_two_snapshots()
+    {
+        await using Sessions s = await PlacedAsync();
+        await s.A.RunAsync("create table g (k int primary key, v int) distributed globally; insert into g values (1, 1)");
+        await s.A.RunAsync("begin isolation level repeatable read; savepoint s");
+        TaskCompletionSource asked = new(TaskCreationOptions.RunContinuationsAsynchronously), answers = new();
+        s.Places.Silence = call => call == "hold" && asked.TrySetResult() ? answers.Task : Task.CompletedTask;
+        Task first = Task.Run(() => s.A.RunAsync("select v from g"));
+        await asked.Task.WaitAsync(Patience);
+        s.A.Cancel();
+        Assert.Equal(SqlStates.QueryCanceled, (await Assert.ThrowsAsync<DbException>(() => first.WaitAsync(Patience))).SqlState);
+        answers.SetResult();
+
+        Assert.Equal("(1)", await s.A.RunAsync("rollback to s; select v from g"));
+        await s.B.RunAsync("update g set v = 2; update t set v = 0");
+
+        Assert.Equal("(10,1)", await s.A.RunAsync("select t.v, g.v from t join g using (k)"));
+    }
+
+    [Fact]
     public async Task A_foreign_key_finds_a_parent_whose_commit_was_seen_at_another_replicaset()
     {
         await using Sessions s = await PlacedAsync();
