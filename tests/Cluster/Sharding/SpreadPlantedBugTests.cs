@@ -25,6 +25,7 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.DecidesRefused)] = new WideBlockTests().A_block_is_not_decided_behind_a_view_that_its_permit_has_not_kept_away,
         [nameof(PlantedBugs.LeavesLapsedPartOpen)] = new WideBlockTests().A_block_is_not_decided_behind_a_view_that_its_permit_has_not_kept_away,
         [nameof(PlantedBugs.IgnoresUnheardDecider)] = new WideBlockTests().A_cut_without_the_decider_does_not_serve_the_buckets_of_its_block,
+        [nameof(PlantedBugs.OpensHomeFirst)] = new CutInstantTests().A_cut_with_an_owners_commit_has_the_homes_commit_before_it,
         [nameof(PlantedBugs.ServesBeforeOrphansEnd)] = new KeptLocksTests().A_parent_stays_locked_through_a_restart_of_its_owner,
         [nameof(PlantedBugs.LeavesNoTrace)] =
             new SettlementTests().A_part_that_another_place_has_applied_is_committed_and_cannot_be_rolled_back,

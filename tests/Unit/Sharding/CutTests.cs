@@ -49,9 +49,10 @@ public sealed class CutTests
         await using TestShards shards = await StartAsync();
         long written = KeyAt(shards, "east");
         long other = Enumerable.Range(0, Accounts).First(key => BucketOf(key) % 3 == 0 && BucketOf(key) != BucketOf(written));
-        TaskCompletionSource prepare = Hold(shards, "west", "prepare", out _);
+        TaskCompletionSource prepare = Hold(shards, "west", "prepare", out Task isHeld);
         Task commit = SetAllAsync(shards, written, KeyAt(shards, "west"));
-        await Poll.UntilAsync(() => shards.Databases["east"].PreparedTransactions().Count == 1, pauseMs: 1);
+        await isHeld;
+        await Poll.UntilAsync(() => shards.Owners.PartsAt("east") is [{ IsCommitted: false }], pauseMs: 1);
         int holds = 0;
         shards.Owners.Delay = (_, call) => Task.FromResult(Interlocked.Add(ref holds, call == "hold" ? 1 : 0));
         using TestSession reader = shards.Begin(IsolationLevel.ReadCommitted);
@@ -124,6 +125,37 @@ public sealed class CutTests
         open.SetResult();
 
         Assert.Equal((1, 2), await read);
+    }
+
+    /// <summary>The owner could get the TRUNCATE before OPEN, while the home's view still has the table's rows and map.</summary>
+    [Fact]
+    public async Task A_map_that_is_removed_before_OPEN_is_answered_makes_the_cut_void()
+    {
+        await using TestShards shards = await StartAsync();
+        TaskCompletionSource open = Hold(shards, "east", "open", out _);
+        using IMoment moment = await RequestAsync(shards);
+
+        using TestSession truncate = shards.Begin(IsolationLevel.ReadCommitted);
+        truncate.Home.BeginStatement();
+        truncate.Sharded.Forget(TestShards.Spread);
+        truncate.Home.EndStatement();
+        await truncate.CommitAsync();
+        open.SetResult();
+
+        Assert.False(await moment.ConfirmAsync([], [], default));
+    }
+
+    [Theory]
+    [InlineData(100, true)]
+    [InlineData(99, false)]
+    public async Task An_image_has_no_global_rows_that_the_homes_view_lacks(long homeLsn, bool isOpen)
+    {
+        await using TestShards shards = await StartAsync();
+        shards.Databases["east"].ContinueGlobalCopy().Note(new GlobalPosition(1, 100));
+        await using IBranch branch = await shards.Owners.BeginAsync("east", IsolationLevel.ReadCommitted, default);
+        await branch.HoldAsync(1, Patience, default);
+
+        Assert.Equal(isOpen, (await branch.OpenCutAsync(new OpenOrder(ViewUses.Image, homeLsn, [], []), default)).IsOpen);
     }
 
     [Fact]

@@ -209,7 +209,8 @@ public sealed class OneMomentTests
         {
             for (int round = 0; round < 40; round++)
             {
-                shards.IsUpgraded |= round == 20 && reader == 0;
+                if (round == 20 && reader == 0)
+                    shards.IsUpgraded = true;
                 using TestSession session = shards.Begin(round % 2 == 0 ? IsolationLevel.ReadCommitted : IsolationLevel.RepeatableRead);
                 Assert.Equal(Accounts * (long)Balance, (await ScanAsync(session)).Values.Sum());
                 using ClusterCut cut = await shards.Coordinator.CutAsync(new CutOrder(), CancellationToken.None);

@@ -54,6 +54,8 @@ internal sealed class TestOwners : IOwners, IAsyncDisposable
     /// <summary>An owner's SQL engine.</summary>
     public Func<string, IFragments?> Fragments { get; set; } = _ => null;
 
+    public List<PreparedPart> PartsAt(string replicaset) => owners[replicaset].Parts.FindAll(_ => true);
+
     public void Ask(IDecisions decisions, Func<bool> isUpgraded) => (this.decisions, this.isUpgraded) = (decisions, isUpgraded);
 
     public async ValueTask<ReadOnlyMemory<byte>> CallAsync(string replicaset, ReadOnlyMemory<byte> arguments, CancellationToken cancel)
@@ -137,7 +139,7 @@ internal sealed class TestOwners : IOwners, IAsyncDisposable
             await owners[replicaset].Questions.EndOrphansAsync(cancel);
             return;
         }
-        foreach (PreparedPart part in owners[replicaset].Parts.FindAll(_ => true))
+        foreach (PreparedPart part in PartsAt(replicaset))
             await owners[replicaset].Parts.SettleAsync(part.Id, await decisions!.WasDecidedAsync(part.Id, cancel));
     }
 
