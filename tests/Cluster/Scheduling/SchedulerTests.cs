@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Picodata.Harness.Scheduling;
 using Xunit;
 
@@ -24,6 +25,19 @@ public sealed class SchedulerTests
     [InlineData("unhandled", "an exception would have ended the process")]
     public async Task A_run_that_goes_wrong_fails_with_the_reason(string mistake, string reason) =>
         Assert.Contains(reason, Assert.Single(await new Seeds(1, 2).RunAsync(GoWrongAsync, mistake)).Failure);
+
+    [Fact]
+    public async Task Finalizers_run_only_between_runs() =>
+        Assert.Equal([0, 1, 2], (await new Seeds(1, 3).PassAsync(CountFinalizedAsync, 200)).Select(run => run.Result));
+
+    /// <summary>Leaves one object to the finalizer thread, and gives that thread real time for it.</summary>
+    private static Task<int> CountFinalizedAsync(int seed, int milliseconds)
+    {
+        Finalized.Abandon();
+        GC.Collect();
+        Thread.Sleep(milliseconds);
+        return Task.FromResult(Finalized.Count);
+    }
 
     /// <summary>Returns the order in which five kinds of waiters took their steps.</summary>
     private static async Task<string> RaceAsync(int seed, int steps)
@@ -79,5 +93,15 @@ public sealed class SchedulerTests
         }
 
         return await new TaskCompletionSource<bool>().Task;
+    }
+
+    private sealed class Finalized
+    {
+        ~Finalized() => Count++;
+
+        public static int Count { get; private set; }
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        public static void Abandon() => _ = new Finalized();
     }
 }

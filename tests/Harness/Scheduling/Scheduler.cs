@@ -55,6 +55,7 @@ internal sealed class Scheduler
     /// <summary>Blocks until the scenario has ended, and throws its failure. Work that is left then never runs.</summary>
     public void Run(Func<Task> start)
     {
+        using var finalizers = new FinalizerPause();
         while (pool.Take() is not null)
         {
             // an earlier run has left it
