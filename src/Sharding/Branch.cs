@@ -27,7 +27,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     private readonly Database database = reign.Database;
     private readonly MsgPackWriter given = new();
     private readonly Stack<(Dictionary<int, Scan> Scans, CancellationToken Statement)> suspended = [];
-    private Transaction transaction = reign.Database.BeginTransaction(isolation, readOnly: false);
+    private Transaction transaction = reign.Database.BeginBranch(isolation);
     private Dictionary<int, Scan> scans = [];
     private CancellationToken statement;
     private BranchLocks? locks;
@@ -47,7 +47,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     {
         EndScans();
         lock (reign.Commits.Turn)
-            statement = cancel; // behind a direct commit whose permit has run out while it was being applied
+            statement = cancel; // after a direct commit whose lease has run out while it was being applied
         transaction.BeginStatement();
         return opensView ? OpenViewAsync(scope, isGated: true) : default;
     }

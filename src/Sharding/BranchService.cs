@@ -16,7 +16,7 @@ public sealed class BranchService : IAsyncDisposable
     private readonly Lock gate = new();
     private readonly List<Visit> visits = [];
     private readonly OwnerReign reign;
-    private readonly PermitClient? permit;
+    private readonly DirectRows? direct;
     private readonly Guid cluster;
     private readonly Func<long, CancellationToken, ValueTask> waitDefinitions;
     private readonly ILogger log;
@@ -32,14 +32,14 @@ public sealed class BranchService : IAsyncDisposable
     /// <param name="cluster">UUID of the cluster.</param>
     /// <param name="waitDefinitions">Completes when the global rows are here as the home had them at an LSN of its log; throws a <see cref="DbException"/> when nobody can tell in time.</param>
     /// <param name="peers">How to reach the home and other owners; without it there are no direct statements.</param>
-    public BranchService(Database database, Guid cluster, Func<long, CancellationToken, ValueTask> waitDefinitions, PermitOptions? peers, TimeProvider time, ILogger log)
+    public BranchService(Database database, Guid cluster, Func<long, CancellationToken, ValueTask> waitDefinitions, OwnerPeers? peers, TimeProvider time, ILogger log)
     {
         (this.cluster, this.waitDefinitions, this.log, reign) = (cluster, waitDefinitions, log, new OwnerReign(database, peers, time, log));
-        permit = peers is null ? null : new PermitClient(reign, peers, cluster, waitDefinitions, time, log);
+        direct = peers?.FailoverTime > TimeSpan.Zero ? new DirectRows(reign, peers, cluster, log) : null;
     }
 
-    /// <summary>The rows here, for direct statements; null without peers.</summary>
-    public IDirectRows? Direct => permit;
+    /// <summary>The rows here, for direct statements; null without leases.</summary>
+    public IDirectRows? Direct => direct;
 
     /// <summary>Gives the instance's SQL engine, for fragments; null as long as there is none.</summary>
     public Func<IFragments?> Fragments { get; init; } = () => null;
@@ -91,7 +91,7 @@ public sealed class BranchService : IAsyncDisposable
             open = [.. visits];
         }
         await Task.WhenAll(EndAsync(open), fence).ConfigureAwait(false);
-        await (permit?.DisposeAsync() ?? default).ConfigureAwait(false);
+        await (direct?.DisposeAsync() ?? default).ConfigureAwait(false);
         await reign.DisposeAsync().ConfigureAwait(false);
     }
 
@@ -139,7 +139,6 @@ public sealed class BranchService : IAsyncDisposable
     {
         await PoolThread.Anew;
         await earlier.ConfigureAwait(false);
-        await (permit?.ChangeToAsync(asked.Process) ?? Task.CompletedTask).ConfigureAwait(false);
         await EndAsync(older).ConfigureAwait(false);
         log.LogInformation("{Coordinator} is the transaction coordinator in term {Term}", asked.Name, asked.Term);
     }

@@ -201,14 +201,14 @@ internal enum BranchCall : byte
 
     Waiting = 67,
 
-    /// <summary>From here on: frames of <see cref="PermitWire"/>.</summary>
+    /// <summary>From here on: frames of <see cref="LeaseWire"/>.</summary>
     Ask = 96,
 
-    Grant = 97,
+    State = 97,
 
-    Recall = 98,
+    Confirm = 98,
 
-    Returned = 99,
+    Return = 99,
 }
 
 /// <summary>What DONE says.</summary>

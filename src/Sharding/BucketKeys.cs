@@ -26,6 +26,7 @@ internal sealed class BucketKeys
 
     /// <summary>Keys are compared, not their hashes: one that was left out would be a row that stays behind.</summary>
     private readonly HashSet<byte[]> noted = new(SameBytes.Instance);
+    private IDisposable? kept;
     private bool isOver;
 
     /// <param name="buckets">That are going to move, in their order.</param>
@@ -90,6 +91,15 @@ internal sealed class BucketKeys
         }
     }
 
+    /// <summary>Takes over the claim that keeps others from writing rows without a note.</summary>
+    public void KeepUntilEnd(IDisposable claim)
+    {
+        lock (noted)
+            kept = claim;
+        if (IsOver)
+            claim.Dispose();
+    }
+
     /// <summary>Nothing is noted any more.</summary>
     public void End()
     {
@@ -98,6 +108,7 @@ internal sealed class BucketKeys
         {
             noted.Clear();
             Array.Clear(keys);
+            kept?.Dispose();
         }
     }
 

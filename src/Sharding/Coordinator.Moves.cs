@@ -72,7 +72,7 @@ public sealed partial class Coordinator
             return false;
         ShardMap map = places.Count == 0 ? ShardMap.Unplaced(table.BucketCount, Home) : ShardMap.Of(places);
         ImmutableInterlocked.Update(ref spread, (tables, id) => tables.Add(id), table.SpaceId); // before anybody else can see the table
-        return home.Insert(SystemSpaces.Schema, map.ToRow(table.SpaceId)).Outcome == WriteOutcome.Done
+        return home.Insert(SystemSpaces.Schema, map.ToRow(table.SpaceId, Gate.IsUpgraded)).Outcome == WriteOutcome.Done
             ? true : throw new DbException(SqlStates.InternalError, $"new table {table.SpaceId} already has a bucket map");
     }
 
@@ -131,7 +131,16 @@ public sealed partial class Coordinator
         try
         {
             using (Transaction writers = Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false))
+            {
                 await moving.LockAsync(writers, table.SpaceId, TableLockMode.ShareWrite, cancel).ConfigureAwait(false);
+
+                // Only the home notes new rows, so the sources must leave their writes to it.
+                HashSet<string> sources = [.. found.Buckets.Select(Maps.Newest(writers, table).OwnerOf)];
+#if PLANTED_BUGS
+                sources = PlantedBugs.WritesMovingTable ? [] : sources;
+#endif
+                found.KeepUntilEnd(Leases.Book.Open(ClaimKind.Writes, table.SpaceId, sources.Contains));
+            }
             using var look = new ShardedTransaction(this, home, IsolationLevel.ReadCommitted);
             home.BeginStatement();
             await moving.LockAsync(home, table.SpaceId, TableLockMode.Shared, cancel).ConfigureAwait(false);
@@ -176,6 +185,11 @@ public sealed partial class Coordinator
         await move.BeginStatementAsync([new ShardAccess(table, default, needsView)], readsHome: true, cancel).ConfigureAwait(false);
         long moved = await change(move).ConfigureAwait(false);
         home.EndStatement();
+        uint changed = table.SpaceId;
+#if PLANTED_BUGS
+        changed = PlantedBugs.MovesUnannounced ? uint.MaxValue : changed;
+#endif
+        using IDisposable announced = await Leases.AnnounceAsync(changed).ConfigureAwait(false);
         await Database.WaitDurableAsync(await move.CommitAsync().ConfigureAwait(false), CancellationToken.None).ConfigureAwait(false);
         return moved;
     }

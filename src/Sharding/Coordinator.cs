@@ -21,7 +21,7 @@ public sealed record CoordinatorEnvironment
     /// <summary>An owner that has been away for less is waited for by statements that need it.</summary>
     public TimeSpan OwnerPatience { get; init; }
 
-    /// <summary>False while a member of the cluster runs 0.1.0, which knows neither permits nor samples. It may be the next primary anywhere.</summary>
+    /// <summary>False while a member of the cluster runs 0.1.0, which knows no samples. It may be the next primary anywhere.</summary>
     public Func<bool> AreMembersCurrent { get; init; } = () => true;
 
     /// <summary>False while a member runs a version before 0.3.0, which knows no marks, parts of backups or tickets.</summary>
@@ -36,8 +36,11 @@ public sealed record CoordinatorEnvironment
     /// <summary>Tells what the catalog says of a replicaset.</summary>
     public Func<string, ReplicasetFate> FateOf { get; init; } = _ => ReplicasetFate.Member;
 
-    /// <summary>About a failover. All times of permits for direct statements are multiples of it, the same in all reigns; zero: none are given.</summary>
-    public TimeSpan PermitTime { get; init; }
+    /// <summary>About a failover. All times of leases are multiples of it. It is the same in all reigns, and zero without leases.</summary>
+    public TimeSpan FailoverTime { get; init; }
+
+    /// <summary>Gives the replicasets that may have a lease although no map names them.</summary>
+    public Func<IEnumerable<string>> OtherReplicasets { get; init; } = () => [];
 
     /// <summary>The shortest time after which the hold of a cut expires. Some round trips.</summary>
     public TimeSpan HoldTime { get; init; } = TimeSpan.FromMilliseconds(20);
@@ -101,9 +104,10 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
         Cuts = new CutOpener(this, deciding.Work, environment.HoldTime, environment.Random.NextInt64(long.MaxValue / 2));
         using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
         spread = [.. ShardMaps.Tables(transaction)];
-        Permits = new Permits(database, environment.Time, environment.PermitTime);
-        foreach (string owner in Maps.Owners(transaction))
-            Permits.Inherit(spread.Where(table => Maps.OwnersOf(transaction, table).Contains(owner)), Owner(owner).Fenced);
+        Leases = new HomeLeases(this, deciding.Work, environment, Maps.Owners(transaction).Union(environment.OtherReplicasets()));
+        database.CountSequenceVersionsFrom(environment.Random.NextInt64(long.MaxValue / 2));
+        if (environment.FailoverTime > TimeSpan.Zero)
+            new MapUpgrade(this, environment.FailoverTime).Begin(deciding.Work);
         // what the last reign left open holds locks there, though nobody may ever come
         foreach (string owner in Maps.Owners(transaction))
             Owner(owner).Restore();
@@ -119,6 +123,8 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
 
     /// <summary>Logs the cluster's points in time.</summary>
     public Marker Marks { get; }
+
+    public HomeLeases Leases { get; }
 
     internal ShardMaps Maps { get; }
 
@@ -137,7 +143,7 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     /// <inheritdoc cref="HomeDecider.Commits"/>
     internal CommitTurn Commits => deciding.Commits;
 
-    internal Permits Permits { get; }
+    internal IEnumerable<uint> SpreadSpaces => Volatile.Read(ref spread);
 
     internal LockHolders Locks { get; }
 
@@ -183,10 +189,25 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     public IReadOnlyList<Transaction> BlockersOf(Transaction home) => [.. Locks.Of(Locks.WaitOf(home)?.Holders ?? [])];
 
     /// <inheritdoc/>
+    public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes)
+    {
+        home.RenewView();
+        ShardMap map = Maps.Seen(home, table);
+        return map.OwnerOf(bucket) == Home && !map.IsUnplaced && !(writes && KeysOf(table.SpaceId) is not null);
+    }
+
+    /// <inheritdoc/>
+    public ValueTask<IDisposable> AnnounceChangeAsync() => Leases.AnnounceAsync(0);
+
+    /// <inheritdoc/>
     public IShardedTransaction Begin(Transaction home, IsolationLevel isolation) => new ShardedTransaction(this, home, isolation);
 
     /// <summary>Answers an owner's call of <see cref="BranchService.PartProcedure"/>. Throws <see cref="PeerException"/> when this reign cannot tell.</summary>
     public ValueTask<ReadOnlyMemory<byte>> AnswerPartAsync(ReadOnlyMemory<byte> arguments) => deciding.Desk.AnswerAsync(arguments);
+
+    /// <summary>Answers a holder's call of <see cref="SequenceWire.Procedure"/>. Throws <see cref="PeerException"/>.</summary>
+    public ValueTask<ReadOnlyMemory<byte>> AnswerSequenceAsync(ReadOnlyMemory<byte> arguments) =>
+        deciding.Work.AnswerAsync(() => SequenceWire.AnswerAsync(Database, arguments, deciding.Work.Life));
 
     /// <summary>Opens images of all replicasets at one instant. 08006 when one that holds rows is away.</summary>
     public Task<ClusterCut> CutAsync(CutOrder order, CancellationToken cancel) => new Cutter(this, order, cancel).CutAsync();
@@ -206,8 +227,8 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     {
         await life.CancelAsync().ConfigureAwait(false);
         await Marks.StopAsync().ConfigureAwait(false);
-        await EndPermitsAsync().ConfigureAwait(false);
         await deciding.DisposeAsync().ConfigureAwait(false);
+        Leases.Close();
     }
 
     internal Owner Owner(string name) =>

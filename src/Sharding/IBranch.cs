@@ -103,7 +103,7 @@ public interface IBranch : IAsyncDisposable
     /// <summary>As the first call: the branch goes on with the transaction of a direct block. 40001 when that is lost, or has run another number of statements.</summary>
     ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements);
 
-    /// <summary>The home holds the block's table locks now. 40001 when the permit has not stood for them until now.</summary>
+    /// <summary>The home holds the block's table locks now. 40001 when the lease has not held until now.</summary>
     ValueTask ConfirmAdoptionAsync();
 
     /// <summary>Ends the running statement.</summary>
@@ -233,9 +233,6 @@ public interface IDecisions
 /// <summary>The way to the primaries of other replicasets. Thread-safe.</summary>
 public interface IOwners
 {
-    /// <summary>By which owners know this coordinator.</summary>
-    Guid Process { get; }
-
     /// <summary>Says whom to ask at handshakes; once, before anything else.</summary>
     /// <param name="isUpgraded">True from the time when no member needs handshakes.</param>
     void Ask(IDecisions decisions, Func<bool> isUpgraded);

@@ -19,7 +19,6 @@ internal sealed class Owner(string name, IOwners owners, CoordinatorEnvironment 
 
     private readonly TimeProvider time = environment.Time;
     private readonly Lock gate = new();
-    private readonly TaskCompletionSource fenced = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long epoch = 1;
     private long awaySince;
     private bool isInDoubt = true;
@@ -28,9 +27,6 @@ internal sealed class Owner(string name, IOwners owners, CoordinatorEnvironment 
     private Task fencing = Task.CompletedTask;
 
     public string Name => name;
-
-    /// <summary>Completes behind the first fence of this reign.</summary>
-    public Task Fenced => fenced.Task;
 
     /// <summary>Completes when no call that <see cref="FallSilent"/> was told of is on its way. It never fails.</summary>
     public Task Answering => answering;
@@ -148,7 +144,6 @@ internal sealed class Owner(string name, IOwners owners, CoordinatorEnvironment 
         {
             throw Away(name, lost);
         }
-        fenced.TrySetResult();
         lock (gate)
             isInDoubt = epoch != at;
     }

@@ -13,11 +13,11 @@ public sealed class OwnerReign : IAsyncDisposable
 
     /// <summary>Takes up the parts and decisions of earlier reigns. Nobody else may write before this has returned.</summary>
     /// <param name="peers">Null: no other replicaset can be reached.</param>
-    public OwnerReign(Database database, PermitOptions? peers = null, TimeProvider? time = null, ILogger? log = null)
+    public OwnerReign(Database database, OwnerPeers? peers = null, TimeProvider? time = null, ILogger? log = null)
     {
         (Database, Time, log) = (database, time ?? TimeProvider.System, log ?? NullLogger.Instance);
         (Buckets, Commits) = (new PreparedBuckets(database, Time), new CommitTurn(Time));
-        Wire = new PartWire(CallAsync, peers?.PermitTime ?? default, Time, work.Life)
+        Wire = new PartWire(CallAsync, peers?.FailoverTime ?? default, Time, work.Life)
         {
             Replicaset = peers?.Replicaset ?? "",
             FateOf = peers?.FateOf ?? (_ => ReplicasetFate.Member),

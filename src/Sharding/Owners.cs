@@ -36,8 +36,6 @@ public sealed class Owners(IPeerNetwork network, OwnersOptions options, ILogger 
     private readonly CancellationTokenSource life = new();
     private (IDecisions Decisions, Func<bool> IsUpgraded)? handshakes;
 
-    public Guid Process => options.Process;
-
     public void Ask(IDecisions decisions, Func<bool> isUpgraded) => handshakes = (decisions, isUpgraded);
 
     public async ValueTask<IBranch> BeginAsync(string replicaset, IsolationLevel isolation, CancellationToken cancel)

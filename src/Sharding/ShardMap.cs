@@ -11,9 +11,12 @@ namespace Picodata.Sharding;
 ///
 /// <c>["pico:shards:SPACE", buckets, [replicaset, ...], [last, owner, last, owner, ...]]</c>: ranges of buckets, each by its last one and the place of its owner in the list. No row: all are at home.
 /// No replicasets and no ranges: the table's tier has none that could have rows, and nobody can write any (<see cref="IsUnplaced"/>).
+/// Since 0.3.0 a fifth field, <c>true</c>, makes the row a global one.
 /// </summary>
 internal sealed class ShardMap
 {
+    private const int GlobalFields = 5;
+
     private static readonly string Prefix = KeyFamily.BucketMap.Text;
 
     private readonly string[] owners;
@@ -59,6 +62,8 @@ internal sealed class ShardMap
         reader.ReadArrayHead();
         return uint.Parse(reader.ReadStringBytes()[Prefix.Length..], CultureInfo.InvariantCulture);
     }
+
+    public static bool IsGlobal(ReadOnlySpan<byte> row) => new MsgPackReader(row).ReadArrayHead() >= GlobalFields;
 
     public static ShardMap Read(ReadOnlySpan<byte> row, string home)
     {
@@ -117,40 +122,39 @@ internal sealed class ShardMap
     }
 
     /// <summary>The row of <c>_schema</c>.</summary>
-    public byte[] ToRow(uint spaceId)
+    /// <param name="isGlobal">The home sends it to all replicasets. Every member must run 0.3.0.</param>
+    public byte[] ToRow(uint spaceId, bool isGlobal)
     {
         var row = new MsgPackWriter();
-        row.WriteArrayHead(4);
+        row.WriteArrayHead(isGlobal ? GlobalFields : GlobalFields - 1);
         row.WriteRaw(KeyOf(spaceId).AsSpan(1));
         row.WriteInt64(ownerOf.Length);
-        if (IsUnplaced)
-        {
-            row.WriteArrayHead(0);
-            row.WriteArrayHead(0);
-            return row.ToArray();
-        }
-        row.WriteArrayHead(owners.Length);
-        foreach (string owner in owners)
-            row.WriteString(owner);
-        IReadOnlyList<(int Last, string Owner)> ranges = Ranges;
+        row.WriteTexts(IsUnplaced ? [] : owners);
+        IReadOnlyList<(int Last, string Owner)> ranges = IsUnplaced ? [] : Ranges;
         row.WriteArrayHead(ranges.Count * 2);
         foreach ((int last, _) in ranges)
         {
             row.WriteInt64(last);
             row.WriteInt64(ownerOf[last - 1]);
         }
+        if (isGlobal)
+            row.WriteBoolean(true);
         return row.ToArray();
     }
 }
 
-/// <summary>Maps as transactions at home see them (S1): always read from their rows, and parsed once. Thread-safe.</summary>
+/// <summary>Maps as transactions see them (S1): always read from their rows, and parsed once. Thread-safe.</summary>
 internal sealed class ShardMaps(string home)
 {
     private readonly System.Collections.Concurrent.ConcurrentDictionary<uint, (byte[] Row, ShardMap Map)> parsed = new();
 
     /// <summary>The map of a table in the statement's view.</summary>
     public ShardMap Seen(Transaction transaction, SpreadTable table) =>
-        transaction.TryGet(SystemSpaces.Schema, 0, ShardMap.KeyOf(table.SpaceId), out ReadOnlySpan<byte> row) ? Parse(table.SpaceId, row) : ShardMap.Whole(table.BucketCount, home);
+        Find(transaction, table.SpaceId) ?? ShardMap.Whole(table.BucketCount, home);
+
+    /// <summary>The same; null when the table has no map.</summary>
+    public ShardMap? Find(Transaction transaction, uint spaceId) =>
+        transaction.TryGet(SystemSpaces.Schema, 0, ShardMap.KeyOf(spaceId), out ReadOnlySpan<byte> row) ? Parse(spaceId, row) : null;
 
     /// <summary>The newest map of a table, whose Write lock the transaction holds: it stays what it is.</summary>
     public ShardMap Newest(Transaction transaction, SpreadTable table) =>
@@ -166,10 +170,6 @@ internal sealed class ShardMaps(string home)
         owners.Remove(home);
         return owners;
     }
-
-    /// <summary>Replicasets but the home that have rows of one table, in the statement's view.</summary>
-    public IEnumerable<string> OwnersOf(Transaction transaction, uint spaceId) =>
-        transaction.TryGet(SystemSpaces.Schema, 0, ShardMap.KeyOf(spaceId), out ReadOnlySpan<byte> row) ? Parse(spaceId, row).Owners.Where(owner => owner != home) : [];
 
     /// <summary>For each replicaset but the home, the tables of which it has buckets in an image of the home.</summary>
     public ILookup<string, uint> TablesOfOwners(DatabaseImage image)

@@ -14,7 +14,7 @@ internal sealed partial class ShardedTransaction
         locks.Admit(place).CountWrites(adopted.Writes);
         place.IsUsed = true;
 
-        // the permit has kept away all who could hold these tables against it
+        // No conflicting lock can have been granted: its claim waits for this block at the owner.
 #if PLANTED_BUGS
         PlantedLocks.BeforeAdoption(home, adopted.Locks.Span);
         if (!PlantedBugs.AdoptsWithoutLocks)

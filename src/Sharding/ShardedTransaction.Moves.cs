@@ -125,7 +125,7 @@ internal sealed partial class ShardedTransaction
     /// <summary>Writes a table's map.</summary>
     public void WriteMap(SpreadTable table, ShardMap map)
     {
-        byte[] key = ShardMap.KeyOf(table.SpaceId), row = map.ToRow(table.SpaceId);
+        byte[] key = ShardMap.KeyOf(table.SpaceId), row = map.ToRow(table.SpaceId, coordinator.Gate.IsUpgraded);
         Expect(home.TryGetLatest(SystemSpaces.Schema, key, out _) ? home.Update(SystemSpaces.Schema, key, row) : home.Insert(SystemSpaces.Schema, row));
     }
 

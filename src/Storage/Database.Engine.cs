@@ -41,12 +41,12 @@ public sealed partial class Database
         }
     }
 
-    /// <summary>False when the values that are left of a range must not be given out: the sequence was set, changed or dropped since.</summary>
-    public bool IsCurrent(SequenceRange range)
+    /// <summary>Call this with a random number before ranges leave the process, so that no other process takes them for its own.</summary>
+    public void CountSequenceVersionsFrom(long first)
     {
         lock (Engine.Gate)
         {
-            return Engine.Sequences.IsCurrent(range);
+            Engine.Sequences.CountVersionsFrom(first);
         }
     }
 

@@ -7,20 +7,34 @@ namespace Picodata.PgWire;
 /// <summary>One request in the session that was rented for it.</summary>
 internal readonly struct DirectCall(IDirectSession session, DirectRequest request)
 {
-    /// <summary>Null when the statement has no bucket, or is not what the client takes it for.</summary>
+    /// <summary>Null when the statement is no direct one, or is not what the client takes it for.</summary>
     public async ValueTask<Bound?> BindAsync() => Bind(await session.PlanAsync(request.Text).ConfigureAwait(false));
+
+    /// <summary>Draws the value of a statement's sequence, on which its bucket may depend. Null when the home has to do that.</summary>
+    public async ValueTask<Bound?> DrawAsync(Bound bound, IDirectRows? rows)
+    {
+        if (rows is null || request is not { Draws: { HasRoom: true } draws, Block: null or { IsReadOnly: not true } })
+        {
+            return null;
+        }
+
+        draws.Pending = await session.DrawAsync(bound.Statement, rows).ConfigureAwait(false);
+        bound.Statement.Drawn = draws.Pending?.Value;
+        return draws.Pending is null ? null : bound with { Bucket = session.BucketOf(bound.Statement, bound.Parameters) };
+    }
 
     /// <summary>Runs the statement on this instance's rows, and gives its answer; null when nothing has happened.</summary>
     /// <param name="ticket">Taken before the statement was bound.</param>
     /// <param name="block">Null when the statement is a transaction by itself.</param>
     public async ValueTask<byte[]?> RunAsync(Bound bound, IDirectRows rows, IDirectTicket ticket, IDirectBlock? block)
     {
-        if ((Has(ticket, bound.Statement) ? ticket.WaitForPrepared(bound.Statement.Tables, bound.Bucket) : Task.WhenAll(bound.Statement.Spaces.Select(rows.AskAsync))) is { } obstacle)
+        if (bound.Bucket is { } bucket
+            && (ticket.WaitForChanges(bound.Statement.Spaces) ?? ticket.WaitForPrepared(bound.Statement.Tables, bucket)) is { } obstacle)
         {
             // newer definitions may come meanwhile
             await obstacle.ConfigureAwait(false);
             ticket = block?.Begin() ?? rows.Begin();
-            if (await BindAsync().ConfigureAwait(false) is not { } anew || !Has(ticket, anew.Statement))
+            if (await BindAsync().ConfigureAwait(false) is not { } anew)
             {
                 return null;
             }
@@ -28,7 +42,7 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
             bound = anew;
         }
 
-        if (!Admits(ticket, bound) || (bound.Statement.Drawn is not null && request.Ranges!.Lsn < ticket.Lsn))
+        if (!Admits(ticket, bound))
         {
             return null;
         }
@@ -41,24 +55,27 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
         return await running.ConfigureAwait(false) ? writer.Written.ToArray() : null;
     }
 
-    private static bool Has(IDirectTicket ticket, DirectStatement statement)
+    private bool Admits(IDirectTicket ticket, Bound bound)
     {
-        for (int i = 0; i < statement.Spaces.Count; i++)
+        // After a change the sequence may have been restarted.
+        DirectStatement statement = bound.Statement;
+        if (bound.Bucket is not { } bucket
+            || (statement.SequenceOid != 0 && (statement.Drawn is null || request.Draws!.Pending!.Value.LeaseVersion != ticket.Version)))
         {
-            if (!ticket.Has(statement.Spaces[i]))
+            return false;
+        }
+
+        foreach (uint space in statement.Spaces)
+        {
+            if (!ticket.Has(space, statement.Writes))
             {
                 return false;
             }
         }
 
-        return true;
-    }
-
-    private static bool Admits(IDirectTicket ticket, Bound bound)
-    {
-        foreach (SpreadTable table in bound.Statement.Tables)
+        foreach (SpreadTable table in statement.Tables)
         {
-            if (!ticket.Admits(table, bound.Bucket))
+            if (!ticket.Admits(table, bucket))
             {
                 return false;
             }
@@ -74,17 +91,13 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
             return null;
         }
 
-        if (statement.SequenceOid != 0 && (statement.Drawn = request.Ranges?.Offer(statement.SequenceOid)) is null)
-        {
-            return null;
-        }
-
+        statement.Drawn = request.Draws?.Pending is { } drawn && drawn.SequenceOid == statement.SequenceOid ? drawn.Value : null;
         try
         {
             var message = new MessageParser(request.Binding.Span);
             (Datum[] parameters, short[] formats) = statement.Literals is { } literals ? (literals, []) : BindMessage.Read(ref message, statement, session.Types);
-            return (formats.Length <= 1 || formats.Length == statement.Columns?.Count) && session.BucketOf(statement, parameters) is { } bucket
-                ? new Bound(statement, parameters, formats, bucket)
+            return formats.Length <= 1 || formats.Length == statement.Columns?.Count
+                ? new Bound(statement, parameters, formats, session.BucketOf(statement, parameters))
                 : null;
         }
         catch (DbException)
@@ -110,5 +123,6 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
         return new DirectOutput(writer, columns is null ? null : new RowEncoder(columns, bound.Formats, session.Types));
     }
 
-    public readonly record struct Bound(DirectStatement Statement, Datum[] Parameters, short[] Formats, int Bucket);
+    /// <param name="Bucket">Null when the parameters name none, or it depends on a value that is not drawn yet.</param>
+    public readonly record struct Bound(DirectStatement Statement, Datum[] Parameters, short[] Formats, int? Bucket);
 }

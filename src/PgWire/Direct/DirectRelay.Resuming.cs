@@ -54,8 +54,7 @@ internal sealed partial class DirectRelay
             }
 
             resuming = resumed;
-            home.Messages.ForgetRanges();
-            return new Resumption(rest.CancelKey, rest.State, home.Messages.Statements, [.. rest.Ranges?.LastTaken ?? []]).Write();
+            return new Resumption(rest.CancelKey, rest.State, home.Messages.Statements, [.. draws.Taken]).Write();
         }
         finally
         {

@@ -27,6 +27,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
 
     private readonly SemaphoreSlim turn = new(1), stepping = new(1);
     private readonly NameCache names = new(TypeContext.Default);
+    private readonly DirectDraws draws = new();
     private volatile HomeLine home = new(upstream, toClient);
     private ClientBlock? block;
     private ITimer? blockLimit;
@@ -128,7 +129,6 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
                 && (read.Text ?? home.Messages.Statements.GetValueOrDefault(read.StatementName)?.Direct) is { } text)
             {
                 (round, answer) = (read, await (block is null ? RunAtRestAsync(read, rest, text) : RunInBlockAsync(read, rest, text)).ConfigureAwait(false));
-                rest.Ranges?.Settle(hasRun: answer is not null);
             }
 
             if (answer is null)
@@ -136,6 +136,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
                 return 0;
             }
 
+            draws.TakePending();
             if (round.Text is not null)
             {
                 home.Messages.Statements.Remove("");
@@ -162,7 +163,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
     {
         if (round.CommandOf(text) is not { } command)
         {
-            return round.HasEnd ? direct.RunAsync(round.RequestOf(rest.Profile!, text, rest.Ranges)) : default;
+            return round.HasEnd ? direct.RunAsync(round.RequestOf(rest.Profile!, text, draws)) : default;
         }
 
         if (!command.Begins || !rest.HasBlocks || skipped.Left > 0)
@@ -188,7 +189,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
 
         if (command is null)
         {
-            return await block!.RunAsync(round.RequestOf(rest.Profile!, text, rest.Ranges)).ConfigureAwait(false);
+            return await block!.RunAsync(round.RequestOf(rest.Profile!, text, draws)).ConfigureAwait(false);
         }
 
         if ((command == BlockCommand.Commit ? await block!.CommitAsync().ConfigureAwait(false) : block!.Leave(commits: false)) is not { } error)
@@ -262,7 +263,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
     /// <summary>The first bytes that end a rest tell the session what it has missed.</summary>
     private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, bool paysOwed, CancellationToken cancel)
     {
-        byte[] round = paysOwed ? owed ?? [] : [], note = home.Rest is { } rest ? RelayNotes.Write(rest, block?.State) : [];
+        byte[] round = paysOwed ? owed ?? [] : [], note = home.Rest is { } rest ? RelayNotes.Write(rest, draws, block?.State) : [];
         if (round.Length > 0)
         {
             home.Messages.DropAnswer();
@@ -270,6 +271,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
 
         bytes = round.Length + note.Length == 0 ? bytes : (byte[])[.. round, .. note, .. bytes.Span];
         owed = null;
+        draws.Clear();
         await home.SendAsync(bytes, cancel).ConfigureAwait(false);
     }
 

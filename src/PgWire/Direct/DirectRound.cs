@@ -56,7 +56,8 @@ internal readonly struct DirectRound
         }
     }
 
-    public DirectRequest RequestOf(byte[] profile, DirectText text, LentRanges? ranges = null) => new(profile, text, Binding, Describes, IsLimited) { Ranges = ranges };
+    public DirectRequest RequestOf(byte[] profile, DirectText text, DirectDraws? draws = null) =>
+        new(profile, text, Binding, Describes, IsLimited) { Draws = draws };
 
     /// <summary>What the round says of a block; null for other statements, and when it has parameters.</summary>
     public BlockCommand? CommandOf(DirectText text) =>

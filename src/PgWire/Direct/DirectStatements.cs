@@ -38,7 +38,9 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
 
         try
         {
-            return await new DirectCall(session, request).BindAsync().ConfigureAwait(false) is { } bound && OwnerOf(bound) is { } owner ? (owner, bound.Statement) : null;
+            var call = new DirectCall(session, request);
+            return await call.BindAsync().ConfigureAwait(false) is { } bound
+                && await RouteAsync(call, bound).ConfigureAwait(false) is var (owner, _) ? (owner, bound.Statement) : null;
         }
         catch (Exception failure)
         {
@@ -51,7 +53,21 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
         }
     }
 
-    private DirectOwner? OwnerOf(DirectCall.Bound bound) => places.OwnerOf(bound.Statement.Tables[0].Tier, bound.Bucket) is { } owner && bound.Statement.TryRoute() ? owner : null;
+    /// <summary>Draws the value of the statement's sequence, unless the home is going to run it whatever the value is.</summary>
+    private async ValueTask<(DirectOwner Owner, DirectCall.Bound Bound)?> RouteAsync(DirectCall call, DirectCall.Bound bound)
+    {
+        bool draws = bound.Statement.SequenceOid != 0;
+        if ((bound.Bucket is null ? !draws : OwnerOf(bound) is null) || !bound.Statement.TryRoute())
+        {
+            return null;
+        }
+
+        DirectCall.Bound? drawn = draws ? await call.DrawAsync(bound, places.OwnRows).ConfigureAwait(false) : bound;
+        return drawn is { } ready && OwnerOf(ready) is { } owner ? (owner, ready) : null;
+    }
+
+    private DirectOwner? OwnerOf(DirectCall.Bound bound) =>
+        bound.Bucket is { } bucket ? places.OwnerOf(bound.Statement.Tables[0].Tier, bucket) : null;
 
     /// <summary>Only what may have committed gives an error. A statement of a block is left to the home.</summary>
     private async ValueTask<byte[]?> AnswerAsync(DirectRequest request, ValueTask<byte[]?> running)
@@ -100,7 +116,12 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
                 return null;
             }
 
-            (owner, statement) = (mayPassOn ? OwnerOf(bound) : null, bound.Statement);
+            (owner, statement) = (null, bound.Statement);
+            if (mayPassOn && await RouteAsync(call, bound).ConfigureAwait(false) is { } route)
+            {
+                (owner, bound) = route;
+            }
+
             if (!mayPassOn || owner is { Address: "" })
             {
                 return rows is null ? null : await call.RunAsync(bound, rows, ticket!, null).ConfigureAwait(false);

@@ -42,9 +42,6 @@ internal sealed class HomeMessages(PipeWriter toClient)
     /// <summary>The bytes end between two messages, and not behind an error: that may be the session's last word.</summary>
     public bool MayEndWithError => !(isForClient && rest > 0) && !isError;
 
-    /// <summary>The session gives out no more values of its sequences' ranges.</summary>
-    public void ForgetRanges() => lastRest = lastRest! with { Ranges = null };
-
     /// <summary>The client does not get the answer to the next round.</summary>
     public void DropAnswer() => dropsAnswer = true;
 

@@ -11,7 +11,7 @@ public interface IDirectPlaces
     /// <summary>Some buckets are elsewhere now.</summary>
     bool IsSpread { get; }
 
-    /// <summary>A block that is open for so long is handed over to the home. A small part of a permit's time.</summary>
+    /// <summary>A block that is open for so long is handed over to the home. A small part of a lease's time.</summary>
     TimeSpan BlockTime { get; }
 
     TimeProvider Time { get; }

@@ -5,16 +5,18 @@ namespace Picodata.PgWire;
 /// <summary>
 /// What the instance that passes a session's bytes on tells the session, in front of the client's next bytes. There is no answer.
 ///
-/// The message has type <see cref="SessionNotes.Type"/>. Its body: the session's key (int64), which shows that it is not the client's; the number of sequences
-/// whose values were taken (int16), each with its oid and their count (int32); then, when a block is handed over, the fields of <see cref="BlockState"/>.
+/// The message has type <see cref="SessionNotes.Type"/>. Its body begins with the session's key (int64), which shows that it is not the
+/// client's. Then comes a count (int16): 0 when nothing was drawn from sequences, which is all that passes between releases. Else it is one
+/// more than the sequences that follow, each with its oid and last value, and the pending value ends them. The fields of
+/// <see cref="BlockState"/> follow when a block is handed over.
 /// </summary>
 internal static class RelayNotes
 {
     /// <summary>The whole message; empty when there is nothing to tell.</summary>
-    public static byte[] Write(SessionRest rest, BlockState? block)
+    public static byte[] Write(SessionRest rest, DirectDraws draws, BlockState? block)
     {
-        (uint SequenceOid, int Count)[] taken = [.. rest.Ranges?.Taken ?? []];
-        if (taken.Length == 0 && block is null)
+        bool hasDrawn = draws.Taken.Count > 0 || draws.Pending is not null;
+        if (!hasDrawn && block is null)
         {
             return [];
         }
@@ -22,11 +24,10 @@ internal static class RelayNotes
         using var writer = new FrameWriter();
         writer.Begin(SessionNotes.Type);
         writer.Int64(rest.Key);
-        writer.Int16((short)taken.Length);
-        foreach ((uint oid, int count) in taken)
+        writer.Int16((short)(hasDrawn ? draws.Taken.Count + 1 : 0));
+        if (hasDrawn)
         {
-            writer.Int32((int)oid);
-            writer.Int32(count);
+            Write(writer, draws);
         }
 
         if (block is not null)
@@ -47,12 +48,32 @@ internal static class RelayNotes
             return null;
         }
 
-        for (int left = message.UInt16(); left > 0; left--)
+        if (message.UInt16() is > 0 and var count)
         {
-            session.NoteTaken((uint)message.Int32(), message.Int32());
+            var taken = new (uint, long)[count - 1];
+            for (int i = 0; i < taken.Length; i++)
+            {
+                taken[i] = ((uint)message.Int32(), message.Int64());
+            }
+
+            session.NoteDraws(taken, new DrawnValue((uint)message.Int32(), message.Int64(), RangeVersion: message.Int64()));
         }
 
         return message.IsAtEnd ? ValueTask.CompletedTask : session.TakeOverAsync(ReadBlock(ref message));
+    }
+
+    private static void Write(FrameWriter writer, DirectDraws draws)
+    {
+        foreach ((uint oid, long value) in draws.Taken)
+        {
+            writer.Int32((int)oid);
+            writer.Int64(value);
+        }
+
+        DrawnValue pending = draws.Pending ?? default;
+        writer.Int32((int)pending.SequenceOid);
+        writer.Int64(pending.Value);
+        writer.Int64(pending.RangeVersion);
     }
 
     private static void Write(FrameWriter writer, BlockState block)

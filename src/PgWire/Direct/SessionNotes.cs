@@ -7,7 +7,7 @@ namespace Picodata.PgWire;
 /// What a session at the home tells the instance that passes its bytes on, behind each ReadyForQuery outside of a transaction. No client ever gets it.
 ///
 /// The message has type <see cref="Type"/>. Its body: the bytes of the client that the session has read (int64); its key (int64); 1 when it has direct blocks;
-/// the profile; the number of lent ranges (int16), and unless that is 0 their LSN and fields; prepared statements that have come or gone;
+/// the profile; a 0 (int16), where 0.2.0 lends ranges of sequences; prepared statements that have come or gone;
 /// 1 when it can be resumed; the cancel key, and the two fields of <see cref="SessionState"/>.
 ///
 /// Bytes have their length in front (int32; -1: as before). A statement is 1 (gone), 2 or 3 (direct), and its name; unless it is gone its text,
@@ -19,6 +19,9 @@ internal sealed class SessionNotes
 
     /// <summary>Further prepared statements run at the home: the other instance keeps the texts, and counts them in nobody's memory.</summary>
     private const int MostStatements = 512;
+
+    /// <summary>A home of 0.2.0 sends an LSN and so many bytes for each range. They are not used.</summary>
+    private const int LentRangeBytes = 24;
 
     private const byte NoMore = 0, Gone = 1, AtHome = 2, Direct = 3;
 
@@ -47,17 +50,15 @@ internal sealed class SessionNotes
         var message = new MessageParser(body);
         (long read, long key, bool hasBlocks) = (message.Int64(), message.Int64(), message.Byte() != 0);
         byte[]? profile = ReadBytes(ref message, before?.Profile) is { Length: > 0 } bytes ? bytes : null;
-        int count = message.UInt16();
-        LentRanges? ranges = count == 0 ? null : new LentRanges(message.Int64());
-        for (int i = 0; i < count; i++)
+        if (message.UInt16() is > 0 and var ranges)
         {
-            ranges!.Add(new LentRange((uint)message.Int32(), message.Int64(), message.Int64(), message.Int32()));
+            message.Take(sizeof(long) + (ranges * LentRangeBytes));
         }
 
         ReadStatements(ref message, statements);
         (bool mayResume, byte[] cancelKey) = (message.Byte() != 0, ReadBytes(ref message, before?.CancelKey));
         var state = new SessionState(ReadBytes(ref message, before?.State.Settings), ReadBytes(ref message, before?.State.Drawn));
-        return new SessionRest(read, key, hasBlocks, mayResume, profile, cancelKey, state, ranges);
+        return new SessionRest(read, key, hasBlocks, mayResume, profile, cancelKey, state);
     }
 
     public static byte[] ReadBytes(ref MessageParser message, byte[]? before = null) => message.Int32() is >= 0 and var length ? message.Take(length).ToArray() : before ?? [];
@@ -119,7 +120,7 @@ internal sealed class SessionNotes
         // a notification would reach the client in the middle of a block
         writer.Byte((byte)(session.NotificationsArrive is null ? 1 : 0));
         WriteBytes(writer, profile, toldProfile);
-        Write(writer, profile is null ? null : session.LendRanges());
+        writer.Int16(0);
         WriteStatements(writer, profile);
 
         SessionState? state = session.StateWith(told.Count);
@@ -130,24 +131,6 @@ internal sealed class SessionNotes
         WriteBytes(writer, now.Drawn, toldState.Drawn);
         writer.End();
         (toldProfile, toldCancelKey, toldState, ResumableAt) = (profile, cancelKey, now, state is null ? null : read);
-    }
-
-    private static void Write(FrameWriter writer, LentRanges? lent)
-    {
-        LentRange[] ranges = [.. lent?.All ?? []];
-        writer.Int16((short)ranges.Length);
-        if (ranges.Length > 0)
-        {
-            writer.Int64(lent!.Lsn);
-        }
-
-        foreach (LentRange range in ranges)
-        {
-            writer.Int32((int)range.SequenceOid);
-            writer.Int64(range.Next);
-            writer.Int64(range.Step);
-            writer.Int32(range.Count);
-        }
     }
 
     private void WriteStatements(FrameWriter writer, byte[]? profile)

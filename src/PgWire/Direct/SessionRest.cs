@@ -9,5 +9,5 @@ namespace Picodata.PgWire;
 /// <param name="MayResume">Another session could take its place with <paramref name="State"/>.</param>
 /// <param name="Profile">Null when it has no direct statements.</param>
 /// <param name="CancelKey">The body of the BackendKeyData that its client has got.</param>
-/// <param name="Ranges">Null for none.</param>
-internal sealed record SessionRest(long Read, long Key, bool HasBlocks, bool MayResume, byte[]? Profile, byte[] CancelKey, SessionState State, LentRanges? Ranges);
+internal sealed record SessionRest(
+    long Read, long Key, bool HasBlocks, bool MayResume, byte[]? Profile, byte[] CancelKey, SessionState State);

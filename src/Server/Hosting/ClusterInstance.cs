@@ -393,7 +393,8 @@ internal sealed class ClusterInstance : IAsyncDisposable
         services.AddService(GlobalFollower.Service, global.ServeAsync);
         services.AddService(BranchService.Service, spread.ServeAsync);
         services.Add(BranchService.PartProcedure, spread.AnswerPartAsync);
-        services.AddService(Coordinator.PermitService, spread.ServePermitsAsync);
+        services.AddService(HomeLeases.Service, spread.ServeLeaseAsync);
+        services.Add(SequenceWire.Procedure, spread.AnswerSequenceAsync);
         services.AddService(ExchangeService.Service, spread.ExchangeService().ServeAsync);
         services.AddService(StreamServices.Direct, new DirectService(Direct).ServeAsync);
         services.Add(GlobalRows.CurrentProcedure, global.AnswerCurrentAsync);

@@ -31,10 +31,13 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     private BranchService Branches => branches
         ?? throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} does not serve the rows of {member.Self.ReplicasetName} yet; `picodata status` shows what it is waiting for");
 
-    private TimeSpan PermitTime => PermitTimeOf(member);
+    private Coordinator Coordinator => (sql.Beside as Coordination)?.Coordinator
+        ?? throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} is not the home's primary");
+
+    private TimeSpan FailoverTime => FailoverTimeOf(member);
 
     /// <summary>About a failover.</summary>
-    public static TimeSpan PermitTimeOf(Membership member) => TimeSpan.FromSeconds(1) + (member.Timings.RoundTrip * 40);
+    public static TimeSpan FailoverTimeOf(Membership member) => TimeSpan.FromSeconds(1) + (member.Timings.RoundTrip * 40);
 
     /// <summary>As the home's primary: the way to the rows of others. <see cref="Coordination.Begin"/> starts what needs the engine.</summary>
     public Coordination Coordinate(DataPath path)
@@ -66,7 +69,9 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
             AbsentAfter = FailoverPatience + (member.Timings.RoundTrip * 20),
             ArchivedLsn = ArchivedLsn,
             FateOf = FateOf,
-            PermitTime = PermitTime,
+            FailoverTime = FailoverTime,
+            OtherReplicasets = () =>
+                member.Model.Instances.Values.Where(row => !row.IsExpelled).Select(row => row.ReplicasetName).Except([home]),
             HoldTime = TimeSpan.FromMilliseconds(20) + (member.Timings.RoundTrip * 2),
             Tiers = plan,
         };
@@ -114,11 +119,13 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     /// <summary>As any primary: the rows that this replicaset sends to others.</summary>
     public ExchangeService ExchangeService() => new(() => sql.Outboxes);
 
-    /// <summary>As the home's primary: permits for an owner's direct statements.</summary>
-    public Task ServePermitsAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
-        sql.Beside is Coordination reign
-            ? reign.Coordinator.ServePermitsAsync(member.Identity.ClusterUuid, opening, stream, cancel)
-            : throw new PeerException(PeerFailure.Refused, $"{member.Self.Name} is not the home's primary");
+    /// <summary>As the home's primary: the lease of another primary.</summary>
+    public Task ServeLeaseAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
+        Coordinator.Leases.ServeAsync(member.Identity.ClusterUuid, opening, stream, cancel);
+
+    /// <summary>As the home's primary: values of a sequence for another primary.</summary>
+    public ValueTask<ReadOnlyMemory<byte>> AnswerSequenceAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
+        Coordinator.AnswerSequenceAsync(arguments);
 
     public Task ServeAsync(ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
         Branches.ServeAsync(opening, stream, cancel);
@@ -127,9 +134,10 @@ internal sealed class SpreadRows(InstanceContext here, Membership member, Global
     public ValueTask<ReadOnlyMemory<byte>> AnswerPartAsync(ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
         sql.Beside is Coordination reign ? reign.Coordinator.AnswerPartAsync(arguments) : Branches.AnswerPartAsync(arguments);
 
-    private PermitOptions PeersOf(DataPath path) => new(member.Self.ReplicasetName, here.Network, member.HomePrimaryAddress, PermitTime)
+    private OwnerPeers PeersOf(DataPath path) => new(member.Self.ReplicasetName, here.Network, member.HomePrimaryAddress, FailoverTime)
     {
         AddressOf = replicaset => member.PrimaryAddress(_ => replicaset),
+        WaitCurrent = cancel => global.Follower().WaitCurrentAsync(cancel),
         FateOf = FateOf,
         AreAllUpgraded = member.AllKnowClusterRestores,
         Term = path.Node.PrimaryTerm,

@@ -53,10 +53,10 @@ public sealed class Settlement(Coordinator coordinator, DoubtCalls calls, Func<I
         await deciding.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            // an instance that is only cut off may still have branches, and a permit
+            // an instance that is only cut off may still have branches, and a lease
             Owner lost = coordinator.Owner(order.Replicaset);
             lost.Doubt(lost.Epoch);
-            (await coordinator.RecallPermitsAsync().ConfigureAwait(false)).Dispose();
+            await coordinator.Leases.DrainAsync(coordinator.SpreadSpaces, cancel).ConfigureAwait(false);
 
             (List<OwnerDoubts> heard, List<DbException> silent) =
                 await AskAsync(order.Replicaset, order.Replicaset, cancel).ConfigureAwait(false);

@@ -183,8 +183,6 @@ internal sealed class Decider
                 Task<bool>[] tries = await firstTries.ConfigureAwait(false);
                 await Task.WhenAll(decision.Places.Select((place, i) => InsistAsync(decision, place, tries[i]))).ConfigureAwait(false);
             }
-
-            return true;
         });
         _ = told.ContinueWith(
             _ => telling.TryRemove(decision.Id, out Task? _), CancellationToken.None, TaskContinuationOptions.OnlyOnRanToCompletion,

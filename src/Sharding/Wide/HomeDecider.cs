@@ -15,7 +15,7 @@ internal sealed class HomeDecider : IAsyncDisposable
         Commits = new CommitTurn(environment.Time);
         Decisions = new Decisions(coordinator.Database, environment.Random.NextInt64(), environment.Log);
         owners.Ask(Decisions, () => coordinator.Gate.IsUpgraded);
-        wire = new PartWire(owners.CallAsync, environment.PermitTime, environment.Time, Work.Life)
+        wire = new PartWire(owners.CallAsync, environment.FailoverTime, environment.Time, Work.Life)
         {
             Replicaset = PartNote.Home,
             FateOf = environment.FateOf,

@@ -10,17 +10,8 @@ internal sealed class PartDesk(ReignWork work, Decider decider, OwnerReign? owne
     private OwnerReign Reign => owner ?? throw new PeerException(PeerFailure.Refused, "the home replicaset has no prepared parts");
 
     /// <summary>Throws <see cref="PeerException"/> when this reign cannot tell.</summary>
-    public async ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> arguments)
-    {
-        try
-        {
-            return await work.RunAsync(() => TakeAsync(new MsgPackReader(arguments.Span))).ConfigureAwait(false);
-        }
-        catch (Exception failure) when (failure is DbException or OperationCanceledException)
-        {
-            throw new PeerException(PeerFailure.Refused, failure is DbException ? failure.Message : "the instance is no longer primary");
-        }
-    }
+    public ValueTask<ReadOnlyMemory<byte>> AnswerAsync(ReadOnlyMemory<byte> arguments) =>
+        work.AnswerAsync(() => TakeAsync(new MsgPackReader(arguments.Span)));
 
     private static async Task<ReadOnlyMemory<byte>> AnswerOf(Task<bool> call) => PartWire.Answer(await call.ConfigureAwait(false));
 

@@ -54,10 +54,10 @@ internal sealed class PartWire(PartCaller caller, TimeSpan failoverTime, TimePro
     /// <summary>This one.</summary>
     public required string Replicaset { get; init; }
 
-    /// <inheritdoc cref="PermitOptions.FateOf"/>
+    /// <inheritdoc cref="OwnerPeers.FateOf"/>
     public required Func<string, ReplicasetFate> FateOf { get; init; }
 
-    /// <inheritdoc cref="PermitOptions.AreAllUpgraded"/>
+    /// <inheritdoc cref="OwnerPeers.AreAllUpgraded"/>
     public required Func<bool> AreAllUpgraded { get; init; }
 
     public TimeProvider Time => time;

@@ -20,7 +20,7 @@ internal sealed record PreparedPart(Guid Id, PartNote Note, PreparedBuckets.Entr
     /// <summary>Its branch is still open, so the home's word is going to come by that stream.</summary>
     public bool HasBranch { get; set; }
 
-    /// <summary>False when neither a branch nor a permit stands for it. The home may change its tables then, so it must end.</summary>
+    /// <summary>False when neither a branch nor a lease stands for it. The home may change its tables then, so it must end.</summary>
     public bool IsAlive => HasBranch || Block?.IsAlive == true;
 
     /// <summary>The decider's word has come.</summary>

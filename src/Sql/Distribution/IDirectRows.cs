@@ -8,8 +8,8 @@ public interface IDirectRows
     /// <summary>What a statement may do from now on. To be taken before it is planned.</summary>
     IDirectTicket Begin();
 
-    /// <summary>Asks the home to permit a table. Completes with the answer, or soon without one; never fails.</summary>
-    Task AskAsync(uint spaceId);
+    /// <summary>Draws one value of a sequence under a <see cref="IDirectTicket.Version"/>. Null when the home has to do that.</summary>
+    ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId, int cache);
 
     /// <summary>A block for its next step; null when it is lost, or has run another number of statements.</summary>
     /// <param name="statements">Those that its client knows of; 0 begins it.</param>
@@ -28,7 +28,7 @@ public interface IDirectBlock : IDisposable
     /// <summary>As <see cref="IDirectRows.Begin"/>, for its next statement.</summary>
     IDirectTicket Begin();
 
-    /// <summary>Behind that statement. False when the permit has not held: the statement is to be taken back, and nothing of it may be shown.</summary>
+    /// <summary>Call this after that statement. False when its ticket has not held: it must be rolled back, and not shown.</summary>
     bool TryKeep();
 
     /// <summary>As <see cref="IDirectTicket.CommitAsync"/>, but behind null the block is as it was.</summary>
@@ -39,14 +39,17 @@ public interface IDirectBlock : IDisposable
     void GiveUp();
 }
 
-/// <summary>The permit as one statement has found it. Used by one thread at a time.</summary>
+/// <summary>The lease as one statement has found it. Used by one thread at a time.</summary>
 public interface IDirectTicket
 {
-    /// <summary>An LSN of the home's log: no definition has changed behind it.</summary>
-    long Lsn { get; }
+    /// <summary>Equal at two replicasets when the home has changed nothing in between. Null without a lease.</summary>
+    long? Version { get; }
 
-    /// <summary>False when the home has not permitted the table.</summary>
-    bool Has(uint spaceId);
+    /// <summary>False when there is no lease, the table is not spread, or the home has claimed it.</summary>
+    bool Has(uint spaceId, bool writes);
+
+    /// <summary>Null unless a change of these tables is on its way. Else completes when it has come, or soon.</summary>
+    Task? WaitForChanges(uint[] spaces);
 
     /// <summary>True when the statement may read and write the rows of this bucket, beside those that were admitted before. It touches no others.</summary>
     bool Admits(SpreadTable table, int bucket);
@@ -56,7 +59,8 @@ public interface IDirectTicket
 
     /// <summary>
     /// Commits the statement's transaction, also one that has only read, and gives the number to wait for (<see cref="Database.WaitDurableAsync"/>).
-    /// Null when the permit has not held: the transaction is to be rolled back, and nothing of it may be shown. Throws what <see cref="Transaction.Commit()"/> throws.
+    /// Null when the ticket has not held: the transaction is to be rolled back, and nothing of it may be shown.
+    /// Throws what <see cref="Transaction.Commit()"/> throws.
     /// </summary>
     ValueTask<long?> CommitAsync(Transaction transaction);
 }

@@ -47,8 +47,11 @@ public interface IShards
     /// </summary>
     bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes);
 
-    /// <summary>Takes back all permits for direct statements, and gives none until the result is disposed of. An owner that is away is waited for until its permit has run out.</summary>
-    ValueTask<IDisposable> RecallPermitsAsync();
+    /// <summary>
+    /// Call this before a commit of definitions, rights or parameters. No statement begins at another replicaset until the result is
+    /// disposed of and the commit has arrived there. A silent replicaset is waited for until its lease has run out.
+    /// </summary>
+    ValueTask<IDisposable> AnnounceChangeAsync();
 
     /// <summary>Logs a point in time of all replicasets. It never fails, and does not wait long for a replicaset that is away.</summary>
     ValueTask MarkAsync() => default;

@@ -50,9 +50,6 @@ internal sealed class CachedPlan
     /// <summary>It reads no table, and any instance can compute it.</summary>
     public bool IsPortable => isPortable ??= Bound.Accesses.Count == 0 && KeyedUses.Of(Plan.Root) is [];
 
-    /// <summary>Null until one of its functions has needed a table that the permit lacked.</summary>
-    public uint[]? SpacesWithCalls { get; set; }
-
     /// <summary>So many of its next runs are not sent to their owners.</summary>
     public int RoutesToSkip { get; set; }
 

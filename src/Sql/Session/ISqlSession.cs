@@ -168,11 +168,9 @@ public interface ISqlSession : IAsyncDisposable
     /// </summary>
     ValueTask TakeOverAsync(BlockState block) => throw new DbException(SqlStates.ProtocolViolation, "this session has no direct blocks");
 
-    /// <summary>What sequences' CACHE has left to the session; null for nothing. Only where there is a <see cref="DirectProfile"/>.</summary>
-    LentRanges? LendRanges() => null;
-
-    /// <summary>Direct statements have taken so many values of a range that was lent last. The last of them is the session's <c>currval</c> and <c>lastval</c>.</summary>
-    void NoteTaken(uint sequenceOid, int count)
+    /// <summary>Tells the session what <see cref="DirectDraws"/> has.</summary>
+    /// <param name="pending">The value for its next statement; the default for none.</param>
+    void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, DrawnValue pending)
     {
     }
 

@@ -18,10 +18,13 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
     private uint? last;
     private byte[]? drawn;
 
-    /// <summary>What CACHE has left, with the commit that the session rested on when it drew.</summary>
-    private readonly Dictionary<uint, (SequenceRange Range, long Lsn)> cached = [];
+    /// <summary>What CACHE has left.</summary>
+    private readonly Dictionary<uint, SequenceRange> cached = [];
 
-    /// <summary>In a direct statement: the one value that its client's session has for it.</summary>
+    /// <summary>What another instance has drawn for the next statement. It lapses when the transaction ends.</summary>
+    private (DrawnValue Drawn, long Stamp) handed;
+
+    /// <summary>In a direct statement: the one value that was drawn for it.</summary>
     public long? Given { get; set; }
 
     /// <summary>MessagePack values: the sequence of <c>lastval</c> or 0, then each sequence and its <c>currval</c>. The same array as long as nothing changes.</summary>
@@ -39,54 +42,48 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
             values.Add(reader.ReadUInt32(), reader.ReadInt64());
         }
 
+        NoteDraws(taken, default);
+    }
+
+    /// <inheritdoc cref="ISqlSession.NoteDraws"/>
+    public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, DrawnValue pending)
+    {
+        handed = (pending, transaction.Stamp);
         foreach ((uint oid, long value) in taken)
         {
-            (last, values[oid]) = (oid, value);
+            Note(oid, value);
         }
     }
 
+    public static int CacheOf(SequenceDef sequence) => (int)Math.Min(sequence.Cache, MostCached);
+
+    /// <summary>Throws what <c>nextval</c> would throw before it draws.</summary>
+    public SequenceDef FindToDraw(uint sequenceOid) => Find(sequenceOid, AccessCommand.NextValue);
+
     public long NextValue(uint sequenceOid)
     {
-        SequenceDef sequence = Find(sequenceOid, AccessCommand.NextValue);
+        SequenceDef sequence = FindToDraw(sequenceOid);
         if (transaction.IsDirect)
         {
             return Given ?? throw new DbException(SqlStates.FeatureNotSupported, "sequences are available only on the home replicaset");
         }
 
-        Transaction storage = transaction.Storage!;
-        cached.Remove(sequenceOid, out (SequenceRange Range, long) before);
-        SequenceRange range = storage.NextSequenceValues(sequence.SequenceId, (int)Math.Min(sequence.Cache, MostCached), before.Range);
-        return Take(sequenceOid, range, 1, storage.ReadLsn);
-    }
-
-    /// <summary>The ranges that another instance may give out: they are current, and no crash takes them back.</summary>
-    public LentRanges? Lend(Database database)
-    {
-        if (cached.Count == 0)
+        bool isHanded = (handed.Drawn.SequenceOid, handed.Stamp) == (sequenceOid, transaction.Stamp);
+        SequenceRange left = isHanded
+            ? new SequenceRange(sequence.SequenceId, handed.Drawn.Value, sequence.Increment, 1, handed.Drawn.RangeVersion)
+            : cached.GetValueOrDefault(sequenceOid);
+        handed = isHanded ? default : handed;
+        SequenceRange range = transaction.Storage!.NextSequenceValues(sequence.SequenceId, CacheOf(sequence), left);
+        if (range.Count > 1)
         {
-            return null;
+            cached[sequenceOid] = range.Skip(1);
+        }
+        else if (!isHanded)
+        {
+            cached.Remove(sequenceOid);
         }
 
-        // read first: a change behind the look has a higher one
-        var lent = new LentRanges(database.LogLsn);
-        foreach ((uint oid, (SequenceRange range, long lsn)) in cached.Take(LentRanges.Most))
-        {
-            if (database.MayAnswer(lsn) && database.IsCurrent(range))
-            {
-                lent.Add(new LentRange(oid, range.Next, range.Step, range.Count));
-            }
-        }
-
-        return lent;
-    }
-
-    /// <summary>Another instance has given out so many values of a range that was lent.</summary>
-    public void NoteTaken(uint sequenceOid, int count)
-    {
-        if (cached.Remove(sequenceOid, out (SequenceRange Range, long Lsn) lent))
-        {
-            Take(sequenceOid, lent.Range, count, lent.Lsn);
-        }
+        return Note(sequenceOid, range.Next);
     }
 
     public long CurrentValue(uint sequenceOid)
@@ -108,6 +105,11 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
         }
 
         transaction.Storage!.SetSequenceValue(sequence.SequenceId, value, isCalled);
+        if (sequence.Cache > 1)
+        {
+            transaction.NoteSequenceSet();
+        }
+
         if (isCalled)
         {
             (values[sequenceOid], drawn) = (value, null);
@@ -135,16 +137,10 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
         return writer.ToArray();
     }
 
-    /// <summary>Gives the last of the values that are taken.</summary>
-    private long Take(uint sequenceOid, SequenceRange range, int count, long lsn)
+    private long Note(uint sequenceOid, long value)
     {
-        if (range.Count > count)
-        {
-            cached.Add(sequenceOid, (range.Skip(count), lsn));
-        }
-
         (last, drawn) = (sequenceOid, null);
-        return values[sequenceOid] = range.Skip(count - 1).Next;
+        return values[sequenceOid] = value;
     }
 
     private SequenceDef Find(uint oid, AccessCommand command)

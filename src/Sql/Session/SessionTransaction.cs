@@ -29,7 +29,7 @@ internal sealed class SessionTransaction(
 
     private readonly TransactionBlock block = new(settings, onlyReads: engine.IsStandby && direct is null);
     private readonly CatalogChanges changes = new();
-    private readonly DurableAnswers answers = new(engine.Database);
+    private readonly DurableAnswers answers = new(engine.Database, engine.Options.Shards);
     private readonly List<SavepointEntry> savepoints = [];
 
     /// <summary><see cref="WaitsForOwners"/> of each suspended statement, and the mark of <see cref="Channels"/> at its beginning.</summary>
@@ -366,8 +366,8 @@ internal sealed class SessionTransaction(
     public async ValueTask CommitAsync()
     {
         // no owner goes by the old definitions, rights or parameters once anybody can see the new ones
-        using IDisposable? recalled = changes.RecallsPermits && engine.Options.Shards is { } shards
-            ? await shards.RecallPermitsAsync().ConfigureAwait(false)
+        using IDisposable? announced = changes.NeedsAnnouncement && engine.Options.Shards is { } shards
+            ? await shards.AnnounceChangeAsync().ConfigureAwait(false)
             : null;
         if (changes.NeedsMark && engine.Options.Shards is { HasSpread: true } sharded)
         {
@@ -419,7 +419,7 @@ internal sealed class SessionTransaction(
         }
     }
 
-    /// <summary>Commits a direct statement. False when its permit has not held: it is still to be rolled back.</summary>
+    /// <summary>Commits a direct statement. False when its ticket has not held: it is still to be rolled back.</summary>
     public async ValueTask<bool> TryCommitAsync(IDirectTicket ticket)
     {
         answers.NoteCommitting(Storage!.HasWrites);
@@ -510,6 +510,9 @@ internal sealed class SessionTransaction(
         answers.NoteCommitting(hasWrites: true);
         answers.NoteCommitted(lsn);
     }
+
+    /// <inheritdoc cref="DurableAnswers.NoteSequenceSet"/>
+    public void NoteSequenceSet() => answers.NoteSequenceSet();
 
     /// <inheritdoc cref="DurableAnswers.RestOnClusterOnly"/>
     public void RestOnClusterOnly() => answers.RestOnClusterOnly();

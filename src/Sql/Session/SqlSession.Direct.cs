@@ -12,10 +12,7 @@ public sealed partial class SqlSession
     public StatementText? TextOf(string statementName) => Handover.TextOf(statementName);
 
     /// <inheritdoc/>
-    public LentRanges? LendRanges() => Handover.LendRanges();
-
-    /// <inheritdoc/>
-    public void NoteTaken(uint sequenceOid, int count) => Handover.NoteTaken(sequenceOid, count);
+    public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, DrawnValue pending) => Handover.NoteDraws(taken, pending);
 
     /// <inheritdoc/>
     public void WatchStatements(HashSet<string> changed) => Handover.WatchStatements(changed);

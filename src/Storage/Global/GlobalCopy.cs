@@ -176,7 +176,7 @@ public sealed class GlobalCopy
         using ReadView view = engine.OpenReadView();
         var own = new GlobalRows(view);
         transaction.RemoveAll(row => !own.Includes(row.SpaceId, row.Key.IsEmpty ? row.Tuple.Span : row.Key.Span));
-        return transaction.Exists(row => own.IsCatalog(row.SpaceId));
+        return transaction.Exists(row => own.IsCatalog(row.SpaceId, row.Key.IsEmpty ? row.Tuple.Span : row.Key.Span));
     }
 
     /// <summary>Under the gate: writes of prepared transactions to tables that are dropped or emptied go with them (<see cref="PreparedRecord"/>, X4).</summary>

@@ -23,17 +23,19 @@ internal sealed class GlobalRows(ReadView view)
     public bool MayInclude(uint spaceId) => KindOf(spaceId) != Kind.None;
 
     /// <summary>True for a global row.</summary>
-    /// <param name="tupleOrKey">The row, or its primary key: only the first field is looked at.</param>
+    /// <param name="tupleOrKey">The row, or its primary key.</param>
     public bool Includes(uint spaceId, ReadOnlySpan<byte> tupleOrKey) => KindOf(spaceId) switch
     {
         Kind.All => true,
-        Kind.ByKey => !IsOwnKey(tupleOrKey),
+        Kind.ByKey => !IsOwnKey(tupleOrKey) || IsGlobalMap(tupleOrKey),
         Kind.ByTarget => SchemaRow.Target(tupleOrKey) is >= FirstOwnDefinition and var target && view.Catalog.Find(target) is not { Def.IsLocal: true },
         _ => false,
     };
 
-    /// <summary>True when statements are planned with what the space holds: definitions, users, settings, routines.</summary>
-    public bool IsCatalog(uint spaceId) => spaceId < SystemSpaces.FirstUserSpace || view.Catalog.Find(spaceId)?.Def.IsSystem == true;
+    /// <summary>True when statements are planned with a global row: a definition, a user, a setting or a routine.</summary>
+    public bool IsCatalog(uint spaceId, ReadOnlySpan<byte> tupleOrKey) => spaceId == SystemSpaces.Schema
+        ? !IsOwnKey(tupleOrKey)
+        : spaceId < SystemSpaces.FirstUserSpace || view.Catalog.Find(spaceId)?.Def.IsSystem == true;
 
     /// <summary>Appends the global rows out of rows as they stand in a log, as far as their LSN is above <paramref name="afterLsn"/> and not above <paramref name="lastLsn"/>.</summary>
     public void Copy(ReadOnlySpan<byte> rows, long afterLsn, long lastLsn, MsgPackWriter target)
@@ -86,6 +88,13 @@ internal sealed class GlobalRows(ReadView view)
         if (!cursor.MoveNext())
             return false;
         return SystemSpaces.IsGlobalTable(cursor.Current);
+    }
+
+    /// <summary>A bucket map with four fields is the home's alone, as in 0.2.0. The deletion of any map is passed on.</summary>
+    private static bool IsGlobalMap(ReadOnlySpan<byte> tupleOrKey)
+    {
+        var reader = new MsgPackReader(tupleOrKey);
+        return reader.ReadArrayHead() is 1 or > 4 && KeyFamily.BucketMap.Matches(reader.ReadStringBytes());
     }
 
     /// <summary>What was announced, when this row of <c>_schema</c> is that.</summary>

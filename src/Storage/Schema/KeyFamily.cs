@@ -53,6 +53,7 @@ public sealed class KeyFamily
 
     public static KeyFamily Settled { get; } = new("pico:settled:", KeySubject.Sharding, isBookkeeping: true);
 
+    /// <summary>The home sends a map to the other replicasets if it has a fifth field (<see cref="GlobalRows"/>).</summary>
     public static KeyFamily BucketMap { get; } = new("pico:shards:", KeySubject.Sharding);
 
     public static KeyFamily Mark { get; } = new("pico:mark", KeySubject.Positions, isBookkeeping: true);
@@ -113,7 +114,7 @@ public sealed class KeyFamily
     /// <summary>True when a transaction that writes only such rows changes nothing that a restore needs.</summary>
     public bool IsBookkeeping { get; }
 
-    /// <summary>True when the home sends the rows to the other replicasets.</summary>
+    /// <summary>True when the home sends all its rows to the other replicasets.</summary>
     public bool IsGlobal => Subject is KeySubject.Definitions or KeySubject.Announcements;
 
     /// <param name="key">The first field of a row, in UTF-8.</param>

@@ -67,6 +67,9 @@ internal sealed unsafe class SequenceTable(Engine engine)
         }
     }
 
+    /// <summary>Makes the versions of later ranges differ from those of other processes.</summary>
+    public void CountVersionsFrom(long first) => lastVersion = first;
+
     /// <summary>Somebody else gives out values: what is known here may be behind.</summary>
     public void Forget() => states.Clear();
 

@@ -29,6 +29,9 @@ internal sealed class LockTable
     /// <summary>Transactions that hold or wait for locks.</summary>
     public IReadOnlyList<Transaction> Holders => holders;
 
+    /// <summary>Null unless other databases run transactions on tables of this one.</summary>
+    public TableClaims? Claims { get; set; }
+
     /// <summary>Row locks that are held or waited for.</summary>
     public int RowCount => rows.Sum(table => table?.Count ?? 0) + privateHolders.Sum(holder => holder.HeldRows.PrivateCount);
 
@@ -58,26 +61,56 @@ internal sealed class LockTable
     }
 
     /// <summary>Takes a table lock; the task to wait for, or null when the lock is held.</summary>
-    public Task? AcquireTable(Transaction transaction, SpaceState space, TableLockMode mode) =>
-        TryAcquireTable(transaction, space, mode) ? null : Enqueue(new LockWait(transaction, default, space.Lock, space, mode), space.Lock.Waiters);
-
-    /// <summary>Takes a table lock that need not be waited for. Also on loan.</summary>
-    public static bool TryAcquireTable(Transaction transaction, SpaceState space, TableLockMode mode)
+    public Task? AcquireTable(Transaction transaction, SpaceState space, TableLockMode mode)
     {
-        int own = transaction.TableModes(space);
-        if ((own & (TableLock.Bit(mode) | TableLock.Bit(TableLockMode.Exclusive))) != 0)
+        if (Holds(transaction, space, mode))
         {
-            return true;
+            return null;
         }
 
-        TableLock table = space.Lock;
-        if (table.CanGrant(mode, own) && (own != 0 || !IsBehindWaiters(table, mode)))
+        Claims?.Open(space, mode);
+        Task? wait = TryGrantTable(transaction, space, mode)
+            ? null
+            : Enqueue(new LockWait(transaction, default, space.Lock, space, mode), space.Lock.Waiters);
+        Claims?.EndUnused(space);
+        return wait;
+    }
+
+    /// <summary>Takes a table lock that needs neither a wait nor a claim. Also on loan.</summary>
+    public bool TryAcquireWeak(Transaction transaction, SpaceState space, TableLockMode mode) =>
+        Holds(transaction, space, mode) || (!TableClaims.AreNeededBy(mode) && TryGrantTable(transaction, space, mode));
+
+    /// <summary>From now on claims do not wait for a transaction.</summary>
+    public void MakeBranch(Transaction transaction)
+    {
+        foreach ((SpaceState space, int modes) in transaction.HeldTables)
         {
-            Grant(transaction, space, mode);
-            return true;
+            space.Lock.Count(modes, -1, transaction.IsBranch);
+            space.Lock.Count(modes, 1, isBranch: true);
         }
 
-        return false;
+        transaction.IsBranch = true;
+        transaction.HeldTables.ConvertAll(held => held.Space).ForEach(GrantTable);
+    }
+
+    /// <summary>Serves the queue of a table, and ends the claims that nobody needs any more.</summary>
+    public void GrantTable(SpaceState space)
+    {
+        // Claims pass the queue: a waiter before them may wait for an earlier claim of the same transaction.
+        List<LockWait> waiters = space.Lock.Waiters;
+        for (int i = 0; i < waiters.Count; i++)
+        {
+            LockWait next = waiters[i];
+            if ((i == 0 || TableLock.IsClaim(next.Mode)) && CanGrant(next.Transaction, space, next.Mode))
+            {
+                waiters.RemoveAt(i--);
+                Grant(next.Transaction, space, next.Mode);
+                next.Transaction.Waiting = null;
+                next.Source.TrySetResult();
+            }
+        }
+
+        Claims?.EndUnused(space);
     }
 
     public RowLockMode ModeOf(Transaction transaction, in LockKey key) =>
@@ -97,10 +130,11 @@ internal sealed class LockTable
 
     /// <summary>The same for a table.</summary>
     /// <param name="modes">A mask.</param>
-    public static void Give(Transaction transaction, SpaceState space, int modes)
+    public void Give(Transaction transaction, SpaceState space, int modes)
     {
         foreach (TableLockMode mode in Enum.GetValues<TableLockMode>().Where(mode => (modes & TableLock.Bit(mode)) != 0))
         {
+            Claims?.Open(space, mode);
             Grant(transaction, space, mode);
         }
     }
@@ -120,7 +154,7 @@ internal sealed class LockTable
         if (wait.Table is { } table)
         {
             table.Waiters.Remove(wait);
-            GrantTable(table);
+            GrantTable(wait.Space!);
         }
         else if (RowsAround(wait.Row).TryGetValue(wait.Row, out RowLock slot))
         {
@@ -159,8 +193,8 @@ internal sealed class LockTable
     {
         foreach ((SpaceState space, int modes) in transaction.HeldTables)
         {
-            space.Lock.Remove(modes);
-            GrantTable(space.Lock);
+            space.Lock.Count(modes, -1, transaction.IsBranch);
+            GrantTable(space);
         }
 
         transaction.HeldTables.Clear();
@@ -217,20 +251,20 @@ internal sealed class LockTable
     /// <summary>Weakens the table locks of a transaction that does not wait.</summary>
     /// <param name="kept">Masks of the modes that stay, in the order of <see cref="Transaction.HeldTables"/>; none of tables behind them.</param>
     /// <param name="keepsShared">Every table stays locked in Shared mode at least.</param>
-    public static void ReleaseTables(Transaction transaction, int[] kept, bool keepsShared)
+    public void ReleaseTables(Transaction transaction, int[] kept, bool keepsShared)
     {
         for (int i = 0; i < transaction.HeldTables.Count; i++)
         {
             (SpaceState space, int modes) = transaction.HeldTables[i];
             int staying = i < kept.Length ? kept[i] : 0;
-            space.Lock.Remove(modes & ~staying);
+            space.Lock.Count(modes & ~staying, -1, transaction.IsBranch);
             transaction.HeldTables[i] = (space, modes & staying);
             if (staying == 0 && keepsShared)
             {
                 Grant(transaction, space, TableLockMode.Shared);
             }
 
-            GrantTable(space.Lock);
+            GrantTable(space);
         }
     }
 
@@ -239,14 +273,16 @@ internal sealed class LockTable
     {
         if ((transaction.TableModes(space) & TableLock.Bit(mode)) == 0)
         {
-            space.Lock.Add(mode);
+            space.Lock.Count(TableLock.Bit(mode), 1, transaction.IsBranch);
             transaction.AddTableMode(space, mode);
         }
     }
 
-    private static bool IsBehindWaiters(TableLock table, TableLockMode mode)
+    private static bool Holds(Transaction transaction, SpaceState space, TableLockMode mode) =>
+        (transaction.TableModes(space) & (TableLock.Bit(mode) | TableLock.Bit(TableLockMode.Exclusive))) != 0;
+
+    private static bool IsBehindWaiters(TableLock table, int conflicts)
     {
-        int conflicts = TableLock.ConflictsOf(mode);
         foreach (LockWait wait in table.Waiters)
         {
             if ((conflicts & TableLock.Bit(wait.Mode)) != 0)
@@ -364,21 +400,21 @@ internal sealed class LockTable
         }
     }
 
-    private static void GrantTable(TableLock table)
-    {
-        while (table.Waiters.Count > 0)
-        {
-            LockWait next = table.Waiters[0];
-            if (!table.CanGrant(next.Mode, next.Transaction.TableModes(next.Space!)))
-            {
-                return;
-            }
+    private bool CanGrant(Transaction transaction, SpaceState space, TableLockMode mode) =>
+        space.Lock.CanGrant(mode, transaction.TableModes(space), transaction.IsBranch)
+        && (!TableClaims.AreNeededBy(mode) || Claims?.Allow(space, mode) != false);
 
-            table.Waiters.RemoveAt(0);
-            Grant(next.Transaction, next.Space!, next.Mode);
-            next.Transaction.Waiting = null;
-            next.Source.TrySetResult();
+    private bool TryGrantTable(Transaction transaction, SpaceState space, TableLockMode mode)
+    {
+        bool passesQueue = space.Lock.Waiters.Count == 0 || TableLock.IsClaim(mode) || transaction.TableModes(space) != 0
+            || !IsBehindWaiters(space.Lock, TableLock.ConflictsOf(mode, transaction.IsBranch));
+        if (passesQueue && CanGrant(transaction, space, mode))
+        {
+            Grant(transaction, space, mode);
+            return true;
         }
+
+        return false;
     }
 
     private Task Enqueue(LockWait wait, List<LockWait> queue)
@@ -401,14 +437,6 @@ internal sealed class LockTable
             queue.Remove(wait);
             transaction.Waiting = null;
             return Task.FromException(new DbException(SqlStates.DeadlockDetected, "deadlock detected", hint: "run the transaction again"));
-        }
-
-        if (wait.Space is { } space)
-        {
-            foreach (Transaction blocker in BlockersOf(wait))
-            {
-                blocker.InTheWay?.TrySetResult(space.Id);
-            }
         }
 
         return wait.Source.Task;
@@ -455,17 +483,18 @@ internal sealed class LockTable
             yield break;
         }
 
-        int conflicts = TableLock.ConflictsOf(wait.Mode);
+        int conflicts = TableLock.ConflictsOf(wait.Mode, wait.Transaction.IsBranch);
+        bool isClaim = TableLock.IsClaim(wait.Mode);
         foreach (Transaction holder in holders)
         {
-            if (!ReferenceEquals(holder, wait.Transaction) && (holder.TableModes(wait.Space!) & conflicts) != 0)
+            if (holder != wait.Transaction && !(isClaim && holder.IsBranch) && (holder.TableModes(wait.Space!) & conflicts) != 0)
             {
                 yield return holder;
             }
         }
 
         // who came first is served first, whatever its mode
-        foreach (LockWait earlier in table.Waiters.TakeWhile(other => !ReferenceEquals(other, wait)))
+        foreach (LockWait earlier in table.Waiters.TakeWhile(other => !isClaim && !ReferenceEquals(other, wait)))
         {
             yield return earlier.Transaction;
         }

@@ -5,6 +5,53 @@ namespace Picodata.Storage;
 /// <summary>The lock operations of a transaction that spans several databases (docs/internals/row-locks.md).</summary>
 public static class RemoteLocking
 {
+    /// <summary>From now on a strong table lock is granted only when the claimer has confirmed it. Null ends that.</summary>
+    public static void ClaimTablesThrough(this Database database, ITableClaimer? claimer)
+    {
+        Engine engine = database.Engine;
+        lock (engine.Gate)
+        {
+            engine.Locks.Claims = claimer is null ? null : new TableClaims(claimer, GrantWaiters);
+        }
+
+        void GrantWaiters(SpaceState space)
+        {
+            lock (engine.Gate)
+            {
+                engine.Locks.GrantTable(space);
+            }
+        }
+    }
+
+    /// <summary>
+    /// For a wait that must not be one for another transaction. Returns what to await before the next try, or null when a transaction is
+    /// in the way.
+    /// </summary>
+    public static Task? ClaimBehind(this Transaction transaction, Task wait)
+    {
+        LockTable locks = transaction.Engine.Locks;
+        lock (transaction.Engine.Gate)
+        {
+            return wait.IsCompletedSuccessfully ? wait
+                : transaction.Waiting is { Space: { } space } queued && !locks.BlockersOf(queued).Any()
+                    ? locks.Claims?.ServedAfter(space, queued.Mode)
+                    : null;
+        }
+    }
+
+    /// <summary>Begins the part of a transaction whose coordinator holds the table locks.</summary>
+    public static Transaction BeginBranch(this Database database, IsolationLevel isolation) =>
+        new(database.Engine, isolation, readOnly: false) { IsBranch = true };
+
+    /// <summary>From now on the home's claims do not wait for the transaction. Any thread may call this.</summary>
+    public static void MakeBranch(this Transaction transaction)
+    {
+        lock (transaction.Engine.Gate)
+        {
+            transaction.Engine.Locks.MakeBranch(transaction);
+        }
+    }
+
     /// <summary>Takes a lock, or joins its queue. Returns the wait, or null. A repeated call keeps the position in the queue.</summary>
     public static Task? QueueFor(this Transaction transaction, RowLockRequest request) => Acquire(transaction, request, RowLockUse.Queue);
 

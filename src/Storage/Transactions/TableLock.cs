@@ -3,33 +3,40 @@ namespace Picodata.Storage;
 /// <summary>Holders and waiters of the lock on one whole table. Used under the gate by <see cref="LockTable"/> only.</summary>
 internal sealed class TableLock
 {
-    private const int Modes = 6;
+    private const int Modes = 7;
+    private const int Writers =
+        (1 << (int)TableLockMode.Write) | (1 << (int)TableLockMode.ShareWrite) | (1 << (int)TableLockMode.Exclusive);
+    private const int ClaimModes = (1 << (int)TableLockMode.ClaimedWrites) | (1 << (int)TableLockMode.ClaimedWhole);
 
-    private readonly int[] holders = new int[Modes];
+    /// <summary>By mode: all holders, and those of them that are branches.</summary>
+    private readonly int[] holders = new int[Modes], branches = new int[Modes];
 
     /// <summary>In order of arrival.</summary>
     public List<LockWait> Waiters { get; } = [];
 
     /// <summary>Modes that conflict with a mode, as a mask. ShareWrite conflicts with itself too: index builds go one by one.</summary>
-    public static int ConflictsOf(TableLockMode mode) => mode switch
+    public static int ConflictsOf(TableLockMode mode, bool isBranch) => (isBranch ? ~ClaimModes : ~0) & mode switch
     {
-        TableLockMode.Shared => Bit(TableLockMode.Exclusive),
-        TableLockMode.Write => Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive),
-        TableLockMode.ShareWrite => Bit(TableLockMode.Write) | Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive) | Bit(TableLockMode.Permit),
-        TableLockMode.Permit => Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive) | Bit(TableLockMode.Prepared),
-        TableLockMode.Prepared => Bit(TableLockMode.Permit) | Bit(TableLockMode.Exclusive),
+        TableLockMode.Shared => Bit(TableLockMode.Exclusive) | Bit(TableLockMode.ClaimedWhole),
+        TableLockMode.Write => Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive) | ClaimModes,
+        TableLockMode.ShareWrite => Writers | ClaimModes,
+        TableLockMode.Prepared => Bit(TableLockMode.Exclusive),
+        TableLockMode.ClaimedWrites => Writers,
+        TableLockMode.ClaimedWhole => Writers | Bit(TableLockMode.Shared),
         _ => (1 << Modes) - 1,
     };
 
     public static int Bit(TableLockMode mode) => 1 << (int)mode;
 
-    /// <summary>True when no one but the holder of <paramref name="own"/> has a conflicting mode.</summary>
-    public bool CanGrant(TableLockMode mode, int own)
+    public static bool IsClaim(TableLockMode mode) => (Bit(mode) & ClaimModes) != 0;
+
+    /// <summary>True when no one but the holder of <paramref name="own"/> has a conflicting mode. A claim ignores branches.</summary>
+    public bool CanGrant(TableLockMode mode, int own, bool isBranch)
     {
-        int conflicts = ConflictsOf(mode);
+        int conflicts = ConflictsOf(mode, isBranch);
         for (int i = 0; i < Modes; i++)
         {
-            if ((conflicts >> i & 1) != 0 && holders[i] - (own >> i & 1) > 0)
+            if ((conflicts >> i & 1) != 0 && holders[i] - (own >> i & 1) - (IsClaim(mode) ? branches[i] : 0) > 0)
             {
                 return false;
             }
@@ -40,13 +47,16 @@ internal sealed class TableLock
 
     public bool IsHeldIn(TableLockMode mode) => holders[(int)mode] > 0;
 
-    public void Add(TableLockMode mode) => holders[(int)mode]++;
+    public bool IsHeldOrWantedIn(TableLockMode mode) => IsHeldIn(mode) || Waiters.Exists(wait => wait.Mode == mode);
 
-    public void Remove(int modes)
+    /// <summary>Counts one holder more or less in each mode of a mask.</summary>
+    public void Count(int modes, int change, bool isBranch)
     {
         for (int i = 0; i < Modes; i++)
         {
-            holders[i] -= modes >> i & 1;
+            int step = (modes >> i & 1) * change;
+            holders[i] += step;
+            branches[i] += isBranch ? step : 0;
         }
     }
 }

@@ -43,11 +43,14 @@ public enum TableLockMode
     /// <summary>DDL; conflicts with all.</summary>
     Exclusive,
 
-    /// <summary>Another replicaset may write its rows of the table without asking. Conflicts with ShareWrite, Exclusive and Prepared.</summary>
-    Permit,
+    /// <summary>Stands for the home's ShareWrite or Prepared at another replicaset. Conflicts with writers that are no branches.</summary>
+    ClaimedWrites,
 
-    /// <summary>PREPARE TRANSACTION keeps locks here for rows that may be elsewhere. Conflicts with Permit and Exclusive.</summary>
+    /// <summary>PREPARE TRANSACTION keeps locks here for rows that may be elsewhere. Conflicts with Exclusive.</summary>
     Prepared,
+
+    /// <summary>Stands for the home's Exclusive at another replicaset. Conflicts with all transactions that are no branches.</summary>
+    ClaimedWhole,
 }
 
 /// <summary>

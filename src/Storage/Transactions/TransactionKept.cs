@@ -78,12 +78,12 @@ public sealed unsafe partial class Transaction
 
                 if (isTable)
                 {
-                    Storage.LockTable.Give(this, space.State, mode);
+                    engine.Locks.Give(this, space.State, mode);
                 }
                 else
                 {
                     // after a restore the rows may be on other replicasets than at PREPARE TRANSACTION
-                    Storage.LockTable.Give(this, space.State, TableLock.Bit(TableLockMode.Prepared));
+                    engine.Locks.Give(this, space.State, TableLock.Bit(TableLockMode.Prepared));
                     engine.Locks.Give(this, row, (RowLockMode)mode);
                 }
             }

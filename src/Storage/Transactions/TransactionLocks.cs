@@ -25,8 +25,8 @@ public sealed unsafe partial class Transaction
     /// <summary>It has waited for a lock, which another thread may hand to it at any time.</summary>
     internal bool HasWaited { get; set; }
 
-    /// <summary>Gets the id of the first table that another transaction waits for because of this one. Its continuations must run asynchronously.</summary>
-    public TaskCompletionSource<uint>? InTheWay { get; set; }
+    /// <summary>Its coordinator holds its table locks too, so the home's claims neither stop it nor wait for it.</summary>
+    internal bool IsBranch { get; set; }
 
     public RowLockUse RowLockUse { get; set; }
 
@@ -200,7 +200,7 @@ public sealed unsafe partial class Transaction
             if (!HasWaited && !IsUnderOthersLocks && CurrentSpace(spaceId) is { } free)
             {
                 Register();
-                if (Storage.LockTable.TryAcquireTable(this, free.State, mode))
+                if (engine.Locks.TryAcquireWeak(this, free.State, mode))
                 {
                     return default;
                 }
@@ -211,17 +211,6 @@ public sealed unsafe partial class Transaction
         {
             Space space = CurrentSpace(spaceId) ?? throw new DbException(SqlStates.UndefinedTable, $"table {spaceId} does not exist");
             return LockTable(space.State, mode) is { } wait ? MustWait(wait) : default;
-        }
-    }
-
-    /// <summary>As <see cref="LockTable(uint, TableLockMode)"/>, without ever waiting. False also when there is no such table.</summary>
-    public bool TryLockTable(uint spaceId, TableLockMode mode)
-    {
-        CheckNotOver();
-        lock (engine.Gate)
-        {
-            Register();
-            return CurrentSpace(spaceId) is { } space && Storage.LockTable.TryAcquireTable(this, space.State, mode);
         }
     }
 

@@ -52,7 +52,7 @@ public sealed partial class Transaction
                 engine.Locks.ReleaseRows(this, mark.RowLocks);
 
                 // what a serializable transaction has read still counts, so the table must stay what it is, and where it is
-                Storage.LockTable.ReleaseTables(this, mark.TableModes, keepsShared: isolation == IsolationLevel.Serializable);
+                engine.Locks.ReleaseTables(this, mark.TableModes, keepsShared: isolation == IsolationLevel.Serializable);
             }
         }
     }

@@ -284,7 +284,8 @@ public sealed unsafe partial class Transaction
         {
             lock (engine.Gate)
             {
-                LockTable(after.State, TableLockMode.Exclusive);
+                Register();
+                engine.Locks.Give(this, after.State, TableLock.Bit(TableLockMode.Exclusive));
             }
         }
     }

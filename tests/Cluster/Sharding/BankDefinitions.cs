@@ -1,5 +1,6 @@
 using Picodata.Core;
 using Picodata.Harness.Scheduling;
+using Picodata.Sharding;
 using Picodata.Storage;
 
 namespace Picodata.ClusterUnit.Sharding;
@@ -10,6 +11,7 @@ internal sealed class BankDefinitions
     private readonly Lock gate = new();
     private TaskCompletionSource changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private (long Version, long Lsn, List<(uint, ReadOnlyMemory<byte>)> Rows) published = (0, 0, []);
+    private volatile Reign? reign;
     private long version;
 
     /// <summary>What a branch asks its place to have.</summary>
@@ -18,36 +20,32 @@ internal sealed class BankDefinitions
     /// <summary>Before the home commits a change of definitions. From here on branches wait for <see cref="PublishAsync"/>.</summary>
     public void BeginChange() => Interlocked.Increment(ref version);
 
-    /// <summary>After that commit, whatever its outcome, and at each new reign. Only acknowledged rows are published.</summary>
-    public async Task PublishAsync(Database home)
+    /// <summary>After that commit, whatever its outcome.</summary>
+    public Task PublishAsync(Database home) => PublishAsync(home, Version, CancellationToken.None);
+
+    /// <summary>At each new reign of the home.</summary>
+    public Task FollowAsync(Database home)
     {
-        long next = Version;
-        if (next == 0)
-        {
-            return;
-        }
+        reign = new Reign(home, new ReignWork());
+        return Version == 0 ? Task.CompletedTask : PublishAsync(home);
+    }
 
-        var rows = new List<(uint, ReadOnlyMemory<byte>)>();
-        using DatabaseImage image = home.OpenGlobalImage();
-        await home.WaitDurableAsync(image.Number, CancellationToken.None);
-        while (image.MoveNext())
-        {
-            rows.Add((image.SpaceId, image.Tuple.ToArray()));
-        }
+    /// <summary>Before the home's database is closed.</summary>
+    public Task LeaveAsync() => reign!.Work.EndAsync();
 
-        lock (gate)
-        {
-            published = (next, image.Lsn, rows);
-            changed.SetResult();
-            changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        }
+    /// <summary>Brings a place all global rows that the home has acknowledged, as its lease needs.</summary>
+    public async ValueTask CatchUpAsync(Database place, CancellationToken cancel)
+    {
+        await SpreadBank.PauseAsync();
+        (Database home, ReignWork work) = reign!;
+        await work.RunAsync(() => PublishAsync(home, next: 0, work.Life)).WaitAsync(cancel);
+        await SpreadBank.PauseAsync();
+        await BringAsync(place, wanted: 0, cancel);
     }
 
     /// <summary>Waits for a version, and applies the newest one to a place.</summary>
     public async ValueTask BringAsync(Database place, long wanted, CancellationToken cancel)
     {
-        // a permit names an LSN of the home instead, which is above all versions so far
-        wanted = Math.Min(wanted, Version);
         while (TryBring(place, wanted) is { } next)
         {
             try
@@ -58,6 +56,26 @@ internal sealed class BankDefinitions
             {
                 throw new DbException(SqlStates.ConnectionFailure, "the home does not send its definitions");
             }
+        }
+    }
+
+    /// <summary>Only acknowledged rows are published.</summary>
+    private async Task PublishAsync(Database home, long next, CancellationToken cancel)
+    {
+        var rows = new List<(uint, ReadOnlyMemory<byte>)>();
+        using DatabaseImage image = home.OpenGlobalImage();
+        await home.WaitDurableAsync(image.Number, cancel);
+        while (image.MoveNext())
+        {
+            rows.Add((image.SpaceId, image.Tuple.ToArray()));
+        }
+
+        lock (gate)
+        {
+            next = Math.Max(next, published.Version);
+            published = image.Lsn < published.Lsn ? published with { Version = next } : (next, image.Lsn, rows);
+            changed.SetResult();
+            changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
     }
 
@@ -78,4 +96,6 @@ internal sealed class BankDefinitions
             return null;
         }
     }
+
+    private sealed record Reign(Database Home, ReignWork Work);
 }

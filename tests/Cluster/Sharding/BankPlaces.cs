@@ -33,6 +33,9 @@ internal interface IBankPlace : IAsyncDisposable
 /// <summary>One instance: its line breaks, or its power goes.</summary>
 internal sealed class SinglePlace(TestOwner owner) : IBankPlace
 {
+    /// <summary>A long cut may outlast the lease.</summary>
+    private const int CutsForOneLong = 4;
+
     private string home = "";
 
     public TestOwner Owner => owner;
@@ -55,7 +58,7 @@ internal sealed class SinglePlace(TestOwner owner) : IBankPlace
             return;
         }
         owner.Network.Cut(home, Address);
-        await Surroundings.DelayAsync(random.Next(20));
+        await Surroundings.DelayAsync(random.Next(random.Next(CutsForOneLong) == 0 ? 150 : 20));
         owner.Network.Mend(home, Address);
     }
 
@@ -110,13 +113,16 @@ internal sealed class ReplicatedPlace(TestReplicaset set, HomeWay way) : IBankPl
     }
 }
 
-/// <summary>The home's side of permits, and of the questions of parts.</summary>
-internal sealed class PermitDoor(Picodata.Sharding.Coordinator coordinator) : IPeerService
+/// <summary>The home's side of leases, sequences and the questions of parts.</summary>
+internal sealed class HomeDoor(Picodata.Sharding.Coordinator coordinator) : IPeerService
 {
-    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) => coordinator.AnswerPartAsync(arguments);
+    public ValueTask<ReadOnlyMemory<byte>> CallAsync(string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
+        procedure == Picodata.Sharding.SequenceWire.Procedure
+            ? coordinator.AnswerSequenceAsync(arguments)
+            : coordinator.AnswerPartAsync(arguments);
 
     public Task ServeAsync(string service, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel) =>
-        coordinator.ServePermitsAsync(TestOwner.Cluster, opening, stream, cancel);
+        coordinator.Leases.ServeAsync(TestOwner.Cluster, opening, stream, cancel);
 }
 
 /// <summary>Finds the network of a place by its name in front of the address.</summary>

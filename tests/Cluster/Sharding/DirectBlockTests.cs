@@ -28,12 +28,11 @@ public sealed class DirectBlockTests
         await Poll.UntilAsync(async () => !await bank.TryDirectlyAsync(Table, Keys[1], _ => default), pauseMs: 1);
         using var late = new TestBlock(bank);
         Assert.False(await InsertAsync(late, Keys[2]));
-        Assert.True(await InsertAsync(block, Keys[1]));
-        Assert.False(granted.IsCompleted);
+        Assert.False(await Poll.TryUntilAsync(() => granted.IsCompleted, 0.3));
 
         Assert.True(await block.TryCommitAsync());
         await granted.WaitAsync(Patience);
-        Assert.Equal(Keys[..2], RowsOf(bank));
+        Assert.Equal(Keys[..1], RowsOf(bank));
     }
 
     [Fact]
@@ -46,11 +45,28 @@ public sealed class DirectBlockTests
 
         await block.HandOverAsync(adopted);
 
-        using IDisposable recalled = await bank.Coordinator.RecallPermitsAsync().AsTask().WaitAsync(Patience);
-        Assert.False(other.TryLockTable(Table.SpaceId, TableLockMode.ShareWrite));
+        Assert.NotNull(other.LockTable(Table.SpaceId, TableLockMode.ShareWrite).Wait);
+        Assert.Equal([home], other.Blockers());
         Assert.False(await block.TryCommitAsync());
         await adopted.CommitAsync();
         Assert.Equal(Keys[..1], RowsOf(bank));
+    }
+
+    [Fact]
+    public async Task An_adopted_block_can_take_a_strong_lock_on_its_own_table()
+    {
+        await using SpreadBank bank = await StartAsync();
+        using TestBlock block = await OpenAsync(bank);
+        using Transaction home = Begin(bank);
+        using IShardedTransaction adopted = bank.Coordinator.Begin(home, IsolationLevel.ReadCommitted);
+        await block.HandOverAsync(adopted);
+
+        await (home.LockTable(Table.SpaceId, TableLockMode.Exclusive).Wait ?? Task.CompletedTask).WaitAsync(Patience);
+
+        await adopted.BeginStatementAsync([], readsHome: false, CancellationToken.None);
+        TestTables.Done(adopted.Insert(Table, TestTables.Tuple(Keys[1], 0)));
+        await adopted.CommitAsync();
+        Assert.Equal(Keys[..2], RowsOf(bank));
     }
 
     [Fact]
@@ -67,8 +83,7 @@ public sealed class DirectBlockTests
         await adopted.CommitAsync();
 
         Assert.Equal(2, block.Owners);
-        using IDisposable recalled = await bank.Coordinator.RecallPermitsAsync().AsTask().WaitAsync(Patience);
-        Assert.True(other.TryLockTable(Table.SpaceId, TableLockMode.Exclusive));
+        Assert.False(other.IsLockedIn(Table.SpaceId, TableLockMode.Write));
     }
 
     [Fact]
@@ -127,7 +142,7 @@ public sealed class DirectBlockTests
     }
 
     [Fact]
-    public async Task A_block_whose_permit_has_run_out_is_neither_committed_nor_adopted()
+    public async Task A_block_whose_lease_has_run_out_is_neither_committed_nor_adopted()
     {
         await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(0.5));
         using TestBlock block = await OpenAsync(bank);
@@ -144,20 +159,12 @@ public sealed class DirectBlockTests
     }
 
     [Fact]
-    public async Task No_block_begins_under_a_permit_that_is_about_to_run_out()
+    public async Task No_block_begins_under_a_lease_that_is_about_to_run_out()
     {
         await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(2));
         using TestBlock open = await OpenAsync(bank);
+        bank.Places["east"].Network.Cut("home1:1", bank.Places["east"].Address);
 
-        // a grant with another table needs later definitions, which do not come: nothing is renewed
-        ((SinglePlace)bank.Places["east"]).Owner.Lag = Patience;
-        using (Transaction later = Begin(bank))
-        {
-            TestTables.Put(later, SpreadLists.Whole, 1, 0);
-            await bank.Home.WaitDurableAsync(later.Commit(), CancellationToken.None);
-        }
-
-        Assert.False(await bank.TryDirectlyAsync(SpreadBank.Tables[0], Keys[0], _ => default));
         await Poll.UntilAsync(async () =>
         {
             using var late = new TestBlock(bank);
@@ -177,22 +184,18 @@ public sealed class DirectBlockTests
     }
 
     [Fact]
-    public async Task A_fence_ends_blocks_only_when_the_coordinator_is_a_new_one()
+    public async Task A_fence_does_not_end_a_block()
     {
         await using SpreadBank bank = await StartAsync();
         using TestBlock block = await OpenAsync(bank);
+
         await bank.Owners.FenceAsync("east", CancellationToken.None);
-        Assert.True(await InsertAsync(block, Keys[1]));
 
-        // the old one does not know of the new one, and goes on giving its permit
-        await using Picodata.Sharding.Owners next = bank.OwnersOf(term: 2);
-        next.Ask(new TestDecisions(), () => true);
-        await next.FenceAsync("east", CancellationToken.None);
-
-        Assert.False(await block.TryCommitAsync());
+        Assert.True(await block.TryCommitAsync());
     }
 
-    private static Task<SpreadBank> StartAsync(TimeSpan? permitTime = null) => SpreadBank.StartAsync(seed: 1, isReplicated: false, permitTime ?? Patience);
+    private static Task<SpreadBank> StartAsync(TimeSpan? failoverTime = null) =>
+        SpreadBank.StartAsync(seed: 1, isReplicated: false, failoverTime ?? Patience);
 
     private static Transaction Begin(SpreadBank bank) => bank.Home.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
 

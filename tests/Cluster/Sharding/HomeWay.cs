@@ -8,21 +8,21 @@ using Picodata.Storage.Files;
 namespace Picodata.ClusterUnit.Sharding;
 
 /// <summary>How an owner of a test finds the home, and the other owners.</summary>
-internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpan PermitTime, OwnerCalls Calls)
+internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpan FailoverTime, OwnerCalls Calls)
 {
     private int term;
 
     /// <summary>How it writes its parts of backups.</summary>
     public Func<Picodata.Storage.Database, PartOptions> Parts { get; init; } = _ => new PartOptions();
 
-    /// <summary>Null: the definitions never change.</summary>
-    public BankDefinitions? Definitions { get; init; }
+    public required BankDefinitions Definitions { get; init; }
 
     /// <summary>For its next reign.</summary>
-    public PermitOptions From(MemoryNetwork network, string owner) =>
-        new(Replicaset, new Ways(network.From(owner), Calls, Replicaset), Address, PermitTime)
+    public OwnerPeers From(MemoryNetwork network, string owner, Func<CancellationToken, ValueTask> waitCurrent) =>
+        new(Replicaset, new Ways(network.From(owner), Calls, Replicaset), Address, FailoverTime)
         {
             AddressOf = name => name,
+            WaitCurrent = waitCurrent,
             FateOf = Calls.FateOf,
             Term = ++term,
         };
@@ -31,7 +31,9 @@ internal sealed record HomeWay(string Replicaset, Func<string?> Address, TimeSpa
     public sealed class Ways(IPeerNetwork toHome, OwnerCalls calls, string from) : IPeerNetwork
     {
         public ValueTask<ReadOnlyMemory<byte>> CallAsync(string address, string procedure, ReadOnlyMemory<byte> arguments, CancellationToken cancel) =>
-            calls.CallAsync(from, address, arguments.ToArray(), toHome, cancel);
+            procedure == SequenceWire.Procedure
+                ? calls.DrawAsync(address, arguments, toHome, cancel)
+                : calls.CallAsync(from, address, arguments.ToArray(), toHome, cancel);
 
         public ValueTask<Stream> OpenAsync(string address, string service, ReadOnlyMemory<byte> opening, CancellationToken cancel) => toHome.OpenAsync(address, service, opening, cancel);
     }
@@ -42,6 +44,9 @@ internal sealed class OwnerCalls(IReadOnlyDictionary<string, IBankPlace> places)
 {
     /// <summary>Awaited before a call arrives, and again before its answer does. False loses it.</summary>
     public Func<OwnerCall, Task<bool>> Passes { get; set; } = _ => Task.FromResult(true);
+
+    /// <summary>Awaited before a request for values of a sequence arrives.</summary>
+    public Func<Task> BeforeDraw { get; set; } = SpreadBank.PauseAsync;
 
     /// <summary>Stands for the catalog: the replicasets that are no members any more.</summary>
     public ConcurrentDictionary<string, ReplicasetFate> Fates { get; } = new();
@@ -62,6 +67,13 @@ internal sealed class OwnerCalls(IReadOnlyDictionary<string, IBankPlace> places)
         ReadOnlyMemory<byte> answer = await network.CallAsync(address, BranchService.PartProcedure, arguments, cancel);
         await PassAsync(call with { IsAnswer = true });
         return answer;
+    }
+
+    public async ValueTask<ReadOnlyMemory<byte>> DrawAsync(
+        string home, ReadOnlyMemory<byte> arguments, IPeerNetwork toHome, CancellationToken cancel)
+    {
+        await BeforeDraw();
+        return await toHome.CallAsync(home, SequenceWire.Procedure, arguments, cancel);
     }
 
     private static PartCall KindOf(byte[] arguments)

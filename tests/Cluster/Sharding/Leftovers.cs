@@ -6,10 +6,10 @@ using Xunit;
 
 namespace Picodata.ClusterUnit.Sharding;
 
-/// <summary>When all clients of a <see cref="SpreadBank"/> have ended, no lock, permit, prepared part or decision may stay.</summary>
+/// <summary>When all clients of a <see cref="SpreadBank"/> have ended, no lock, claim, prepared part or decision may stay.</summary>
 internal static class Leftovers
 {
-    /// <summary>Permits and blocks end by themselves, in about a tenth of a second.</summary>
+    /// <summary>Blocks end by themselves, in about a tenth of a second.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     public static async Task CheckAsync(SpreadBank bank, string when)
@@ -27,7 +27,7 @@ internal static class Leftovers
     private static IEnumerable<string> In(SpreadBank bank) =>
         bank.Places.SelectMany(place => In(place.Value.Database).Select(what => $"{what} at {place.Key}"))
             .Concat(In(bank.Home).Select(what => $"{what} at the home"))
-            .Concat(bank.Coordinator.Permits.AreOut ? ["a permit"] : [])
+            .Concat(bank.Coordinator.Leases.Book.HasClaims ? ["a claim"] : [])
             .Concat(bank.Coordinator.Locks.IsEmpty ? [] : ["a ticket"]);
 
     private static IEnumerable<string> In(Database database)
@@ -38,14 +38,13 @@ internal static class Leftovers
             counts = [(database.Engine.Locks.Holders.Count, "transactions with locks"), (database.Engine.Locks.RowCount, "row locks")];
         }
 
-        // a table lock that nobody holds shows only to a transaction that wants the table
+        // A table may count a holder that no transaction stands for.
         using Transaction probe = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
         uint[] tables = [.. SpreadBank.Tables.Select(table => table.SpaceId), SpreadLists.Whole];
         counts =
         [
             .. counts,
-            (tables.Count(id => database.Schema.Space(id) is not null && !probe.TryLockTable(id, TableLockMode.Exclusive)),
-                "locked tables"),
+            (tables.Count(id => Enum.GetValues<TableLockMode>().Any(mode => probe.IsLockedIn(id, mode))), "locked tables"),
             (database.PreparedTransactions().Count, "prepared parts"),
             (AppliedParts.StoredIn(database).Count, "traces of applied parts"),
             (DecisionRows.AreIn(database) ? 1 : 0, "or more decisions"),

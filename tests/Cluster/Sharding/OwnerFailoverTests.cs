@@ -24,7 +24,7 @@ public sealed class OwnerFailoverTests
         await set["a"].Database.WaitDurableAsync(set["a"].CreateTable(), CancellationToken.None);
         var decisions = new TestDecisions();
         await using Owners owners = Coordinator(set, decisions, isUpgraded);
-        PermitOptions peers = new QuestionsToHome(decisions.AnswerAsync).For("owner", () => isUpgraded);
+        OwnerPeers peers = new QuestionsToHome(decisions.AnswerAsync).For("owner", () => isUpgraded);
         await using var old = new OwnerPrimary(set, "a");
         IBranch[] branches = [.. await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => RemoteBranchTests.BeginAsync(owners)))];
         for (int key = 0; key < branches.Length; key++)

@@ -13,10 +13,11 @@ internal sealed class OwnerPrimary : IPeerService, IAsyncDisposable
     private readonly TestReplicaset set;
     private readonly BranchService service;
 
-    public OwnerPrimary(TestReplicaset set, string name, HomeWay? home = null, PermitOptions? peers = null)
+    public OwnerPrimary(TestReplicaset set, string name, HomeWay? home = null, OwnerPeers? peers = null)
     {
         (this.set, Member) = (set, set[name]);
-        service = new BranchService(Member.Database, TestReplicaset.Cluster, (version, cancel) => home?.Definitions?.BringAsync(Member.Database, version, cancel) ?? default, peers ?? home?.From(set.Network, Member.Address), Surroundings.Time, NullLogger.Instance)
+        peers ??= home?.From(set.Network, Member.Address, cancel => home.Definitions.CatchUpAsync(Member.Database, cancel));
+        service = new BranchService(Member.Database, TestReplicaset.Cluster, (version, cancel) => home?.Definitions.BringAsync(Member.Database, version, cancel) ?? default, peers, Surroundings.Time, NullLogger.Instance)
         {
             Parts = home?.Parts(Member.Database) ?? new PartOptions(),
         };

@@ -13,6 +13,17 @@ internal sealed class OwnerSessions(Database database, BranchService service)
     private readonly SemaphoreSlim running = new(MostStatements);
     private readonly CancellationTokenSource closing = new();
 
+    /// <summary>True when the lease is there, with the maps of the bank's tables, and the home claims none of them.</summary>
+    public bool HasAllTables => Array.TrueForAll(SpreadBank.Tables, table => service.Direct!.Begin().Has(table.SpaceId, writes: true));
+
+    /// <summary>Returns null when the home has to draw the value.</summary>
+    public async Task<long?> DrawAsync(uint sequence, int cache)
+    {
+        long? value = null;
+        await InSessionAsync(async rows => (value = (await rows.DrawAsync(sequence, cache))?.Value.Next) is not null);
+        return value;
+    }
+
     /// <summary>False: nothing has happened. 40003 when the end of the commit is not known.</summary>
     /// <param name="key">The distribution key.</param>
     /// <param name="body">Reads and writes; anything but Done leaves the statement to the home.</param>
@@ -132,11 +143,7 @@ internal sealed class OwnerSessions(Database database, BranchService service)
 
     private async Task<IDirectTicket?> AdmitAsync(Func<IDirectTicket> begin, SpreadTable table, byte[] key)
     {
-        if (!begin().Has(table.SpaceId))
-        {
-            await service.Direct!.AskAsync(table.SpaceId);
-        }
-
+        await (begin().WaitForChanges([table.SpaceId]) ?? Task.CompletedTask);
         IDirectTicket ticket = begin();
         return ticket.Admits(table, BucketHash.Of(key, table.KeyInPrimary, table.BucketCount)) ? ticket : null;
     }

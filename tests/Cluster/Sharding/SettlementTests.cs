@@ -16,7 +16,7 @@ namespace Picodata.ClusterUnit.Sharding;
 public sealed class SettlementTests
 {
     private static readonly SpreadTable Table = SpreadLists.Spread;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30), PermitTime = TimeSpan.FromSeconds(1.5);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30), FailoverTime = TimeSpan.FromSeconds(1.5);
     private static readonly long East = KeyIn(bucket => bucket % 3 == 0), West = KeyIn(bucket => bucket % 3 == 1);
     private static readonly long North = KeyIn(bucket => bucket % 6 == 2);
 
@@ -132,7 +132,7 @@ public sealed class SettlementTests
     private static long KeyIn(Func<int, bool> bucket) =>
         Enumerable.Range(1, 100).First(key => bucket(BucketHash.Of(TestTables.Tuple(key), [0], Table.BucketCount)));
 
-    private static Task<SpreadBank> StartAsync() => SpreadBank.StartAsync(seed: 1, isReplicated: false, PermitTime, hasNorth: true);
+    private static Task<SpreadBank> StartAsync() => SpreadBank.StartAsync(seed: 1, isReplicated: false, FailoverTime, hasNorth: true);
 
     /// <summary>Tries to commit the block, so that "west" is left with a prepared part. Only some calls between the owners pass.</summary>
     private static async Task CommitAsync(SpreadBank bank, Func<OwnerCall, bool> passes, bool northWrites = true)
@@ -144,7 +144,7 @@ public sealed class SettlementTests
             WriteResult Run(Transaction part) => key != North || northWrites
                 ? part.Insert(Table.SpaceId, TestTables.Tuple(key, 0))
                 : part.LockRow(Table.SpaceId, TestTables.Tuple(key));
-            await Poll.UntilAsync(() => block.TryRunAsync(Table, key, Run), "a permit comes", pauseMs: 1);
+            await Poll.UntilAsync(() => block.TryRunAsync(Table, key, Run), "a lease comes", pauseMs: 1);
         }
 
         await block.TryCommitAsync();

@@ -24,7 +24,7 @@ public sealed class ShardedRestoreTests : IAsyncLifetime
 
     private BankBackups Backups => bank.Backups;
 
-    public async ValueTask InitializeAsync() => bank = await SpreadBank.StartAsync(1, isReplicated: false, permitTime: TimeSpan.Zero);
+    public async ValueTask InitializeAsync() => bank = await SpreadBank.StartAsync(1, isReplicated: false, failoverTime: TimeSpan.Zero);
 
     public ValueTask DisposeAsync() => bank.DisposeAsync();
 

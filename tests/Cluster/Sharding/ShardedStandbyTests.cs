@@ -43,7 +43,7 @@ public sealed class ShardedStandbyTests
 
     private static async Task<SpreadBank> StartAsync(int seed)
     {
-        SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated: false, permitTime: TimeSpan.Zero);
+        SpreadBank bank = await SpreadBank.StartAsync(seed, isReplicated: false, failoverTime: TimeSpan.Zero);
         await bank.Backups.BackUpAsync(new CutOrder(), false, () => { }, CancellationToken.None);
         return bank;
     }

@@ -27,8 +27,8 @@ internal sealed class SpreadBank : IAsyncDisposable
 
     public static readonly SpreadTable[] Tables = [Spread, SpreadLists.Spread];
 
-    /// <summary>Short, so that permits run out.</summary>
-    public static readonly TimeSpan ShortPermit = TimeSpan.FromMilliseconds(40);
+    /// <summary>Short, so that leases run out.</summary>
+    public static readonly TimeSpan ShortFailover = TimeSpan.FromMilliseconds(40);
 
     private readonly Lock gate = new();
     private readonly Random random;
@@ -42,7 +42,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     private int term;
     private int directStatements, wideBlocks;
 
-    private SpreadBank(int seed, TimeSpan permitTime) => (random, PermitTime, Calls) = (new Random(seed), permitTime, new OwnerCalls(Places));
+    private SpreadBank(int seed, TimeSpan failoverTime) => (random, FailoverTime, Calls) = (new Random(seed), failoverTime, new OwnerCalls(Places));
 
     public OwnerCalls Calls { get; }
 
@@ -63,7 +63,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     /// <summary>Direct blocks that were committed at several owners.</summary>
     public int WideBlocks => wideBlocks;
 
-    public TimeSpan PermitTime { get; }
+    public TimeSpan FailoverTime { get; }
 
     public Dictionary<string, IBankPlace> Places { get; } = [];
 
@@ -82,12 +82,12 @@ internal sealed class SpreadBank : IAsyncDisposable
     public Owners Owners => owners;
 
     /// <param name="hasNorth">A third owner has half of the buckets that the home would have.</param>
-    public static async Task<SpreadBank> StartAsync(int seed, bool isReplicated, TimeSpan? permitTime = null, bool hasNorth = false, Func<SpreadBank, Task>? beforeSpreading = null, bool isUpgraded = true)
+    public static async Task<SpreadBank> StartAsync(int seed, bool isReplicated, TimeSpan? failoverTime = null, bool hasNorth = false, Func<SpreadBank, Task>? beforeSpreading = null, bool isUpgraded = true)
     {
-        var bank = new SpreadBank(seed, permitTime ?? ShortPermit) { KnowsTickets = isUpgraded };
+        var bank = new SpreadBank(seed, failoverTime ?? ShortFailover) { KnowsTickets = isUpgraded };
         foreach (string name in ((string[])["east", "west", "north"])[..(hasNorth ? 3 : 2)])
         {
-            var way = new HomeWay(name, () => $"home{bank.term}:1", bank.PermitTime, bank.Calls) { Parts = database => bank.Backups.PartsOf(name, database), Definitions = bank.Definitions };
+            var way = new HomeWay(name, () => $"home{bank.term}:1", bank.FailoverTime, bank.Calls) { Parts = database => bank.Backups.PartsOf(name, database), Definitions = bank.Definitions };
             bank.Places.Add(name, isReplicated ? await ReplicatedPlace.StartAsync(way) : new SinglePlace(await TestOwner.StartAsync(TestOwner.Name, new MemoryNetwork(), way)));
         }
         await bank.OpenHomeAsync();
@@ -96,6 +96,7 @@ internal sealed class SpreadBank : IAsyncDisposable
             TestTables.Create(setup, Table, withSecondary: true);
             TestTables.Create(setup, SpreadLists.Spread.SpaceId, withSecondary: false);
             TestTables.Create(setup, SpreadLists.Whole, withSecondary: false);
+            SpreadSequences.Create(setup);
             for (int account = 0; account < Accounts; account++)
                 TestTables.Put(setup, Table, account, Balance);
             await bank.home.WaitDurableAsync(setup.Commit(), CancellationToken.None);
@@ -107,6 +108,9 @@ internal sealed class SpreadBank : IAsyncDisposable
             await bank.MoveAsync(table, "west", bucket => bucket % 3 == 1);
             await (hasNorth ? bank.MoveAsync(table, "north", bucket => bucket % 6 == 2) : Task.CompletedTask);
         }
+        bool HaveLeases() => !bank.coordinator.Gate.IsUpgraded || bank.FailoverTime == TimeSpan.Zero
+            || bank.Places.Values.All(place => place.Direct.HasAllTables);
+        await Poll.UntilAsync(HaveLeases, "all owners have leases", pauseMs: 1, time: Surroundings.Time);
         return bank;
     }
 
@@ -213,7 +217,7 @@ internal sealed class SpreadBank : IAsyncDisposable
         return isCommitted;
     }
 
-    /// <summary>Offers a statement to each owner: whose permit admits it runs it. False when nobody has.</summary>
+    /// <summary>Offers a statement to each owner: whose map admits it runs it. False when nobody has.</summary>
     public async Task<bool> TryDirectlyAsync(SpreadTable table, long key, Func<Transaction, WriteResult> body)
     {
         await Task.Yield();
@@ -318,12 +322,13 @@ internal sealed class SpreadBank : IAsyncDisposable
         term++;
         home = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, Surroundings.StorageOn(disk), CancellationToken.None);
         await home.WaitDurableAsync(home.BeginReign(term).Number, CancellationToken.None);
-        await Definitions.PublishAsync(home);
+        await Definitions.FollowAsync(home);
         owners = OwnersOf(term);
         coordinator = new Coordinator(home, "home", owners, new CoordinatorEnvironment
         {
             Random = new Random(random.Next()),
-            PermitTime = PermitTime,
+            FailoverTime = FailoverTime,
+            OtherReplicasets = () => Places.Keys,
             KnowsParts = () => KnowsParts,
             AreMembersCurrent = () => KnowsTickets,
             AbsentAfter = AbsentAfter,
@@ -333,7 +338,7 @@ internal sealed class SpreadBank : IAsyncDisposable
             HoldTime = TimeSpan.FromMilliseconds(random.Next(2) == 0 ? 0.1 : 20), // the first runs out in most cases
         });
         foreach (IBankPlace place in Places.Values)
-            place.Network.Listen($"home{term}:1", new PermitDoor(coordinator));
+            place.Network.Listen($"home{term}:1", new HomeDoor(coordinator));
     }
 
     /// <summary>The way to the places for the coordinator of a reign.</summary>
@@ -357,6 +362,7 @@ internal sealed class SpreadBank : IAsyncDisposable
     {
         await coordinator.DisposeAsync();
         await owners.DisposeAsync();
+        await Definitions.LeaveAsync();
         try
         {
             await home.DisposeAsync();

@@ -61,6 +61,7 @@ public sealed class SpreadChaosTests
         Console.WriteLine($"{runs.Sum(run => run.Steps)} steps in {runs.Sum(run => run.VirtualTime.TotalSeconds):F0} virtual seconds: {all}");
 
         // a run without some kind of client would pass, and prove nothing about it
-        Assert.DoesNotContain(0, (int[])[all.DirectStatements, all.WideBlocks, all.AdoptedBlocks, all.BulkTransactions, all.Moves, all.PointsInTime]);
+        Assert.DoesNotContain(0, (int[])[
+            all.DirectStatements, all.WideBlocks, all.AdoptedBlocks, all.BulkTransactions, all.Moves, all.PointsInTime, all.Draws]);
     }
 }

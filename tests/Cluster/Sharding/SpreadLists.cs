@@ -191,7 +191,7 @@ internal sealed class SpreadLists(SpreadBank bank)
             if (!await block.TryRunAsync(Spread, key, statement.Run, losesAnswer: chance.Next(40) == 0))
                 break;
             noted.Note(began, statement.Reads, statement.Appends);
-            await Surroundings.DelayAsync(chance.Next(300) == 0 ? SpreadBank.ShortPermit.TotalMilliseconds * chance.NextDouble() * 4 : 0, kill);
+            await Surroundings.DelayAsync(chance.Next(300) == 0 ? SpreadBank.ShortFailover.TotalMilliseconds * chance.NextDouble() * 4 : 0, kill);
         }
         noted.Commits();
         if (left == 0 && chance.Next(4) != 0 && await bank.TryCommitAsync(block))

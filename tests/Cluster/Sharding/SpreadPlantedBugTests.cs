@@ -11,25 +11,27 @@ public sealed class SpreadPlantedBugTests
     /// <summary>Bugs that need an order of events which seeds do not bring, or do harm that no history shows. Each has a test that must fail with it.</summary>
     private static readonly Dictionary<string, Func<Task>> Scenes = new()
     {
-        [nameof(PlantedBugs.KeepsPermitOfOldReign)] = new DirectBlockTests().A_fence_ends_blocks_only_when_the_coordinator_is_a_new_one,
-        [nameof(PlantedBugs.BlockOutlivesPermit)] = new DirectBlockTests().A_block_whose_permit_has_run_out_is_neither_committed_nor_adopted,
-        [nameof(PlantedBugs.ReturnsPermitOfOpenBlock)] = new DirectBlockTests().Who_wants_the_table_waits_for_an_open_block_and_no_new_one_begins,
-        [nameof(PlantedBugs.AcceptsOldDefinitions)] = new PermitTests().Not_before_the_owner_has_the_definitions,
-        [nameof(PlantedBugs.PermitsMovingTable)] = new PermitTests().Not_while_the_mover_keeps_the_keys_of_the_table,
-        [nameof(PlantedBugs.WritesOtherBucket)] = new PermitTests().A_row_of_another_bucket_is_never_committed,
-        [nameof(PlantedBugs.FreesKeptLocks)] = new PermitTests().Not_on_a_row_whose_lock_is_kept_behind_a_rollback_to_a_savepoint,
-        [nameof(PlantedBugs.CommitsWithLostLocks)] = new PermitTests().A_transaction_whose_kept_lock_is_lost_does_not_commit,
+        [nameof(PlantedBugs.ForgetsInheritedLeases)] = new LeaseTests().A_new_primary_of_the_home_waits_for_the_leases_of_the_old_one,
+        [nameof(PlantedBugs.IgnoresGapOfLease)] = new LeaseTests().A_statement_does_not_commit_after_a_gap_in_the_lease,
+        [nameof(PlantedBugs.IgnoresEndedClaims)] = new LeaseTests().A_statement_does_not_commit_when_its_bucket_has_moved_before_its_lock,
+        [nameof(PlantedBugs.BlockOutlivesLease)] = new DirectBlockTests().A_block_whose_lease_has_run_out_is_neither_committed_nor_adopted,
+        [nameof(PlantedBugs.ConfirmsWithoutLock)] = new DirectBlockTests().Who_wants_the_table_waits_for_an_open_block_and_no_new_one_begins,
+        [nameof(PlantedBugs.AcceptsOldDefinitions)] = new LeaseTests().No_statement_begins_before_the_owner_has_what_was_announced,
+        [nameof(PlantedBugs.WritesMovingTable)] = new LeaseTests().The_source_of_a_move_only_reads_while_the_mover_keeps_the_keys,
+        [nameof(PlantedBugs.KeepsOldRange)] = new SharedSequenceTests().A_range_outlasts_a_change_but_not_a_setval,
+        [nameof(PlantedBugs.WritesOtherBucket)] = new LeaseTests().A_row_of_another_bucket_is_never_committed,
+        [nameof(PlantedBugs.FreesKeptLocks)] = new LeaseTests().Not_on_a_row_whose_lock_is_kept_behind_a_rollback_to_a_savepoint,
+        [nameof(PlantedBugs.CommitsWithLostLocks)] = new LeaseTests().A_transaction_whose_kept_lock_is_lost_does_not_commit,
         [nameof(PlantedBugs.AdoptsWithoutLocks)] = new DirectBlockTests().The_home_has_the_table_locks_of_a_block_that_it_has_adopted,
         [nameof(PlantedBugs.KeepsDecisionInMemory)] = () => new WideBlockTests().A_decided_block_is_whole_whoever_loses_its_power_before_the_part_has_heard_of_it("east"),
         [nameof(PlantedBugs.PromisesUnsynced)] = new WideBlockTests().A_part_that_has_promised_keeps_that_when_its_power_goes,
-        [nameof(PlantedBugs.DecidesRefused)] = new WideBlockTests().A_block_is_not_decided_behind_a_view_that_its_permit_has_not_kept_away,
-        [nameof(PlantedBugs.LeavesLapsedPartOpen)] = new WideBlockTests().A_block_is_not_decided_behind_a_view_that_its_permit_has_not_kept_away,
+        [nameof(PlantedBugs.DecidesRefused)] = new WideBlockTests().A_block_is_not_decided_behind_a_view_that_its_lease_has_not_kept_away,
+        [nameof(PlantedBugs.LeavesLapsedPartOpen)] = new WideBlockTests().A_block_is_not_decided_behind_a_view_that_its_lease_has_not_kept_away,
         [nameof(PlantedBugs.IgnoresUnheardDecider)] = new WideBlockTests().A_cut_without_the_decider_does_not_serve_the_buckets_of_its_block,
         [nameof(PlantedBugs.OpensHomeFirst)] = new CutInstantTests().A_cut_with_an_owners_commit_has_the_homes_commit_before_it,
         [nameof(PlantedBugs.ServesBeforeOrphansEnd)] = new KeptLocksTests().A_parent_stays_locked_through_a_restart_of_its_owner,
         [nameof(PlantedBugs.LeavesNoTrace)] =
             new SettlementTests().A_part_that_another_place_has_applied_is_committed_and_cannot_be_rolled_back,
-        [nameof(PlantedBugs.KeepsReturnedPermit)] = new DirectBlockTests().A_fence_ends_blocks_only_when_the_coordinator_is_a_new_one,
         [nameof(PlantedBugs.ForgetsUnansweredStatement)] =
             new DirectBlockTests().A_block_with_a_statement_that_its_client_has_not_heard_of_is_not_adopted,
         [nameof(PlantedBugs.TellsUnsyncedDecision)] =

@@ -122,6 +122,7 @@ internal sealed class SpreadSchema(SpreadBank bank, Func<long> clock)
         }
 
         change(home);
+        using IDisposable announced = await bank.Coordinator.AnnounceChangeAsync();
         ending?.EndBegan = clock();
         bank.Definitions.BeginChange();
         try

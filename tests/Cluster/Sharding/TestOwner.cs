@@ -27,6 +27,8 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
 
     public ModelledDisk Disk { get; private set; } = Surroundings.NewDisk();
 
+    public SkippingTime Time { get; } = new();
+
     public Database Database { get; private set; } = null!;
 
     public OwnerSessions Direct { get; private set; } = null!;
@@ -39,6 +41,9 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
 
     /// <summary>How long definitions take.</summary>
     public TimeSpan Lag { get; set; }
+
+    /// <summary>The global rows that its lease waits for come after this.</summary>
+    public Task GlobalRowsCome { get; set; } = Task.CompletedTask;
 
     /// <summary>False: the home runs 0.2.0, and shakes hands.</summary>
     public bool IsUpgraded { get; set; } = true;
@@ -84,6 +89,13 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
         await OpenAsync();
     }
 
+    /// <summary>Its reign ends in good order.</summary>
+    public async Task StepDownAsync()
+    {
+        await Direct.CloseAsync();
+        await service!.DisposeAsync();
+    }
+
     /// <summary>The power goes for good. Gives what the disk has kept, as a database that serves nobody.</summary>
     public async Task<Database> LoseForGoodAsync()
     {
@@ -109,8 +121,9 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
         Database = await Database.OpenAsync(new StorageOptions { Directory = "/data" }, Surroundings.StorageOn(Disk), CancellationToken.None);
         if (home is not null)
             await Database.WaitDurableAsync(Database.BeginReign(Database.Reigns().LastOrDefault().Term + 1).Number, CancellationToken.None);
-        PermitOptions peers = home?.From(network, Address) ?? new QuestionsToHome(arguments => AskHome(arguments)).For(name, () => IsUpgraded);
-        service = new BranchService(Database, Cluster, WaitDefinitionsAsync, peers, Surroundings.Time, NullLogger.Instance)
+        OwnerPeers peers = home?.From(network, Address, CatchUpAsync)
+            ?? new QuestionsToHome(arguments => AskHome(arguments)).For(name, () => IsUpgraded);
+        service = new BranchService(Database, Cluster, WaitDefinitionsAsync, peers, Time, NullLogger.Instance)
         {
             Fragments = () => Fragments, Parts = home?.Parts(Database) ?? new PartOptions(),
         };
@@ -121,8 +134,7 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
     private async Task CloseAsync()
     {
         Network.Stop(Address);
-        await Direct.CloseAsync();
-        await service!.DisposeAsync();
+        await StepDownAsync();
         try
         {
             await Database.DisposeAsync();
@@ -133,13 +145,19 @@ internal sealed class TestOwner(string name, MemoryNetwork network, HomeWay? hom
         }
     }
 
+    private async ValueTask CatchUpAsync(CancellationToken cancel)
+    {
+        await GlobalRowsCome.WaitAsync(cancel);
+        await home!.Definitions.CatchUpAsync(Database, cancel);
+    }
+
     private async ValueTask WaitDefinitionsAsync(long lsn, CancellationToken cancel)
     {
         lock (Waited)
             Waited.Add(lsn);
         if (Lag > TimeSpan.Zero)
             await Task.Delay(Lag, Surroundings.Time, cancel);
-        await (home?.Definitions?.BringAsync(Database, lsn, cancel) ?? default);
+        await (home?.Definitions.BringAsync(Database, lsn, cancel) ?? default);
     }
 }
 

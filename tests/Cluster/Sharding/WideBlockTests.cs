@@ -14,7 +14,7 @@ namespace Picodata.ClusterUnit.Sharding;
 public sealed class WideBlockTests
 {
     private static readonly SpreadTable Table = SpreadLists.Spread;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30), PermitTime = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30), FailoverTime = TimeSpan.FromSeconds(4);
     private static readonly long East = KeysAt(0).First(), West = KeysAt(1).First();
     private static readonly long[] Both = [.. new[] { East, West }.Order()];
 
@@ -93,16 +93,14 @@ public sealed class WideBlockTests
     }
 
     [Fact]
-    public async Task A_block_is_not_decided_behind_a_view_that_its_permit_has_not_kept_away()
+    public async Task A_block_is_not_decided_behind_a_view_that_its_lease_has_not_kept_away()
     {
         await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(20));
         using TestBlock block = await OpenAsync(bank);
         (Task<bool> commit, TaskCompletionSource goOn) = await CommitUntilPreparedAsync(bank, block);
 
-        // another coordinator's fence ends the permit of "west" alone
-        await using Owners next = bank.OwnersOf(term: 2);
-        next.Ask(new TestDecisions(), () => true);
-        await using IBranch cut = await BeginAsync(next, "west"), reader = await BeginAsync(next, "west");
+        OwnerOf(bank, "west").Time.Skip(LeaseWire.LifeOf(bank.FailoverTime));
+        await using IBranch cut = await BeginAsync(bank.Owners, "west"), reader = await BeginAsync(bank.Owners, "west");
         await cut.HoldAsync(1, Patience, default);
         await cut.OpenCutAsync(new OpenOrder(ViewUses.None, null, [], []), default);
         await reader.TryBeginStatementAsync(1, default, default);
@@ -185,7 +183,8 @@ public sealed class WideBlockTests
 
     private static IEnumerable<long> KeysAt(int place) => Enumerable.Range(1, 100).Select(key => (long)key).Where(key => BucketOf(key) % 3 == place);
 
-    private static Task<SpreadBank> StartAsync(TimeSpan? permitTime = null) => SpreadBank.StartAsync(seed: 1, isReplicated: false, permitTime ?? PermitTime);
+    private static Task<SpreadBank> StartAsync(TimeSpan? failoverTime = null) =>
+        SpreadBank.StartAsync(seed: 1, isReplicated: false, failoverTime ?? FailoverTime);
 
     private static TestOwner OwnerOf(SpreadBank bank, string name) => ((SinglePlace)bank.Places[name]).Owner;
 

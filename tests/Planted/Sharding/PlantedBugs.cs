@@ -32,26 +32,38 @@ internal static class PlantedBugs
     /// <summary>A direct statement reads a bucket that a prepared transaction writes.</summary>
     public static bool ReadsPastPrepared { get; set; }
 
-    /// <summary>An owner goes on with a permit that it has returned.</summary>
-    public static bool KeepsReturnedPermit { get; set; }
+    /// <summary>A new primary of the home does not wait for the leases of the one before.</summary>
+    public static bool ForgetsInheritedLeases { get; set; }
 
-    /// <summary>An owner goes on with the permit of an earlier coordinator behind a fence.</summary>
-    public static bool KeepsPermitOfOldReign { get; set; }
+    /// <summary>A holder takes a new lease for the one that it had before a gap.</summary>
+    public static bool IgnoresGapOfLease { get; set; }
 
-    /// <summary>A block goes on when the permit of its beginning has ended.</summary>
-    public static bool BlockOutlivesPermit { get; set; }
+    /// <summary>A statement goes on although a claim has begun and ended since its ticket.</summary>
+    public static bool IgnoresEndedClaims { get; set; }
+
+    /// <summary>A block goes on when the lease of its beginning has ended.</summary>
+    public static bool BlockOutlivesLease { get; set; }
 
     /// <summary>A block goes on with a statement whose answer was lost.</summary>
     public static bool ForgetsUnansweredStatement { get; set; }
 
-    /// <summary>An owner returns a recalled permit without waiting for its blocks.</summary>
-    public static bool ReturnsPermitOfOpenBlock { get; set; }
+    /// <summary>A holder confirms the claim of a table without waiting for its transactions.</summary>
+    public static bool ConfirmsWithoutLock { get; set; }
 
-    /// <summary>An owner uses a permit before the definitions that it names have come.</summary>
+    /// <summary>A holder ends a claim before the global rows of its transaction have come.</summary>
     public static bool AcceptsOldDefinitions { get; set; }
 
-    /// <summary>A table is permitted while the mover keeps its keys.</summary>
-    public static bool PermitsMovingTable { get; set; }
+    /// <summary>The source of a move writes the table by itself while the mover keeps its keys.</summary>
+    public static bool WritesMovingTable { get; set; }
+
+    /// <summary>A new map is committed without an announcement.</summary>
+    public static bool MovesUnannounced { get; set; }
+
+    /// <summary>The home gives out values of a sequence before their row is acknowledged.</summary>
+    public static bool GivesUnsyncedValues { get; set; }
+
+    /// <summary>A holder goes on with its range of a sequence after an announcement.</summary>
+    public static bool KeepsOldRange { get; set; }
 
     /// <summary>An owner commits a row of another bucket than the one that it has admitted.</summary>
     public static bool WritesOtherBucket { get; set; }
@@ -101,7 +113,7 @@ internal static class PlantedBugs
     /// <summary>A view at one place is opened without a look at the parts that are prepared.</summary>
     public static bool OpensViewPastParts { get; set; }
 
-    /// <summary>A part whose permit has ended can still be decided behind a view.</summary>
+    /// <summary>A part whose lease has ended can still be decided behind a view.</summary>
     public static bool LeavesLapsedPartOpen { get; set; }
 
     /// <summary>OPEN does not apply the parts that are decided.</summary>

@@ -23,7 +23,7 @@ internal static class PlantedLocks
                 .Where(held => Read(held[0]!, "Id").Equals(spaceId)))
             {
                 object table = Read(held[0]!, "Lock");
-                table.GetType().GetMethod("Add", Any)!.Invoke(table, [TableLockMode.Write]);
+                table.GetType().GetMethod("Count", Any)!.Invoke(table, [1 << (int)TableLockMode.Write, 1, false]);
             }
         }
     }

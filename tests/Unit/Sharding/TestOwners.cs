@@ -43,8 +43,6 @@ internal sealed class TestOwners : IOwners, IAsyncDisposable
     /// <summary>Answers the questions of parts.</summary>
     public Coordinator? Home { get; set; }
 
-    public Guid Process { get; } = Guid.NewGuid();
-
     /// <summary>Asked for each call: owner and name of the call.</summary>
     public Func<string, string, Fate> FateOf { get; set; } = (_, _) => Fate.Arrives;
 
@@ -155,8 +153,6 @@ internal sealed class TestOwners : IOwners, IAsyncDisposable
 /// <summary>The owners as one coordinator reaches them.</summary>
 internal sealed class Way(TestOwners owners, Func<string, IsolationLevel, ValueTask<IBranch>> begin, Func<string, CancellationToken, ValueTask> fence) : IOwners
 {
-    public Guid Process { get; } = Guid.NewGuid();
-
     public void Ask(IDecisions decisions, Func<bool> isUpgraded) => owners.Ask(decisions, isUpgraded);
 
     public ValueTask<IBranch> BeginAsync(string replicaset, IsolationLevel isolation, CancellationToken cancel) => begin(replicaset, isolation);

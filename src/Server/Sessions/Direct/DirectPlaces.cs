@@ -8,7 +8,7 @@ using Picodata.Sql;
 
 namespace Picodata.Server;
 
-/// <summary>Where direct statements go, by <c>_pico_bucket</c>. That may be behind the tables' own maps: an owner runs only what its permit admits. Thread-safe.</summary>
+/// <summary>Where direct statements go, by <c>_pico_bucket</c>. That may be out of date, so each owner checks. Thread-safe.</summary>
 internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlInRole sql) : IDirectPlaces
 {
     /// <summary>A statement waits no longer for a stream, and one that could not be opened is not tried again sooner.</summary>
@@ -21,7 +21,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public bool IsSpread => Now?.Buckets.Count > 0;
 
-    public TimeSpan BlockTime => SpreadRows.PermitTimeOf(member) / 10;
+    public TimeSpan BlockTime => SpreadRows.FailoverTimeOf(member) / 10;
 
     public TimeProvider Time => here.Time;
 

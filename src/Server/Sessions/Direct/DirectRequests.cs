@@ -20,7 +20,7 @@ internal static class DirectRequests
 
         return new DirectRequest(profile, new DirectText(sql, oids, shape), reader.ReadBinary().ToArray(), reader.ReadBoolean(), reader.ReadBoolean())
         {
-            Ranges = reader.TryReadNil() ? null : ReadDrawn(ref reader),
+            Draws = reader.TryReadNil() ? null : ReadDrawn(ref reader),
             Block = reader.AtEnd ? null : ReadBlock(ref reader),
             Statements = reader.AtEnd ? 0 : (int)reader.ReadInt64(),
             Commits = reader.AtEnd ? null : reader.ReadBoolean(),
@@ -30,7 +30,7 @@ internal static class DirectRequests
 
     /// <summary>
     /// Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the two flags;
-    /// nil, or the LSN, the oid and the value of the sequence that it draws from.
+    /// nil, or the version, the oid and the value of the sequence that it draws from.
     /// In a block also its UUID, its start in ticks, whether it is read-only or nil, and its statements; at its end whether it commits,
     /// and the replicaset and the statements of each other part.
     /// </summary>
@@ -55,11 +55,11 @@ internal static class DirectRequests
         writer.WriteBinary(request.Binding.Span);
         writer.WriteBoolean(request.Describes);
         writer.WriteBoolean(request.IsLimited);
-        if (request.Ranges?.Offered is { } drawn)
+        if (request.Draws?.Pending is { } drawn)
         {
-            writer.WriteInt64(request.Ranges.Lsn);
+            writer.WriteInt64(drawn.LeaseVersion);
             writer.WriteUInt64(drawn.SequenceOid);
-            writer.WriteInt64(drawn.Next);
+            writer.WriteInt64(drawn.Value);
         }
         else
         {
@@ -83,11 +83,10 @@ internal static class DirectRequests
         }
     }
 
-    private static LentRanges ReadDrawn(ref MsgPackReader reader)
+    private static DirectDraws ReadDrawn(ref MsgPackReader reader)
     {
-        var ranges = new LentRanges(reader.ReadInt64());
-        ranges.Add(new LentRange(reader.ReadUInt32(), reader.ReadInt64(), Step: 0, Count: 1));
-        return ranges;
+        (long version, uint oid, long value) = (reader.ReadInt64(), reader.ReadUInt32(), reader.ReadInt64());
+        return new DirectDraws { Pending = new DrawnValue(oid, value, version) };
     }
 
     private static BlockState ReadBlock(ref MsgPackReader reader) =>

@@ -63,8 +63,8 @@ internal sealed class TwoPhaseCommands(
         foreach ((uint spaceId, _, _) in current.TableLocks().Where(held => held is { Mode: TableLockMode.Write, IsGranted: true }))
         {
             // The other replicasets will forget their locks.
-            Task? recall = instance.Shards?.IsSpread(spaceId) == true ? current.LockTable(spaceId, TableLockMode.Prepared).Wait : null;
-            await runner.WaitLockAsync(recall ?? Task.CompletedTask);
+            Task? claim = instance.Shards?.IsSpread(spaceId) == true ? current.LockTable(spaceId, TableLockMode.Prepared).Wait : null;
+            await runner.WaitLockAsync(claim ?? Task.CompletedTask);
         }
 
         var record = new NamedRecord(

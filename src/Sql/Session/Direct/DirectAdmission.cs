@@ -25,12 +25,13 @@ internal sealed class DirectAdmission
         }
 
         Refuse(when: Running is not var (outer, ticket) || plan.Keyed is not { SequenceOid: 0 } keyed || (keyed.Writes && !outer.Writes)
-            || !outer.TryUse(keyed.Spaces, ticket) || keyed.BucketOf(parameters, evaluation) is not { } bucket
+            || !Array.TrueForAll(keyed.Spaces, space => ticket.Has(space, keyed.Writes))
+            || keyed.BucketOf(parameters, evaluation) is not { } bucket
             || !Array.TrueForAll(keyed.Tables, table => ticket.Admits(table, bucket)));
     }
 
-    /// <summary>Refuses a table that the ticket does not name.</summary>
-    public void RequireSpace(uint spaceId) => Refuse(when: Running?.Ticket.Has(spaceId) != true);
+    /// <summary>Refuses a table in which the ticket allows no row locks.</summary>
+    public void RequireSpace(uint spaceId) => Refuse(when: Running?.Ticket.Has(spaceId, writes: true) != true);
 
     /// <summary>Leaves the running direct statement to the home.</summary>
     public void Refuse(bool when = true)

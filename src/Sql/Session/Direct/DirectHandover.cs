@@ -65,9 +65,7 @@ internal sealed class DirectHandover(
         return prepared.Told;
     }
 
-    public LentRanges? LendRanges() => sequences.Lend(engine.Database);
-
-    public void NoteTaken(uint sequenceOid, int count) => sequences.NoteTaken(sequenceOid, count);
+    public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, DrawnValue pending) => sequences.NoteDraws(taken, pending);
 
     public void WatchStatements(HashSet<string> changed) => statements.Changed = changed;
 

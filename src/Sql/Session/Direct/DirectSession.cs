@@ -16,7 +16,8 @@ namespace Picodata.Sql;
 internal sealed class DirectSession(
     SqlEngine engine, SessionLogin login, SessionTransaction transaction, EvaluationContext evaluation, SessionSequences sequences,
     MemoryShare share, SessionWork work, StatementClock clock, SqlStripe counts, PendingNotices notices, StatementLimits limits,
-    SessionPlans plans, StatementRunner runner, TransactionUndo undo, DirectAdmission admission, byte[] profile) : IDirectSession
+    SessionPlans plans, StatementRunner runner, TransactionUndo undo, StatementRights rights, DirectAdmission admission, byte[] profile)
+    : IDirectSession
 {
     /// <summary>Milliseconds. Another direct statement releases a row much sooner.</summary>
     private const string DirectLockPatience = "10";
@@ -25,7 +26,7 @@ internal sealed class DirectSession(
 
     private static readonly string[] DirectBeginnings = ["select", "insert", "update", "delete", "with", "/*", "--"];
 
-    /// <summary>A block has to reach the home before a recalled permit has run out.</summary>
+    /// <summary>A block has to reach the home before the lease can run out.</summary>
     private static readonly TimeSpan LongestDirectRun = TimeSpan.FromMilliseconds(500), LongestRunInBlock = TimeSpan.FromMilliseconds(100);
 
     public TypeContext Types => evaluation.Types;
@@ -41,7 +42,8 @@ internal sealed class DirectSession(
         adopted.ForEach(setting => core.Settings.Adopt(setting.Name, setting.Value));
         core.Settings.Adopt("lock_timeout", DirectLockPatience);
         return new DirectSession(core.Engine, core.Login, core.Transaction, core.Evaluation, core.Sequences, core.Share, core.Work,
-            core.Clock, core.Counts, core.Notices, parts.Limits, parts.Plans, parts.Runner, parts.Undo, core.Direct!, profile);
+            core.Clock, core.Counts, core.Notices, parts.Limits, parts.Plans, parts.Runner, parts.Undo, parts.Rights, core.Direct!,
+            profile);
     }
 
     public void GiveBack() => engine.Direct.GiveBack(profile, this);
@@ -72,6 +74,26 @@ internal sealed class DirectSession(
         {
             return null;
         }
+    }
+
+    public async ValueTask<DrawnValue?> DrawAsync(DirectStatement statement, IDirectRows rows)
+    {
+        SequenceDef sequence;
+        try
+        {
+            // A statement that the home would refuse must not use up a value.
+            login.Recognize();
+            rights.Check(statement.Plan);
+            sequence = sequences.FindToDraw(statement.SequenceOid);
+        }
+        catch (DbException)
+        {
+            return null;
+        }
+
+        return await rows.DrawAsync(sequence.SequenceId, SessionSequences.CacheOf(sequence)).ConfigureAwait(false) is var (value, version)
+            ? new DrawnValue(statement.SequenceOid, value.Next, version, value.Version)
+            : null;
     }
 
     public int? BucketOf(DirectStatement statement, Datum[] parameters) =>

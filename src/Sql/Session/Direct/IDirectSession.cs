@@ -38,8 +38,8 @@ public sealed class DirectStatement : IPreparedStatement
     /// <summary>All are in one tier.</summary>
     public SpreadTable[] Tables => Plan.Keyed!.Tables;
 
-    /// <summary>The tables that the permit has to name: its own, and those that its functions were seen to use.</summary>
-    public IReadOnlyList<uint> Spaces => Plan.SpacesWithCalls ?? Plan.Keyed!.Spaces;
+    /// <inheritdoc cref="KeyedPlan.Spaces"/>
+    public uint[] Spaces => Plan.Keyed!.Spaces;
 
     /// <summary>It writes or locks rows.</summary>
     public bool Writes => Plan.Keyed!.Writes;
@@ -72,18 +72,6 @@ public sealed class DirectStatement : IPreparedStatement
 
     /// <summary>Its owner has left it to the home. When it calls functions it is likely to do so again.</summary>
     public void NoteLeft() => Plan.RoutesToSkip = Plan.CallsRoutines ? RoutesSkipped : 0;
-
-    /// <summary>One of its functions needs these tables. True when the ticket has them; else its next runs ask for them.</summary>
-    internal bool TryUse(uint[] spaces, IDirectTicket ticket)
-    {
-        if (Array.TrueForAll(spaces, ticket.Has))
-        {
-            return true;
-        }
-
-        Plan.SpacesWithCalls = [.. Spaces.Union(spaces)];
-        return false;
-    }
 
     /// <summary>FNV-1a of the types of parameters, and of the names and types of columns. The same in every process; never 0.</summary>
     /// <param name="definitions">The <see cref="DefinitionStamp"/> to include; 0 for none.</param>
@@ -122,6 +110,9 @@ public interface IDirectSession
 
     /// <summary>Null when the text is no direct statement by the definitions that are here, or is wrong.</summary>
     ValueTask<DirectStatement?> PlanAsync(DirectText text);
+
+    /// <summary>Draws the value for a statement's sequence. Null when the home has to do that, or would refuse the statement.</summary>
+    ValueTask<DrawnValue?> DrawAsync(DirectStatement statement, IDirectRows rows);
 
     /// <summary>Null when the parameters do not name a bucket.</summary>
     int? BucketOf(DirectStatement statement, Datum[] parameters);

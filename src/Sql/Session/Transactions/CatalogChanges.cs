@@ -26,8 +26,8 @@ internal sealed class CatalogChanges
     /// <summary>The transaction has named a restore point, which needs a mark on a sharded cluster.</summary>
     public bool HasRestorePoint { get; set; }
 
-    /// <summary>True when no replicaset may still run direct statements once the commit is visible.</summary>
-    public bool RecallsPermits => HasDdl || HasUserChanges || HasChangedParameters;
+    /// <summary>True when the other replicasets must have the commit before their next statements.</summary>
+    public bool NeedsAnnouncement => HasDdl || HasUserChanges || HasChangedParameters;
 
     /// <summary>True when a restore of a sharded cluster must be able to reach the state just before the commit.</summary>
     public bool NeedsMark => HasDdl || HasUserChanges || HasRestorePoint;

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Storage;
 
 namespace Picodata.Sql;
@@ -6,7 +7,7 @@ namespace Picodata.Sql;
 /// Holds a session's answers back until everything that they rest on is durable: the commits that it has read, and its own.
 /// In each wait, <c>readLsn</c> is what the open transaction has read, or 0.
 /// </summary>
-internal sealed class DurableAnswers(Database database)
+internal sealed class DurableAnswers(Database database, IShards? shards)
 {
     /// <summary>Everything shown to the client so far rests on commits up to this LSN.</summary>
     private long shownLsn;
@@ -21,6 +22,11 @@ internal sealed class DurableAnswers(Database database)
     /// The next answer is a decision of the cluster and rests on no rows here, so it holds whatever happens to this instance.
     /// </summary>
     private bool restsOnClusterOnly;
+
+    private bool hasSetSequence;
+
+    /// <summary>Notes a setval. Before the next answer, the other replicasets stop using their ranges of the sequence.</summary>
+    public void NoteSequenceSet() => hasSetSequence = shards is not null;
 
     /// <summary>Notes that a new transaction begins.</summary>
     public void Begin() => (mayHaveCommitted, restsOnClusterOnly) = (committedLsn != 0 || restsOnClusterOnly, false);
@@ -61,7 +67,19 @@ internal sealed class DurableAnswers(Database database)
     public ValueTask WaitReadAsync(long readLsn) =>
         Explained(database.WaitDurableAsync(Math.Max(shownLsn, readLsn), CancellationToken.None));
 
-    private ValueTask Explained(ValueTask wait) => mayHaveCommitted ? wait : ReadWait.Retriable(wait);
+    private ValueTask Explained(ValueTask wait)
+    {
+        wait = mayHaveCommitted ? wait : ReadWait.Retriable(wait);
+        return hasSetSequence ? AnnounceAfterAsync(wait) : wait;
+    }
+
+    private async ValueTask AnnounceAfterAsync(ValueTask wait)
+    {
+        await wait.ConfigureAwait(false);
+        hasSetSequence = false;
+        await PoolThread.Anew;
+        (await shards!.AnnounceChangeAsync().ConfigureAwait(false)).Dispose();
+    }
 
     private long TakeUnsaid(long readLsn)
     {
@@ -70,5 +88,5 @@ internal sealed class DurableAnswers(Database database)
         return lsn;
     }
 
-    private bool MayAnswer(long lsn) => (restsOnClusterOnly && lsn == 0) || database.MayAnswer(lsn);
+    private bool MayAnswer(long lsn) => !hasSetSequence && ((restsOnClusterOnly && lsn == 0) || database.MayAnswer(lsn));
 }

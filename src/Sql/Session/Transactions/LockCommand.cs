@@ -2,13 +2,14 @@ using Picodata.Core;
 using Picodata.Sql.Commands;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
+using Picodata.Storage;
 
 namespace Picodata.Sql;
 
 /// <summary>Runs LOCK TABLE.</summary>
 internal sealed class LockCommand(
-    SqlEngine engine, SessionTransaction transaction, EvaluationContext evaluation, StatementFrame frame, StatementRights rights,
-    StatementRunner runner, NamedLocks namedLocks)
+    SessionTransaction transaction, EvaluationContext evaluation, StatementFrame frame, StatementRights rights, StatementRunner runner,
+    NamedLocks namedLocks)
 {
     /// <summary>Takes no snapshot, so the next query sees everything that was committed before the lock was granted.</summary>
     public async ValueTask<string> RunAsync(LockTableStatement statement)
@@ -19,21 +20,13 @@ internal sealed class LockCommand(
         }
 
         frame.Settle();
-
-        // A permit for direct statements is not a lock, so it must not make NOWAIT fail.
-        using IDisposable? recalled = statement.NoWait && engine.Options.Shards is { } shards
-            ? await shards.RecallPermitsAsync().ConfigureAwait(false)
-            : null;
         foreach (ObjectName name in statement.Tables)
         {
             while (TryLock(name, statement.Mode) is { } wait)
             {
-                if (statement.NoWait)
-                {
-                    throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on relation \"{name.Name}\"");
-                }
-
-                await runner.WaitLockAsync(wait);
+                // NOWAIT waits for the other replicasets to confirm the lock, but for no transaction.
+                await runner.WaitLockAsync(!statement.NoWait ? wait : transaction.Ensure().ClaimBehind(wait)
+                    ?? throw new DbException(SqlStates.LockNotAvailable, $"could not obtain lock on relation \"{name.Name}\""));
             }
         }
 

@@ -106,7 +106,7 @@ public sealed class ClusterCorpusTests
     });
 
     /// <param name="tables">So many at least were spread.</param>
-    /// <param name="direct">So many statements at least were direct: far fewer than usual, for on a busy machine a permit may come late.</param>
+    /// <param name="direct">The least number of direct statements. It is low, because a busy machine may lose a lease.</param>
     /// <param name="run">Gives the differences.</param>
     private static async Task CheckAsync(InstanceKind kind, int tables, int direct, Func<MixedCluster, Spreading, Task<string>> run)
     {

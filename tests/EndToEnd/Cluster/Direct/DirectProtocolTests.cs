@@ -50,7 +50,6 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
         await using NpgsqlConnection probe = await cluster.Processes[instance].OpenAsync();
         await cluster.Processes.UntilAsync("all that can be direct was", async () =>
         {
-            // behind ALTER TABLE the table gets no permit for a while
             await cluster.UntilDirectAsync(probe, $"SELECT n FROM {t} WHERE id = {key}");
             double before = await cluster.CountAsync();
             Assert.Equal(expected, await TalkAsync(instance, t, "on", rounds));

@@ -224,7 +224,7 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     }
 
     [Fact]
-    public async Task Definitions_change_while_an_owner_with_a_permit_stands_still()
+    public async Task Definitions_change_while_an_owner_with_a_lease_stands_still()
     {
         string t = await cluster.TableAsync(), read = $"SELECT n FROM {t} WHERE id = {Key}";
         await cluster.AtHomeAsync($"CREATE ROLE reader_{t}; GRANT SELECT ON {t} TO reader_{t}");

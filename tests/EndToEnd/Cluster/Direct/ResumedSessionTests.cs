@@ -68,7 +68,7 @@ public sealed class ResumedSessionTests
         using var directory = new TempDirectory();
 
         // The first three instances vote. Two of them are outside the home, so the owner gets its lease again after an election.
-        // The round trip makes the permit outlast that election on a busy machine.
+        // The round trip makes the lease outlast that election on a busy machine.
         IEnumerable<NodePlan> plans = ClusterProcesses.Apart(4).Select(plan =>
             plan with { Arguments = ["--replicaset-name", plan.Name is "i1" or "i4" ? ClusterProcesses.DataReplicaset : "default_2"] });
         await using ClusterProcesses cluster = await StartAsync(directory, plans, "--init-round-trip", "50");

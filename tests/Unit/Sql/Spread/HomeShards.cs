@@ -41,7 +41,7 @@ internal sealed class HomeShards(Database database) : IShards
     /// <summary>Never: all statements are to go the coordinator's way.</summary>
     public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes) => false;
 
-    public ValueTask<IDisposable> RecallPermitsAsync() => new(Stream.Null);
+    public ValueTask<IDisposable> AnnounceChangeAsync() => new(Stream.Null);
 
     public IShardedTransaction Begin(Transaction home, IsolationLevel isolation) => new Part(this, home);
 

@@ -8,12 +8,12 @@ namespace Picodata.Sharding;
 /// Whoever has entered or adopted it ends its transaction; else who ends the block does. Its state changes in the turn of direct commits.
 /// </summary>
 /// <param name="lost">Cancelled when nothing more can come from its client.</param>
-internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transaction, CancellationToken lost) : IDirectBlock
+internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transaction, CancellationToken lost) : IDirectBlock
 {
-    private OwnerPermit.Ticket? ticket;
+    private DirectTicket? ticket;
 
     /// <summary>What its statements have run under; null before the first one.</summary>
-    private object? permit;
+    private object? lease;
 
     private int statements;
     private int checkedWrites;
@@ -35,12 +35,12 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
         get
         {
 #if PLANTED_BUGS
-            if (PlantedBugs.BlockOutlivesPermit)
+            if (PlantedBugs.BlockOutlivesLease)
             {
                 return !isOver;
             }
 #endif
-            return !isOver && owner.Holds(permit);
+            return !isOver && owner.Lease.Holds(lease);
         }
     }
 
@@ -57,7 +57,7 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
         return !isEntered && known == statements && IsAlive && (isEntered = true);
     }
 
-    public IDirectTicket Begin() => ticket = owner.Begin(isInBlock: permit is not null);
+    public IDirectTicket Begin() => ticket = owner.Begin();
 
     public bool TryKeep()
     {
@@ -68,12 +68,12 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
 
         lock (Turn)
         {
-            if (!ticket.Holds || (permit is null ? !owner.TakesBlocks || !owner.Reign.Blocks.TryAdd(this) : !IsAlive))
+            if (!ticket.Holds || (lease is null ? !owner.TakesBlocks || !owner.Reign.Blocks.TryAdd(this) : !IsAlive))
             {
                 return false;
             }
 
-            (permit, statements, checkedWrites) = (ticket.Permit, statements + 1, transaction.WriteCount);
+            (lease, statements, checkedWrites) = (ticket.Lease, statements + 1, transaction.WriteCount);
             return true;
         }
     }
@@ -85,8 +85,9 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
         {
             long? number = others.Count > 0
                 ? (await owner.Reign.Decider.CommitAsync(new BlockCommit(owner.Reign, this, others)).ConfigureAwait(false))?.Number
-                : transaction.HasWrites ? await owner.Reign.Commits.ApplyAsync(this, static block => block.IsAlive, static block => block.Transaction.Commit()).ConfigureAwait(false)
-                : 0;
+                : !transaction.HasWrites ? 0
+                : await owner.Reign.Commits.ApplyAsync(this, static block => block.IsAlive, static block => block.Transaction.Commit())
+                    .ConfigureAwait(false);
             ends = number is not null;
             return number;
         }
@@ -105,14 +106,19 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
         {
             isOver = true;
             owner.Reign.Blocks.Remove(this);
-            if (!isEntered)
+            if (isEntered)
+            {
+                // It may be adopted, or wait for its decider. Neither must hold up the home's claims.
+                transaction.MakeBranch();
+            }
+            else
             {
                 transaction.Dispose();
             }
         }
     }
 
-    /// <summary>Behind the home's taking of its table locks. True when the permit has held until now. From here on the permit does not wait for it.</summary>
+    /// <summary>Call this after the home has taken the block's table locks. True when the lease has held until now.</summary>
     public bool Confirm()
     {
         lock (Turn)
@@ -128,7 +134,7 @@ internal sealed class DirectBlock(OwnerPermit owner, Guid id, Transaction transa
         lock (Turn)
         {
             isEntered = false;
-            if (isOver || permit is null)
+            if (isOver || lease is null)
             {
                 GiveUp();
             }

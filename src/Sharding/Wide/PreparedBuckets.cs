@@ -6,8 +6,8 @@ using Picodata.Storage;
 namespace Picodata.Sharding;
 
 /// <summary>
-/// The buckets that an owner's prepared transactions write. Another place may show its part of one already, so direct statements keep away from them.
-/// Thread-safe.
+/// The buckets that an owner's prepared transactions write. Another place may show its part of one already, so direct statements
+/// keep away from them. Thread-safe.
 /// </summary>
 internal sealed class PreparedBuckets(Database database, TimeProvider time)
 {

@@ -1,0 +1,99 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+using Picodata.Core;
+using Picodata.Sql;
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>An owner's rows and sequences for direct statements, under its lease (docs/internals/direct.md). Thread-safe.</summary>
+internal sealed class DirectRows : IDirectRows, IAsyncDisposable
+{
+    /// <summary>A block that is older than so many failover times has lost its client's instance: that would have handed it over.</summary>
+    private const int BlockLife = 3;
+
+    private readonly OwnerPeers peers;
+    private readonly LeaseClient client;
+    private readonly ITimer sweeping;
+    private readonly ConcurrentDictionary<uint, SharedSequence> sequences = new();
+    private readonly ConcurrentDictionary<uint, (LeasePeriod Period, ShardMap? Map)> maps = new();
+    private readonly ShardMaps parsed = new(home: "");
+
+    public DirectRows(OwnerReign reign, OwnerPeers peers, Guid cluster, ILogger log)
+    {
+        (Reign, this.peers, Lease) = (reign, peers, new HeldLease(reign, peers.FailoverTime));
+        client = new LeaseClient(reign, Lease, peers, cluster, log);
+        sweeping = reign.Time.CreateTimer(_ => EndLostBlocks(), null, peers.FailoverTime / 10, peers.FailoverTime / 10);
+    }
+
+    public OwnerReign Reign { get; }
+
+    public HeldLease Lease { get; }
+
+    /// <summary>This one, as maps name it.</summary>
+    public string Replicaset => peers.Replicaset;
+
+    /// <summary>False when the renewal is so late that the lease may run out under a new block.</summary>
+    public bool TakesBlocks => Lease.Left(Lease.Now) > peers.FailoverTime / 2;
+
+    IDirectTicket IDirectRows.Begin() => Begin();
+
+    public DirectTicket Begin() => new(this, Lease.Now, Reign.Buckets.Now);
+
+    public IDirectBlock? Enter(Guid id, int statements, CancellationToken lost)
+    {
+        if (statements == 0)
+        {
+            Transaction transaction = Reign.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+            return new DirectBlock(this, id, transaction, lost) { BegunAt = Reign.Time.GetTimestamp() };
+        }
+
+        lock (Reign.Commits.Turn)
+        {
+            return Reign.Blocks.Enter(id, statements);
+        }
+    }
+
+    public async ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId, int cache)
+    {
+        await (Begin().WaitForChanges([]) ?? Task.CompletedTask).ConfigureAwait(false);
+        LeaseView view = Lease.Now;
+        if (view.Period is not { } period || !Lease.Lasts(period) || view.AnnouncementOf(0) is not null)
+        {
+            return null;
+        }
+
+        SharedSequence sequence = sequences.GetOrAdd(
+            sequenceId, static (id, self) => new SharedSequence(id, self.Lease, self.peers, self.Reign.Time), this);
+        return await sequence.NextAsync(cache, period).ConfigureAwait(false) is { } value ? (value, period.Version) : null;
+    }
+
+    /// <summary>The map of a table in the copy of global rows; null when it has none. A change of it ends the period.</summary>
+    public ShardMap? MapOf(uint spaceId, LeasePeriod period)
+    {
+        if (maps.TryGetValue(spaceId, out (LeasePeriod Period, ShardMap? Map) known) && known.Period == period)
+        {
+            return known.Map;
+        }
+
+        using Transaction look = Reign.Database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: true);
+        return (maps[spaceId] = (period, parsed.Find(look, spaceId))).Map;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await sweeping.DisposeAsync().ConfigureAwait(false);
+        await client.DisposeAsync().ConfigureAwait(false);
+        EndLostBlocks();
+    }
+
+    /// <summary>Rolls back the blocks that nobody is going to end.</summary>
+    private void EndLostBlocks()
+    {
+        lock (Reign.Commits.Turn)
+        {
+            Reign.Blocks.GiveUp(block =>
+                !block.IsAlive || block.IsLost || Reign.Time.GetElapsedTime(block.BegunAt) > peers.FailoverTime * BlockLife);
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using Picodata.Core;
+using Picodata.Sql;
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>The lease and the prepared parts as one direct statement has found them. Used by one thread at a time.</summary>
+internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuckets.Look atStart) : IDirectTicket
+{
+    /// <summary>As long as a direct statement waits for a lock.</summary>
+    private static readonly TimeSpan PreparedPatience = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>Null without a lease.</summary>
+    private readonly LeasePeriod? period = rows.Lease.Left(view) > TimeSpan.Zero ? view.Period : null;
+
+    /// <summary>Most statements have one bucket of one table.</summary>
+    private ReadScope? admitted;
+    private HashSet<ReadScope>? further;
+
+    /// <inheritdoc cref="LeasePeriod.Lease"/>
+    public object? Lease => period?.Lease;
+
+    public long? Version => period?.Version;
+
+    /// <summary>What was prepared meanwhile may be applied elsewhere, and missing in the statement's view.</summary>
+    public bool Holds =>
+        admitted is { } first && rows.Lease.Lasts(period!) && !atStart.IsOutdatedIn(first) && further?.Any(atStart.IsOutdatedIn) != true;
+
+    private OwnerReign Reign => rows.Reign;
+
+    public bool Has(uint spaceId, bool writes) => MapOf(spaceId, writes) is not null;
+
+    public bool Admits(SpreadTable table, int bucket)
+    {
+        Reign.Buckets.Learn(table);
+        var scope = new ReadScope(table.SpaceId, bucket);
+        bool isPrepared = atStart.EndOfThoseIn(scope) is not null;
+#if PLANTED_BUGS
+        isPrepared &= !PlantedBugs.ReadsPastPrepared;
+#endif
+        if (MapOf(table.SpaceId, writes: false) is not { } map || map.BucketCount != table.BucketCount
+            || map.OwnerOf(bucket) != rows.Replicaset || isPrepared)
+        {
+            return false;
+        }
+
+        if ((admitted ??= scope) != scope)
+        {
+            (further ??= []).Add(scope);
+        }
+
+        return true;
+    }
+
+    public Task? WaitForChanges(uint[] spaces) => IsAnnounced(view, spaces) ? WaitForChangesAsync(spaces) : null;
+
+    public Task? WaitForPrepared(SpreadTable[] tables, int bucket)
+    {
+        foreach (SpreadTable table in tables)
+        {
+            if (atStart.EndOfThoseIn(new ReadScope(table.SpaceId, bucket)) is { } end)
+            {
+                return Reign.Time.PauseAsync(PreparedPatience, end).AsTask();
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// True when the writes from a savepoint on are in its buckets. A trigger may have changed a key, and a row in the wrong place would
+    /// be lost.
+    /// </summary>
+    public bool HasAdmitted(Transaction transaction, int first) =>
+#if PLANTED_BUGS
+        PlantedBugs.WritesOtherBucket ||
+#endif
+        transaction.WriteCount == first || Reign.Buckets.BucketsOf(transaction, first).All(IsAdmitted);
+
+    public ValueTask<long?> CommitAsync(Transaction transaction) =>
+        !transaction.HasWrites ? new ValueTask<long?>(Holds ? transaction.Commit() : null)
+        : !HasAdmitted(transaction, 0) ? default
+        : Reign.Commits.ApplyAsync(
+            (Ticket: this, Transaction: transaction), static own => own.Ticket.Holds, static own => own.Transaction.Commit());
+
+    private ShardMap? MapOf(uint spaceId, bool writes) =>
+        period is not null && view.Allows(spaceId, writes) ? rows.MapOf(spaceId, period) : null;
+
+    /// <summary>An announcement usually ends within milliseconds. One that has stood for long is not waited for.</summary>
+    private bool IsAnnounced(LeaseView now, uint[] spaces) => now.Standing.Count > 0 && spaces.Append(0u).Any(space =>
+        now.AnnouncementOf(space) is { } since && Reign.Time.GetElapsedTime(since) < rows.Lease.FailoverTime / 10);
+
+    private async Task WaitForChangesAsync(uint[] spaces)
+    {
+        long began = Reign.Time.GetTimestamp();
+        TimeSpan Left() => (rows.Lease.FailoverTime / 20) - Reign.Time.GetElapsedTime(began);
+        for (LeaseView now = view; IsAnnounced(now, spaces) && Left() > TimeSpan.Zero; now = rows.Lease.Now)
+        {
+            await Reign.Time.PauseAsync(Left() + TimeSpan.FromMilliseconds(1), now.Outdated.Task).ConfigureAwait(false);
+        }
+    }
+
+    private bool IsAdmitted((uint SpaceId, int Bucket) written) =>
+        new ReadScope(written.SpaceId, written.Bucket) is var scope && (scope == admitted || further?.Contains(scope) == true);
+}

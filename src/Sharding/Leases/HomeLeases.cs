@@ -1,0 +1,115 @@
+using Microsoft.Extensions.Logging;
+using Picodata.Core;
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>
+/// The home's side of leases, for one reign: it serves the holders, and turns table locks and changes of global rows into claims
+/// (docs/internals/leases.md). Thread-safe.
+/// </summary>
+public sealed class HomeLeases : ITableClaimer
+{
+    public const string Service = LeaseWire.Service;
+
+    private readonly Coordinator coordinator;
+    private readonly ReignWork work;
+    private readonly CoordinatorEnvironment environment;
+
+    /// <param name="inherited">The replicasets that may have a lease of the reign before.</param>
+    internal HomeLeases(Coordinator coordinator, ReignWork work, CoordinatorEnvironment environment, IEnumerable<string> inherited)
+    {
+        (this.coordinator, this.work, this.environment) = (coordinator, work, environment);
+        Book = new LeaseBook(environment.Time, LeaseWire.AtHome(environment.FailoverTime), environment.Random.NextInt64(long.MaxValue / 2));
+#if PLANTED_BUGS
+        inherited = PlantedBugs.ForgetsInheritedLeases ? [] : inherited;
+#endif
+        foreach (string replicaset in inherited.Where(_ => environment.FailoverTime > TimeSpan.Zero))
+        {
+            Book.Renew(replicaset);
+        }
+
+        coordinator.Database.ClaimTablesThrough(this);
+    }
+
+    internal LeaseBook Book { get; }
+
+    /// <summary>False while a reader may rely on the gate, or a transaction may have row locks at the home alone.</summary>
+    private bool MayGrant => coordinator.Gate.IsGone && coordinator.Locks.Upgrade.IsComplete();
+
+    ITableClaim? ITableClaimer.Claim(uint spaceId, TableLockMode mode) =>
+        coordinator.IsSpread(spaceId) ? Book.Open(mode == TableLockMode.Exclusive ? ClaimKind.Whole : ClaimKind.Writes, spaceId) : null;
+
+    /// <summary>Serves a holder's stream of <see cref="Service"/> until it ends, or the reign does.</summary>
+    public async Task ServeAsync(Guid cluster, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
+    {
+        (string replicaset, long term) = LeaseWire.ReadOpening(opening.Span, cluster);
+        LeaseBook.Visit visit = !IsMember() ? throw Refused($"replicaset {replicaset} was expelled")
+            : Book.Join(replicaset, term) ?? throw Refused($"replicaset {replicaset} has a primary of a later term than {term}");
+        var talk = new LeaseStream(coordinator.Database, Book, visit, new BranchFrames(stream), IsMember, () => MayGrant);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancel, work.Life);
+        try
+        {
+            await work.RunAsync(() => talk.RunAsync(ending.Token)).ConfigureAwait(false);
+        }
+        catch (Exception ended) when (LeaseWire.IsLoss(ended))
+        {
+            environment.Log.LogDebug("the lease stream of {Replicaset} has ended: {Reason}", replicaset, ended.Message);
+        }
+        finally
+        {
+            Book.Leave(visit);
+            await ending.CancelAsync().ConfigureAwait(false);
+        }
+
+        bool IsMember() => environment.FateOf(replicaset) == ReplicasetFate.Member;
+
+        static PeerException Refused(string why) => new(PeerFailure.Refused, why);
+    }
+
+    /// <summary>
+    /// Returns when no holder can begin a statement on a table. They go on when the result is disposed of and they have the changes.
+    /// While a holder is silent, the others are let go, and are told again when it has answered or lost its lease.
+    /// </summary>
+    /// <param name="spaceId">0 for all tables.</param>
+    internal async ValueTask<IDisposable> AnnounceAsync(uint spaceId)
+    {
+        var kept = new ClaimGroup();
+        for (string[] told = []; ;)
+        {
+            string[] others = told;
+            LeaseBook.OpenClaim all = Book.Open(ClaimKind.Change, spaceId, name => !others.Contains(name));
+            await (all.Confirmed.IsCompleted ? default : environment.Time.PauseAsync(environment.FailoverTime / 10, all.Confirmed))
+                .ConfigureAwait(false);
+            if (Book.MissingOf(all) is not [_, ..] silent)
+            {
+                kept.Add(all);
+                return kept;
+            }
+
+            kept.Add(Book.Open(ClaimKind.Change, spaceId, silent.Contains));
+            all.Dispose();
+            await kept[^1].Confirmed.ConfigureAwait(false);
+            told = [.. told, .. silent];
+        }
+    }
+
+    /// <summary>Completes when each transaction that writes these tables at a holder now has ended, or has been adopted.</summary>
+    internal async Task DrainAsync(IEnumerable<uint> tables, CancellationToken cancel)
+    {
+        using ClaimGroup all = [.. tables.Select(table => Book.Open(ClaimKind.Writes, table))];
+        await Task.WhenAll(all.Select(claim => claim.Confirmed)).WaitAsync(cancel).ConfigureAwait(false);
+    }
+
+    /// <summary>After the streams have ended.</summary>
+    internal void Close()
+    {
+        coordinator.Database.ClaimTablesThrough(null);
+        Book.Close();
+    }
+
+    private sealed class ClaimGroup : List<ITableClaim>, IDisposable
+    {
+        public void Dispose() => ForEach(claim => claim.Dispose());
+    }
+}

@@ -1,0 +1,89 @@
+using Picodata.Core;
+using Picodata.Storage;
+
+namespace Picodata.Sharding;
+
+/// <summary>
+/// Gives the values of one sequence to all sessions of a holder (docs/internals/leases.md). Thread-safe.
+///
+/// 1. One request to the home runs at a time. With CACHE 1 it draws only for those who were waiting before it was sent, so values grow
+///    across the cluster.
+/// 2. The rest of a range is used only within its period of the lease. After that the home is asked whether it is still current.
+/// </summary>
+internal sealed class SharedSequence(uint sequenceId, HeldLease lease, OwnerPeers peers, TimeProvider time)
+{
+    private readonly Lock gate = new();
+    private readonly Queue<(TaskCompletionSource<SequenceRange?> Answer, LeasePeriod Period)> waiters = [];
+    private SequenceRange left = new(sequenceId, 0, 0, 0, 0);
+    private LeasePeriod? periodOfLeft;
+    private int wantedCache;
+    private bool isAsking;
+
+    /// <summary>Returns a range of one value; null when the home gives none.</summary>
+    /// <param name="period">The caller has found that no change is announced in it.</param>
+    public ValueTask<SequenceRange?> NextAsync(int cache, LeasePeriod period)
+    {
+        lock (gate)
+        {
+#if PLANTED_BUGS
+            periodOfLeft = PlantedBugs.KeepsOldRange ? period : periodOfLeft;
+#endif
+            if (left.Count > 0 && periodOfLeft == period)
+            {
+                return new ValueTask<SequenceRange?>(TakeOne());
+            }
+
+            var waiter = new TaskCompletionSource<SequenceRange?>(TaskCreationOptions.RunContinuationsAsynchronously);
+            waiters.Enqueue((waiter, period));
+            wantedCache = cache;
+            if (!isAsking)
+            {
+                isAsking = true;
+                _ = AskAsync();
+            }
+
+            return new ValueTask<SequenceRange?>(waiter.Task);
+        }
+    }
+
+    private SequenceRange TakeOne()
+    {
+        (SequenceRange one, left) = (left with { Count = 1 }, left.Skip(1));
+        return one;
+    }
+
+    private async Task AskAsync()
+    {
+        await PoolThread.Anew;
+        while (NextRequest() is (int served and > 0, int count, SequenceRange rest))
+        {
+            LeasePeriod? period = lease.Now.Period;
+            using TimeLimit limit = time.Limit(peers.FailoverTime, CancellationToken.None);
+            SequenceRange? range = await SequenceWire.AskAsync(peers, count, rest, limit.Token).ConfigureAwait(false);
+            lock (gate)
+            {
+                (left, periodOfLeft) = range is { } given ? (given, period) : (left, null);
+                for (; served > 0 && (range is null || left.Count > 0); served--)
+                {
+                    waiters.Dequeue().Answer.SetResult(range is null ? null : TakeOne());
+                }
+
+                while (left.Count > 0 && waiters.Count > 0 && waiters.Peek().Period == periodOfLeft)
+                {
+                    waiters.Dequeue().Answer.SetResult(TakeOne());
+                }
+            }
+        }
+    }
+
+    private (int Served, int Count, SequenceRange Left) NextRequest()
+    {
+        lock (gate)
+        {
+            // Nobody takes from the rest while the home is asked about it.
+            isAsking = waiters.Count > 0;
+            periodOfLeft = isAsking ? null : periodOfLeft;
+            return (waiters.Count, Math.Max(waiters.Count, wantedCache), left);
+        }
+    }
+}
