@@ -41,6 +41,28 @@ public sealed partial class Database
         }
     }
 
+    /// <summary>The CACHE of a sequence's committed definition; 1 when it has none.</summary>
+    public long CacheOfSequence(uint sequenceId)
+    {
+        lock (Engine.Gate)
+        {
+            return Engine.Sequences.CacheOf(sequenceId);
+        }
+    }
+
+    /// <summary>Draws for another replicaset: as many values as CACHE says, or more if more are wanted at once.</summary>
+    /// <param name="left">Of its last range. It is given back while it has values and is current.</param>
+    /// <returns>The range, and the commit that must be durable before it is used.</returns>
+    public (SequenceRange Range, long Number) NextSequenceRange(int wanted, SequenceRange left)
+    {
+        using Transaction drawing = BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
+        lock (Engine.Gate)
+        {
+            int most = (int)Math.Clamp(Engine.Sequences.CacheOf(left.SequenceId), wanted, SequenceRange.Longest);
+            return (drawing.NextSequenceValues(left.SequenceId, most, left), drawing.ReadLsn);
+        }
+    }
+
     /// <summary>Call this with a random number before ranges leave the process, so that no other process takes them for its own.</summary>
     public void CountSequenceVersionsFrom(long first)
     {

@@ -17,6 +17,7 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
     /// <summary>Gives the statement's answer; null when the home has to take the block over, and run it.</summary>
     public async ValueTask<byte[]?> RunAsync(DirectRequest request)
     {
+        request = request with { Block = begun };
         if (await direct.RouteAsync(request).ConfigureAwait(false) is not var (owner, statement))
         {
             return null;
@@ -24,7 +25,8 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
 
         int at = parts.FindIndex(known => known.Part.Owner == owner.Replicaset);
         BlockPart part = at < 0 ? new BlockPart(owner.Replicaset, 0, HasWritten: false) : parts[at].Part;
-        if (await direct.StepAsync(owner, request with { Block = begun, Statements = part.Statements }, writes: false).ConfigureAwait(false) is not { } answer)
+        request = request with { Statements = part.Statements };
+        if (await direct.StepAsync(owner, request, writes: false).ConfigureAwait(false) is not { } answer)
         {
             statement.NoteLeft();
             return null;

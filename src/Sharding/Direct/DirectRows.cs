@@ -54,7 +54,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
         }
     }
 
-    public async ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId, int cache)
+    public async ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId)
     {
         await (Begin().WaitForChanges([]) ?? Task.CompletedTask).ConfigureAwait(false);
         LeaseView view = Lease.Now;
@@ -65,7 +65,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
 
         SharedSequence sequence = sequences.GetOrAdd(
             sequenceId, static (id, self) => new SharedSequence(id, self.Lease, self.peers, self.Reign.Time), this);
-        return await sequence.NextAsync(cache, period).ConfigureAwait(false) is { } value ? (value, period.Version) : null;
+        return await sequence.NextAsync(period).ConfigureAwait(false) is { } value ? (value, period.Version) : null;
     }
 
     /// <summary>The map of a table in the copy of global rows; null when it has none. A change of it ends the period.</summary>

@@ -10,14 +10,15 @@ internal sealed class LeaseStream(
 {
     private long? granted, sentVersion;
 
-    /// <summary>The holder has confirmed a state. So it was primary during this reign, and no successor has an older lease.</summary>
+    /// <summary>
+    /// The holder has confirmed a state. Before that it gets no renewal, so it cannot keep a lease without hearing of claims. Nor can it
+    /// return one: it may have a successor that has a lease of the reign before.
+    /// </summary>
     private bool isProven;
 
     /// <summary>Ends with the stream, or when the replicaset is expelled or has opened another one.</summary>
     public async Task RunAsync(CancellationToken cancel)
     {
-        // A primary that cannot send states must not renew leases either: its own claims would wait for them for ever.
-        await database.WaitDurableAsync(database.AppliedLsn, cancel).ConfigureAwait(false);
         while (true)
         {
             Task<bool> next = frames.ReadAhead(keepsBody: false, cancel);
@@ -41,7 +42,7 @@ internal sealed class LeaseStream(
     {
         switch (frames.Kind)
         {
-            case BranchCall.Ask when mayGrant():
+            case BranchCall.Ask when isProven && mayGrant():
                 book.Renew(visit.Replicaset);
                 granted = body.ReadInt64();
                 return true;

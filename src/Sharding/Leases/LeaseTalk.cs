@@ -57,13 +57,22 @@ internal sealed class LeaseTalk(OwnerReign reign, HeldLease lease, OwnerPeers pe
 
     private ValueTask SendDueAsync(List<(long Id, Task Wait)> waiting, CancellationToken cancel)
     {
-        bool asks = UntilRenewal <= TimeSpan.Zero;
+        // The home grants nothing before the stream's first CONFIRM.
+        (long Last, int Waiting)? due = newest is var (state, _) ? (state.LastClaim, waiting.Count) : null;
+        bool confirms = due != confirmed, asks = UntilRenewal <= TimeSpan.Zero || (confirms && confirmed is null);
         askedAt = asks ? Time.GetTimestamp() : askedAt;
 
         // A primary that may have been deposed cannot confirm for its replicaset. So it lets its lease run out.
-        if (!reign.Database.MayAnswer(0))
+        if (!(confirms || asks) || !reign.Database.MayAnswer(0))
         {
             return default;
+        }
+
+        if (confirms)
+        {
+            MsgPackWriter body = frames.Open(BranchCall.Confirm);
+            body.WriteInt64((confirmed = due)!.Value.Last);
+            waiting.ForEach(claim => body.WriteInt64(claim.Id));
         }
 
         if (asks)
@@ -71,15 +80,6 @@ internal sealed class LeaseTalk(OwnerReign reign, HeldLease lease, OwnerPeers pe
             frames.Open(BranchCall.Ask).WriteInt64(askedAt!.Value);
         }
 
-        if (newest is not var (state, _) || confirmed == (state.LastClaim, waiting.Count))
-        {
-            return asks ? frames.SendAsync(cancel) : default;
-        }
-
-        confirmed = (state.LastClaim, waiting.Count);
-        MsgPackWriter body = frames.Open(BranchCall.Confirm);
-        body.WriteInt64(state.LastClaim);
-        waiting.ForEach(claim => body.WriteInt64(claim.Id));
         return frames.SendAsync(cancel);
     }
 

@@ -8,7 +8,7 @@ namespace Picodata.Sharding;
 ///
 /// The holder opens a stream with [version, UUID of the cluster, its replicaset, its term]. Frames are as those of
 /// <see cref="BranchWire"/>:
-///   ASK      holder: its own timestamp. Begins or renews the lease.
+///   ASK      holder: its own timestamp. Begins or renews the lease, once the stream has had a CONFIRM.
 ///   STATE    home: a <see cref="LeaseState"/>. It follows each ASK, and each change of the claims.
 ///   CONFIRM  holder: the last claim of the newest STATE, then the claims that still wait for its transactions.
 ///   RETURN   holder: it runs no more transactions.

@@ -1,4 +1,3 @@
-using Picodata.Core;
 using Picodata.Storage;
 using Picodata.Storage.Files;
 
@@ -7,8 +6,8 @@ namespace Picodata.Sharding;
 /// <summary>
 /// The call by which a holder of a lease draws values of a sequence at the home (docs/internals/leases.md).
 ///
-/// The arguments are the number of values, and what the holder has left of its range. The answer is that rest while it is current, and
-/// else a new range. A range is its sequence, first value, step, count and version.
+/// The arguments are the number of waiting statements, and what the holder has left of its range. The answer is that rest while it
+/// is current, and else a new range. A range is its sequence, first value, step, count and version.
 /// </summary>
 public static class SequenceWire
 {
@@ -30,7 +29,7 @@ public static class SequenceWire
                     .ConfigureAwait(false))
                 : null;
         }
-        catch (Exception lost) when (lost is PeerException or OperationCanceledException)
+        catch (Exception lost) when (LeaseWire.IsLoss(lost))
         {
             return null;
         }
@@ -54,9 +53,7 @@ public static class SequenceWire
     private static (SequenceRange Range, long Number) Draw(Database database, MsgPackReader arguments)
     {
         arguments.ReadArrayHead();
-        (int count, SequenceRange left) = ((int)arguments.ReadInt64(), Read(ref arguments));
-        using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
-        return (transaction.NextSequenceValues(left.SequenceId, count, left), transaction.ReadLsn);
+        return database.NextSequenceRange((int)arguments.ReadInt64(), Read(ref arguments));
     }
 
     private static SequenceRange ReadAnswer(ReadOnlyMemory<byte> answer)

@@ -16,12 +16,11 @@ internal sealed class SharedSequence(uint sequenceId, HeldLease lease, OwnerPeer
     private readonly Queue<(TaskCompletionSource<SequenceRange?> Answer, LeasePeriod Period)> waiters = [];
     private SequenceRange left = new(sequenceId, 0, 0, 0, 0);
     private LeasePeriod? periodOfLeft;
-    private int wantedCache;
     private bool isAsking;
 
     /// <summary>Returns a range of one value; null when the home gives none.</summary>
     /// <param name="period">The caller has found that no change is announced in it.</param>
-    public ValueTask<SequenceRange?> NextAsync(int cache, LeasePeriod period)
+    public ValueTask<SequenceRange?> NextAsync(LeasePeriod period)
     {
         lock (gate)
         {
@@ -35,7 +34,6 @@ internal sealed class SharedSequence(uint sequenceId, HeldLease lease, OwnerPeer
 
             var waiter = new TaskCompletionSource<SequenceRange?>(TaskCreationOptions.RunContinuationsAsynchronously);
             waiters.Enqueue((waiter, period));
-            wantedCache = cache;
             if (!isAsking)
             {
                 isAsking = true;
@@ -55,11 +53,11 @@ internal sealed class SharedSequence(uint sequenceId, HeldLease lease, OwnerPeer
     private async Task AskAsync()
     {
         await PoolThread.Anew;
-        while (NextRequest() is (int served and > 0, int count, SequenceRange rest))
+        while (NextRequest() is (int served and > 0, SequenceRange rest))
         {
             LeasePeriod? period = lease.Now.Period;
             using TimeLimit limit = time.Limit(peers.FailoverTime, CancellationToken.None);
-            SequenceRange? range = await SequenceWire.AskAsync(peers, count, rest, limit.Token).ConfigureAwait(false);
+            SequenceRange? range = await SequenceWire.AskAsync(peers, served, rest, limit.Token).ConfigureAwait(false);
             lock (gate)
             {
                 (left, periodOfLeft) = range is { } given ? (given, period) : (left, null);
@@ -76,14 +74,14 @@ internal sealed class SharedSequence(uint sequenceId, HeldLease lease, OwnerPeer
         }
     }
 
-    private (int Served, int Count, SequenceRange Left) NextRequest()
+    private (int Served, SequenceRange Left) NextRequest()
     {
         lock (gate)
         {
             // Nobody takes from the rest while the home is asked about it.
             isAsking = waiters.Count > 0;
             periodOfLeft = isAsking ? null : periodOfLeft;
-            return (waiters.Count, Math.Max(waiters.Count, wantedCache), left);
+            return (waiters.Count, left);
         }
     }
 }

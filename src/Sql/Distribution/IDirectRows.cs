@@ -9,7 +9,7 @@ public interface IDirectRows
     IDirectTicket Begin();
 
     /// <summary>Draws one value of a sequence under a <see cref="IDirectTicket.Version"/>. Null when the home has to do that.</summary>
-    ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId, int cache);
+    ValueTask<(SequenceRange Value, long Version)?> DrawAsync(uint sequenceId);
 
     /// <summary>A block for its next step; null when it is lost, or has run another number of statements.</summary>
     /// <param name="statements">Those that its client knows of; 0 begins it.</param>

@@ -8,8 +8,6 @@ namespace Picodata.Sql;
 /// <summary>Sequences as one session sees them: <c>currval</c> and <c>lastval</c> know what it has drawn itself.</summary>
 internal sealed class SessionSequences(SessionTransaction transaction, SessionIdentity identity) : ISequenceAccess
 {
-    private const int MostCached = 1 << 30;
-
     private readonly HashSet<(AccessCommand, uint)> allowed = [];
     private UserCatalog? askedBy;
     private uint askedFor;
@@ -55,8 +53,6 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
         }
     }
 
-    public static int CacheOf(SequenceDef sequence) => (int)Math.Min(sequence.Cache, MostCached);
-
     /// <summary>Throws what <c>nextval</c> would throw before it draws.</summary>
     public SequenceDef FindToDraw(uint sequenceOid) => Find(sequenceOid, AccessCommand.NextValue);
 
@@ -73,7 +69,8 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
             ? new SequenceRange(sequence.SequenceId, handed.Drawn.Value, sequence.Increment, 1, handed.Drawn.RangeVersion)
             : cached.GetValueOrDefault(sequenceOid);
         handed = isHanded ? default : handed;
-        SequenceRange range = transaction.Storage!.NextSequenceValues(sequence.SequenceId, CacheOf(sequence), left);
+        int most = (int)Math.Min(sequence.Cache, SequenceRange.Longest);
+        SequenceRange range = transaction.Storage!.NextSequenceValues(sequence.SequenceId, most, left);
         if (range.Count > 1)
         {
             cached[sequenceOid] = range.Skip(1);
@@ -105,11 +102,7 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
         }
 
         transaction.Storage!.SetSequenceValue(sequence.SequenceId, value, isCalled);
-        if (sequence.Cache > 1)
-        {
-            transaction.NoteSequenceSet();
-        }
-
+        transaction.NoteSequenceSet(sequence.SequenceId);
         if (isCalled)
         {
             (values[sequenceOid], drawn) = (value, null);

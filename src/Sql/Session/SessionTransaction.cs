@@ -512,7 +512,7 @@ internal sealed class SessionTransaction(
     }
 
     /// <inheritdoc cref="DurableAnswers.NoteSequenceSet"/>
-    public void NoteSequenceSet() => answers.NoteSequenceSet();
+    public void NoteSequenceSet(uint sequenceId) => answers.NoteSequenceSet(sequenceId);
 
     /// <inheritdoc cref="DurableAnswers.RestOnClusterOnly"/>
     public void RestOnClusterOnly() => answers.RestOnClusterOnly();

@@ -116,7 +116,7 @@ public sealed partial class SqlEngine : ISqlEngine, IFragments
         if (!engine.IsStandby && !options.IsOffline)
         {
             engine.Named.TakeUp(engine.State);
-            IndexRowUpgrade.Run(database, log);
+            await IndexRowUpgrade.RunAsync(database, log, cancel).ConfigureAwait(false);
         }
 
         engine.Sessions.SkipProcessIds(engine.TemporarySchemas.DropLeftSchemas());

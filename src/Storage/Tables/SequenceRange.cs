@@ -6,6 +6,8 @@ namespace Picodata.Storage;
 /// <param name="Version">Changes when the sequence is set or altered. Only the process that drew the range accepts it.</param>
 public readonly record struct SequenceRange(uint SequenceId, long Next, long Step, int Count, long Version)
 {
+    public const int Longest = 1 << 30;
+
     /// <summary>What is left behind so many values.</summary>
     public SequenceRange Skip(int taken) => this with { Next = unchecked(Next + (Step * taken)), Count = Count - taken };
 }

@@ -40,6 +40,10 @@ internal sealed unsafe class SequenceTable(Engine engine)
     /// <summary>False when the sequence was set or changed since the range was drawn, or its logged row may have been taken back.</summary>
     public bool IsCurrent(SequenceRange range) => states.GetValueOrDefault(range.SequenceId)?.Version == range.Version;
 
+    /// <summary>The CACHE of a sequence's committed definition; 1 when it has none.</summary>
+    public long CacheOf(uint id) =>
+        FindRow(SystemSpaces.Sequence, id) is not 0 and var row ? Math.Max(1, SequenceDefinition.Read(RowArena.Span(row)).Cache) : 1;
+
     public void Set(uint id, long value, bool isCalled)
     {
         State state = Find(id);
@@ -184,7 +188,7 @@ internal sealed unsafe class SequenceTable(Engine engine)
 }
 
 /// <summary>A row of <c>_sequence</c>: [id, owner, name, step, min, max, start, cache, cycle].</summary>
-internal sealed record SequenceDefinition(string Name, long Step, long Min, long Max, long Start, bool Cycle)
+internal sealed record SequenceDefinition(string Name, long Step, long Min, long Max, long Start, long Cache, bool Cycle)
 {
     public static SequenceDefinition Read(ReadOnlySpan<byte> tuple)
     {
@@ -194,8 +198,7 @@ internal sealed record SequenceDefinition(string Name, long Step, long Min, long
         reader.Skip();
         string name = reader.ReadString();
         long step = reader.ReadInt64(), min = reader.ReadInt64(), max = reader.ReadInt64(), start = reader.ReadInt64();
-        reader.Skip();
-        return new SequenceDefinition(name, step, min, max, start, reader.ReadBoolean());
+        return new SequenceDefinition(name, step, min, max, start, reader.ReadInt64(), reader.ReadBoolean());
     }
 
     public static long ReadValue(ReadOnlySpan<byte> dataTuple)

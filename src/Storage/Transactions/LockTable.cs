@@ -68,17 +68,49 @@ internal sealed class LockTable
             return null;
         }
 
-        Claims?.Open(space, mode);
-        Task? wait = TryGrantTable(transaction, space, mode)
-            ? null
-            : Enqueue(new LockWait(transaction, default, space.Lock, space, mode), space.Lock.Waiters);
+        if (TableClaims.AreNeededBy(mode) && Claims is not null)
+        {
+            // The end of another wait would end the new claim too.
+            if (transaction.Waiting is { } other && (other.Space != space || other.Mode != mode))
+            {
+                StopWaiting(transaction);
+            }
+
+            Claims.Open(space, mode);
+        }
+
+        // A request that lacks only its claim stays ahead of the waiters that it would have passed.
+        bool isNext = IsNext(transaction, space, mode);
+        Task? wait = null;
+        if (isNext && IsClaimed(space, mode))
+        {
+            Grant(transaction, space, mode);
+        }
+        else
+        {
+            wait = Enqueue(new LockWait(transaction, default, space.Lock, space, mode), space.Lock.Waiters, isFirst: isNext);
+        }
+
         Claims?.EndUnused(space);
         return wait;
     }
 
     /// <summary>Takes a table lock that needs neither a wait nor a claim. Also on loan.</summary>
-    public bool TryAcquireWeak(Transaction transaction, SpaceState space, TableLockMode mode) =>
-        Holds(transaction, space, mode) || (!TableClaims.AreNeededBy(mode) && TryGrantTable(transaction, space, mode));
+    public static bool TryAcquireWeak(Transaction transaction, SpaceState space, TableLockMode mode)
+    {
+        if (Holds(transaction, space, mode))
+        {
+            return true;
+        }
+
+        if (TableClaims.AreNeededBy(mode) || !IsNext(transaction, space, mode))
+        {
+            return false;
+        }
+
+        Grant(transaction, space, mode);
+        return true;
+    }
 
     /// <summary>From now on claims do not wait for a transaction.</summary>
     public void MakeBranch(Transaction transaction)
@@ -101,7 +133,7 @@ internal sealed class LockTable
         for (int i = 0; i < waiters.Count; i++)
         {
             LockWait next = waiters[i];
-            if ((i == 0 || TableLock.IsClaim(next.Mode)) && CanGrant(next.Transaction, space, next.Mode))
+            if ((i == 0 || TableLock.IsClaim(next.Mode)) && IsFree(next.Transaction, space, next.Mode) && IsClaimed(space, next.Mode))
             {
                 waiters.RemoveAt(i--);
                 Grant(next.Transaction, space, next.Mode);
@@ -400,24 +432,17 @@ internal sealed class LockTable
         }
     }
 
-    private bool CanGrant(Transaction transaction, SpaceState space, TableLockMode mode) =>
-        space.Lock.CanGrant(mode, transaction.TableModes(space), transaction.IsBranch)
-        && (!TableClaims.AreNeededBy(mode) || Claims?.Allow(space, mode) != false);
+    private static bool IsFree(Transaction transaction, SpaceState space, TableLockMode mode) =>
+        space.Lock.CanGrant(mode, transaction.TableModes(space), transaction.IsBranch);
 
-    private bool TryGrantTable(Transaction transaction, SpaceState space, TableLockMode mode)
-    {
-        bool passesQueue = space.Lock.Waiters.Count == 0 || TableLock.IsClaim(mode) || transaction.TableModes(space) != 0
-            || !IsBehindWaiters(space.Lock, TableLock.ConflictsOf(mode, transaction.IsBranch));
-        if (passesQueue && CanGrant(transaction, space, mode))
-        {
-            Grant(transaction, space, mode);
-            return true;
-        }
+    /// <summary>True when neither a holder nor a waiter is in the way of a new request.</summary>
+    private static bool IsNext(Transaction transaction, SpaceState space, TableLockMode mode) => IsFree(transaction, space, mode)
+        && (space.Lock.Waiters.Count == 0 || TableLock.IsClaim(mode) || transaction.TableModes(space) != 0
+            || !IsBehindWaiters(space.Lock, TableLock.ConflictsOf(mode, transaction.IsBranch)));
 
-        return false;
-    }
+    private bool IsClaimed(SpaceState space, TableLockMode mode) => !TableClaims.AreNeededBy(mode) || Claims?.Allow(space, mode) != false;
 
-    private Task Enqueue(LockWait wait, List<LockWait> queue)
+    private Task Enqueue(LockWait wait, List<LockWait> queue, bool isFirst = false)
     {
         Transaction transaction = wait.Transaction;
         if (transaction.Waiting is { } old)
@@ -430,7 +455,7 @@ internal sealed class LockTable
             StopWaiting(transaction);
         }
 
-        queue.Add(wait);
+        queue.Insert(isFirst ? 0 : queue.Count, wait);
         (transaction.Waiting, transaction.HasWaited) = (wait, true);
         if (ClosesCircle(transaction))
         {

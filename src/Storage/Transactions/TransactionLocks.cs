@@ -200,7 +200,7 @@ public sealed unsafe partial class Transaction
             if (!HasWaited && !IsUnderOthersLocks && CurrentSpace(spaceId) is { } free)
             {
                 Register();
-                if (engine.Locks.TryAcquireWeak(this, free.State, mode))
+                if (Storage.LockTable.TryAcquireWeak(this, free.State, mode))
                 {
                     return default;
                 }

@@ -151,6 +151,17 @@ public sealed class LeaseTests
     }
 
     [Fact]
+    public async Task The_source_of_a_move_does_not_read_by_its_old_map()
+    {
+        await using SpreadBank bank = await StartAsync(TimeSpan.FromSeconds(1));
+        EastOf(bank).GlobalRowsCome = new TaskCompletionSource().Task;
+
+        await bank.MoveAsync(Table, "west", bucket => bucket == Bucket);
+
+        Assert.False(await EastOf(bank).Direct.TryRunAsync(Table, TestTables.Tuple(Key), _ => default));
+    }
+
+    [Fact]
     public async Task Maps_reach_the_owners_when_the_last_member_is_upgraded()
     {
         await using SpreadBank bank = await SpreadBank.StartAsync(seed: 1, isReplicated: false, isUpgraded: false);

@@ -17,10 +17,10 @@ internal sealed class OwnerSessions(Database database, BranchService service)
     public bool HasAllTables => Array.TrueForAll(SpreadBank.Tables, table => service.Direct!.Begin().Has(table.SpaceId, writes: true));
 
     /// <summary>Returns null when the home has to draw the value.</summary>
-    public async Task<long?> DrawAsync(uint sequence, int cache)
+    public async Task<long?> DrawAsync(uint sequence)
     {
         long? value = null;
-        await InSessionAsync(async rows => (value = (await rows.DrawAsync(sequence, cache))?.Value.Next) is not null);
+        await InSessionAsync(async rows => (value = (await rows.DrawAsync(sequence))?.Value.Next) is not null);
         return value;
     }
 

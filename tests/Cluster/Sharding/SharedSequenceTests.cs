@@ -68,6 +68,24 @@ public sealed class SharedSequenceTests
         }
     }
 
+    [Fact]
+    public async Task No_value_comes_again_after_the_home_has_lost_its_power()
+    {
+        (SpreadBank bank, SpreadSequences sequences, IBankPlace east) = await StartAsync(TimeSpan.FromSeconds(1));
+        await using (bank)
+        {
+            long last = 0;
+            for (Task lost = bank.LoseHomeAsync(); !lost.IsCompleted;)
+            {
+                last = await sequences.DrawAsync(east, Ordered) ?? last;
+            }
+
+            await bank.BeginReignAsync(Survival.Nothing);
+
+            Assert.True(await NextAsync(sequences, east, Ordered) > last);
+        }
+    }
+
     private static async Task<long?> NextAsync(SpreadSequences sequences, IBankPlace place, uint sequence)
     {
         long? value = null;

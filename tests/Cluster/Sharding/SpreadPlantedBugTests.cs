@@ -18,6 +18,8 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.ConfirmsWithoutLock)] = new DirectBlockTests().Who_wants_the_table_waits_for_an_open_block_and_no_new_one_begins,
         [nameof(PlantedBugs.AcceptsOldDefinitions)] = new LeaseTests().No_statement_begins_before_the_owner_has_what_was_announced,
         [nameof(PlantedBugs.WritesMovingTable)] = new LeaseTests().The_source_of_a_move_only_reads_while_the_mover_keeps_the_keys,
+        [nameof(PlantedBugs.MovesUnannounced)] = new LeaseTests().The_source_of_a_move_does_not_read_by_its_old_map,
+        [nameof(PlantedBugs.GivesUnsyncedValues)] = new SharedSequenceTests().No_value_comes_again_after_the_home_has_lost_its_power,
         [nameof(PlantedBugs.KeepsOldRange)] = new SharedSequenceTests().A_range_outlasts_a_change_but_not_a_setval,
         [nameof(PlantedBugs.WritesOtherBucket)] = new LeaseTests().A_row_of_another_bucket_is_never_committed,
         [nameof(PlantedBugs.FreesKeptLocks)] = new LeaseTests().Not_on_a_row_whose_lock_is_kept_behind_a_rollback_to_a_savepoint,

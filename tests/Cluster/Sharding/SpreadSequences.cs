@@ -37,7 +37,7 @@ internal sealed class SpreadSequences(SpreadBank bank)
             row.WriteUInt64(id);
             row.WriteUInt64(1);
             row.WriteString($"s{id}");
-            Array.ForEach([1, 1, long.MaxValue, 1, 0], row.WriteInt64);
+            Array.ForEach([1, 1, long.MaxValue, 1, id == Cached ? Cache : 0], row.WriteInt64);
             row.WriteBoolean(false);
             setup.BeginStatement();
             TestTables.Done(setup.Insert(SystemSpaces.Sequence, row.ToArray()));
@@ -80,7 +80,7 @@ internal sealed class SpreadSequences(SpreadBank bank)
     public async Task<long?> DrawAsync(IBankPlace place, uint sequence)
     {
         long floor = Volatile.Read(ref floors[sequence]);
-        if (await place.Direct.DrawAsync(sequence, sequence == Cached ? Cache : 1) is not { } value)
+        if (await place.Direct.DrawAsync(sequence) is not { } value)
         {
             return null;
         }

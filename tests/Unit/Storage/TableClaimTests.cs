@@ -51,6 +51,32 @@ public sealed class TableClaimTests : IAsyncLifetime, ITableClaimer
         Assert.True(claims[0].HasEnded);
     }
 
+    [Theory]
+    [InlineData(TableLockMode.ShareWrite, TableLockMode.Write, TableLockMode.Exclusive)]
+    [InlineData(TableLockMode.Write, TableLockMode.Exclusive, TableLockMode.Prepared)]
+    public async Task A_holder_that_needs_a_new_claim_stays_ahead_of_those_who_wait_for_it(
+        TableLockMode held, TableLockMode wanted, TableLockMode stronger)
+    {
+        using Transaction holder = Begin(), waiter = Begin();
+        await LockAsync(holder, held);
+        Task waiting = waiter.LockTable(Table, wanted).Wait!;
+
+        await LockAsync(holder, stronger);
+
+        Assert.False(waiting.IsCompleted);
+    }
+
+    [Fact]
+    public void A_request_that_replaces_another_still_waits_for_its_own_claim()
+    {
+        using Transaction locker = Begin();
+        Assert.NotNull(locker.LockTable(Table, TableLockMode.ShareWrite).Wait);
+
+        Assert.False(locker.LockTable(Table, TableLockMode.Exclusive).Wait!.IsCompleted);
+
+        Assert.Equal([true, false], claims.Select(claim => claim.HasEnded));
+    }
+
     [Fact]
     public void A_claim_stands_as_long_as_any_transaction_wants_its_lock()
     {
@@ -102,6 +128,13 @@ public sealed class TableClaimTests : IAsyncLifetime, ITableClaimer
 
     private Transaction Begin() => database.BeginTransaction(IsolationLevel.ReadCommitted, readOnly: false);
 
+    private async Task LockAsync(Transaction transaction, TableLockMode mode)
+    {
+        Task wait = transaction.LockTable(Table, mode).Wait ?? Task.CompletedTask;
+        claims.ForEach(claim => claim.Confirm());
+        await wait.WaitAsync(Patience);
+    }
+
     private sealed class TestClaim : ITableClaim
     {
         private readonly TaskCompletionSource confirmed = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -110,7 +143,7 @@ public sealed class TableClaimTests : IAsyncLifetime, ITableClaimer
 
         public bool HasEnded { get; private set; }
 
-        public void Confirm() => confirmed.SetResult();
+        public void Confirm() => confirmed.TrySetResult();
 
         public void Dispose() => HasEnded = true;
     }

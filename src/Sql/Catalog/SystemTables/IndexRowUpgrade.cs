@@ -9,7 +9,7 @@ namespace Picodata.Sql;
 /// </summary>
 internal static class IndexRowUpgrade
 {
-    public static void Run(Database database, ILogger log)
+    public static async Task RunAsync(Database database, ILogger log, CancellationToken cancel)
     {
         foreach (IndexDef index in database.Schema.Spaces.SelectMany(space => space.Indexes))
         {
@@ -21,6 +21,12 @@ internal static class IndexRowUpgrade
             try
             {
                 using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, false);
+                if (transaction.LockTable(index.SpaceId, TableLockMode.Exclusive).Wait is { } wait)
+                {
+                    // For a spread table the leases of the reign before must run out, which takes about three seconds once.
+                    await (transaction.ClaimBehind(wait) ?? Task.CompletedTask).WaitAsync(cancel).ConfigureAwait(false);
+                }
+
                 transaction.BeginStatement();
                 new SystemWriter(transaction).Put(SystemSpaces.Index, RowBuilder.Key(index.SpaceId, index.Id), unified);
                 transaction.EndStatement();

@@ -91,7 +91,8 @@ internal sealed class DirectSession(
             return null;
         }
 
-        return await rows.DrawAsync(sequence.SequenceId, SessionSequences.CacheOf(sequence)).ConfigureAwait(false) is var (value, version)
+        // With CACHE 1 a value must be drawn after the statement's table locks: a session that locks the table may rely on that.
+        return sequence.Cache > 1 && await rows.DrawAsync(sequence.SequenceId).ConfigureAwait(false) is var (value, version)
             ? new DrawnValue(statement.SequenceOid, value.Next, version, value.Version)
             : null;
     }

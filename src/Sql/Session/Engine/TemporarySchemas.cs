@@ -126,7 +126,7 @@ internal sealed class TemporarySchemas(
         }
     }
 
-    /// <summary>False when the drop has waited for a lock and must be tried again.</summary>
+    /// <summary>False when the drop has met a deadlock and must be tried again.</summary>
     private async Task<bool> TryDropAsync(uint[] schemas)
     {
         using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, false);
@@ -142,22 +142,35 @@ internal sealed class TemporarySchemas(
 
             // The catalog is read after its lock is taken.
             transaction.EndStatement();
-            transaction.BeginStatement();
-            Drop(transaction, schemas);
-            return true;
-        }
-        catch (LockWaitException blocked)
-        {
-            transaction.RollbackStatement();
+            while (TryDrop(transaction, schemas) is { } wait)
+            {
+                // The transaction keeps the lock that it gets. A new one would have to wait for the other replicasets again.
+                await wait.WaitAsync(closing.Token).ConfigureAwait(false);
+            }
 
-            // A deadlock also ends this wait, and the transaction then releases its locks.
-            await blocked.Wait.WaitAsync(closing.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            closing.Token.ThrowIfCancellationRequested();
-            return false;
+            return true;
         }
         catch (DbException deadlock) when (deadlock.SqlState == SqlStates.DeadlockDetected)
         {
             return false;
+        }
+    }
+
+    /// <summary>Returns what to wait for before the next try, or null when the drop is committed.</summary>
+    private Task? TryDrop(Transaction transaction, uint[] schemas)
+    {
+        transaction.BeginStatement();
+        int start = transaction.Savepoint();
+        try
+        {
+            Drop(transaction, schemas);
+            return null;
+        }
+        catch (LockWaitException blocked)
+        {
+            transaction.RollbackStatement();
+            transaction.RollbackTo(start);
+            return blocked.Wait;
         }
     }
 

@@ -26,7 +26,7 @@ internal sealed class DurableAnswers(Database database, IShards? shards)
     private bool hasSetSequence;
 
     /// <summary>Notes a setval. Before the next answer, the other replicasets stop using their ranges of the sequence.</summary>
-    public void NoteSequenceSet() => hasSetSequence = shards is not null;
+    public void NoteSequenceSet(uint sequenceId) => hasSetSequence |= shards is not null && database.CacheOfSequence(sequenceId) > 1;
 
     /// <summary>Notes that a new transaction begins.</summary>
     public void Begin() => (mayHaveCommitted, restsOnClusterOnly) = (committedLsn != 0 || restsOnClusterOnly, false);
