@@ -288,9 +288,10 @@ internal sealed class SessionTransaction(
     }
 
     /// <summary>It has changed the catalog: the next statement loads its own.</summary>
-    public void MarkDdl(IEnumerable<AuditEvent>? audited = null)
+    public void MarkDdl(IEnumerable<AuditEvent>? audited = null, bool isShared = true)
     {
         changes.HasDdl = true;
+        changes.HasSharedDdl |= isShared;
         changes.Own = null;
         changes.Audited.AddRange(audited ?? []);
     }

@@ -52,7 +52,8 @@ internal interface ICommandTransaction
     void RollbackStatement();
 
     /// <summary>Notes a change of the catalog. The audit log gets the events at commit.</summary>
-    void MarkDdl(IEnumerable<AuditEvent>? changes = null);
+    /// <param name="isShared">False when nothing has changed that another session can use.</param>
+    void MarkDdl(IEnumerable<AuditEvent>? changes = null, bool isShared = true);
 
     /// <summary>Loads the catalog in the middle of a statement that changes it.</summary>
     CatalogState Reload();

@@ -120,8 +120,9 @@ internal sealed class DdlRunner(
             transaction.HasUserChanges = true;
         }
 
+        bool isShared = current.WriteCount > written && !TemporaryChange.Is(statement, context, before);
         transaction.EndStatement();
-        transaction.MarkDdl(context.AuditedChanges);
+        transaction.MarkDdl(context.AuditedChanges, isShared);
         return tag;
     }
 

@@ -17,6 +17,9 @@ internal sealed class CatalogChanges
     /// <summary>The transaction has changed the catalog.</summary>
     public bool HasDdl { get; set; }
 
+    /// <summary>It has changed more than temporary objects.</summary>
+    public bool HasSharedDdl { get; set; }
+
     /// <summary>The transaction has changed users or rights. No other transaction can, until it ends.</summary>
     public bool HasUserChanges { get; set; }
 
@@ -27,15 +30,15 @@ internal sealed class CatalogChanges
     public bool HasRestorePoint { get; set; }
 
     /// <summary>True when the other replicasets must have the commit before their next statements.</summary>
-    public bool NeedsAnnouncement => HasDdl || HasUserChanges || HasChangedParameters;
+    public bool NeedsAnnouncement => HasSharedDdl || HasUserChanges || HasChangedParameters;
 
     /// <summary>True when a restore of a sharded cluster must be able to reach the state just before the commit.</summary>
-    public bool NeedsMark => HasDdl || HasUserChanges || HasRestorePoint;
+    public bool NeedsMark => HasSharedDdl || HasUserChanges || HasRestorePoint;
 
     /// <summary>Starts over for the next transaction.</summary>
     public void Clear()
     {
         Audited.Clear();
-        (Own, HasDdl, HasUserChanges, HasChangedParameters, HasRestorePoint) = (null, false, false, false, false);
+        (Own, HasDdl, HasSharedDdl, HasUserChanges, HasChangedParameters, HasRestorePoint) = (null, false, false, false, false, false);
     }
 }

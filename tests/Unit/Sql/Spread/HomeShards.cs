@@ -13,6 +13,8 @@ internal sealed class HomeShards(Database database) : IShards
     /// <summary>Calls that reached rows.</summary>
     public int Calls { get; private set; }
 
+    public int Announcements { get; private set; }
+
     public bool IsSpread(uint spaceId)
     {
         using Transaction transaction = database.BeginTransaction(IsolationLevel.ReadCommitted, true);
@@ -41,7 +43,11 @@ internal sealed class HomeShards(Database database) : IShards
     /// <summary>Never: all statements are to go the coordinator's way.</summary>
     public bool IsAtHome(Transaction home, SpreadTable table, int bucket, bool writes) => false;
 
-    public ValueTask<IDisposable> AnnounceChangeAsync() => new(Stream.Null);
+    public ValueTask<IDisposable> AnnounceChangeAsync()
+    {
+        Announcements++;
+        return new(Stream.Null);
+    }
 
     public IShardedTransaction Begin(Transaction home, IsolationLevel isolation) => new Part(this, home);
 
