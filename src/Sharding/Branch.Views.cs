@@ -46,7 +46,7 @@ public sealed partial class Branch
 
     public async ValueTask<LogProgress> ProgressAsync()
     {
-        await (transaction.Ticket == 0 ? default : WaitForLeaseAsync()).ConfigureAwait(false);
+        await (transaction.Ticket == 0 ? default : reign.WaitUndeposedAsync(statement)).ConfigureAwait(false);
         return new LogProgress(database.Activity, Parts.ArchivedLsn());
     }
 
@@ -58,7 +58,7 @@ public sealed partial class Branch
         }
 
         // The cut may be at this primary's successor.
-        await WaitForLeaseAsync().ConfigureAwait(false);
+        await reign.WaitUndeposedAsync(statement).ConfigureAwait(false);
         return false;
     }
 

@@ -284,7 +284,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     {
         EndScans();
         transaction.CertifyPart();
-        return WaitForLeaseAsync();
+        return reign.WaitUndeposedAsync(statement);
     }
 
     public async ValueTask<Task> CommitAsync()
@@ -387,9 +387,6 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
         long number = transaction.ReadLsn;
         return database.MayAnswer(number) ? default : ReadWait.Retriable(database.WaitDurableAsync(number, statement));
     }
-
-    /// <summary>A primary that may have been deposed cannot vouch for its locks, its readers or its cuts.</summary>
-    private ValueTask WaitForLeaseAsync() => ReadWait.Retriable(database.WaitDurableAsync(0, statement));
 
     /// <summary>Length of the first of some values.</summary>
     internal static int LengthOfFirst(ReadOnlySpan<byte> values)

@@ -59,6 +59,9 @@ public sealed class OwnerReign : IAsyncDisposable
     /// <summary>The cuts that are held or open here, by their numbers.</summary>
     internal ConcurrentDictionary<long, PlaceCut> Cuts { get; } = new();
 
+    /// <summary>Waits for the governor's lease. A primary that may have been deposed cannot vouch for its locks, readers or cuts.</summary>
+    internal ValueTask WaitUndeposedAsync(CancellationToken cancel) => ReadWait.Retriable(Database.WaitDurableAsync(0, cancel));
+
     /// <summary>Frees the locks of all parts. The branches have ended before.</summary>
     public async ValueTask DisposeAsync()
     {

@@ -101,7 +101,7 @@ internal sealed class CutOpener(Coordinator coordinator, ReignWork work, TimeSpa
         }
     }
 
-    private async Task<bool> CutAsync(List<Request> requests)
+    private async Task CutAsync(List<Request> requests)
     {
         hold = hold > shortestHold ? hold : shortestHold;
         var cut = new SharedCut(coordinator, ++lastNumber, hold, work.Life);
@@ -118,7 +118,6 @@ internal sealed class CutOpener(Coordinator coordinator, ReignWork work, TimeSpa
         }
 
         hold = !result.WasInTime && hold < LongestHold ? hold * 2 : result.Took < hold / 4 ? hold / 2 : hold;
-        return result.WasInTime;
     }
 
     private static void Serve(Request request, IMoment moment)

@@ -20,7 +20,7 @@ public sealed record CutOrder
     public int Attempts { get; init; } = int.MaxValue;
 
     /// <inheritdoc cref="MomentSearch.MostFailures"/>
-    public int MostFailures { get; init; } = 3;
+    public int MostFailures { get; init; } = MomentSearch.UsualFailures;
 }
 
 /// <summary>Opens images of all replicasets at one cut, for a backup or a mark (docs/internals/sharded-backup.md). Used once.</summary>

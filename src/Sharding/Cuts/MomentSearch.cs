@@ -6,6 +6,8 @@ namespace Picodata.Sharding;
 /// <summary>One reader's attempts to get views of one instant. It remembers what the failed ones have taught. Used by one thread.</summary>
 internal sealed class MomentSearch(Coordinator coordinator, ViewUses uses, CancellationToken cancel)
 {
+    public const int UsualFailures = 3;
+
     private readonly HashSet<string> deciders = [];
     private readonly Dictionary<string, int> failures = [];
 
@@ -16,7 +18,7 @@ internal sealed class MomentSearch(Coordinator coordinator, ViewUses uses, Cance
     public bool MayLeaveOutAnswering { get; init; }
 
     /// <summary>For each replicaset. The first failures may only have found connections to an earlier primary.</summary>
-    public int MostFailures { get; init; } = 3;
+    public int MostFailures { get; init; } = UsualFailures;
 
     /// <summary>The replicasets that are left out.</summary>
     public HashSet<string> Away { get; } = [];

@@ -48,7 +48,7 @@ internal sealed class PlaceCut : IDisposable
             }
 
             // A primary that has lost its lease may lack a decision of its successor.
-            await ReadWait.Retriable(reign.Database.WaitDurableAsync(0, cancel)).ConfigureAwait(false);
+            await reign.WaitUndeposedAsync(cancel).ConfigureAwait(false);
             return new OpenAnswer(isOpen, hold.Waiters > 0);
         }
         finally

@@ -16,6 +16,7 @@ internal sealed class Handshakes(OwnerLinks links, IDecisions decisions, Func<bo
 
     private readonly SemaphoreSlim shaking = new(1);
     private long shaken;
+    private volatile bool areOver;
 
     /// <summary>What the owner has said in the last handshake.</summary>
     public bool TakesTraces { get; private set; }
@@ -42,10 +43,15 @@ internal sealed class Handshakes(OwnerLinks links, IDecisions decisions, Func<bo
     /// <param name="after">The handshake must be of a later epoch than this.</param>
     public async ValueTask<long?> ShakeAsync(long after, CancellationToken cancel)
     {
+        if (areOver)
+        {
+            return null;
+        }
+
         await shaking.WaitAsync(cancel).ConfigureAwait(false);
         try
         {
-            if (isUpgraded())
+            if (areOver = isUpgraded())
             {
                 return null;
             }

@@ -36,9 +36,6 @@ public sealed class SharedView : IDisposable
         View = engine.RentView();
     }
 
-    /// <summary>The number of the newest commit in the view.</summary>
-    public long Number => View.Lsn;
-
     /// <summary>The LSN of the log at the view. It is known only with <see cref="ViewUses.Image"/>.</summary>
     public long? Lsn => Log?.Lsn;
 
