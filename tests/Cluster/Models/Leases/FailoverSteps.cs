@@ -46,7 +46,6 @@ internal sealed class FailoverSteps(LeaseScenario scenario)
     {
         state.HolderFailovers++;
         state.Holders[holder] = new Holder { Copy = state.Holders[holder].Copy };
-        state.Accounts[holder].IsRenewable &= !scenario.Follows(LeaseRule.LeaseBelongsToTerm);
         if (holder == ClientSteps.Place && state.Client.Phase != ClientPhase.Prepared)
         {
             state.Client = default;

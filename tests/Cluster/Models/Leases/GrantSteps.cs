@@ -31,11 +31,7 @@ internal sealed class GrantSteps(LeaseScenario scenario)
         for (int holder = 0; holder < scenario.Holders; holder++)
         {
             ref Holder own = ref state.Holders[holder];
-            if (CountDown(ref state.Accounts[holder].Ticks))
-            {
-                state.Accounts[holder].IsRenewable = false;
-            }
-
+            CountDown(ref state.Accounts[holder].Ticks);
             if (own.Ticks > 0 && CountDown(ref own.Ticks) && !scenario.Follows(LeaseRule.WaitsOutliveLease))
             {
                 own.Waits = default;
@@ -58,21 +54,22 @@ internal sealed class GrantSteps(LeaseScenario scenario)
 
     private void Grant(LeaseState state, int holder, Steps<LeaseState> steps)
     {
-        ref Account account = ref state.Accounts[holder];
-        bool isRenewal = account.IsRenewable;
-        bool isChanging = state.Change is ChangePhase.Announced or ChangePhase.Written;
-        if ((isChanging && !isRenewal && scenario.Follows(LeaseRule.NoNewLeaseDuringChange))
-            || (state.Change == ChangePhase.Inherited && scenario.Follows(LeaseRule.NewHomeCommitsLogFirst)))
+        if (state.Change == ChangePhase.Inherited && scenario.Follows(LeaseRule.NewHomeCommitsLogFirst))
         {
             return;
         }
 
-        account = new Account { Ticks = scenario.Ticks, IsRenewable = true, Confirmed = isRenewal ? account.Confirmed : default };
+        // The home does not wait for a holder that had no lease when a claim was opened, or has lost it since.
+        ref Account account = ref state.Accounts[holder];
+        bool isRenewal = account.Ticks > 0;
+        Bits standing = state.Sent - state.Ended, excused = isRenewal ? default : scenario.Prepares ? standing - TableLock : standing;
+        account = new Account { Ticks = scenario.Ticks, Confirmed = account.Confirmed + excused };
+        standing = scenario.Follows(LeaseRule.GrantCarriesLocks) ? standing : standing - TableLock;
+        standing = scenario.Follows(LeaseRule.GrantCarriesAnnouncements) ? standing : standing - Bits.Below(TableLock);
         ref Request request = ref state.Holders[holder].Request;
-        request = request with { Phase = RequestPhase.Granted, Committed = state.Committed, Ended = state.Ended };
+        request = request with { Phase = RequestPhase.Granted, Committed = state.Committed, Ended = state.Ended, Standing = standing };
         request.HomeTerm = state.HomeFailovers;
-        request.HasLock = state.IsLockWanted && scenario.Follows(LeaseRule.GrantCarriesLocks);
-        steps.Reach(Outcomes.RenewalDuringChange, isChanging);
+        steps.Reach(Outcomes.RenewalDuringChange, state.Change is ChangePhase.Announced or ChangePhase.Written);
         steps.Add(state, isRenewal ? "the home renews the lease of {0}" : "the home grants {0} a new lease", holder);
     }
 
@@ -82,6 +79,12 @@ internal sealed class GrantSteps(LeaseScenario scenario)
         Request grant = own.Request;
         if (!own.Copy.Includes(grant.Committed) && scenario.Follows(LeaseRule.LeaseNeedsCurrentCopy))
         {
+            if (own.Ticks > 0)
+            {
+                own = own with { Waits = own.Waits + (grant.Standing - own.Copy), Ticks = grant.Ticks };
+                steps.Maybe(state, "{0} extends its lease before its copy is current", holder);
+            }
+
             return;
         }
 
@@ -91,7 +94,7 @@ internal sealed class GrantSteps(LeaseScenario scenario)
             state.Client = default;
         }
 
-        steps.Reach(Outcomes.LockInherited, grant.HasLock && state.IsLockHeld && !own.Waits[TableLock]);
+        steps.Reach(Outcomes.LockInherited, grant.Standing[TableLock] && state.IsLockHeld && !own.Waits[TableLock]);
         own = own with { Waits = WaitsAfterGrant(own), Ticks = grant.Ticks, HomeTerm = grant.HomeTerm, Request = default };
         steps.Add(state, "{0} starts to use the grant", holder);
     }
@@ -105,7 +108,7 @@ internal sealed class GrantSteps(LeaseScenario scenario)
             waits -= own.Request.Ended;
         }
 
-        return own.Request.HasLock ? waits + TableLock : waits;
+        return waits + (own.Request.Standing - own.Copy);
     }
 
     private void LeaveOut(LeaseState state, int holder, Steps<LeaseState> steps)

@@ -74,14 +74,14 @@ public sealed class LeaseModelTests
 
     private static (string Scenario, Anomaly Anomaly) CounterexampleOf(LeaseRule rule) => rule switch
     {
-        StatementNeedsLease or LeaseNeedsCurrentCopy or NoNewLeaseDuringChange or ChangeWaitsForHolders => ("change", Anomaly.Stale),
+        StatementNeedsLease or LeaseNeedsCurrentCopy or GrantCarriesAnnouncements or ChangeWaitsForHolders => ("change", Anomaly.Stale),
         StatementWaitsForChange or LeaseCountsFromRequest or WaitsOutliveLease => ("change", Anomaly.Stale),
         BranchComparesPositions => ("change", Anomaly.Torn),
         GrantNamesEndedAttempts => ("change", Anomaly.Stuck),
         ConfirmationNamesAttempt or CallOffNamesAttempt or CommitNamesAttempt => ("two attempts", Anomaly.Stale),
         NewHomeCommitsLogFirst or NewHomeAssumesLeases => ("home failover", Anomaly.Stale),
         DeposedHomeIsSilent or FailoverEndsOnlyOlderWaits => ("home failover", Anomaly.Stale),
-        DeposedHolderIsSilent or LeaseBelongsToTerm => ("holder failover", Anomaly.Stale),
+        DeposedHolderIsSilent => ("holder failover", Anomaly.Stale),
         ViewRepeatsChecks => ("sharded part", Anomaly.Torn),
         GapAbortsTransactions or LockWaitsForHolders or GrantCarriesLocks => ("ddl", Anomaly.LockIgnored),
         CheckAndWriteAreOneTurn => ("ddl", Anomaly.OldDefinition),

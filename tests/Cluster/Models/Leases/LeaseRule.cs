@@ -7,7 +7,7 @@ public enum LeaseRule
     CommitNeedsLease,
     GapAbortsTransactions,
     LeaseNeedsCurrentCopy,
-    NoNewLeaseDuringChange,
+    GrantCarriesAnnouncements,
     ChangeWaitsForHolders,
     StatementWaitsForChange,
     BranchComparesPositions,
@@ -19,7 +19,6 @@ public enum LeaseRule
 
     // Refinements: the basic protocol lacks all rules from here on.
     LeaseCountsFromRequest,
-    LeaseBelongsToTerm,
     NewHomeAssumesLeases,
     ConfirmationNamesAttempt,
     CallOffNamesAttempt,

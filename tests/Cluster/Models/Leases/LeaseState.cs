@@ -79,16 +79,15 @@ internal struct LeaseState
         public byte HomeTerm;
         public Bits Committed;
         public Bits Ended;
-        public bool HasLock;
+
+        /// <summary>The announcements and the lock that the grant carries.</summary>
+        public Bits Standing;
     }
 
     /// <summary>What the home knows about a holder.</summary>
     public struct Account
     {
         public byte Ticks;
-
-        /// <summary>Neither side has failed over since the unexpired lease was granted.</summary>
-        public bool IsRenewable;
         public Bits Confirmed;
         public bool IsLeftOut;
     }
