@@ -18,7 +18,9 @@ public sealed class ShardedUpgradeTests
         await cluster.StartAsync(server: await ReleasedBuild.RequireAsync(ReleasedBuild.Second));
         await using BankClients bank = await BankClients.StartAsync(() => [.. cluster.Processes.Running], writers: 4, accounts: 200);
         await cluster.Home.ScalarAsync("CREATE TABLE locked (id int PRIMARY KEY); INSERT INTO locked SELECT generate_series(1, 40)");
-        await cluster.UntilSpreadAsync("account", "ledger", "locked");
+        await cluster.Home.ScalarAsync("CREATE TABLE numbered (id bigint GENERATED ALWAYS AS IDENTITY (CACHE 10) PRIMARY KEY)");
+        await cluster.Home.ScalarAsync("INSERT INTO numbered SELECT FROM generate_series(1, 40)");
+        await cluster.UntilSpreadAsync("account", "ledger", "locked", "numbered");
 
         await UpgradeAsync(first);
         IReadOnlyCollection<long> mixed = bank.Transfers;
@@ -26,6 +28,7 @@ public sealed class ShardedUpgradeTests
         Assert.Contains("\"format\": 2,", await File.ReadAllTextAsync(Path.Combine(backup, "manifest.json")), StringComparison.Ordinal);
 
         await UpgradeAsync(second);
+        await cluster.Processes.UntilAsync("the owner has the maps, and runs direct statements", () => InsertNumbersAsync(cluster));
         await cluster.Home.ScalarAsync("BACKUP INCREMENTAL");
         await bank.GoOnAsync(50);
         await bank.CloseAsync(cluster.Home);
@@ -41,6 +44,7 @@ public sealed class ShardedUpgradeTests
             await cluster.Processes.StartAgainAsync(name);
             await bank.GoOnAsync(50);
             await CheckLocksAsync();
+            await InsertNumbersAsync(cluster);
         }
 
         async Task CheckLocksAsync()
@@ -56,6 +60,22 @@ public sealed class ShardedUpgradeTests
                 Assert.Equal("23505", duplicate.SqlState);
             }
         }
+    }
+
+    /// <summary>A client of the owner draws from a cached sequence. Returns true when some of its inserts were direct.</summary>
+    private static async Task<bool> InsertNumbersAsync(ArchivedCluster cluster)
+    {
+        await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+        bool isDirect = false;
+        for (int i = 0; i < 20; i++)
+        {
+            object? id = await DirectCluster.RunAsync(client, "INSERT INTO numbered DEFAULT VALUES RETURNING id");
+            isDirect |= await cluster.Home.ScalarAsync($"SELECT query FROM pg_stat_activity WHERE pid = {client.ProcessID}")
+                is "SELECT lastval()";
+            Assert.Equal(id, await DirectCluster.RunAsync(client, "SELECT lastval()"));
+        }
+
+        return isDirect;
     }
 
     /// <summary>Makes the files that the tests keep of that release's formats.</summary>
