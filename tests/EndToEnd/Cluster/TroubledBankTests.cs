@@ -43,7 +43,7 @@ public sealed class TroubledBankTests : IDisposable
             Task archivist = Task.Run(() => BackUpAsync(cluster, bank, chain, over.Token));
             for (var watch = Stopwatch.StartNew(); watch.Elapsed.TotalSeconds < seconds;)
             {
-                // while buckets move no statement is direct; the home mostly has few, so that owners decide
+                // a move stops direct writes of its table; the home mostly has few, so that owners decide
                 string weight = chance.Next(4) == 0 ? $"{chance.Next(3)} * 0.25" : "weight";
                 await ScenarioCluster.PatientlyAsync(cluster.Running.First(), $"UPDATE _pico_replicaset SET weight = {weight} WHERE name = 'default_1'");
                 await Task.Delay(chance.Next(2000));

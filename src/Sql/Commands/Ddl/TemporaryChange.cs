@@ -19,7 +19,7 @@ internal static class TemporaryChange
         _ => false,
     };
 
-    /// <summary>These statements lock each table that they change. Locks of tables that are gone were judged with their statements.</summary>
+    /// <summary>These statements lock each table that they change. A table that is gone was judged with its statement.</summary>
     private static bool LocksOnlyTemporary(DdlContext context, CatalogSnapshot before) => context.Transaction.TableLocks()
         .Where(held => held.Mode is TableLockMode.ShareWrite or TableLockMode.Exclusive)
         .Select(held => before.FindTableBySpace(held.SpaceId))
