@@ -44,7 +44,7 @@ internal sealed class SharedCut(Coordinator coordinator, long number, TimeSpan l
         {
             foreach (string owner in owners)
             {
-                branches.Add(owner, coordinator.Owner(owner).BeginAsync(IsolationLevel.ReadCommitted, life).AsTask());
+                branches.Add(owner, BeginAsync(owner));
             }
 
             Dictionary<string, Place> places = await HearAsync(branches).ConfigureAwait(false);
@@ -78,6 +78,19 @@ internal sealed class SharedCut(Coordinator coordinator, long number, TimeSpan l
         if (branch.IsCompletedSuccessfully)
         {
             await (await branch.ConfigureAwait(false)).RollbackAsync().ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Readers wait for this call when it is late. So the end of the reign must not look like a cancel of their own.</summary>
+    private async Task<Place> BeginAsync(string owner)
+    {
+        try
+        {
+            return await coordinator.Owner(owner).BeginAsync(IsolationLevel.ReadCommitted, life).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException ended)
+        {
+            throw Owner.Away(owner, ended);
         }
     }
 

@@ -32,6 +32,33 @@ public sealed class CutTests
     }
 
     [Fact]
+    public async Task A_reader_that_waits_for_a_silent_owner_gets_08006_when_the_reign_ends()
+    {
+        await using TestShards shards = await StartAsync();
+        Owner east = shards.Coordinator.Owner("east");
+        long epoch = east.Epoch;
+        var fence = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        // The reader gets its branch, but the cut's own branch waits for the fence.
+        shards.Owners.Delay = (owner, call) => (owner, call) switch
+        {
+            ("east", "begin") => Task.Run(() => east.Doubt(epoch)),
+            ("east", "fence") => fence.Task,
+            _ => Task.CompletedTask,
+        };
+        using TestSession reader = shards.Begin(IsolationLevel.ReadCommitted);
+        Task reading = ScanAsync(reader);
+        await Poll.UntilAsync(() => !east.Answering.IsCompleted, pauseMs: 1);
+
+        // Cuts open one at a time, so the reader has its cut after this one.
+        (await RequestAsync(shards)).Dispose();
+        await shards.BeginAgainAsync();
+        fence.SetResult();
+
+        Assert.Equal(SqlStates.ConnectionFailure, (await Assert.ThrowsAsync<DbException>(() => reading)).SqlState);
+    }
+
+    [Fact]
     public async Task A_cut_holds_only_the_owners_that_its_readers_need()
     {
         await using TestShards shards = await StartAsync();
