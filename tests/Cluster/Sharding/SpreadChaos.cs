@@ -25,7 +25,11 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
     {
         if (options.PlantedBug is { } bug)
             typeof(Picodata.Sharding.PlantedBugs).GetProperty(bug)!.SetValue(null, true);
-        SpreadBank bank = await SpreadBank.StartAsync(seed, options.IsReplicated, hasNorth: true, beforeSpreading: seed % 3 == 0 ? BackUpAsync : null, isUpgraded: !options.StaysOld);
+
+        // Every fourth run begins in a rolling upgrade, which ends under load. A cluster never goes back.
+        SpreadBank bank = await SpreadBank.StartAsync(
+            seed, options.IsReplicated, hasNorth: true, beforeSpreading: seed % 3 == 0 ? BackUpAsync : null,
+            isUpgraded: seed % 4 != 0 && !options.StaysOld);
         await (seed % 3 == 0 ? Task.CompletedTask : BackUpAsync(bank));
         bank.Calls.Passes = _ => Task.FromResult(Surroundings.Chance.Next(CallsForOneLost) != 0);
         var lists = new SpreadLists(bank);
@@ -112,7 +116,6 @@ internal sealed class SpreadChaos(SpreadBank bank, SpreadLists lists, SpreadCuts
         else
             await MoveAsync(LastMoveTries); // under full load few moves get their turn; this one competes with the last transactions
         await Task.WhenAll(clients).WaitAsync(TimeSpan.FromSeconds(60), Surroundings.Time);
-        bank.KnowsTickets = seed % 4 != 0 && !staysOld; // the next reign then begins as a rolling upgrade, which ends under load
         if (losesHome)
             await bank.BeginReignAsync(random.Next(2) == 0 ? Survival.Nothing : Survival.Everything);
         return losesHome;
