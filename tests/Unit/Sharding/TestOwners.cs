@@ -64,6 +64,14 @@ internal sealed class TestOwners : IOwners, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        // A page that was asked for ahead may still be read. A real owner ends its branches before its database too.
+        List<TestBranch> all;
+        lock (gate)
+        {
+            reign++;
+            all = [.. open.Values.SelectMany(branches => branches)];
+        }
+        await Task.WhenAll(all.Select(branch => branch.BreakAsync()));
         foreach (OwnerReign owner in owners.Values)
             await owner.DisposeAsync();
     }
