@@ -19,6 +19,11 @@ public sealed class PeerException(PeerFailure failure, string message, int code 
     public PeerFailure Failure { get; } = failure;
 
     public int Code { get; } = code;
+
+    /// <summary>True for the exceptions that end one call or stream, and leave the instance working.</summary>
+    public static bool IsLoss(Exception failure) => failure
+        is IOException or OperationCanceledException or InvalidDataException or ObjectDisposedException or PeerException or DbException
+        or TimeoutException;
 }
 
 /// <summary>

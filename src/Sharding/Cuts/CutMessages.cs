@@ -53,15 +53,7 @@ public sealed record OpenOrder(ViewUses Uses, long? HomeLsn, IReadOnlyList<Guid>
     internal void Write(MsgPackWriter writer)
     {
         writer.WriteInt64((long)Uses);
-        if (HomeLsn is { } lsn)
-        {
-            writer.WriteInt64(lsn);
-        }
-        else
-        {
-            writer.WriteNil();
-        }
-
+        writer.WriteInt64OrNil(HomeLsn);
         writer.WriteIds(Decided);
         writer.WriteIds(Unheard);
     }

@@ -52,7 +52,7 @@ public sealed class HomeLeases : ITableClaimer
         {
             await work.RunAsync(() => talk.RunAsync(ending.Token)).ConfigureAwait(false);
         }
-        catch (Exception ended) when (LeaseWire.IsLoss(ended))
+        catch (Exception ended) when (PeerException.IsLoss(ended))
         {
             environment.Log.LogDebug("the lease stream of {Replicaset} has ended: {Reason}", replicaset, ended.Message);
         }

@@ -40,7 +40,7 @@ internal sealed class LeaseClient : IAsyncDisposable
                 await (peers.AreAllUpgraded() && peers.HomeAddress() is { } address ? TalkAsync(address, opening) : Task.CompletedTask)
                     .ConfigureAwait(false);
             }
-            catch (Exception ended) when (LeaseWire.IsLoss(ended))
+            catch (Exception ended) when (PeerException.IsLoss(ended))
             {
                 log.LogDebug("cannot get a lease from the home replicaset: {Reason}", ended.Message);
             }

@@ -38,7 +38,7 @@ internal static class LeaseWire
         return writer.ToArray();
     }
 
-    /// <summary>Who has opened a stream. Throws <see cref="PeerException"/> for another version or cluster.</summary>
+    /// <summary>Reads the holder from an opening. Throws <see cref="PeerException"/> for another version or cluster.</summary>
     public static (string Replicaset, long Term) ReadOpening(ReadOnlySpan<byte> opening, Guid cluster)
     {
         var reader = new MsgPackReader(opening);
@@ -47,11 +47,6 @@ internal static class LeaseWire
             ? (reader.ReadString(), reader.ReadInt64())
             : throw new PeerException(PeerFailure.Refused, $"invalid request for a lease: expected version {Version}, cluster {cluster}");
     }
-
-    /// <summary>True for what ends a stream and nothing else.</summary>
-    public static bool IsLoss(Exception failure) => failure
-        is IOException or OperationCanceledException or InvalidDataException or ObjectDisposedException or PeerException or DbException
-        or TimeoutException;
 }
 
 /// <summary>What a claim asks of a holder's transactions.</summary>
@@ -91,15 +86,7 @@ internal sealed record LeaseState(long? Granted, long Version, long LastClaim, I
 
     public void Write(MsgPackWriter body)
     {
-        if (Granted is { } askedAt)
-        {
-            body.WriteInt64(askedAt);
-        }
-        else
-        {
-            body.WriteNil();
-        }
-
+        body.WriteInt64OrNil(Granted);
         body.WriteInt64(Version);
         body.WriteInt64(LastClaim);
         foreach (Claim claim in Claims)

@@ -1,3 +1,4 @@
+using Picodata.Core;
 using Picodata.Storage;
 using Picodata.Storage.Files;
 
@@ -29,7 +30,7 @@ public static class SequenceWire
                     .ConfigureAwait(false))
                 : null;
         }
-        catch (Exception lost) when (LeaseWire.IsLoss(lost))
+        catch (Exception lost) when (PeerException.IsLoss(lost))
         {
             return null;
         }

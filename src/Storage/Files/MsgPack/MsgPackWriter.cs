@@ -58,6 +58,18 @@ public sealed class MsgPackWriter : IBufferWriter<byte>
 
     public void WriteBoolean(bool value) => WriteByte(value ? (byte)0xc3 : (byte)0xc2);
 
+    public void WriteInt64OrNil(long? value)
+    {
+        if (value is { } number)
+        {
+            WriteInt64(number);
+        }
+        else
+        {
+            WriteNil();
+        }
+    }
+
     public void WriteInt64(long value)
     {
         if (value >= 0)
