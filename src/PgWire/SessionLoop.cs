@@ -240,7 +240,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     {
         if (session.DirectProfile is not { } profile || DirectRound.Read(reader.Unread, _names) is not { HasEnd: true } round
             || (round.Text ?? session.TextOf(round.StatementName)?.Direct) is not { } text
-            || await Direct!.RunAsync(round.RequestOf(profile, text)).ConfigureAwait(false) is not { } answer)
+            || await Direct!.RunAsync(round.RequestOf(profile, text), session).ConfigureAwait(false) is not { } answer)
         {
             return false;
         }

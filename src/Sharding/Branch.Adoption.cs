@@ -9,7 +9,10 @@ public sealed partial class Branch
     /// <summary>The block that is adopted, until that is confirmed.</summary>
     private DirectBlock? adopting;
 
-    public ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements)
+    /// <summary>The savepoints of an adopted block. They get the numbers from 1.</summary>
+    private TransactionMark[] adoptedSavepoints = [];
+
+    public ValueTask<IReadOnlyList<AdoptedStage>> AdoptAsync(Guid block, int statements, IReadOnlyList<int> savepoints)
     {
         lock (reign.Commits.Turn)
         {
@@ -18,9 +21,18 @@ public sealed partial class Branch
 
         transaction.Dispose();
         transaction = adopting.Transaction;
-        given.Clear();
-        transaction.WriteTableLocks(given);
-        return new ValueTask<AdoptedBlock>(new AdoptedBlock(transaction.WriteCount + transaction.Position().Locks, given.WrittenMemory));
+        adoptedSavepoints = [.. savepoints.Select(adopting.MarkAfter)];
+        var stages = new List<AdoptedStage>();
+        TransactionMark earlier = adopting.MarkAfter(0);
+        foreach (TransactionMark mark in adoptedSavepoints.Append(adopting.MarkAfter(statements)))
+        {
+            given.Clear();
+            transaction.WriteHomeLocks(earlier, mark, given);
+            stages.Add(new AdoptedStage(mark.Changes(), given.ToArray()));
+            earlier = mark;
+        }
+
+        return new(stages);
     }
 
     public ValueTask ConfirmAdoptionAsync()

@@ -150,7 +150,7 @@ public sealed partial class Branch(OwnerReign reign, IsolationLevel isolation) :
     public ValueTask UseTicketAsync(long ticket, bool seizes)
     {
         (transaction.Ticket, transaction.RowLockUse) = (ticket, seizes ? RowLockUse.Seize : RowLockUse.Report);
-        locks = new BranchLocks(transaction, reign.Time);
+        locks = new BranchLocks(transaction, adoptedSavepoints, reign.Time);
         return default;
     }
 

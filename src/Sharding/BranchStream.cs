@@ -258,8 +258,7 @@ internal sealed class BranchStream(
             case BranchCall.FindMissing:
                 return new BranchReply(await FindMissing(body).ConfigureAwait(false), 0, 0, default);
             case BranchCall.Adopt:
-                AdoptedBlock block = await Adopt(new MsgPackReader(body.Span)).ConfigureAwait(false);
-                return new BranchReply(block.Writes, 0, 0, block.Locks);
+                return AdoptedStage.Encode(await Adopt(new MsgPackReader(body.Span)).ConfigureAwait(false));
             case BranchCall.ConfirmAdoption:
                 await Running.ConfirmAdoptionAsync().ConfigureAwait(false);
                 return default;
@@ -303,7 +302,16 @@ internal sealed class BranchStream(
         return Running.FindMissingAsync(reader.ReadUInt32(), reader.ReadUInt32(), body[reader.Position..]);
     }
 
-    private ValueTask<AdoptedBlock> Adopt(MsgPackReader reader) => Running.AdoptAsync(new Guid(reader.ReadBinary()), (int)reader.ReadInt64());
+    private ValueTask<IReadOnlyList<AdoptedStage>> Adopt(MsgPackReader reader)
+    {
+        (Guid block, int statements, List<int> savepoints) = (new Guid(reader.ReadBinary()), (int)reader.ReadInt64(), []);
+        while (!reader.AtEnd)
+        {
+            savepoints.Add((int)reader.ReadInt64());
+        }
+
+        return Running.AdoptAsync(block, statements, savepoints);
+    }
 
     private ValueTask<BranchSample> Sample(MsgPackReader reader) => Running.SampleAsync(reader.ReadUInt32(), (int)reader.ReadInt64());
 

@@ -142,7 +142,9 @@ internal enum BranchCall : byte
     /// <summary>Space, most tuples. The answer's numbers are the table's rows and writes. Since 0.2.0.</summary>
     Sample = 35,
 
-    /// <summary>UUID of a direct block, its statements. The answer has its writes as first number, and its table locks. Since 0.2.0, as the blocks.</summary>
+    /// <summary>
+    /// UUID of a direct block, its statements, and since 0.3.0 those before each savepoint. See <see cref="AdoptedStage"/> for the answer.
+    /// </summary>
     Adopt = 36,
 
     ConfirmAdoption = 37,

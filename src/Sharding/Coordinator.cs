@@ -200,6 +200,9 @@ public sealed partial class Coordinator : IShards, IAsyncDisposable
     public ValueTask<IDisposable> AnnounceChangeAsync() => Leases.AnnounceAsync(0);
 
     /// <inheritdoc/>
+    public ValueTask<IDisposable> AnnounceRowsAsync(IReadOnlyList<uint> globalTables) => Leases.AnnounceAsync(ClaimKind.Rows, globalTables);
+
+    /// <inheritdoc/>
     public IShardedTransaction Begin(Transaction home, IsolationLevel isolation) => new ShardedTransaction(this, home, isolation);
 
     /// <summary>Answers an owner's call of <see cref="BranchService.PartProcedure"/>. Throws <see cref="PeerException"/> when this reign cannot tell.</summary>

@@ -27,11 +27,6 @@ public readonly record struct BranchAnswer(WriteOutcome Outcome, uint IndexId = 
     public int Row { get; init; }
 }
 
-/// <summary>What a direct block has done until it was adopted.</summary>
-/// <param name="Writes">Its writes and row locks; 0 when nothing depends on it.</param>
-/// <param name="Locks">As <see cref="Transaction.WriteTableLocks"/> gives them.</param>
-public readonly record struct AdoptedBlock(int Writes, ReadOnlyMemory<byte> Locks);
-
 /// <summary>The rows that a view is opened for. The default is all.</summary>
 /// <param name="SpaceId">0 for all tables.</param>
 /// <param name="Bucket">0 for all buckets.</param>
@@ -101,7 +96,9 @@ public interface IBranch : IAsyncDisposable
     ValueTask<LogProgress> ProgressAsync();
 
     /// <summary>As the first call: the branch goes on with the transaction of a direct block. 40001 when that is lost, or has run another number of statements.</summary>
-    ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements);
+    /// <param name="savepoints">For each savepoint, the number of statements before it.</param>
+    /// <returns>The block's state at each savepoint, and its present one.</returns>
+    ValueTask<IReadOnlyList<AdoptedStage>> AdoptAsync(Guid block, int statements, IReadOnlyList<int> savepoints);
 
     /// <summary>The home holds the block's table locks now. 40001 when the lease has not held until now.</summary>
     ValueTask ConfirmAdoptionAsync();

@@ -145,6 +145,10 @@ internal sealed class Place(Owner owner, IBranch branch, long epoch)
 
     public void CountWrites(int count) => (Writes, marked) = (Writes + count, null);
 
+    /// <summary>Takes the state that an adopted branch has had at one of its savepoints, or has now for null.</summary>
+    public void Assume(int writes, int? savepoint) =>
+        (Writes, marked) = (writes, savepoint is { } number ? new PlaceMark(Task.FromResult(number), writes, KeepsLocks: false) : null);
+
     /// <summary>Call this before a request that may take a lock.</summary>
     public void ExpectLocks() => marked = null;
 

@@ -89,13 +89,17 @@ internal sealed class RemoteBranch : IBranch
         return new LogProgress(reply.First, reply.Second < 0 ? null : reply.Second);
     }
 
-    public async ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements)
+    public async ValueTask<IReadOnlyList<AdoptedStage>> AdoptAsync(Guid block, int statements, IReadOnlyList<int> savepoints)
     {
         MsgPackWriter call = link.Open(BranchCall.Adopt);
         call.WriteBinary(block.ToByteArray());
         call.WriteInt64(statements);
-        BranchReply reply = await CallAsync().ConfigureAwait(false);
-        return new AdoptedBlock((int)reply.First, reply.Bytes);
+        foreach (int before in savepoints)
+        {
+            call.WriteInt64(before);
+        }
+
+        return AdoptedStage.Decode(await CallAsync().ConfigureAwait(false), savepoints.Count);
     }
 
     public async ValueTask ConfirmAdoptionAsync()

@@ -6,50 +6,98 @@ namespace Picodata.PgWire;
 /// <param name="profile">Of the client's session.</param>
 internal sealed class ClientBlock(DirectStatements direct, byte[] profile, BlockState begun)
 {
+    /// <summary>A block is handed over when it is as old as so many <see cref="IDirectPlaces.BlockTime"/>s, even if it is busy.</summary>
+    private const int LongestLife = 15;
+
+    private const int MostSavepoints = 64;
+
     private static readonly DirectText NoText = new("", null);
 
     private readonly List<(DirectOwner Owner, BlockPart Part)> parts = [];
+    private readonly List<BlockSavepoint> savepoints = [];
+    private readonly long begunAt = direct.Places.Time.GetTimestamp();
+    private long? steppedAt;
+
+    /// <summary>With its settings.</summary>
+    private BlockState state = begun;
     private string lastText = begun.LastText;
 
     /// <summary>What the home needs to take it over.</summary>
-    public BlockState State => begun with { Parts = parts.ConvertAll(known => known.Part), LastText = lastText };
+    public BlockState State => state with { Parts = parts.ConvertAll(known => known.Part), Savepoints = savepoints, LastText = lastText };
+
+    /// <summary>The owner of its newest part; null when it has none.</summary>
+    public DirectOwner? LastOwner => parts.Count == 0 ? null : parts[^1].Owner;
+
+    /// <summary>The time until it has to be handed over, unless another statement comes.</summary>
+    public TimeSpan TimeLeft
+    {
+        get
+        {
+            (TimeProvider time, TimeSpan idle) = (direct.Places.Time, direct.Places.BlockTime);
+            TimeSpan[] left = [idle - time.GetElapsedTime(steppedAt ?? begunAt), (idle * LongestLife) - time.GetElapsedTime(begunAt)];
+            return left.Min();
+        }
+    }
 
     /// <summary>Gives the statement's answer; null when the home has to take the block over, and run it.</summary>
-    public async ValueTask<byte[]?> RunAsync(DirectRequest request)
+    public async ValueTask<byte[]?> RunAsync(DirectRequest request, DirectDraws draws) =>
+        (await direct.RunAsync(request with { Block = state }, draws, this).ConfigureAwait(false)).Answer;
+
+    /// <summary>Runs SAVEPOINT, RELEASE or SET LOCAL. Returns false when the home has to take the block over, and run it.</summary>
+    public bool TryRun(BlockCommand command, string text)
     {
-        request = request with { Block = begun };
-        if (await direct.RouteAsync(request).ConfigureAwait(false) is not var (owner, statement))
+        if (command.Verb == BlockVerb.Savepoint && savepoints.Count < MostSavepoints)
         {
-            return null;
+            savepoints.Add(new BlockSavepoint(command.Savepoint!, state.Settings.Count, parts.ConvertAll(known => known.Part.Statements)));
+            NoteStep(text, []);
         }
-
-        int at = parts.FindIndex(known => known.Part.Owner == owner.Replicaset);
-        BlockPart part = at < 0 ? new BlockPart(owner.Replicaset, 0, HasWritten: false) : parts[at].Part;
-        request = request with { Statements = part.Statements };
-        if (await direct.StepAsync(owner, request, writes: false).ConfigureAwait(false) is not { } answer)
+        else if (command.Verb == BlockVerb.Release && savepoints.FindLastIndex(one => one.Name == command.Savepoint) is >= 0 and var at)
         {
-            statement.NoteLeft();
-            return null;
+            savepoints.RemoveRange(at, savepoints.Count - at);
+            NoteStep(text, []);
         }
-
-        (part, lastText) = (part with { Statements = part.Statements + 1, HasWritten = part.HasWritten || statement.Writes }, request.Text.Sql);
-        if (at < 0)
+        else if (command.Verb == BlockVerb.Set && direct.Set(profile, state, command) is { } changed)
         {
-            parts.Add((owner, part));
+            NoteStep(text, changed);
         }
         else
         {
-            parts[at] = (owner, part);
+            return false;
         }
 
-        return answer;
+        return true;
+    }
+
+    /// <summary>The number of statements that an owner has answered.</summary>
+    public int StatementsAt(DirectOwner owner) => IndexOf(owner) is >= 0 and var at ? parts[at].Part.Statements : 0;
+
+    /// <summary>Notes an owner's reply to a statement.</summary>
+    public void Note(DirectOwner owner, DirectRequest request, DirectReply reply)
+    {
+        if (reply.Answer is null)
+        {
+            return;
+        }
+
+        (DirectOwner, BlockPart) part = (owner, new BlockPart(owner.Replicaset, request.Statements + 1, reply.HasWritten));
+        if (IndexOf(owner) is >= 0 and var at)
+        {
+            parts[at] = part;
+        }
+        else
+        {
+            parts.Add(part);
+        }
+
+        NoteStep(request.Text.Sql, reply.Changed);
     }
 
     /// <summary>Gives nothing for a success, else an ErrorResponse; null when the home has to take the block over, and commit it.</summary>
     public async ValueTask<byte[]?> CommitAsync()
     {
         // this instance decides when it can: that saves a round trip
-        int here = parts.FindIndex(known => known is { Part.HasWritten: true, Owner.Address: "" }), at = here >= 0 ? here : parts.FindIndex(known => known.Part.HasWritten);
+        int here = parts.FindIndex(known => known is { Part.HasWritten: true, Owner.IsHere: true });
+        int at = here >= 0 ? here : parts.FindIndex(known => known.Part.HasWritten);
         if (at < 0)
         {
             return Leave(commits: true);
@@ -57,7 +105,8 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
 
         (DirectOwner decider, BlockPart own) = parts[at];
         BlockPart[] others = parts.Count == 1 ? [] : [.. parts.Select(known => known.Part).Where(part => part.HasWritten && part != own)];
-        if (await direct.StepAsync(decider, EndOf(own, commits: true) with { Others = others }, writes: true).ConfigureAwait(false) is not { } error)
+        DirectRequest commit = EndOf(own, commits: true) with { Others = others };
+        if ((await direct.EndAsync(decider, commit, writes: true).ConfigureAwait(false)).Answer is not { } error)
         {
             return null;
         }
@@ -74,12 +123,34 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
         foreach ((DirectOwner owner, BlockPart part) in parts)
         {
             // the block is counted once
-            _ = direct.StepAsync(owner, EndOf(part, commits && part == parts[0].Part), writes: false).AsTask();
+            _ = direct.EndAsync(owner, EndOf(part, commits && part == parts[0].Part), writes: false).AsTask();
         }
 
         return [];
     }
 
+    private int IndexOf(DirectOwner owner)
+    {
+        int at = parts.Count - 1;
+        while (at >= 0 && parts[at].Part.Owner != owner.Replicaset)
+        {
+            at--;
+        }
+
+        return at;
+    }
+
+    private void NoteStep(string text, LocalSetting[] changed)
+    {
+        (lastText, steppedAt) = (text, direct.Places.Time.GetTimestamp());
+        state = changed.Length == 0 ? state : state with { Settings = [.. state.Settings, .. changed] };
+    }
+
     private DirectRequest EndOf(BlockPart part, bool commits) =>
-        new(profile, NoText, default, Describes: false, IsLimited: false) { Block = begun, Statements = part.Statements, Commits = commits };
+        new(profile, NoText, default, Describes: false, IsLimited: false)
+        {
+            Block = state,
+            Statements = part.Statements,
+            Commits = commits,
+        };
 }

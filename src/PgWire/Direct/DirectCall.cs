@@ -10,78 +10,65 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
     /// <summary>Null when the statement is no direct one, or is not what the client takes it for.</summary>
     public async ValueTask<Bound?> BindAsync() => Bind(await session.PlanAsync(request.Text).ConfigureAwait(false));
 
-    /// <summary>Draws the value of a statement's sequence, on which its bucket may depend. Null when the home has to do that.</summary>
-    public async ValueTask<Bound?> DrawAsync(Bound bound, IDirectRows? rows)
+    /// <summary>Draws the value on which a statement's bucket depends. The bucket stays unknown when the home has to do that.</summary>
+    public async ValueTask<Bound> DrawAsync(Bound bound, IDirectRows rows)
     {
-        if (rows is null || request is not { Draws: { HasRoom: true } draws, Block: null or { IsReadOnly: not true } })
-        {
-            return null;
-        }
-
-        draws.Pending = await session.DrawAsync(bound.Statement, rows).ConfigureAwait(false);
-        bound.Statement.Drawn = draws.Pending?.Value;
-        return draws.Pending is null ? null : bound with { Bucket = session.BucketOf(bound.Statement, bound.Parameters) };
+        DirectStatement statement = bound.Statement;
+        statement.Drawn = request.Block is { IsReadOnly: true } ? null : await session.DrawAsync(statement, rows).ConfigureAwait(false);
+        return bound with { Bucket = session.BucketOf(statement, bound.Parameters) };
     }
 
-    /// <summary>Runs the statement on this instance's rows, and gives its answer; null when nothing has happened.</summary>
+    /// <summary>Runs the statement on this instance's rows.</summary>
     /// <param name="ticket">Taken before the statement was bound.</param>
-    /// <param name="block">Null when the statement is a transaction by itself.</param>
-    public async ValueTask<byte[]?> RunAsync(Bound bound, IDirectRows rows, IDirectTicket ticket, IDirectBlock? block)
+    /// <param name="lost">As for <see cref="IDirectRows.Enter"/>.</param>
+    public async ValueTask<DirectReply> RunAsync(Bound bound, IDirectTicket ticket, CancellationToken lost)
     {
-        if (bound.Bucket is { } bucket
-            && (ticket.WaitForChanges(bound.Statement.Spaces) ?? ticket.WaitForPrepared(bound.Statement.Tables, bucket)) is { } obstacle)
+        DirectStatement statement = bound.Statement;
+        if ((ticket.WaitForChanges(statement.Spaces)
+            ?? (bound.Bucket is { } waited ? ticket.WaitForPrepared(statement.Tables, waited) : null)) is { } obstacle)
         {
-            // newer definitions may come meanwhile
+            // Newer definitions may come meanwhile.
             await obstacle.ConfigureAwait(false);
-            ticket = block?.Begin() ?? rows.Begin();
+            ticket = ticket.Rows.Begin();
             if (await BindAsync().ConfigureAwait(false) is not { } anew)
             {
-                return null;
+                return default;
             }
 
-            bound = anew;
+            (bound, statement) = (anew, anew.Statement);
         }
 
-        if (!Admits(ticket, bound))
+        // An insert into another replicaset's bucket would be refused only at its end.
+        if (statement.Tables is [var first, ..] && !(bound.Bucket is { } bucket && ticket.Admits(first, bucket)))
         {
-            return null;
+            return default;
         }
 
+        using IDirectBlock? block = request.Block is { } state ? ticket.Rows.Enter(state.Id, request.Statements, lost) : null;
+        try
+        {
+            return block is null && request.Block is not null ? default : await RunAsync(bound, ticket, block).ConfigureAwait(false);
+        }
+        catch
+        {
+            block?.GiveUp();
+            throw;
+        }
+    }
+
+    private async ValueTask<DirectReply> RunAsync(Bound bound, IDirectTicket ticket, IDirectBlock? block)
+    {
         using var writer = new FrameWriter { Types = session.Types, Memory = session.Memory };
         DirectOutput output = BeginAnswer(writer, bound);
         ValueTask<bool> running = block is null
             ? session.RunAsync(bound.Statement, bound.Parameters, ticket, output)
-            : session.RunAsync(bound.Statement, bound.Parameters, block, request.Block!, output);
-        return await running.ConfigureAwait(false) ? writer.Written.ToArray() : null;
-    }
-
-    private bool Admits(IDirectTicket ticket, Bound bound)
-    {
-        // After a change the sequence may have been restarted.
-        DirectStatement statement = bound.Statement;
-        if (bound.Bucket is not { } bucket
-            || (statement.SequenceOid != 0 && (statement.Drawn is null || request.Draws!.Pending!.Value.LeaseVersion != ticket.Version)))
+            : session.RunAsync(bound.Statement, bound.Parameters, ticket, block, request.Block!, output);
+        return new DirectReply(await running.ConfigureAwait(false) ? writer.Written.ToArray() : null)
         {
-            return false;
-        }
-
-        foreach (uint space in statement.Spaces)
-        {
-            if (!ticket.Has(space, statement.Writes))
-            {
-                return false;
-            }
-        }
-
-        foreach (SpreadTable table in statement.Tables)
-        {
-            if (!ticket.Admits(table, bucket))
-            {
-                return false;
-            }
-        }
-
-        return true;
+            Drawn = [.. session.Drawn],
+            Changed = block is null ? [] : session.Changed,
+            HasWritten = block?.HasWritten == true,
+        };
     }
 
     private Bound? Bind(DirectStatement? statement)
@@ -91,7 +78,7 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
             return null;
         }
 
-        statement.Drawn = request.Draws?.Pending is { } drawn && drawn.SequenceOid == statement.SequenceOid ? drawn.Value : null;
+        statement.Drawn = request.Drawn?.SequenceOid == statement.SequenceOid ? request.Drawn : null;
         try
         {
             var message = new MessageParser(request.Binding.Span);

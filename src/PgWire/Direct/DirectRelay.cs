@@ -35,6 +35,9 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
     /// <summary>Blocks that are still to begin at the home, and how many will behind the next one that is handed over.</summary>
     private (int Left, int Next) skipped;
 
+    /// <summary>A timestamp of when the next round for the home was tried as a direct one; null when it was not.</summary>
+    private long? triedAt;
+
     /// <summary>The round that the home is owed, or null.</summary>
     private byte[]? owed;
 
@@ -128,7 +131,8 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
                 && (read.Parse.IsEmpty || !DirectSessions.SendsMetadata(rest.Profile))
                 && (read.Text ?? home.Messages.Statements.GetValueOrDefault(read.StatementName)?.Direct) is { } text)
             {
-                (round, answer) = (read, await (block is null ? RunAtRestAsync(read, rest, text) : RunInBlockAsync(read, rest, text)).ConfigureAwait(false));
+                (round, triedAt) = (read, direct.Places.Time.GetTimestamp());
+                answer = await (block is null ? RunAtRestAsync(read, rest, text) : RunInBlockAsync(read, rest, text)).ConfigureAwait(false);
             }
 
             if (answer is null)
@@ -136,6 +140,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
                 return 0;
             }
 
+            triedAt = null;
             draws.TakePending();
             if (round.Text is not null)
             {
@@ -159,37 +164,43 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
         return round.Length;
     }
 
-    private ValueTask<byte[]?> RunAtRestAsync(DirectRound round, SessionRest rest, DirectText text)
+    private async ValueTask<byte[]?> RunAtRestAsync(DirectRound round, SessionRest rest, DirectText text)
     {
         if (round.CommandOf(text) is not { } command)
         {
-            return round.HasEnd ? direct.RunAsync(round.RequestOf(rest.Profile!, text, draws)) : default;
+            DirectRequest request = round.RequestOf(rest.Profile!, text);
+            return round.HasEnd ? (await direct.RunAsync(request, draws, block: null).ConfigureAwait(false)).Answer : null;
         }
 
-        if (!command.Begins || !rest.HasBlocks || skipped.Left > 0)
+        if (command.Verb != BlockVerb.Begin || !rest.HasBlocks || skipped.Left > 0)
         {
-            skipped.Left -= command.Begins && skipped.Left > 0 ? 1 : 0;
-            return default;
+            skipped.Left -= command.Verb == BlockVerb.Begin && skipped.Left > 0 ? 1 : 0;
+            return null;
         }
 
         TimeProvider time = direct.Places.Time;
         block = new ClientBlock(direct, rest.Profile!, new BlockState(Guid.NewGuid(), time.GetUtcNow(), command.IsReadOnly) { LastText = text.Sql });
         blockLimit ??= time.CreateTimer(_ => _ = HandOverOldAsync(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         blockLimit.Change(direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
-        return new ValueTask<byte[]?>(round.AnswerOf(command));
+        return round.AnswerOf(command);
     }
 
     private async ValueTask<byte[]?> RunInBlockAsync(DirectRound round, SessionRest rest, DirectText text)
     {
         BlockCommand? command = round.CommandOf(text);
-        if (!round.HasEnd || command is { Begins: true })
+        if (command is { Verb: not (BlockVerb.Commit or BlockVerb.Rollback) })
+        {
+            return block!.TryRun(command, text.Sql) ? round.AnswerOf(command) : null;
+        }
+
+        if (!round.HasEnd)
         {
             return null;
         }
 
         if (command is null)
         {
-            return await block!.RunAsync(round.RequestOf(rest.Profile!, text, draws)).ConfigureAwait(false);
+            return await block!.RunAsync(round.RequestOf(rest.Profile!, text), draws).ConfigureAwait(false);
         }
 
         if ((command == BlockCommand.Commit ? await block!.CommitAsync().ConfigureAwait(false) : block!.Leave(commits: false)) is not { } error)
@@ -207,8 +218,15 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
         await stepping.WaitAsync().ConfigureAwait(false);
         try
         {
-            // while there is no session the block stays where it is
-            await (resuming is null ? HandOverAsync(CancellationToken.None) : default).ConfigureAwait(false);
+            if (block?.TimeLeft is { Ticks: > 0 } left)
+            {
+                blockLimit!.Change(left + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
+            }
+            else if (resuming is null)
+            {
+                // Without a session the block stays where it is.
+                await HandOverAsync(CancellationToken.None).ConfigureAwait(false);
+            }
         }
         catch (Exception ended) when (PgConnection.IsLoss(ended))
         {
@@ -263,14 +281,15 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
     /// <summary>The first bytes that end a rest tell the session what it has missed.</summary>
     private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, bool paysOwed, CancellationToken cancel)
     {
-        byte[] round = paysOwed ? owed ?? [] : [], note = home.Rest is { } rest ? RelayNotes.Write(rest, draws, block?.State) : [];
+        TimeSpan attempt = triedAt is { } began ? direct.Places.Time.GetElapsedTime(began) : default;
+        byte[] round = paysOwed ? owed ?? [] : [], note = home.Rest is { } rest ? RelayNotes.Write(rest, draws, attempt, block?.State) : [];
         if (round.Length > 0)
         {
             home.Messages.DropAnswer();
         }
 
         bytes = round.Length + note.Length == 0 ? bytes : (byte[])[.. round, .. note, .. bytes.Span];
-        owed = null;
+        (owed, triedAt) = (null, null);
         draws.Clear();
         await home.SendAsync(bytes, cancel).ConfigureAwait(false);
     }

@@ -10,8 +10,8 @@ namespace Picodata.PgWire;
 /// <param name="IsLimited">Execute has named a number of rows: a statement that gives rows may have to be suspended, and is no direct one.</param>
 public sealed record DirectRequest(byte[] Profile, DirectText Text, ReadOnlyMemory<byte> Binding, bool Describes, bool IsLimited)
 {
-    /// <summary>Has the value of the statement's sequence, or gets it. Null when the client's instance draws none.</summary>
-    public DirectDraws? Draws { get; init; }
+    /// <inheritdoc cref="DirectStatement.Drawn"/>
+    public DrawnValue? Drawn { get; init; }
 
     /// <summary>Null when the statement is a transaction by itself.</summary>
     public BlockState? Block { get; init; }

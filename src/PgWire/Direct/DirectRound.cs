@@ -56,8 +56,7 @@ internal readonly struct DirectRound
         }
     }
 
-    public DirectRequest RequestOf(byte[] profile, DirectText text, DirectDraws? draws = null) =>
-        new(profile, text, Binding, Describes, IsLimited) { Draws = draws };
+    public DirectRequest RequestOf(byte[] profile, DirectText text) => new(profile, text, Binding, Describes, IsLimited);
 
     /// <summary>What the round says of a block; null for other statements, and when it has parameters.</summary>
     public BlockCommand? CommandOf(DirectText text) =>

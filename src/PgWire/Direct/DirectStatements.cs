@@ -5,72 +5,67 @@ using Picodata.Sql;
 namespace Picodata.PgWire;
 
 /// <summary>
-/// Runs statements of one bucket where that bucket is, without the home (docs/internals/direct.md). Thread-safe.
-///
-/// An answer is the messages for the client from BindComplete, or RowDescription, to CommandComplete; or the ErrorResponse of a commit.
-/// No answer means that nothing has happened: the session at the home runs the statement.
+/// Runs statements where their rows are, without the home (docs/internals/direct.md). Thread-safe.
 /// A call that does not end at once may end on a thread that serves many.
 /// </summary>
 public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
 {
     internal IDirectPlaces Places => places;
 
-    /// <summary>For another instance: the rows are here, or there is no answer.</summary>
+    /// <summary>Runs a request here, for any instance.</summary>
     /// <param name="lost">Cancelled when nothing more can come from there.</param>
-    public ValueTask<byte[]?> ServeAsync(DirectRequest request, CancellationToken lost) =>
-        AnswerAsync(request, request.Block is null ? RunAloneAsync(request, mayPassOn: false) : StepHereAsync(request, lost));
+    public ValueTask<DirectReply> ServeAsync(DirectRequest request, CancellationToken lost) =>
+        ReplyAsync(request, request.Commits is null ? RunAsync(request, draws: null, block: null, lost) : EndHereAsync(request, lost));
 
-    /// <summary>For a client of this instance: a statement that is a transaction by itself.</summary>
-    internal ValueTask<byte[]?> RunAsync(DirectRequest request) => AnswerAsync(request, RunAloneAsync(request, mayPassOn: true));
+    /// <summary>Runs a statement for a client of this instance.</summary>
+    /// <param name="draws">Gets the values that the statement draws, as pending ones.</param>
+    /// <param name="block">Null when the statement is a transaction by itself.</param>
+    internal ValueTask<DirectReply> RunAsync(DirectRequest request, DirectDraws draws, ClientBlock? block) =>
+        draws.HasRoom ? ReplyAsync(request, RunAsync(request, draws, block, CancellationToken.None)) : default;
 
-    /// <summary>For a client of this instance: a statement of a block, or its end.</summary>
-    /// <param name="writes">The step commits writes.</param>
-    internal ValueTask<byte[]?> StepAsync(DirectOwner owner, DirectRequest request, bool writes) =>
-        AnswerAsync(request, owner.Address.Length == 0 ? StepHereAsync(request, CancellationToken.None) : places.SendAsync(owner.Address, request, writes));
-
-    /// <summary>Who has the rows of a statement, and its plan; null when it is no direct one.</summary>
-    internal async ValueTask<(DirectOwner Owner, DirectStatement Statement)?> RouteAsync(DirectRequest request)
+    /// <summary>Runs a statement for a session of this instance that is at rest. Returns null when the session has to run it.</summary>
+    internal async ValueTask<byte[]?> RunAsync(DirectRequest request, ISqlSession session)
     {
-        if (places.Sessions?.Rent(request.Profile) is not { } session)
+        (var draws, long began) = (new DirectDraws(), places.Time.GetTimestamp());
+        byte[]? answer = (await RunAsync(request, draws, block: null).ConfigureAwait(false)).Answer;
+        if (answer is not null)
         {
-            return null;
+            draws.TakePending();
+        }
+        else if (places.Time.GetElapsedTime(began) is var attempt && attempt >= RelayNotes.ShortestAttempt)
+        {
+            session.NoteAttempt(attempt);
         }
 
+        if (!draws.IsEmpty)
+        {
+            session.NoteDraws(draws.Taken, draws.Pending);
+        }
+
+        return answer;
+    }
+
+    /// <summary>Ends one part of a block, for a client of this instance.</summary>
+    /// <param name="writes">The request commits writes.</param>
+    internal ValueTask<DirectReply> EndAsync(DirectOwner owner, DirectRequest request, bool writes) =>
+        owner.IsHere ? ServeAsync(request, CancellationToken.None) : ReplyAsync(request, places.SendAsync(owner.Address, request, writes));
+
+    /// <summary>Returns what a block's SET LOCAL has changed. Null when the home has to run it.</summary>
+    internal LocalSetting[]? Set(byte[] profile, BlockState block, BlockCommand command)
+    {
+        IDirectSession? session = places.Sessions?.Rent(profile, block);
         try
         {
-            var call = new DirectCall(session, request);
-            return await call.BindAsync().ConfigureAwait(false) is { } bound
-                && await RouteAsync(call, bound).ConfigureAwait(false) is var (owner, _) ? (owner, bound.Statement) : null;
-        }
-        catch (Exception failure)
-        {
-            logger.LogError(failure, "internal error in a direct statement");
-            return null;
+            return session?.TrySet(command, block) == true ? session.Changed : null;
         }
         finally
         {
-            session.GiveBack();
+            session?.GiveBack();
         }
     }
-
-    /// <summary>Draws the value of the statement's sequence, unless the home is going to run it whatever the value is.</summary>
-    private async ValueTask<(DirectOwner Owner, DirectCall.Bound Bound)?> RouteAsync(DirectCall call, DirectCall.Bound bound)
-    {
-        bool draws = bound.Statement.SequenceOid != 0;
-        if ((bound.Bucket is null ? !draws : OwnerOf(bound) is null) || !bound.Statement.TryRoute())
-        {
-            return null;
-        }
-
-        DirectCall.Bound? drawn = draws ? await call.DrawAsync(bound, places.OwnRows).ConfigureAwait(false) : bound;
-        return drawn is { } ready && OwnerOf(ready) is { } owner ? (owner, ready) : null;
-    }
-
-    private DirectOwner? OwnerOf(DirectCall.Bound bound) =>
-        bound.Bucket is { } bucket ? places.OwnerOf(bound.Statement.Tables[0].Tier, bucket) : null;
 
     /// <summary>Only what may have committed gives an error. A statement of a block is left to the home.</summary>
-    private async ValueTask<byte[]?> AnswerAsync(DirectRequest request, ValueTask<byte[]?> running)
+    private async ValueTask<DirectReply> ReplyAsync(DirectRequest request, ValueTask<DirectReply> running)
     {
         DbException error;
         try
@@ -89,42 +84,48 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
 
         if (request is { Block: not null, Commits: null })
         {
-            return null;
+            return default;
         }
 
         using var writer = new FrameWriter();
         writer.Error(error, "ERROR");
-        return writer.Written.ToArray();
+        return new DirectReply(writer.Written.ToArray());
     }
 
-    private async ValueTask<byte[]?> RunAloneAsync(DirectRequest request, bool mayPassOn)
+    /// <param name="draws">Null when another instance has chosen this one.</param>
+    private async ValueTask<DirectReply> RunAsync(DirectRequest request, DirectDraws? draws, ClientBlock? block, CancellationToken lost)
     {
-        if (places.Sessions?.Rent(request.Profile) is not { } session)
+        // The session also keeps the database open.
+        if (places.Sessions?.Rent(request.Profile, request.Block) is not { } session)
         {
-            return null;
+            return default;
         }
 
-        DirectOwner? owner;
+        (DirectOwner? owner, DirectReply reply) = (null, default);
         DirectStatement statement;
         try
         {
-            var call = new DirectCall(session, request);
-            IDirectRows? rows = places.OwnRows;
-            IDirectTicket? ticket = rows?.Begin();
-            if (await call.BindAsync().ConfigureAwait(false) is not { } bound)
+            IDirectTicket? ticket = places.OwnRows?.Begin();
+            if (await new DirectCall(session, request).BindAsync().ConfigureAwait(false) is not { } bound)
             {
-                return null;
+                return default;
             }
 
-            (owner, statement) = (null, bound.Statement);
-            if (mayPassOn && await RouteAsync(call, bound).ConfigureAwait(false) is { } route)
+            statement = bound.Statement;
+            if (draws is not null)
             {
-                (owner, bound) = route;
+                bound = await DrawKeyAsync(new DirectCall(session, request), bound, draws).ConfigureAwait(false);
+                if ((owner = OwnerOf(bound, block)) is null || (statement.Drawn is null && !statement.TryRoute()))
+                {
+                    return default;
+                }
+
+                request = request with { Drawn = statement.Drawn, Statements = block?.StatementsAt(owner) ?? 0 };
             }
 
-            if (!mayPassOn || owner is { Address: "" })
+            if (owner?.IsHere != false && ticket is not null)
             {
-                return rows is null ? null : await call.RunAsync(bound, rows, ticket!, null).ConfigureAwait(false);
+                reply = await new DirectCall(session, request).RunAsync(bound, ticket, lost).ConfigureAwait(false);
             }
         }
         finally
@@ -132,21 +133,50 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
             session.GiveBack();
         }
 
-        byte[]? answer = owner is null ? null : await places.SendAsync(owner.Address, request, statement.Writes).ConfigureAwait(false);
-        if (owner is not null && answer is null)
+        if (owner is null)
         {
-            statement.NoteLeft();
+            return reply;
         }
 
-        return answer;
+        bool commits = block is null && statement.MayWrite;
+        reply = owner.IsHere ? reply : await places.SendAsync(owner.Address, request, commits).ConfigureAwait(false);
+        statement.NoteRun(isAnswered: reply.Answer is not null);
+        draws!.Pending.AddRange(reply.Drawn);
+        block?.Note(owner, request, reply);
+        return reply;
     }
 
-    private async ValueTask<byte[]?> StepHereAsync(DirectRequest request, CancellationToken lost)
+    /// <summary>Draws the value on which the statement's bucket depends, if there is one.</summary>
+    private async ValueTask<DirectCall.Bound> DrawKeyAsync(DirectCall call, DirectCall.Bound bound, DirectDraws draws)
     {
-        // the session also keeps the database open
-        if (places.OwnRows is not { } rows || places.Sessions?.Rent(request.Profile) is not { } session)
+        if (bound.Statement.SequenceOid == 0 || places.OwnRows is not { } rows || !bound.Statement.TryRoute())
         {
-            return null;
+            return bound;
+        }
+
+        bound = await call.DrawAsync(bound, rows).ConfigureAwait(false);
+        if (bound.Statement.Drawn is { } value)
+        {
+            draws.Pending.Add(value);
+        }
+
+        return bound;
+    }
+
+    /// <summary>A statement without a key goes where that costs least. Returns null for the home.</summary>
+    private DirectOwner? OwnerOf(DirectCall.Bound bound, ClientBlock? block) => bound switch
+    {
+        { Bucket: { } bucket } => places.OwnerOf(bound.Statement.Tables[0].Tier, bucket),
+        { Statement.Tables.Length: > 0 } => null,
+        _ when block is null => bound.Statement.MayUseRows ? places.Nearest : null,
+        _ => places.Nearest is { IsHere: true } here ? here : block.LastOwner ?? places.Nearest,
+    };
+
+    private async ValueTask<DirectReply> EndHereAsync(DirectRequest request, CancellationToken lost)
+    {
+        if (places.OwnRows is not { } rows || places.Sessions?.Rent(request.Profile, block: null) is not { } session)
+        {
+            return default;
         }
 
         IDirectBlock? block = null;
@@ -156,17 +186,10 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
             if (block is null || request.Commits == false)
             {
                 block?.GiveUp();
-                return null;
+                return default;
             }
 
-            if (request.Commits == true)
-            {
-                return await session.CommitAsync(block, request.Others).ConfigureAwait(false) ? [] : null;
-            }
-
-            var call = new DirectCall(session, request);
-            IDirectTicket ticket = block.Begin();
-            return await call.BindAsync().ConfigureAwait(false) is { } bound ? await call.RunAsync(bound, rows, ticket, block).ConfigureAwait(false) : null;
+            return new DirectReply(await session.CommitAsync(block, request.Others).ConfigureAwait(false) ? [] : null);
         }
         catch
         {

@@ -8,10 +8,10 @@ public interface IDirectPlaces
     /// <summary>The cluster has other replicasets than the home, so rows may come to be elsewhere. Asked when a connection begins.</summary>
     bool MaySpread { get; }
 
-    /// <summary>Some buckets are elsewhere now.</summary>
+    /// <summary>Some buckets are elsewhere now, and no member runs a release before 0.3.0.</summary>
     bool IsSpread { get; }
 
-    /// <summary>A block that is open for so long is handed over to the home. A small part of a lease's time.</summary>
+    /// <summary>A block that is idle for so long is handed over to the home. A small part of a lease's time.</summary>
     TimeSpan BlockTime { get; }
 
     TimeProvider Time { get; }
@@ -22,16 +22,22 @@ public interface IDirectPlaces
     /// <summary>Null unless this instance is the primary of another replicaset than the home.</summary>
     IDirectRows? OwnRows { get; }
 
+    /// <summary>The primary of this instance's replicaset. Null when that is the home, or has no primary.</summary>
+    DirectOwner? Nearest { get; }
+
     /// <summary>Who has a bucket, as far as is known here. Null when the bucket is the home's, is being moved, or has no primary.</summary>
     DirectOwner? OwnerOf(string tier, int bucket);
 
     /// <summary>
-    /// Has the owner at an iproto address run the request (<see cref="DirectStatements.ServeAsync"/>), and gives its answer. Null when nothing has happened.
+    /// Has the owner at an iproto address run the request (<see cref="DirectStatements.ServeAsync"/>).
     /// Throws <see cref="Core.DbException"/> 40003 when the owner is lost with a request that commits writes.
     /// </summary>
-    ValueTask<byte[]?> SendAsync(string address, DirectRequest request, bool writes);
+    ValueTask<DirectReply> SendAsync(string address, DirectRequest request, bool writes);
 }
 
 /// <summary>The primary of another replicaset than the home.</summary>
 /// <param name="Address">Its iproto address; empty for this instance itself.</param>
-public sealed record DirectOwner(string Replicaset, string Address);
+public sealed record DirectOwner(string Replicaset, string Address)
+{
+    public bool IsHere => Address.Length == 0;
+}

@@ -6,17 +6,24 @@ namespace Picodata.PgWire;
 /// What the instance that passes a session's bytes on tells the session, in front of the client's next bytes. There is no answer.
 ///
 /// The message has type <see cref="SessionNotes.Type"/>. Its body begins with the session's key (int64), which shows that it is not the
-/// client's. Then comes a count (int16): 0 when nothing was drawn from sequences, which is all that passes between releases. Else it is one
-/// more than the sequences that follow, each with its oid and last value, and the pending value ends them. The fields of
-/// <see cref="BlockState"/> follow when a block is handed over.
+/// client's, and a version (int16). Version 1 continues with the attempt in microseconds, and the lists of taken values, pending values,
+/// settings and savepoints. Version 0 comes from 0.2.0, and has none of these. The other fields of <see cref="BlockState"/> follow when a
+/// block is handed over.
 /// </summary>
 internal static class RelayNotes
 {
+    /// <summary>A cancel could as well have arrived before a shorter attempt, so that one is not worth a note.</summary>
+    public static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(2);
+
+    private const short Version = 1;
+
+    private delegate T Reader<T>(ref MessageParser message);
+
     /// <summary>The whole message; empty when there is nothing to tell.</summary>
-    public static byte[] Write(SessionRest rest, DirectDraws draws, BlockState? block)
+    /// <param name="attempt">As for <see cref="ISqlSession.NoteAttempt"/>.</param>
+    public static byte[] Write(SessionRest rest, DirectDraws draws, TimeSpan attempt, BlockState? block)
     {
-        bool hasDrawn = draws.Taken.Count > 0 || draws.Pending is not null;
-        if (!hasDrawn && block is null)
+        if (draws.IsEmpty && attempt < ShortestAttempt && block is null)
         {
             return [];
         }
@@ -24,12 +31,30 @@ internal static class RelayNotes
         using var writer = new FrameWriter();
         writer.Begin(SessionNotes.Type);
         writer.Int64(rest.Key);
-        writer.Int16((short)(hasDrawn ? draws.Taken.Count + 1 : 0));
-        if (hasDrawn)
+        writer.Int16(Version);
+        writer.Int64((long)attempt.TotalMicroseconds);
+        WriteList(writer, draws.Taken, taken =>
         {
-            Write(writer, draws);
-        }
-
+            writer.Int32((int)taken.SequenceOid);
+            writer.Int64(taken.Value);
+        });
+        WriteList(writer, draws.Pending, pending =>
+        {
+            writer.Int32((int)pending.SequenceOid);
+            writer.Int64(pending.Value);
+            writer.Int64(pending.RangeVersion);
+        });
+        WriteList(writer, block?.Settings ?? [], setting =>
+        {
+            writer.CString(setting.Name);
+            writer.CString(setting.Value);
+        });
+        WriteList(writer, block?.Savepoints ?? [], savepoint =>
+        {
+            writer.CString(savepoint.Name);
+            writer.Int32(savepoint.Settings);
+            WriteList(writer, savepoint.Statements, writer.Int32);
+        });
         if (block is not null)
         {
             Write(writer, block);
@@ -48,32 +73,47 @@ internal static class RelayNotes
             return null;
         }
 
-        if (message.UInt16() is > 0 and var count)
+        if (message.UInt16() != Version)
         {
-            var taken = new (uint, long)[count - 1];
-            for (int i = 0; i < taken.Length; i++)
-            {
-                taken[i] = ((uint)message.Int32(), message.Int64());
-            }
-
-            session.NoteDraws(taken, new DrawnValue((uint)message.Int32(), message.Int64(), RangeVersion: message.Int64()));
+            return message.IsAtEnd ? ValueTask.CompletedTask : session.TakeOverAsync(ReadBlock(ref message));
         }
 
-        return message.IsAtEnd ? ValueTask.CompletedTask : session.TakeOverAsync(ReadBlock(ref message));
+        TimeSpan attempt = TimeSpan.FromMicroseconds(message.Int64());
+        (uint, long)[] taken = ReadList(ref message, (ref from) => ((uint)from.Int32(), from.Int64()));
+        DrawnValue[] pending = ReadList(ref message, (ref from) => new DrawnValue((uint)from.Int32(), from.Int64(), 0, from.Int64()));
+        LocalSetting[] settings = ReadList(ref message, (ref from) => new LocalSetting(from.CString(), from.CString()));
+        BlockSavepoint[] savepoints = ReadList(
+            ref message, (ref from) => new BlockSavepoint(from.CString(), from.Int32(), ReadList(ref from, (ref one) => one.Int32())));
+        return TellAsync(message.IsAtEnd ? null : ReadBlock(ref message) with { Settings = settings, Savepoints = savepoints });
+
+        async ValueTask TellAsync(BlockState? block)
+        {
+            session.NoteAttempt(attempt);
+            await (block is null ? default : session.TakeOverAsync(block)).ConfigureAwait(false);
+
+            // The pending values belong to the block's newest savepoint.
+            session.NoteDraws(taken, pending);
+        }
     }
 
-    private static void Write(FrameWriter writer, DirectDraws draws)
+    private static void WriteList<T>(FrameWriter writer, IReadOnlyList<T> items, Action<T> write)
     {
-        foreach ((uint oid, long value) in draws.Taken)
+        writer.Int16((short)items.Count);
+        foreach (T item in items)
         {
-            writer.Int32((int)oid);
-            writer.Int64(value);
+            write(item);
+        }
+    }
+
+    private static T[] ReadList<T>(ref MessageParser message, Reader<T> read)
+    {
+        var items = new T[message.UInt16()];
+        for (int i = 0; i < items.Length; i++)
+        {
+            items[i] = read(ref message);
         }
 
-        DrawnValue pending = draws.Pending ?? default;
-        writer.Int32((int)pending.SequenceOid);
-        writer.Int64(pending.Value);
-        writer.Int64(pending.RangeVersion);
+        return items;
     }
 
     private static void Write(FrameWriter writer, BlockState block)
@@ -93,7 +133,8 @@ internal static class RelayNotes
     private static BlockState ReadBlock(ref MessageParser message)
     {
         var parts = new List<BlockPart>();
-        var block = new BlockState(new Guid(message.Take(16)), new DateTimeOffset(message.Int64(), TimeSpan.Zero), message.Byte() switch { 0 => null, var mode => mode == 2 })
+        (Guid id, DateTimeOffset startedAt) = (new Guid(message.Take(16)), new DateTimeOffset(message.Int64(), TimeSpan.Zero));
+        var block = new BlockState(id, startedAt, message.Byte() switch { 0 => null, var mode => mode == 2 })
         {
             LastText = message.CString(),
             Parts = parts,

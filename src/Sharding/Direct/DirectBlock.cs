@@ -10,12 +10,12 @@ namespace Picodata.Sharding;
 /// <param name="lost">Cancelled when nothing more can come from its client.</param>
 internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transaction, CancellationToken lost) : IDirectBlock
 {
-    private DirectTicket? ticket;
+    /// <summary>The position after each number of statements that were kept.</summary>
+    private readonly List<TransactionMark> marks = [new()];
 
     /// <summary>What its statements have run under; null before the first one.</summary>
     private object? lease;
 
-    private int statements;
     private int checkedWrites;
     private bool isEntered = true;
     private bool isOver;
@@ -23,8 +23,6 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
     public Guid Id => id;
 
     public Transaction Transaction => transaction;
-
-    public IDirectTicket Ticket => ticket!;
 
     /// <summary>A timestamp.</summary>
     public required long BegunAt { get; init; }
@@ -44,7 +42,11 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
         }
     }
 
+    public bool HasWritten => marks[^1].Changes() > 0;
+
     public bool IsLost => lost.IsCancellationRequested;
+
+    private int Statements => marks.Count - 1;
 
     private Lock Turn => owner.Reign.Commits.Turn;
 
@@ -52,20 +54,21 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
     public bool TryEnter(int known)
     {
 #if PLANTED_BUGS
-        known = PlantedBugs.ForgetsUnansweredStatement ? statements : known;
+        known = PlantedBugs.ForgetsUnansweredStatement ? Statements : known;
 #endif
-        return !isEntered && known == statements && IsAlive && (isEntered = true);
+        return !isEntered && known == Statements && IsAlive && (isEntered = true);
     }
 
-    public IDirectTicket Begin() => ticket = owner.Begin();
+    bool IDirectBlock.TryKeep(IDirectTicket ticket) => TryKeep((DirectTicket)ticket);
 
-    public bool TryKeep()
+    public bool TryKeep(DirectTicket ticket)
     {
-        if (!ticket!.HasAdmitted(transaction, checkedWrites))
+        if (!ticket.AdmitsWrites(transaction, checkedWrites))
         {
             return false;
         }
 
+        TransactionMark after = transaction.Mark();
         lock (Turn)
         {
             if (!ticket.Holds || (lease is null ? !owner.TakesBlocks || !owner.Reign.Blocks.TryAdd(this) : !IsAlive))
@@ -73,10 +76,15 @@ internal sealed class DirectBlock(DirectRows owner, Guid id, Transaction transac
                 return false;
             }
 
-            (lease, statements, checkedWrites) = (ticket.Lease, statements + 1, transaction.WriteCount);
+            (lease, checkedWrites) = (ticket.Lease, transaction.WriteCount);
+            marks.Add(after);
             return true;
         }
     }
+
+    public void TakeBack() => transaction.RollbackTo(marks[^1], keepsLocks: false);
+
+    public TransactionMark MarkAfter(int statements) => marks[statements];
 
     public async ValueTask<long?> CommitAsync(IReadOnlyList<BlockPart> others)
     {

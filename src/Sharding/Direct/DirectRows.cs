@@ -36,9 +36,7 @@ internal sealed class DirectRows : IDirectRows, IAsyncDisposable
     /// <summary>False when the renewal is so late that the lease may run out under a new block.</summary>
     public bool TakesBlocks => Lease.Left(Lease.Now) > peers.FailoverTime / 2;
 
-    IDirectTicket IDirectRows.Begin() => Begin();
-
-    public DirectTicket Begin() => new(this, Lease.Now, Reign.Buckets.Now);
+    public IDirectTicket Begin() => new DirectTicket(this, Lease.Now, Reign.Buckets.Now);
 
     public IDirectBlock? Enter(Guid id, int statements, CancellationToken lost)
     {

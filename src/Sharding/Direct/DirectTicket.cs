@@ -10,46 +10,49 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
     /// <summary>As long as a direct statement waits for a lock.</summary>
     private static readonly TimeSpan PreparedPatience = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Null without a lease.</summary>
-    private readonly LeasePeriod? period = rows.Lease.Left(view) > TimeSpan.Zero ? view.Period : null;
+    /// <summary>Null without a lease, and while new definitions are on their way.</summary>
+    private readonly LeasePeriod? period = rows.Lease.Left(view) > TimeSpan.Zero && view.Allows(0, writes: false) ? view.Period : null;
 
     /// <summary>Most statements have one bucket of one table.</summary>
     private ReadScope? admitted;
     private HashSet<ReadScope>? further;
+    private List<uint>? readCopies;
+
+    public IDirectRows Rows => rows;
 
     /// <inheritdoc cref="LeasePeriod.Lease"/>
     public object? Lease => period?.Lease;
 
     public long? Version => period?.Version;
 
-    /// <summary>What was prepared meanwhile may be applied elsewhere, and missing in the statement's view.</summary>
-    public bool Holds =>
-        admitted is { } first && rows.Lease.Lasts(period!) && !atStart.IsOutdatedIn(first) && further?.Any(atStart.IsOutdatedIn) != true;
+    /// <summary>What was prepared or announced meanwhile may be applied elsewhere, and missing in the statement's view.</summary>
+    public bool Holds => period is not null && rows.Lease.Lasts(period) && readCopies?.Exists(WasAnnounced) != true
+        && (admitted is not { } first || (!atStart.IsOutdatedIn(first) && further?.Any(atStart.IsOutdatedIn) != true));
 
     private OwnerReign Reign => rows.Reign;
 
-    public bool Has(uint spaceId, bool writes) => MapOf(spaceId, writes) is not null;
-
-    public bool Admits(SpreadTable table, int bucket)
+    public bool Has(SpreadTable table, bool writes)
     {
         Reign.Buckets.Learn(table);
-        var scope = new ReadScope(table.SpaceId, bucket);
-        bool isPrepared = atStart.EndOfThoseIn(scope) is not null;
+        return MapOf(table.SpaceId, writes)?.BucketCount == table.BucketCount;
+    }
+
+    public bool Admits(SpreadTable table, int bucket) => Has(table, writes: false) && Admits(table.SpaceId, bucket, writes: false);
+
+    public bool HasCopy(uint spaceId, bool locksKeys)
+    {
+        if (!locksKeys && readCopies?.Contains(spaceId) != true)
+        {
+            (readCopies ??= []).Add(spaceId);
+        }
+
 #if PLANTED_BUGS
-        isPrepared &= !PlantedBugs.ReadsPastPrepared;
+        if (PlantedBugs.ReadsAnnouncedRows)
+        {
+            return period is not null;
+        }
 #endif
-        if (MapOf(table.SpaceId, writes: false) is not { } map || map.BucketCount != table.BucketCount
-            || map.OwnerOf(bucket) != rows.Replicaset || isPrepared)
-        {
-            return false;
-        }
-
-        if ((admitted ??= scope) != scope)
-        {
-            (further ??= []).Add(scope);
-        }
-
-        return true;
+        return period is not null && view.Allows(spaceId, locksKeys);
     }
 
     public Task? WaitForChanges(uint[] spaces) => IsAnnounced(view, spaces) ? WaitForChangesAsync(spaces) : null;
@@ -67,24 +70,48 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
         return null;
     }
 
-    /// <summary>
-    /// True when the writes from a savepoint on are in its buckets. A trigger may have changed a key, and a row in the wrong place would
-    /// be lost.
-    /// </summary>
-    public bool HasAdmitted(Transaction transaction, int first) =>
+    /// <summary>True when the writes from a savepoint on are in this owner's buckets. A row in the wrong place would be lost.</summary>
+    public bool AdmitsWrites(Transaction transaction, int first) =>
 #if PLANTED_BUGS
         PlantedBugs.WritesOtherBucket ||
 #endif
-        transaction.WriteCount == first || Reign.Buckets.BucketsOf(transaction, first).All(IsAdmitted);
+        transaction.WriteCount == first
+        || Reign.Buckets.BucketsOf(transaction, first).All(write => write.Bucket != 0 && Admits(write.SpaceId, write.Bucket, writes: true));
 
     public ValueTask<long?> CommitAsync(Transaction transaction) =>
         !transaction.HasWrites ? new ValueTask<long?>(Holds ? transaction.Commit() : null)
-        : !HasAdmitted(transaction, 0) ? default
+        : !AdmitsWrites(transaction, 0) ? default
         : Reign.Commits.ApplyAsync(
             (Ticket: this, Transaction: transaction), static own => own.Ticket.Holds, static own => own.Transaction.Commit());
 
+    private bool Admits(uint spaceId, int bucket, bool writes)
+    {
+        var scope = new ReadScope(spaceId, bucket);
+        bool isPrepared = atStart.EndOfThoseIn(scope) is not null;
+#if PLANTED_BUGS
+        isPrepared &= !PlantedBugs.ReadsPastPrepared;
+#endif
+        if (isPrepared || MapOf(spaceId, writes) is not { } map || bucket > map.BucketCount || map.OwnerOf(bucket) != rows.Replicaset)
+        {
+            return false;
+        }
+
+        if ((admitted ??= scope) != scope)
+        {
+            (further ??= []).Add(scope);
+        }
+
+        return true;
+    }
+
     private ShardMap? MapOf(uint spaceId, bool writes) =>
         period is not null && view.Allows(spaceId, writes) ? rows.MapOf(spaceId, period) : null;
+
+    private bool WasAnnounced(uint globalTable) =>
+#if PLANTED_BUGS
+        !PlantedBugs.MissesLateAnnouncement &&
+#endif
+        rows.Lease.Now.AnnouncedRows.GetValueOrDefault(globalTable) != view.AnnouncedRows.GetValueOrDefault(globalTable);
 
     /// <summary>An announcement usually ends within milliseconds. One that has stood for long is not waited for.</summary>
     private bool IsAnnounced(LeaseView now, uint[] spaces) => now.Standing.Count > 0 && spaces.Append(0u).Any(space =>
@@ -99,7 +126,4 @@ internal sealed class DirectTicket(DirectRows rows, LeaseView view, PreparedBuck
             await Reign.Time.PauseAsync(Left() + TimeSpan.FromMilliseconds(1), now.Outdated.Task).ConfigureAwait(false);
         }
     }
-
-    private bool IsAdmitted((uint SpaceId, int Bucket) written) =>
-        new ReadScope(written.SpaceId, written.Bucket) is var scope && (scope == admitted || further?.Contains(scope) == true);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Picodata.Core;
 using Picodata.Storage;
 
@@ -13,6 +14,9 @@ internal sealed class HeldClaims(Database database, TimeProvider time)
 
     /// <summary>Counts the states that have come, from whichever primary of the home.</summary>
     public long States { get; private set; }
+
+    /// <summary>For each global table, the last of the <see cref="States"/> that has brought an announcement of its rows.</summary>
+    public ImmutableDictionary<uint, long> AnnouncedRows { get; private set; } = ImmutableDictionary<uint, long>.Empty;
 
     /// <summary>The claims that wait for transactions here, with their waits.</summary>
     public IEnumerable<(long Id, Task Wait)> Waiting =>
@@ -32,7 +36,8 @@ internal sealed class HeldClaims(Database database, TimeProvider time)
         {
             if (!held.TryGetValue(claim.Id, out Held? known))
             {
-                held.Add(claim.Id, known = new Held(claim, time.GetTimestamp()));
+                held.Add(claim.Id, known = new Held(claim, SinceOf(claim)));
+                AnnouncedRows = claim.Kind == ClaimKind.Rows ? AnnouncedRows.SetItem(claim.SpaceId, States) : AnnouncedRows;
                 Lock(known);
             }
 
@@ -54,6 +59,11 @@ internal sealed class HeldClaims(Database database, TimeProvider time)
         return [.. ended.Select(one => one.Holder).OfType<Transaction>()];
     }
 
+    /// <summary>Overlapping announcements of rows count as one long one, so that readers stop waiting for their end.</summary>
+    private long SinceOf(Claim claim) =>
+        held.Values.FirstOrDefault(one => claim.Kind == ClaimKind.Rows && one.Claim == claim with { Id = one.Claim.Id })?.Since
+        ?? time.GetTimestamp();
+
     private void Lock(Held one)
     {
 #if PLANTED_BUGS
@@ -62,7 +72,7 @@ internal sealed class HeldClaims(Database database, TimeProvider time)
             return;
         }
 #endif
-        if (one.Claim.Kind == ClaimKind.Change)
+        if (one.Claim.Kind is ClaimKind.Change or ClaimKind.Rows)
         {
             return;
         }

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Picodata.Storage;
 
 namespace Picodata.Sharding;
@@ -63,8 +64,8 @@ internal sealed class HeldLease(OwnerReign reign, TimeSpan failoverTime)
 #if PLANTED_BUGS
             before = PlantedBugs.IgnoresGapOfLease ? now.Period : before;
 #endif
-            LeasePeriod? period = before?.Version == state.Version ? before
-                : before is not null || state.Granted is not null ? new LeasePeriod(before?.Lease ?? new object(), state.Version)
+            LeasePeriod? period = before?.Version == state.Period ? before
+                : before is not null || state.Granted is not null ? new LeasePeriod(before?.Lease ?? new object(), state.Period)
                 : null;
             Show(new LeaseView(period, Math.Max(before is null ? 0 : now.AskedAt, state.Granted ?? 0), standing));
         }
@@ -85,14 +86,14 @@ internal sealed class HeldLease(OwnerReign reign, TimeSpan failoverTime)
 
     private void Show(LeaseView next)
     {
-        (LeaseView last, now) = (now, next);
+        (LeaseView last, now) = (now, next with { AnnouncedRows = claims.AnnouncedRows });
         last.Outdated.SetResult();
     }
 }
 
-/// <summary>A time in which one lease holds without a gap and no claim ends. What a statement has found in it stays true.</summary>
+/// <summary>A time in which one lease holds without a gap, and no change of definitions or maps and no strong lock ends.</summary>
 /// <param name="lease">The same object for all periods of one lease.</param>
-/// <param name="version">As <see cref="LeaseState.Version"/>.</param>
+/// <param name="version">As <see cref="LeaseState.Period"/>.</param>
 internal sealed class LeasePeriod(object lease, long version)
 {
     public object Lease => lease;
@@ -109,9 +110,13 @@ internal sealed record LeaseView(LeasePeriod? Period, long AskedAt, Dictionary<(
     /// <summary>Completes when there is a newer view.</summary>
     public TaskCompletionSource Outdated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <inheritdoc cref="HeldClaims.AnnouncedRows"/>
+    public ImmutableDictionary<uint, long> AnnouncedRows { get; init; } = ImmutableDictionary<uint, long>.Empty;
+
     /// <summary>The timestamp of an announcement that concerns a table, or all tables for 0. Null when none stands.</summary>
     public long? AnnouncementOf(uint spaceId) =>
         Standing.TryGetValue((ClaimKind.Change, 0), out long since) || Standing.TryGetValue((ClaimKind.Change, spaceId), out since)
+            || Standing.TryGetValue((ClaimKind.Rows, spaceId), out since)
             ? since
             : null;
 

@@ -37,8 +37,13 @@ public sealed class HomeLeases : ITableClaimer
     /// <summary>False while a reader may rely on the gate, or a transaction may have row locks at the home alone.</summary>
     private bool MayGrant => coordinator.Gate.IsGone && coordinator.Locks.Upgrade.IsComplete();
 
-    ITableClaim? ITableClaimer.Claim(uint spaceId, TableLockMode mode) =>
-        coordinator.IsSpread(spaceId) ? Book.Open(mode == TableLockMode.Exclusive ? ClaimKind.Whole : ClaimKind.Writes, spaceId) : null;
+    ITableClaim? ITableClaimer.Claim(uint spaceId, TableLockMode mode)
+    {
+        ClaimKind kind = mode == TableLockMode.Exclusive ? ClaimKind.Whole : ClaimKind.Writes;
+        return coordinator.IsSpread(spaceId) ? Book.Open(kind, spaceId)
+            : coordinator.Database.IsGlobalTable(spaceId) ? Book.Open(kind, spaceId, endsPeriod: kind == ClaimKind.Whole)
+            : null;
+    }
 
     /// <summary>Serves a holder's stream of <see cref="Service"/> until it ends, or the reign does.</summary>
     public async Task ServeAsync(Guid cluster, ReadOnlyMemory<byte> opening, Stream stream, CancellationToken cancel)
@@ -67,38 +72,44 @@ public sealed class HomeLeases : ITableClaimer
         static PeerException Refused(string why) => new(PeerFailure.Refused, why);
     }
 
+    /// <summary>Announces a new map of a table, or new definitions for 0.</summary>
+    internal ValueTask<IDisposable> AnnounceAsync(uint spaceId) => AnnounceAsync(ClaimKind.Change, [spaceId]);
+
     /// <summary>
-    /// Returns when no holder can begin a statement on a table. They go on when the result is disposed of and they have the changes.
+    /// Returns when no holder can begin a statement on some tables. They go on when the result is disposed of and they have the changes.
     /// While a holder is silent, the others are let go, and are told again when it has answered or lost its lease.
     /// </summary>
-    /// <param name="spaceId">0 for all tables.</param>
-    internal async ValueTask<IDisposable> AnnounceAsync(uint spaceId)
+    internal async ValueTask<IDisposable> AnnounceAsync(ClaimKind kind, IReadOnlyList<uint> tables)
     {
         var kept = new ClaimGroup();
         for (string[] told = []; ;)
         {
             string[] others = told;
-            LeaseBook.OpenClaim all = Book.Open(ClaimKind.Change, spaceId, name => !others.Contains(name));
-            await (all.Confirmed.IsCompleted ? default : environment.Time.PauseAsync(environment.FailoverTime / 10, all.Confirmed))
+            ClaimGroup all = Open(name => !others.Contains(name));
+            Task confirmed = all.Confirmed;
+            await (confirmed.IsCompleted ? default : environment.Time.PauseAsync(environment.FailoverTime / 10, confirmed))
                 .ConfigureAwait(false);
-            if (Book.MissingOf(all) is not [_, ..] silent)
+            if (all.SelectMany(Book.MissingOf).Distinct().ToArray() is not [_, ..] silent)
             {
-                kept.Add(all);
+                kept.AddRange(all);
                 return kept;
             }
 
-            kept.Add(Book.Open(ClaimKind.Change, spaceId, silent.Contains));
+            kept.AddRange(Open(silent.Contains));
             all.Dispose();
-            await kept[^1].Confirmed.ConfigureAwait(false);
+            await kept.Confirmed.ConfigureAwait(false);
             told = [.. told, .. silent];
         }
+
+        ClaimGroup Open(Predicate<string> concerns) =>
+            [.. tables.Select(table => Book.Open(kind, table, concerns, endsPeriod: kind == ClaimKind.Change))];
     }
 
     /// <summary>Completes when each transaction that writes these tables at a holder now has ended, or has been adopted.</summary>
     internal async Task DrainAsync(IEnumerable<uint> tables, CancellationToken cancel)
     {
         using ClaimGroup all = [.. tables.Select(table => Book.Open(ClaimKind.Writes, table))];
-        await Task.WhenAll(all.Select(claim => claim.Confirmed)).WaitAsync(cancel).ConfigureAwait(false);
+        await all.Confirmed.WaitAsync(cancel).ConfigureAwait(false);
     }
 
     /// <summary>After the streams have ended.</summary>
@@ -108,8 +119,10 @@ public sealed class HomeLeases : ITableClaimer
         Book.Close();
     }
 
-    private sealed class ClaimGroup : List<ITableClaim>, IDisposable
+    private sealed class ClaimGroup : List<LeaseBook.OpenClaim>, IDisposable
     {
+        public Task Confirmed => Task.WhenAll(this.Select(claim => claim.Confirmed));
+
         public void Dispose() => ForEach(claim => claim.Dispose());
     }
 }

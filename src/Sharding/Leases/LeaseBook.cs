@@ -15,7 +15,7 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
     private readonly Lock gate = new();
     private readonly Dictionary<string, Holder> holders = [];
     private readonly List<OpenClaim> claims = [];
-    private long lastClaim = firstNumber, version = firstNumber;
+    private long lastClaim = firstNumber, version = firstNumber, period = firstNumber;
 
     public bool HasClaims
     {
@@ -75,7 +75,7 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
         {
             visit.Reset();
             Claim[] standing = [.. claims.Where(open => open.Concerns(visit.Replicaset)).Select(open => open.Claim)];
-            return IsPresent(visit) ? new LeaseState(granted, version, lastClaim, standing) : null;
+            return IsPresent(visit) ? new LeaseState(granted, version, period, lastClaim, standing) : null;
         }
     }
 
@@ -100,11 +100,12 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
     }
 
     /// <param name="concerns">Tells the replicasets that get the claim; null for all.</param>
-    public OpenClaim Open(ClaimKind kind, uint spaceId, Predicate<string>? concerns = null)
+    /// <param name="endsPeriod">False when its end changes nothing for statements on other tables.</param>
+    public OpenClaim Open(ClaimKind kind, uint spaceId, Predicate<string>? concerns = null, bool endsPeriod = true)
     {
         lock (gate)
         {
-            var open = new OpenClaim(this, new Claim(++lastClaim, kind, spaceId), concerns ?? (_ => true));
+            var open = new OpenClaim(this, new Claim(++lastClaim, kind, spaceId), concerns ?? (_ => true)) { EndsPeriod = endsPeriod };
             claims.Add(open);
             open.Missing.AddRange(Wake(open).Where(holder => holder.Expiry is not null).Select(holder => holder.Replicaset));
             open.Excuse(null);
@@ -177,7 +178,7 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
         {
             if (claims.Remove(open))
             {
-                version++;
+                (version, period) = (version + 1, open.EndsPeriod ? period + 1 : period);
                 open.Missing.Clear();
                 open.Excuse(null);
                 Wake(open);
@@ -195,6 +196,8 @@ internal sealed class LeaseBook(TimeProvider time, TimeSpan life, long firstNumb
         public Predicate<string> Concerns => concerns;
 
         public Task Confirmed => confirmed.Task;
+
+        internal bool EndsPeriod { get; init; }
 
         internal List<string> Missing { get; } = [];
 

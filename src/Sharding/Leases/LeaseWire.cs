@@ -58,8 +58,11 @@ internal enum ClaimKind
     /// <summary>None may use the table.</summary>
     Whole = 2,
 
-    /// <summary>An announcement: global rows are changing, so no statement may begin on the table. Table 0 stands for all.</summary>
+    /// <summary>An announcement: a map is changing, so no statement may begin on its table. Table 0 stands for definitions.</summary>
     Change = 3,
+
+    /// <summary>An announcement: rows of a global table are changing, so no statement may read it.</summary>
+    Rows = 4,
 }
 
 /// <param name="Id">Grows within a reign of the home, and differs from those of other reigns.</param>
@@ -68,14 +71,16 @@ internal readonly record struct Claim(long Id, ClaimKind Kind, uint SpaceId);
 /// <summary>All that a holder has to know. Each state replaces the earlier ones, so none can be missed.</summary>
 /// <param name="Granted">The timestamp of the last ASK of this stream that was granted; null for none.</param>
 /// <param name="Version">Changes whenever a claim ends. What its transaction has committed is acknowledged.</param>
+/// <param name="Period">As the version, but it ignores the claims that only protect rows of global tables.</param>
 /// <param name="LastClaim">The claims up to this one that are not listed have ended, or do not concern the holder.</param>
-internal sealed record LeaseState(long? Granted, long Version, long LastClaim, IReadOnlyList<Claim> Claims)
+internal sealed record LeaseState(long? Granted, long Version, long Period, long LastClaim, IReadOnlyList<Claim> Claims)
 {
     public static LeaseState Read(ReadOnlySpan<byte> body)
     {
         var reader = new MsgPackReader(body);
         var claims = new List<Claim>();
-        var state = new LeaseState(reader.TryReadNil() ? null : reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), claims);
+        long? granted = reader.TryReadNil() ? null : reader.ReadInt64();
+        var state = new LeaseState(granted, reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), claims);
         while (!reader.AtEnd)
         {
             claims.Add(new Claim(reader.ReadInt64(), (ClaimKind)reader.ReadInt64(), reader.ReadUInt32()));
@@ -88,6 +93,7 @@ internal sealed record LeaseState(long? Granted, long Version, long LastClaim, I
     {
         body.WriteInt64OrNil(Granted);
         body.WriteInt64(Version);
+        body.WriteInt64(Period);
         body.WriteInt64(LastClaim);
         foreach (Claim claim in Claims)
         {

@@ -3,9 +3,10 @@ using Picodata.Storage;
 namespace Picodata.Sharding;
 
 /// <summary>The owner's side of a branch with a ticket: its waits, and the points back to which it can free its locks.</summary>
-internal sealed class BranchLocks(Transaction transaction, TimeProvider time)
+/// <param name="adopted">The savepoints that the transaction has already.</param>
+internal sealed class BranchLocks(Transaction transaction, IEnumerable<TransactionMark> adopted, TimeProvider time)
 {
-    private readonly List<TransactionMark> savepoints = [new()];
+    private readonly List<TransactionMark> savepoints = [new(), .. adopted];
 
     /// <summary>The position before each row of the last batch.</summary>
     private readonly List<(int Writes, int Locks)> batch = [];

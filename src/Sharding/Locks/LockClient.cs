@@ -28,7 +28,7 @@ internal sealed class LockClient(Coordinator coordinator, Transaction home)
         operating.Wait();
         AtHome = home.IsUnderOthersLocks
             ? default
-            : new HomeLocks(home, spaceId, passes: home.IsLockedIn(spaceId, TableLockMode.Prepared), takes: sites.HasFlag(LockSites.Home));
+            : new HomeLocks(home, spaceId, passes: home.IsLockedIn(spaceId, TableLockMode.LocalRows), takes: sites.HasFlag(LockSites.Home));
         return new Operation(operating);
     }
 

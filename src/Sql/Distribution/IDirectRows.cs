@@ -22,14 +22,14 @@ public interface IDirectBlock : IDisposable
 {
     Transaction Transaction { get; }
 
-    /// <summary>What <see cref="Begin"/> has given last.</summary>
-    IDirectTicket Ticket { get; }
+    /// <summary>The statements that were kept have written or locked rows.</summary>
+    bool HasWritten { get; }
 
-    /// <summary>As <see cref="IDirectRows.Begin"/>, for its next statement.</summary>
-    IDirectTicket Begin();
+    /// <summary>Call this after a statement. False when its ticket has not held: it must be taken back, and not shown.</summary>
+    bool TryKeep(IDirectTicket ticket);
 
-    /// <summary>Call this after that statement. False when its ticket has not held: it must be rolled back, and not shown.</summary>
-    bool TryKeep();
+    /// <summary>Undoes that statement's writes, and frees its locks.</summary>
+    void TakeBack();
 
     /// <summary>As <see cref="IDirectTicket.CommitAsync"/>, but behind null the block is as it was.</summary>
     /// <param name="others">Its parts that have written at other replicasets. They are committed with this one, or stay as they were.</param>
@@ -42,16 +42,22 @@ public interface IDirectBlock : IDisposable
 /// <summary>The lease as one statement has found it. Used by one thread at a time.</summary>
 public interface IDirectTicket
 {
+    IDirectRows Rows { get; }
+
     /// <summary>Equal at two replicasets when the home has changed nothing in between. Null without a lease.</summary>
     long? Version { get; }
 
-    /// <summary>False when there is no lease, the table is not spread, or the home has claimed it.</summary>
-    bool Has(uint spaceId, bool writes);
+    /// <summary>False without a lease, for a table that is not spread, and for one that the home has claimed.</summary>
+    bool Has(SpreadTable table, bool writes);
+
+    /// <summary>True when the statement may use this replicaset's copy of a global table.</summary>
+    /// <param name="locksKeys">It locks parents FOR KEY SHARE. Otherwise it reads rows in its view.</param>
+    bool HasCopy(uint spaceId, bool locksKeys);
 
     /// <summary>Null unless a change of these tables is on its way. Else completes when it has come, or soon.</summary>
     Task? WaitForChanges(uint[] spaces);
 
-    /// <summary>True when the statement may read and write the rows of this bucket, beside those that were admitted before. It touches no others.</summary>
+    /// <summary>True when the statement may read the rows of a bucket. The buckets of its writes are checked at its end.</summary>
     bool Admits(SpreadTable table, int bucket);
 
     /// <summary>Null unless prepared transactions keep the statement from this bucket. Else completes when they have ended, or soon; a new ticket may admit it then.</summary>

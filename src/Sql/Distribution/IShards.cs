@@ -53,6 +53,9 @@ public interface IShards
     /// </summary>
     ValueTask<IDisposable> AnnounceChangeAsync();
 
+    /// <summary>The same before a commit of rows of global tables. It stops only the statements that read these tables.</summary>
+    ValueTask<IDisposable> AnnounceRowsAsync(IReadOnlyList<uint> globalTables);
+
     /// <summary>Logs a point in time of all replicasets. It never fails, and does not wait long for a replicaset that is away.</summary>
     ValueTask MarkAsync() => default;
 
@@ -233,11 +236,12 @@ public interface IShardedTransaction : IDisposable
     Task GiveUpWritesAsync(Action<ReadOnlyMemory<byte>> take, CancellationToken cancel);
 
     /// <summary>
-    /// Makes a direct block this transaction's part at its owner, before anything else. The home's part gets its table locks. Waits for no lock.
+    /// Makes a direct block this transaction's part at its owner, before anything else. Waits for no lock.
     /// 40001 when the owner has lost the block, 08006 when it is away; then this is to be rolled back.
     /// </summary>
     /// <param name="statements">Those that its client knows of.</param>
-    Task AdoptAsync(string owner, Guid block, int statements, CancellationToken cancel);
+    /// <param name="savepoints">For each savepoint, the number of those statements before it.</param>
+    Task<IAdoptedPart> AdoptAsync(string owner, Guid block, int statements, IReadOnlyList<int> savepoints, CancellationToken cancel);
 
     /// <summary>Ends everything without a trace; also done when disposed of without a commit. The home's part is rolled back too.</summary>
     void Rollback();

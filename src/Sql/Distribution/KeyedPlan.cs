@@ -1,102 +1,141 @@
 using Picodata.Core;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Plans;
-using Picodata.Storage;
 
 namespace Picodata.Sql;
 
 /// <summary>
-/// A plan that reads and writes each of its tables by one value of the distribution key, and needs nothing else that only the home has.
-/// When these values are in one bucket it can run wherever that is (docs/internals/direct.md). Immutable.
+/// The rows that a plan needs, when a replicaset other than the home can have them all (docs/internals/direct.md). The plan reads spread
+/// tables by known values of their distribution keys, and does not write global tables. Immutable.
 /// </summary>
 internal sealed class KeyedPlan
 {
-    private readonly KeyedUse[] uses;
+    private KeyedPlan()
+    {
+    }
 
-    private KeyedPlan(KeyedUse[] uses, bool writes) => (this.uses, Writes, Tables) = (uses, writes, [.. uses.Select(use => use.Table.Spread!).Distinct()]);
+    public required KeyedUse[] Uses { get; init; }
 
-    /// <summary>Never empty.</summary>
-    public IReadOnlyList<KeyedUse> Uses => uses;
+    /// <summary>The spread tables. All are in one tier.</summary>
+    public required SpreadTable[] Tables { get; init; }
 
-    /// <summary>All are in one tier.</summary>
-    public SpreadTable[] Tables { get; }
+    /// <summary>Those in which it writes or locks rows.</summary>
+    public required SpreadTable[] WrittenTables { get; init; }
+
+    public required uint[] GlobalTables { get; init; }
+
+    /// <summary>Of its tables, and of the parents that it may look for.</summary>
+    public required uint[] Spaces { get; init; }
+
+    /// <summary>The sequence whose next value is part of an inserted row's key; 0 for none.</summary>
+    public required uint SequenceOid { get; init; }
+
+    /// <inheritdoc cref="KeyedUses.Draws"/>
+    public required bool Draws { get; init; }
+
+    /// <summary>True when it has a key, and writes no row that has another one. Triggers and foreign keys do not count.</summary>
+    public required bool KeepsKeys { get; init; }
+
+    /// <summary>False when its owner would probably leave it to the home, after it has drawn from a sequence.</summary>
+    public required bool IsWorthTrying { get; init; }
 
     /// <summary>It writes or locks rows.</summary>
-    public bool Writes { get; }
-
-    /// <summary>The sequence that an INSERT draws one value from; 0 for none.</summary>
-    public uint SequenceOid { get; private init; }
-
-    /// <summary>Of its tables, and of the parents that it looks for.</summary>
-    public uint[] Spaces { get; private init; } = [];
-
-    /// <summary>True when no subquery locks rows.</summary>
-    private static bool LocksAtTopLevel(BoundStatement bound, PlanNode root) =>
-        root is LockRowsNode rows && bound.Accesses.Count(access => access is { Locks: true, Relation: TableDef }) == rows.Targets.Count;
+    public bool Writes => WrittenTables.Length > 0;
 
     /// <summary>Null for any other plan.</summary>
     /// <param name="root">As the planner has made it, without fragments.</param>
     public static KeyedPlan? Of(BoundStatement bound, PlanNode root, CatalogSnapshot catalog)
     {
-        Relation[] tables = [.. bound.Accesses.Select(access => access.Relation).Where(relation => relation is not ViewDef).Distinct()];
-        if (tables is not [TableDef { Spread.Tier: var tier }, ..] || !Array.TrueForAll(tables, table => MayBeKeyed(table, tier))
-            || (bound.Accesses.Any(access => access.Locks) && !LocksAtTopLevel(bound, root))
-            || (root is WriteNode write && !StaysInBucket(write, catalog)))
+        RelationAccess[] accesses = [.. bound.Accesses.Where(access => access.Relation is not ViewDef)];
+        if (!Array.TrueForAll(accesses, access => HasKeys(access.Relation) || (IsCopied(access.Relation) && !IsWrite(access))))
         {
             return null;
         }
 
-        BoundExpression? drawn = root is InsertNode insert ? insert.Values.FirstOrDefault(value => SequenceOf(value) != 0) : null;
-        return KeyedUses.Of(root, drawn) is { } uses && Array.TrueForAll(tables, table => uses.Exists(use => use.Table.Oid == table.Oid))
-            ? new KeyedPlan([.. uses], root is WriteNode or LockRowsNode)
-            {
-                SequenceOid = SequenceOf(drawn),
-                Spaces = [.. tables.Select(table => ((TableDef)table).SpaceId), .. (root as InsertNode)?.Table.ForeignKeys.Select(foreign => foreign.ParentSpace) ?? []],
-            }
-            : null;
+        TableDef[] tables = [.. accesses.Select(access => (TableDef)access.Relation)];
+        SpreadTable[] spread = [.. tables.Select(table => table.Spread).OfType<SpreadTable>().Distinct()];
+        BoundExpression? drawn = DrawnKeyOf(root);
+        if (Array.Exists(spread, table => table.Tier != spread[0].Tier) || KeyedUses.Of(root, drawn) is not { } found
+            || !Array.TrueForAll(accesses, access => !access.Reads || IsCopied(access.Relation)
+                || found.Uses.Exists(use => use.Table.Oid == access.Relation.Oid)))
+        {
+            return null;
+        }
+
+        IEnumerable<uint> parents = found.Writes.SelectMany(write => write.Table.ForeignKeys).Select(key => key.ParentSpace);
+        return new KeyedPlan
+        {
+            Uses = [.. found.Uses],
+            Tables = spread,
+            WrittenTables = [.. accesses.Where(IsWrite).Select(access => ((TableDef)access.Relation).Spread!).Distinct()],
+            GlobalTables = [.. tables.Where(IsCopied).Select(table => table.SpaceId).Distinct()],
+            Spaces = [.. tables.Select(table => table.SpaceId).Union(parents)],
+            SequenceOid = SequenceOf(drawn),
+            Draws = found.Draws,
+            KeepsKeys = found.Uses.Count > 0 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
+            IsWorthTrying = root is not InsertNode insert || ((insert.Source is OneRowNode || !found.Draws)
+                && insert.Table.ForeignKeys.All(key => IsNear(insert.Table, key, catalog))),
+        };
     }
 
-    /// <summary>The bucket of a run with these parameters; null when it has several, or a key is NULL, or may not be stored as it is given.</summary>
+    /// <summary>True for a global table of the users. Every replicaset has its rows.</summary>
+    public static bool IsCopied(Relation? relation) => relation is TableDef
+    {
+        IsSystem: false, Distribution.Kind: DistributionKind.Global, Space: { IsLocal: false, IsTemporary: false },
+    };
+
+    /// <summary>The bucket of a run with these parameters; null when it has none or several.</summary>
     /// <param name="drawn">The value of <see cref="SequenceOid"/>; null when it is not known yet.</param>
     public int? BucketOf(Datum[] parameters, EvaluationContext evaluation, long? drawn = null)
     {
+        int? bucket = Uses.Length == 0 ? null : BucketOf(Uses[0], parameters, evaluation, drawn);
+        for (int i = 1; i < Uses.Length && bucket is not null; i++)
+        {
+            bucket = BucketOf(Uses[i], parameters, evaluation, drawn) == bucket ? bucket : null;
+        }
+
+        return bucket;
+    }
+
+    /// <summary>Null when a value of the key is NULL or invalid, or may not be stored as it is given.</summary>
+    public static int? BucketOf(KeyedUse use, Datum[] parameters, EvaluationContext evaluation, long? drawn = null)
+    {
+        var values = new Datum[use.Key.Length];
         try
         {
-            int? bucket = BucketOf(uses[0], parameters, evaluation, drawn);
-            for (int i = 1; i < uses.Length && bucket is not null; i++)
+            for (int i = 0; i < values.Length; i++)
             {
-                bucket = BucketOf(uses[i], parameters, evaluation, drawn) == bucket ? bucket : null;
+                ColumnDef column = use.Table.Columns[use.Table.Distribution.Columns[i]];
+                values[i] = SequenceOf(use.Key[i]) == 0 ? KeyedUses.ValueOf(use.Key[i], parameters, evaluation)
+                    : drawn is { } number ? Datum.Int(number)
+                    : Datum.Null;
+
+                // A varchar that is too long loses the blanks at its end.
+                if (values[i].Kind != column.Type.Kind || (values[i].Kind == DatumKind.Text && values[i].AsText.EndsWith(' ')))
+                {
+                    return null;
+                }
             }
 
-            return bucket;
+            return BucketFunction.Of(use.Table, values);
         }
         catch (DbException)
         {
-            return null; // the statement itself tells what is wrong
+            return null; // The statement itself will raise the error.
         }
     }
 
-    private static int? BucketOf(KeyedUse use, Datum[] parameters, EvaluationContext evaluation, long? drawn)
-    {
-        var values = new Datum[use.Key.Length];
-        for (int i = 0; i < values.Length; i++)
-        {
-            ColumnDef column = use.Table.Columns[use.Table.Distribution.Columns[i]];
-            values[i] = SequenceOf(use.Key[i]) == 0 ? KeyedUses.ValueOf(use.Key[i], parameters, evaluation) : drawn is { } number ? Datum.Int(number) : Datum.Null;
+    private static bool IsWrite(RelationAccess access) => access.Writes || access.Locks;
 
-            // a varchar that is too long loses the blanks at its end
-            if (values[i].Kind != column.Type.Kind || (values[i].Kind == DatumKind.Text && values[i].AsText.EndsWith(' ')))
-            {
-                return null;
-            }
-        }
+    /// <summary>The columns of the distribution key must neither round nor pad.</summary>
+    private static bool HasKeys(Relation relation) =>
+        relation is TableDef { Spread: not null, IsInTree: false, Partition: null, View: null } table
+        && table.Distribution.Columns.Select(ordinal => table.Columns[ordinal])
+            .All(column => column.TypeModifier < 0 || column.Type == SqlType.Varchar);
 
-        return BucketFunction.Of(use.Table, values);
-    }
-
-    private static bool MayBeKeyed(Relation relation, string tier) =>
-        relation is TableDef { Spread: { } spread, IsInTree: false, Partition: null, View: null } table && spread.Tier == tier
-        && table.Distribution.Columns.All(ordinal => KeepsValues(table.Columns[ordinal]));
+    private static BoundExpression? DrawnKeyOf(PlanNode root) => root is InsertNode { Source: OneRowNode } insert
+        ? insert.Table.Distribution.Columns.Select(ordinal => insert.Values[ordinal]).FirstOrDefault(value => SequenceOf(value) != 0)
+        : null;
 
     /// <summary>The sequence whose next value this is, as an integer of any width; 0 for other expressions.</summary>
     private static uint SequenceOf(BoundExpression? value)
@@ -104,37 +143,33 @@ internal sealed class KeyedPlan
         StackGuard.Check();
         return value switch
         {
-            BoundCall { Function: { Name: "nextval", Definition.Stored: null }, Arguments: [BoundConstant { Value.IsNull: false } sequence] } => (uint)sequence.Value.AsInt,
+            BoundCall { Function: { Name: "nextval", Definition.Stored: null }, Arguments: [BoundConstant { Value.IsNull: false } oid] } =>
+                (uint)oid.Value.AsInt,
             BoundRelabel relabel => SequenceOf(relabel.Operand),
             BoundCast cast when cast.Type == SqlType.Int4 || cast.Type == SqlType.Int2 => SequenceOf(cast.Operand),
             _ => 0,
         };
     }
 
-    /// <summary>No row gets another distribution key, no child has to be looked for, no parent in another bucket, and no trigger may wait for the commit.</summary>
-    private static bool StaysInBucket(WriteNode write, CatalogSnapshot catalog)
+    private static bool KeepsKey(WriteNode write, KeyedUses found)
     {
-        TableDef table = write.Table;
-        IEnumerable<int> keyColumns = table.Distribution.Columns
-            .Concat(table.ForeignKeys.SelectMany(key => key.Columns))
-            .Concat(table.ReferringKeys.SelectMany(key => key.ParentColumns));
-        bool KeepsKeys(IReadOnlyList<BoundAssignment> assignments) =>
-            keyColumns.All(ordinal => table.Columns[ordinal].GeneratedText is null && assignments.All(assignment => assignment.Ordinal != ordinal));
+        bool Keeps(IReadOnlyList<BoundAssignment> assignments) => write.Table.Distribution.Columns.All(ordinal =>
+            write.Table.Columns[ordinal].GeneratedText is null && assignments.All(assignment => assignment.Ordinal != ordinal));
 
-        return table.Triggers.All(trigger => trigger.Deferral is null) && write switch
+        return write switch
         {
-            InsertNode insert => insert.Source is OneRowNode && table.ForeignKeys.All(key => HasParentInBucket(table, key, catalog)) && KeepsKeys(insert.Conflict.Assignments),
-            PointUpdateNode update => KeepsKeys(update.Assignments),
-            UpdateNode update => KeepsKeys(update.Assignments),
-            _ => table.ReferringKeys.Count == 0,
+            InsertNode insert =>
+                insert.Source is OneRowNode && found.Uses.Exists(use => use.IsNewRow) && Keeps(insert.Conflict.Assignments),
+            PointUpdateNode update => Keeps(update.Assignments),
+            UpdateNode update => Keeps(update.Assignments),
+            _ => write is DeleteNode or PointDeleteNode,
         };
     }
 
-    /// <summary>The key says that the parent's distribution key is the child's.</summary>
-    private static bool HasParentInBucket(TableDef child, ForeignKey key, CatalogSnapshot catalog) =>
-        catalog.FindTableBySpace(key.ParentSpace) is { Spread: { } spread, IsInTree: false, Partition: null } parent && spread.Tier == child.Spread!.Tier
-        && parent.Distribution.Columns.Select(ordinal => key.ParentColumns.ToList().IndexOf(ordinal) is >= 0 and var place ? key.Columns[place] : -1).SequenceEqual(child.Distribution.Columns);
-
-    /// <summary>The column neither rounds nor pads.</summary>
-    private static bool KeepsValues(ColumnDef column) => column.TypeModifier < 0 || column.Type == SqlType.Varchar;
+    /// <summary>True when the parent is global, or the key says that its distribution key is the child's.</summary>
+    private static bool IsNear(TableDef child, ForeignKey key, CatalogSnapshot catalog) =>
+        catalog.FindTableBySpace(key.ParentSpace) is { } parent
+        && (IsCopied(parent) || (parent.Spread?.Tier == child.Spread!.Tier && parent.Distribution.Columns
+            .Select(ordinal => key.ParentColumns.ToList().IndexOf(ordinal) is >= 0 and var place ? key.Columns[place] : -1)
+            .SequenceEqual(child.Distribution.Columns)));
 }

@@ -4,21 +4,27 @@ using Picodata.Sql.Plans;
 
 namespace Picodata.Sql;
 
-/// <summary>One place where a plan reads or writes a table.</summary>
+/// <summary>One place where a plan reads or writes a spread table.</summary>
 /// <param name="Key">One value for each column of the distribution key.</param>
-internal sealed record KeyedUse(TableDef Table, BoundExpression[] Key);
+/// <param name="IsNewRow">The key of an inserted row. It is only a guess, because a trigger may change it.</param>
+internal sealed record KeyedUse(TableDef Table, BoundExpression[] Key, bool IsNewRow);
 
-/// <summary>Finds the distribution keys by which a plan uses its tables, through joins and subqueries.</summary>
+/// <summary>Finds the distribution keys by which a plan uses its spread tables, through joins and subqueries.</summary>
 /// <param name="drawn">The call of nextval whose value is known before the run; null for none.</param>
 internal sealed class KeyedUses(BoundExpression? drawn)
 {
-    private readonly List<KeyedUse> uses = [];
-
     /// <summary>What is known of the values that outer rows give to inner plans.</summary>
     private readonly Dictionary<int, BoundExpression?> cells = [];
 
-    /// <summary>Null when a table is used without its key, or the plan computes something that is not portable.</summary>
-    public static List<KeyedUse>? Of(PlanNode root, BoundExpression? drawn = null) => new KeyedUses(drawn) is var found && found.Add(root) ? found.uses : null;
+    public List<KeyedUse> Uses { get; } = [];
+
+    public List<WriteNode> Writes { get; } = [];
+
+    /// <summary>True when the plan has further calls of nextval.</summary>
+    public bool Draws { get; private set; }
+
+    /// <summary>Null when the plan reads a spread table without its key.</summary>
+    public static KeyedUses? Of(PlanNode root, BoundExpression? drawn) => new KeyedUses(drawn) is var all && all.Add(root) ? all : null;
 
     /// <summary>Of a value of a key.</summary>
     public static Datum ValueOf(BoundExpression value, Datum[] parameters, EvaluationContext evaluation)
@@ -52,44 +58,76 @@ internal sealed class KeyedUses(BoundExpression? drawn)
         StackGuard.Check();
         (node as NestedLoopJoinNode)?.Bindings.ToList().ForEach(binding => cells[binding.Cell] = Known(binding.Value, node.Children[0]));
         PlanNode? row = node is ProjectNode or FilterNode ? node.Children[0] : node as TableScanNode;
-        return DirectNodes.ExpressionsOf(node)?.All(expression => Add(expression, row)) == true && AddTable(node) && node.Children.All(child => child is not WriteNode && Add(child));
+        if (node is WriteNode write)
+        {
+            Writes.Add(write);
+        }
+
+        return NodeExpressions.Of(node)?.All(expression => Add(expression, row)) == true && AddTable(node) && node.Children.All(Add);
     }
 
     /// <param name="row">Gives the row that the expression is computed over; null when that is not known.</param>
     private bool Add(BoundExpression? expression, PlanNode? row) =>
-        expression is null || ReferenceEquals(expression, drawn)
-        || !ExpressionRewriter.Any(expression, step => !(step is SubPlanExpression inner ? Add(inner, row) : PortableExpressions.IsPortableStep(step)));
+        expression is null || ReferenceEquals(expression, drawn) || !ExpressionRewriter.Any(expression, step =>
+        {
+            Draws |= step is BoundCall { Function.Name: "nextval" };
+            return step is SubPlanExpression inner && !Add(inner, row);
+        });
 
     private bool Add(SubPlanExpression inner, PlanNode? row)
     {
         StackGuard.Check();
         inner.Bindings.ToList().ForEach(binding => cells[binding.Cell] = Known(binding.Value, row));
-        return inner.Bindings.Select(binding => binding.Value).Concat(inner.Left).Append(inner.Condition).All(part => Add(part, row)) && inner.Plan is not WriteNode && Add(inner.Plan);
+        return inner.Bindings.Select(binding => binding.Value).Concat(inner.Left).Append(inner.Condition).All(part => Add(part, row))
+            && Add(inner.Plan);
     }
 
     private bool AddTable(PlanNode node)
     {
+        if (node is InsertNode insert)
+        {
+            AddNewRows(insert);
+            return true;
+        }
+
         TableDef? table = node switch
         {
             TableScanNode scan => scan.Table,
             IndexLookupJoinNode join => join.Table,
-            InsertNode or PointUpdateNode or PointDeleteNode => ((WriteNode)node).Table,
+            PointUpdateNode or PointDeleteNode => ((WriteNode)node).Table,
             _ => null,
         };
-        if (table is null)
+        return table?.Spread is null || TryAdd(table, ordinal => ColumnOf(node, ordinal), isNewRow: false);
+    }
+
+    private void AddNewRows(InsertNode insert)
+    {
+        IReadOnlyList<IReadOnlyList<BoundExpression>?>? rows = (insert.Source as ValuesNode)?.Rows;
+        foreach (IReadOnlyList<BoundExpression>? row in rows ?? [null])
         {
-            return true;
+            TryAdd(insert.Table, ordinal => ValueIn(row, insert.Values[ordinal]), isNewRow: true);
         }
 
-        BoundExpression[] key = [.. table.Distribution.Columns.Select(ordinal => ColumnOf(node, ordinal)).OfType<BoundExpression>()];
-        uses.Add(new KeyedUse(table, key));
-        return table.Spread is not null && key.Length == table.Distribution.Columns.Count;
+        BoundExpression? ValueIn(IReadOnlyList<BoundExpression>? row, BoundExpression value) => ReferenceEquals(value, drawn) ? drawn
+            : row is not null && Conditions.Bare(value) is BoundSlot slot ? Known(row[slot.Slot], null)
+            : Known(value, insert.Source);
+    }
+
+    private bool TryAdd(TableDef table, Func<int, BoundExpression?> valueOf, bool isNewRow)
+    {
+        BoundExpression[] key = [.. table.Distribution.Columns.Select(valueOf).OfType<BoundExpression>()];
+        if (key.Length < table.Distribution.Columns.Count)
+        {
+            return false;
+        }
+
+        Uses.Add(new KeyedUse(table, key, isNewRow));
+        return true;
     }
 
     /// <summary>The one value that a node allows for a column of its table; null when there is none that is known before the run.</summary>
     private BoundExpression? ColumnOf(PlanNode node, int ordinal) => node switch
     {
-        InsertNode insert => ReferenceEquals(insert.Values[ordinal], drawn) ? drawn : Known(insert.Values[ordinal], null),
         PointUpdateNode update => Known(OfPrimaryKey(update.Table, update.Key, ordinal), null),
         PointDeleteNode delete => Known(OfPrimaryKey(delete.Table, delete.Key, ordinal), null),
         PointGetNode get => Known(OfIndex(get.Index, get.Key, ordinal), null) ?? OfTerms(get.Filter, get.Ordinals, ordinal),

@@ -9,8 +9,6 @@ namespace Picodata.Sql.Execution;
 /// </summary>
 internal sealed class CachedPlan
 {
-    private bool? isPortable;
-
     private int uses;
 
     public required BoundStatement Bound { get; init; }
@@ -44,14 +42,11 @@ internal sealed class CachedPlan
     /// <summary>What it does with tables that may be spread; null when there are none.</summary>
     public required SpreadAccesses? SpreadAccesses { get; init; }
 
-    /// <summary>Null unless it can run wherever one bucket is.</summary>
+    /// <summary>Null when it needs the home's rows, or those of several replicasets.</summary>
     public KeyedPlan? Keyed { get; init; }
 
-    /// <summary>It reads no table, and any instance can compute it.</summary>
-    public bool IsPortable => isPortable ??= Bound.Accesses.Count == 0 && KeyedUses.Of(Plan.Root) is [];
-
-    /// <summary>So many of its next runs are not sent to their owners.</summary>
-    public int RoutesToSkip { get; set; }
+    /// <summary>So many of its next runs are not sent to their owners, and so many after the next run that fails there.</summary>
+    public (int Left, int Next) RoutesToSkip { get; set; }
 
     /// <summary>So many direct runs are left to the home at once: the last one was too long or too large. Races cost a run.</summary>
     public int DirectRunsToSkip { get; set; }
@@ -70,6 +65,12 @@ internal sealed class CachedPlan
 
     /// <summary>It calls stored functions, or writes a table with triggers.</summary>
     public bool CallsRoutines { get; init; }
+
+    /// <summary>It calls a volatile stored function, which may write.</summary>
+    public bool CallsWriters { get; init; }
+
+    /// <summary>The global tables with foreign keys to them, in which it may lock rows against new children.</summary>
+    public uint[] LockedParents { get; init; } = [];
 
     /// <summary>Of all tables that it names.</summary>
     public uint[] Spaces => field ??= [.. Sizes.Select(table => table.Space)];

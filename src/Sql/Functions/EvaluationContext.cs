@@ -64,6 +64,15 @@ public sealed class EvaluationContext
     /// <summary>Source for random(); setseed replaces it.</summary>
     public Random Random { get; set; } = new();
 
+    /// <summary>True after setseed. Only this session can continue its random numbers then.</summary>
+    public bool IsSeeded { get; private set; }
+
+    /// <summary>True when the statement runs for a session that is on another instance (docs/internals/direct.md).</summary>
+    public bool IsAway { get; init; }
+
+    /// <summary>Set by <see cref="RequireHome"/>, so that code which catches the error cannot hide it.</summary>
+    public bool NeedsHome { get; set; }
+
     /// <summary>Source for uuids, which no seed makes repeat.</summary>
     public Random Chance { get; init; } = new();
 
@@ -85,6 +94,23 @@ public sealed class EvaluationContext
         }
     }
 
+    /// <summary>Call this before using what only the client's own session has. A statement that runs elsewhere is repeated there.</summary>
+    public void RequireHome(bool when = true)
+    {
+        if (when && IsAway)
+        {
+            NeedsHome = true;
+            throw new DbException(SqlStates.FeatureNotSupported, "the statement can run only on the home replicaset");
+        }
+    }
+
+    /// <summary>Runs setseed.</summary>
+    public void Seed(Random seeded)
+    {
+        RequireHome();
+        (Random, IsSeeded) = (seeded, true);
+    }
+
     /// <summary>Gives functions registered by other rooms (pg_catalog's) the object that they work on.</summary>
     public void SetFeature<T>(T feature) where T : class => (features ??= [])[typeof(T)] = feature;
 
@@ -92,7 +118,13 @@ public sealed class EvaluationContext
     public T Feature<T>() where T : class =>
         features is not null && features.TryGetValue(typeof(T), out object? feature)
             ? (T)feature
-            : FindImplementation<T>() ?? throw new DbException(SqlStates.FeatureNotSupported, $"{typeof(T).Name} is not available here");
+            : FindImplementation<T>() ?? throw Lacks(typeof(T));
+
+    private DbException Lacks(Type feature)
+    {
+        RequireHome();
+        return new DbException(SqlStates.FeatureNotSupported, $"{feature.Name} is not available here");
+    }
 
     private T? FindImplementation<T>() where T : class
     {

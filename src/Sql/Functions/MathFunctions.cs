@@ -252,7 +252,7 @@ internal static class MathFunctions
                 throw new DbException(SqlStates.InvalidParameterValue, $"setseed parameter {a[0].AsDouble.ToString(CultureInfo.InvariantCulture)} is out of allowed range [-1,1]");
             }
 
-            context.Random = Seeded(a[0].AsDouble);
+            context.Seed(Seeded(a[0].AsDouble));
             return Datum.Text("");
         }, Volatility.Volatile);
     }

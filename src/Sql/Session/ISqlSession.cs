@@ -169,8 +169,13 @@ public interface ISqlSession : IAsyncDisposable
     ValueTask TakeOverAsync(BlockState block) => throw new DbException(SqlStates.ProtocolViolation, "this session has no direct blocks");
 
     /// <summary>Tells the session what <see cref="DirectDraws"/> has.</summary>
-    /// <param name="pending">The value for its next statement; the default for none.</param>
-    void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, DrawnValue pending)
+    /// <param name="pending">The values for its next statement.</param>
+    void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending)
+    {
+    }
+
+    /// <summary>Its next statement has just run for so long as a direct one, in vain. A cancel from that time applies to it.</summary>
+    void NoteAttempt(TimeSpan length)
     {
     }
 

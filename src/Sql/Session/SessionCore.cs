@@ -27,7 +27,9 @@ internal sealed class SessionCore
             Chance = engine.Options.Unguessable ?? new Xoroshiro(engine.Random),
             ColumnWidened = TellWidened,
             PendingChecks = PendingChecks,
+            IsAway = direct is not null,
         };
+        Settings.BeforeSessionChange = direct is null ? null : () => Evaluation.RequireHome();
         var memory = new StatementMemory(0, Share);
         Work = new SessionWork(engine, Settings, Evaluation, memory, new ValueMemory(Share));
         Login = new SessionLogin(engine, Work, options, user.Id, processId, database);
@@ -39,8 +41,8 @@ internal sealed class SessionCore
         Frame = new StatementFrame(Transaction, memory);
         Settings.Identity = Identity = new SessionIdentity(user.Id, Settings, () => Transaction.Users);
         Evaluation.SetFeature(OwnerRights = new OwnerRights(Identity, Settings));
-        Evaluation.Sequences = Sequences = new SessionSequences(Transaction, Identity);
-        if (engine.Options.ClusterFacts is { } cluster)
+        Evaluation.Sequences = Sequences = new SessionSequences(Transaction, Identity, Evaluation, direct);
+        if (direct is null && engine.Options.ClusterFacts is { } cluster)
         {
             Evaluation.SetFeature(cluster);
         }
@@ -87,9 +89,14 @@ internal sealed class SessionCore
     private SessionSettings NewSettings()
     {
         var settings = new SessionSettings();
-        settings.SetFixed("read_preference", Engine.Parameter("read_preference").AsText);
         settings.CountIn(Share);
-        if (Engine.IsStandby && Direct is null)
+        if (Direct is not null)
+        {
+            return settings;
+        }
+
+        settings.SetFixed("read_preference", Engine.Parameter("read_preference").AsText);
+        if (Engine.IsStandby)
         {
             settings.SetFixed("in_hot_standby", "on");
             settings.SetFixed("default_transaction_read_only", "on");

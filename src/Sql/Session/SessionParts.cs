@@ -64,19 +64,21 @@ internal sealed class SessionParts
 
     public SessionActivity Activity { get; }
 
+    public SettingCommands SettingCommands { get; }
+
     public Lazy<SessionCommands> Commands { get; }
 
     private ConstraintChecks Constraints { get; }
 
     private DdlRunner Ddl { get; }
 
-    private SettingCommands SettingCommands { get; }
-
     private NamedLocks NamedLocks { get; } = new();
 
     public DirectHandover NewHandover() =>
-        new DirectHandover(core.Engine, core.Login, core.Transaction, core.Settings, core.Sequences, core.Work, core.Counts, core.Notices,
-            Plans, Portals, core.Statements, Prepared, Undo);
+        new(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Sequences, core.Work, core.Notices, Plans,
+            Portals, core.Statements, Prepared);
+
+    public BlockTakeover NewTakeover() => new(core.Engine, core.Transaction, core.Settings, core.Work, core.Counts, Undo);
 
     /// <summary>Closes a client's session: rolls its transaction back and releases everything that it holds.</summary>
     public void Close()
@@ -106,15 +108,22 @@ internal sealed class SessionParts
     /// <summary>Gives SQL functions their ways into the session.</summary>
     private void ServeFunctions()
     {
-        var facts = new SessionFacts(core.Login, core.Transaction, core.Identity, Rights);
+        var facts = new SessionFacts(core.Login, core.Transaction, core.Evaluation, core.Identity, Rights);
         (core.Evaluation.Session, core.Evaluation.Settings) = (facts, SettingCommands);
         var host = new RoutineHost(core.Engine, core.Transaction, core.Settings, core.Evaluation, core.OwnerRights, core.Share,
-            core.Notices, core.Frame, Rights, Spread, Plans, Runner, Portals, Undo, Control, Commands, core.Direct);
+            core.Notices, core.Frame, Rights, Spread, Plans, Runner, Portals, Undo, Control, Commands);
         core.Evaluation.SetFeature(new RoutineCalls(host, new StatementMemory(0, core.Share), new RoutinePlans(core.Share)));
         var system = new SystemAccess(core.Engine, core.Login, core.Transaction, core.Settings, core.Evaluation, core.Identity, core.Share,
             Rights, Portals, core.Statements, SettingCommands, Commands);
-        core.Evaluation.SetFeature<ISystemAccess>(system);
         core.Settings.Types.Names = system;
+        if (core.Direct is null)
+        {
+            core.Evaluation.SetFeature<ISystemAccess>(system);
+        }
+        else
+        {
+            core.Evaluation.SetFeature<ISessionCatalog>(new DirectCatalog(core.Transaction, core.Evaluation));
+        }
     }
 
     private SessionCommands NewCommands()

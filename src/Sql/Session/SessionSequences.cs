@@ -6,7 +6,8 @@ using Picodata.Storage.Files;
 namespace Picodata.Sql;
 
 /// <summary>Sequences as one session sees them: <c>currval</c> and <c>lastval</c> know what it has drawn itself.</summary>
-internal sealed class SessionSequences(SessionTransaction transaction, SessionIdentity identity) : ISequenceAccess
+internal sealed class SessionSequences(
+    SessionTransaction transaction, SessionIdentity identity, EvaluationContext evaluation, DirectAdmission? direct) : ISequenceAccess
 {
     private readonly HashSet<(AccessCommand, uint)> allowed = [];
     private UserCatalog? askedBy;
@@ -19,11 +20,8 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
     /// <summary>What CACHE has left.</summary>
     private readonly Dictionary<uint, SequenceRange> cached = [];
 
-    /// <summary>What another instance has drawn for the next statement. It lapses when the transaction ends.</summary>
-    private (DrawnValue Drawn, long Stamp) handed;
-
-    /// <summary>In a direct statement: the one value that was drawn for it.</summary>
-    public long? Given { get; set; }
+    /// <summary>What other instances have drawn for the next statement. It lapses when the transaction ends.</summary>
+    private (List<DrawnValue>? Values, long Stamp) handed;
 
     /// <summary>MessagePack values: the sequence of <c>lastval</c> or 0, then each sequence and its <c>currval</c>. The same array as long as nothing changes.</summary>
     public byte[] Drawn => drawn ??= WriteDrawn();
@@ -40,13 +38,13 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
             values.Add(reader.ReadUInt32(), reader.ReadInt64());
         }
 
-        NoteDraws(taken, default);
+        NoteDraws(taken, []);
     }
 
     /// <inheritdoc cref="ISqlSession.NoteDraws"/>
-    public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, DrawnValue pending)
+    public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending)
     {
-        handed = (pending, transaction.Stamp);
+        handed = (pending.Count == 0 ? null : [.. pending], transaction.Stamp);
         foreach ((uint oid, long value) in taken)
         {
             Note(oid, value);
@@ -59,16 +57,13 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
     public long NextValue(uint sequenceOid)
     {
         SequenceDef sequence = FindToDraw(sequenceOid);
-        if (transaction.IsDirect)
+        if (direct is not null)
         {
-            return Given ?? throw new DbException(SqlStates.FeatureNotSupported, "sequences are available only on the home replicaset");
+            return Note(sequenceOid, direct.Draw(sequence, evaluation));
         }
 
-        bool isHanded = (handed.Drawn.SequenceOid, handed.Stamp) == (sequenceOid, transaction.Stamp);
-        SequenceRange left = isHanded
-            ? new SequenceRange(sequence.SequenceId, handed.Drawn.Value, sequence.Increment, 1, handed.Drawn.RangeVersion)
-            : cached.GetValueOrDefault(sequenceOid);
-        handed = isHanded ? default : handed;
+        SequenceRange? given = TakeHanded(sequence);
+        (bool isHanded, SequenceRange left) = (given is not null, given ?? cached.GetValueOrDefault(sequenceOid));
         int most = (int)Math.Min(sequence.Cache, SequenceRange.Longest);
         SequenceRange range = transaction.Storage!.NextSequenceValues(sequence.SequenceId, most, left);
         if (range.Count > 1)
@@ -85,16 +80,22 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
 
     public long CurrentValue(uint sequenceOid)
     {
+        evaluation.RequireHome(when: !values.ContainsKey(sequenceOid));
         SequenceDef sequence = Find(sequenceOid, AccessCommand.CurrentValue);
         return values.TryGetValue(sequenceOid, out long value) ? value
             : throw new DbException(SqlStates.ObjectNotInPrerequisiteState, $"currval of sequence \"{sequence.Name}\" is not yet defined in this session");
     }
 
-    public long LastValue() => last is { } oid && values.ContainsKey(oid) ? CurrentValue(oid)
-        : throw new DbException(SqlStates.ObjectNotInPrerequisiteState, "lastval is not yet defined in this session");
+    public long LastValue()
+    {
+        evaluation.RequireHome(when: last is null);
+        return last is { } oid && values.ContainsKey(oid) ? CurrentValue(oid)
+            : throw new DbException(SqlStates.ObjectNotInPrerequisiteState, "lastval is not yet defined in this session");
+    }
 
     public void SetValue(uint sequenceOid, long value, bool isCalled)
     {
+        evaluation.RequireHome();
         SequenceDef sequence = Find(sequenceOid, AccessCommand.SetValue);
         if (value < sequence.Minimum || value > sequence.Maximum)
         {
@@ -115,6 +116,25 @@ internal sealed class SessionSequences(SessionTransaction transaction, SessionId
         values.Clear();
         cached.Clear();
         (last, drawn) = (null, null);
+    }
+
+    /// <summary>
+    /// With CACHE 1 the handed values count only while nobody has drawn a later one. Their statement has given up its locks since, so
+    /// it could otherwise store a lower value after a higher one.
+    /// </summary>
+    private SequenceRange? TakeHanded(SequenceDef sequence)
+    {
+        if (handed is not ({ } all, var stamp) || stamp != transaction.Stamp
+            || all.FindAll(value => value.SequenceOid == sequence.Oid) is not [var next, ..] own)
+        {
+            return null;
+        }
+
+        all.Remove(next);
+        var range = new SequenceRange(sequence.SequenceId, next.Value, sequence.Increment, own.Count, next.RangeVersion);
+        return sequence.Cache > 1 || transaction.Storage!.PeekSequence(sequence.SequenceId).Value == range.Skip(own.Count - 1).Next
+            ? range with { Count = 1 }
+            : null;
     }
 
     private byte[] WriteDrawn()

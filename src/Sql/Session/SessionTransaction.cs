@@ -370,6 +370,9 @@ internal sealed class SessionTransaction(
         using IDisposable? announced = changes.NeedsAnnouncement && engine.Options.Shards is { } shards
             ? await shards.AnnounceChangeAsync().ConfigureAwait(false)
             : null;
+        using IDisposable? announcedRows = engine.Options.Shards is { } cluster && Storage?.WrittenGlobalTables() is { } written
+            ? await cluster.AnnounceRowsAsync(written).ConfigureAwait(false)
+            : null;
         if (changes.NeedsMark && engine.Options.Shards is { HasSpread: true } sharded)
         {
             // a restore can then reach the state just before this commit
@@ -483,6 +486,7 @@ internal sealed class SessionTransaction(
     /// <summary>As <see cref="Fail"/>, between two statements: the client is still to be told.</summary>
     public void Lose(DbException reason)
     {
+        savepoints.Clear();
         Fail();
         block.KeepLoss(reason);
     }

@@ -23,6 +23,9 @@ internal sealed class SessionWork(
 {
     private static readonly TimeSpan TellPreparedAfter = TimeSpan.FromSeconds(5);
 
+    /// <summary>Another direct statement releases a row much sooner.</summary>
+    private static readonly TimeSpan DirectLockPatience = TimeSpan.FromMilliseconds(10);
+
     private readonly Lock gate = new();
     private readonly RunningStatement.Ending ending = new() { Slice = engine.NewSlice(), Values = values };
     private CancellationTokenSource source = new();
@@ -31,6 +34,9 @@ internal sealed class SessionWork(
     private (int OfSettings, TimeSpan Limit) statement = (-1, default);
     private (int OfSettings, TimeSpan Outside, TimeSpan InBlock) idle = (-1, default, default);
     private bool isAbandoned;
+
+    /// <summary>The timestamp of the last cancel between calls, and whether it was meant for the next call.</summary>
+    private (long? At, bool IsDue) missedCancel;
 
     /// <summary>Of the running call.</summary>
     public CancellationToken Token => source.Token;
@@ -68,6 +74,7 @@ internal sealed class SessionWork(
     {
         lock (gate)
         {
+            missedCancel.At = !IsRunning && why == CancelReason.User ? engine.Time.GetTimestamp() : missedCancel.At;
             if (IsRunning && reason == CancelReason.None)
             {
                 reason = why;
@@ -75,6 +82,15 @@ internal sealed class SessionWork(
                 engine.Cancels.Add(ending.Slice!);
                 source.Cancel();
             }
+        }
+    }
+
+    /// <summary>The next call has already run elsewhere for some time. A cancel that has arrived in that time ends it.</summary>
+    public void NoteAttempt(TimeSpan length)
+    {
+        lock (gate)
+        {
+            missedCancel = (null, missedCancel.At is { } at && engine.Time.GetElapsedTime(at) <= length);
         }
     }
 
@@ -89,11 +105,14 @@ internal sealed class SessionWork(
     public void Enter() => RunningStatement.Serve(ending);
 
     /// <param name="text">Null: a step that is no statement for others.</param>
-    public void Begin(string? text)
+    /// <param name="precedesStatement">A cancel that is due for the client's next statement stays due.</param>
+    public void Begin(string? text, bool precedesStatement = false)
     {
+        bool isCancelled;
         lock (gate)
         {
-            IsRunning = true;
+            (IsRunning, isCancelled) = (true, missedCancel.IsDue && !precedesStatement);
+            missedCancel.IsDue &= precedesStatement;
             if (reason != CancelReason.None)
             {
                 reason = CancelReason.None;
@@ -103,7 +122,7 @@ internal sealed class SessionWork(
             }
         }
 
-        if (Volatile.Read(ref isAbandoned))
+        if (isCancelled || Volatile.Read(ref isAbandoned))
         {
             Cancel(CancelReason.User);
         }
@@ -169,7 +188,7 @@ internal sealed class SessionWork(
     /// <summary>Waits until a lock may be free; 55P03 after lock_timeout, 57014 when cancelled, 40P01 on a deadlock.</summary>
     public async ValueTask WaitLockAsync(Task wait)
     {
-        TimeSpan most = settings.GetTime("lock_timeout");
+        TimeSpan most = evaluation.IsAway ? DirectLockPatience : settings.GetTime("lock_timeout");
         IsWaitingForLock = true;
 
         // a prepared transaction may have been forgotten, and no session shows for it

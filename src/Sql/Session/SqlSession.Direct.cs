@@ -1,6 +1,6 @@
 namespace Picodata.Sql;
 
-/// <summary>The calls by which other instances act for the session. <see cref="DirectHandover"/> answers them.</summary>
+/// <summary>The calls by which other instances act for the session.</summary>
 public sealed partial class SqlSession
 {
     /// <inheritdoc/>
@@ -12,7 +12,11 @@ public sealed partial class SqlSession
     public StatementText? TextOf(string statementName) => Handover.TextOf(statementName);
 
     /// <inheritdoc/>
-    public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, DrawnValue pending) => Handover.NoteDraws(taken, pending);
+    public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending) =>
+        Handover.NoteDraws(taken, pending);
+
+    /// <inheritdoc/>
+    public void NoteAttempt(TimeSpan length) => work.NoteAttempt(length);
 
     /// <inheritdoc/>
     public void WatchStatements(HashSet<string> changed) => Handover.WatchStatements(changed);
@@ -26,5 +30,5 @@ public sealed partial class SqlSession
         Handover.Resume(state, taken, prepared);
 
     /// <inheritdoc/>
-    public ValueTask TakeOverAsync(BlockState block) => Handover.TakeOverAsync(block);
+    public ValueTask TakeOverAsync(BlockState block) => parts.NewTakeover().RunAsync(block);
 }

@@ -34,12 +34,13 @@ internal static class SessionFunctions
         Add("inet_client_port", SqlType.Int4, [], (_, context) => Remote(context) is IPEndPoint remote ? Datum.Int(remote.Port) : Datum.Null);
         Add("inet_server_addr", SqlType.Text, [], (_, _) => Datum.Null);
         Add("inet_server_port", SqlType.Int4, [], (_, _) => Datum.Null);
-        Add("pg_postmaster_start_time", SqlType.TimestampTz, [], (_, _) => Datum.Timestamp(StartedAt()));
-        Add("pg_conf_load_time", SqlType.TimestampTz, [], (_, _) => Datum.Timestamp(StartedAt()));
+        Add("pg_postmaster_start_time", SqlType.TimestampTz, [], (_, context) => Datum.Timestamp(StartedAt(context)));
+        Add("pg_conf_load_time", SqlType.TimestampTz, [], (_, context) => Datum.Timestamp(StartedAt(context)));
     }
 
-    private static long StartedAt()
+    private static long StartedAt(EvaluationContext context)
     {
+        context.RequireHome();
         using var process = System.Diagnostics.Process.GetCurrentProcess();
         return (process.StartTime.ToUniversalTime().Ticks - EvaluationContext.Epoch.Ticks) / 10;
     }

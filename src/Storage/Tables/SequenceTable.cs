@@ -42,7 +42,9 @@ internal sealed unsafe class SequenceTable(Engine engine)
 
     /// <summary>The CACHE of a sequence's committed definition; 1 when it has none.</summary>
     public long CacheOf(uint id) =>
-        FindRow(SystemSpaces.Sequence, id) is not 0 and var row ? Math.Max(1, SequenceDefinition.Read(RowArena.Span(row)).Cache) : 1;
+        engine.Catalog.FindById(SystemSpaces.Sequence, id) is not 0 and var row
+            ? Math.Max(1, SequenceDefinition.Read(RowArena.Span(row)).Cache)
+            : 1;
 
     public void Set(uint id, long value, bool isCalled)
     {
@@ -127,31 +129,18 @@ internal sealed unsafe class SequenceTable(Engine engine)
 
     private State Read(uint id)
     {
-        nint definition = FindRow(SystemSpaces.Sequence, id);
+        nint definition = engine.Catalog.FindById(SystemSpaces.Sequence, id);
         if (definition == 0)
         {
             throw new DbException(SqlStates.UndefinedTable, $"sequence {id} does not exist");
         }
 
-        nint data = FindRow(SystemSpaces.SequenceData, id);
+        nint data = engine.Catalog.FindById(SystemSpaces.SequenceData, id);
         return new State(SequenceDefinition.Read(RowArena.Span(definition)))
         {
             HasValue = data != 0,
             Value = data == 0 ? 0 : SequenceDefinition.ReadValue(RowArena.Span(data)),
         };
-    }
-
-    private nint FindRow(uint spaceId, uint id)
-    {
-        if (engine.Catalog.Find(spaceId)?.Primary is not { } tree)
-        {
-            return 0;
-        }
-
-        byte* key = stackalloc byte[5];
-        key[0] = 0xce;
-        System.Buffers.Binary.BinaryPrimitives.WriteUInt32BigEndian(new Span<byte>(key + 1, 4), id);
-        return tree.Find(tree.Key.ProbeKey(key, 1));
     }
 
     private void Log(uint id, long value)

@@ -16,6 +16,9 @@ internal sealed class SpaceState(uint id)
 
     public uint Id { get; } = id;
 
+    /// <summary>Kept by <see cref="GlobalTables"/>. Null until it is asked about a committed table.</summary>
+    public bool? IsGlobalTable { get; set; }
+
     /// <summary>The newest commit that changed the space.</summary>
     public long LastLsn
     {

@@ -113,6 +113,45 @@ public static class RemoteLocking
     /// <summary>The row locks, each as <c>[space, index, hash, mode]</c>, for <see cref="Transaction.TakeLocks"/>.</summary>
     public static IndexCursor OpenRowLocks(this Transaction transaction) => new RowLockCursor(transaction);
 
+    /// <summary>
+    /// Appends what the home must hold for a part, for <see cref="Transaction.TakeLocks"/>: its table locks at a mark, and its row locks
+    /// in global tables between an earlier mark and that one.
+    /// </summary>
+    public static void WriteHomeLocks(this Transaction transaction, TransactionMark earlier, TransactionMark mark, MsgPackWriter target)
+    {
+        Engine engine = transaction.Engine;
+        lock (engine.Gate)
+        {
+            foreach ((int index, int modes) in mark.TableModes.Index().Where(held => held.Item != 0))
+            {
+                target.WriteArrayHead(2);
+                target.WriteUInt64(transaction.HeldTables[index].Space.Id);
+                target.WriteInt64(modes);
+            }
+
+            for (int i = earlier.RowLocks; i < mark.RowLocks; i++)
+            {
+                transaction.HeldRows.IsListed(i, out LockKey key, out _);
+                if (engine.IsGlobalTable(key.Space))
+                {
+                    WriteRowLock(target, key, engine.Locks.ModeOf(transaction, key));
+                }
+            }
+        }
+    }
+
+    /// <summary>The number of writes and row locks at a mark.</summary>
+    public static int Changes(this TransactionMark mark) => mark.Writes + mark.RowLocks;
+
+    private static void WriteRowLock(MsgPackWriter target, LockKey key, RowLockMode mode)
+    {
+        target.WriteArrayHead(4);
+        target.WriteUInt64(key.Space);
+        target.WriteUInt64(key.Index);
+        target.WriteUInt64(key.Hash);
+        target.WriteInt64((long)mode);
+    }
+
     private static Task? Acquire(Transaction transaction, RowLockRequest request, RowLockUse use)
     {
         lock (transaction.Engine.Gate)
@@ -138,23 +177,14 @@ public static class RemoteLocking
                     holder.HeldRows.IsListed(next++, out LockKey key, out RowLockMode before);
                     if (before == RowLockMode.None)
                     {
-                        Write(key, holder.Engine.Locks.ModeOf(holder, key));
+                        current.Clear();
+                        WriteRowLock(current, key, holder.Engine.Locks.ModeOf(holder, key));
                         return true;
                     }
                 }
 
                 return false;
             }
-        }
-
-        private void Write(LockKey key, RowLockMode mode)
-        {
-            current.Clear();
-            current.WriteArrayHead(4);
-            current.WriteUInt64(key.Space);
-            current.WriteUInt64(key.Index);
-            current.WriteUInt64(key.Hash);
-            current.WriteInt64((long)mode);
         }
     }
 }

@@ -21,12 +21,12 @@ public interface ITableClaim : IDisposable
 /// <param name="grantWaiters">Takes the gate, and serves the queue of a table.</param>
 internal sealed class TableClaims(ITableClaimer claimer, Action<SpaceState> grantWaiters)
 {
-    private static readonly TableLockMode[] StrongModes = [TableLockMode.ShareWrite, TableLockMode.Exclusive, TableLockMode.Prepared];
+    private static readonly TableLockMode[] StrongModes = [TableLockMode.ShareWrite, TableLockMode.Exclusive, TableLockMode.LocalRows];
 
     private readonly Dictionary<(SpaceState, TableLockMode), (ITableClaim Claim, Task Served)> standing = [];
 
     public static bool AreNeededBy(TableLockMode mode) =>
-        mode is TableLockMode.ShareWrite or TableLockMode.Exclusive or TableLockMode.Prepared;
+        mode is TableLockMode.ShareWrite or TableLockMode.Exclusive or TableLockMode.LocalRows;
 
     /// <summary>Opens the claim for a mode, unless it stands or is not needed.</summary>
     public void Open(SpaceState space, TableLockMode mode)

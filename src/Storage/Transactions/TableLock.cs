@@ -20,7 +20,7 @@ internal sealed class TableLock
         TableLockMode.Shared => Bit(TableLockMode.Exclusive) | Bit(TableLockMode.ClaimedWhole),
         TableLockMode.Write => Bit(TableLockMode.ShareWrite) | Bit(TableLockMode.Exclusive) | ClaimModes,
         TableLockMode.ShareWrite => Writers | ClaimModes,
-        TableLockMode.Prepared => Bit(TableLockMode.Exclusive),
+        TableLockMode.LocalRows => Bit(TableLockMode.Exclusive),
         TableLockMode.ClaimedWrites => Writers,
         TableLockMode.ClaimedWhole => Writers | Bit(TableLockMode.Shared),
         _ => (1 << Modes) - 1,

@@ -43,11 +43,11 @@ public enum TableLockMode
     /// <summary>DDL; conflicts with all.</summary>
     Exclusive,
 
-    /// <summary>Stands for the home's ShareWrite or Prepared at another replicaset. Conflicts with writers that are no branches.</summary>
+    /// <summary>Stands for the home's ShareWrite or LocalRows at another replicaset. Conflicts with writers that are no branches.</summary>
     ClaimedWrites,
 
-    /// <summary>PREPARE TRANSACTION keeps locks here for rows that may be elsewhere. Conflicts with Exclusive.</summary>
-    Prepared,
+    /// <summary>Other replicasets may not lock the table's rows, because this one holds such locks. Conflicts with Exclusive.</summary>
+    LocalRows,
 
     /// <summary>Stands for the home's Exclusive at another replicaset. Conflicts with all transactions that are no branches.</summary>
     ClaimedWhole,

@@ -59,7 +59,8 @@ public sealed unsafe partial class Transaction
 
     /// <summary>Takes locks of tables and rows that were written down, without asking who else has them. Those of tables that are gone are left out.</summary>
     /// <param name="isWanted">Tells by the id of the space which locks to take.</param>
-    public void TakeLocks(ReadOnlySpan<byte> locks, Predicate<uint> isWanted)
+    /// <param name="claimsRows">False when the row locks conflict with none that other replicasets take.</param>
+    public void TakeLocks(ReadOnlySpan<byte> locks, Predicate<uint> isWanted, bool claimsRows = true)
     {
         var reader = new MsgPackReader(locks);
         lock (engine.Gate)
@@ -83,7 +84,7 @@ public sealed unsafe partial class Transaction
                 else
                 {
                     // after a restore the rows may be on other replicasets than at PREPARE TRANSACTION
-                    engine.Locks.Give(this, space.State, TableLock.Bit(TableLockMode.Prepared));
+                    engine.Locks.Give(this, space.State, claimsRows ? TableLock.Bit(TableLockMode.LocalRows) : 0);
                     engine.Locks.Give(this, row, (RowLockMode)mode);
                 }
             }
@@ -102,7 +103,7 @@ public sealed unsafe partial class Transaction
             foreach ((SpaceState space, int modes) in HeldTables)
             {
                 readWriteSet.Reads[space.Id] = new TableReads(null);
-                if ((modes & ~TableLock.Bit(TableLockMode.Prepared)) != TableLock.Bit(TableLockMode.Shared))
+                if ((modes & ~TableLock.Bit(TableLockMode.LocalRows)) != TableLock.Bit(TableLockMode.Shared))
                 {
                     readWriteSet.Writes[space.Id] = TableWrites.Whole;
                 }

@@ -57,6 +57,26 @@ public sealed unsafe partial class Transaction
     /// <summary>True when the transaction has written a table that has committed rows: its primary key may then not be replaced.</summary>
     public bool HasChangedCommitted(uint spaceId) => overlays?.GetValueOrDefault(spaceId) is { IsEmpty: false, Space.Primary.Count: > 0 };
 
+    /// <summary>The users' global tables whose rows it has changed; null when there are none.</summary>
+    public List<uint>? WrittenGlobalTables()
+    {
+        if (overlays is null)
+        {
+            return null;
+        }
+
+        List<uint>? written = null;
+        foreach ((uint spaceId, SpaceOverlay overlay) in overlays)
+        {
+            if (!overlay.IsEmpty && engine.IsGlobalTable(spaceId))
+            {
+                (written ??= []).Add(spaceId);
+            }
+        }
+
+        return written;
+    }
+
     /// <summary>The order of an index, as this statement sees it.</summary>
     public IndexOrder OrderOf(uint spaceId, uint indexId) => new(IndexToRead(SpaceToRead(spaceId, out _), indexId).Index.Key!);
 

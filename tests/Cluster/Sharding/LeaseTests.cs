@@ -178,7 +178,7 @@ public sealed class LeaseTests
 
     [Theory]
     [InlineData(TableLockMode.ShareWrite)]
-    [InlineData(TableLockMode.Prepared)]
+    [InlineData(TableLockMode.LocalRows)]
     public async Task A_statement_that_began_before_a_lock_was_granted_does_not_commit_although_the_owner_heard_nothing(TableLockMode mode)
     {
         await using SpreadBank bank = await StartAsync();

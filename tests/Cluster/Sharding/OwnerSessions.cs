@@ -14,7 +14,7 @@ internal sealed class OwnerSessions(Database database, BranchService service)
     private readonly CancellationTokenSource closing = new();
 
     /// <summary>True when the lease is there, with the maps of the bank's tables, and the home claims none of them.</summary>
-    public bool HasAllTables => Array.TrueForAll(SpreadBank.Tables, table => service.Direct!.Begin().Has(table.SpaceId, writes: true));
+    public bool HasAllTables => Array.TrueForAll(SpreadBank.Tables, table => service.Direct!.Begin().Has(table, writes: true));
 
     /// <summary>Returns null when the home has to draw the value.</summary>
     public async Task<long?> DrawAsync(uint sequence)
@@ -28,14 +28,25 @@ internal sealed class OwnerSessions(Database database, BranchService service)
     /// <param name="key">The distribution key.</param>
     /// <param name="body">Reads and writes; anything but Done leaves the statement to the home.</param>
     public Task<bool> TryRunAsync(SpreadTable table, byte[] key, Func<Transaction, WriteResult> body) =>
-        InSessionAsync(async rows => await AdmitAsync(rows.Begin, table, key) is { } ticket && await TryRunAsync(ticket, body));
+        InSessionAsync(async rows => await AdmitAsync(rows, table, key) is { } ticket && await TryRunAsync(ticket, body));
+
+    /// <summary>The same for a statement that reads the copy of a global table.</summary>
+    public Task<bool> TryReadCopyAsync(uint spaceId, Func<Task> beforeView, Func<Transaction, WriteResult> body) =>
+        InSessionAsync(async rows =>
+        {
+            await (rows.Begin().WaitForChanges([spaceId]) ?? Task.CompletedTask);
+            IDirectTicket ticket = rows.Begin();
+            bool isAdmitted = ticket.HasCopy(spaceId, locksKeys: false);
+            await (isAdmitted ? beforeView() : Task.CompletedTask);
+            return isAdmitted && await TryRunAsync(ticket, body);
+        });
 
     /// <summary>The same for a statement of a block. False: the home has to take the block over.</summary>
     public Task<bool> TryStepAsync(Guid id, int statements, SpreadTable table, byte[] key, Func<Transaction, WriteResult> body, CancellationToken lost = default) =>
         InSessionAsync(async rows =>
         {
             using IDirectBlock? block = rows.Enter(id, statements, lost);
-            return block is not null && await AdmitAsync(block.Begin, table, key) is not null && await TryKeepAsync(block, body);
+            return block is not null && await AdmitAsync(rows, table, key) is { } ticket && await TryKeepAsync(block, ticket, body);
         });
 
     /// <summary>False: the block is as it was, or lost. 40003 when the end of the commit is not known.</summary>
@@ -98,10 +109,9 @@ internal sealed class OwnerSessions(Database database, BranchService service)
         return await WaitDurableAsync(number);
     }
 
-    private async Task<bool> TryKeepAsync(IDirectBlock block, Func<Transaction, WriteResult> body)
+    private async Task<bool> TryKeepAsync(IDirectBlock block, IDirectTicket ticket, Func<Transaction, WriteResult> body)
     {
         Transaction transaction = block.Transaction;
-        TransactionMark before = transaction.Mark();
         try
         {
             await SpreadBank.PauseAsync();
@@ -109,12 +119,12 @@ internal sealed class OwnerSessions(Database database, BranchService service)
             bool isDone = body(transaction).Outcome == WriteOutcome.Done;
             transaction.EndStatement();
             await SpreadBank.PauseAsync();
-            if (isDone && block.TryKeep())
+            if (isDone && block.TryKeep(ticket))
             {
                 return await WaitDurableAsync(transaction.ReadLsn);
             }
 
-            transaction.RollbackTo(before, keepsLocks: false);
+            block.TakeBack();
         }
         catch (DbException)
         {
@@ -141,10 +151,10 @@ internal sealed class OwnerSessions(Database database, BranchService service)
         }
     }
 
-    private async Task<IDirectTicket?> AdmitAsync(Func<IDirectTicket> begin, SpreadTable table, byte[] key)
+    private static async Task<IDirectTicket?> AdmitAsync(IDirectRows rows, SpreadTable table, byte[] key)
     {
-        await (begin().WaitForChanges([table.SpaceId]) ?? Task.CompletedTask);
-        IDirectTicket ticket = begin();
+        await (rows.Begin().WaitForChanges([table.SpaceId]) ?? Task.CompletedTask);
+        IDirectTicket ticket = rows.Begin();
         return ticket.Admits(table, BucketHash.Of(key, table.KeyInPrimary, table.BucketCount)) ? ticket : null;
     }
 

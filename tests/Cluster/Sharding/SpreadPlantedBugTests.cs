@@ -22,6 +22,9 @@ public sealed class SpreadPlantedBugTests
         [nameof(PlantedBugs.GivesUnsyncedValues)] = new SharedSequenceTests().No_value_comes_again_after_the_home_has_lost_its_power,
         [nameof(PlantedBugs.KeepsOldRange)] = new SharedSequenceTests().A_range_outlasts_a_change_but_not_a_setval,
         [nameof(PlantedBugs.WritesOtherBucket)] = new LeaseTests().A_row_of_another_bucket_is_never_committed,
+        [nameof(PlantedBugs.ReadsAnnouncedRows)] = new GlobalCopyTests().A_copy_is_not_read_until_the_announced_rows_have_arrived,
+        [nameof(PlantedBugs.MissesLateAnnouncement)] =
+            new GlobalCopyTests().A_statement_fails_when_rows_are_announced_before_its_view_opens,
         [nameof(PlantedBugs.FreesKeptLocks)] = new LeaseTests().Not_on_a_row_whose_lock_is_kept_behind_a_rollback_to_a_savepoint,
         [nameof(PlantedBugs.CommitsWithLostLocks)] = new LeaseTests().A_transaction_whose_kept_lock_is_lost_does_not_commit,
         [nameof(PlantedBugs.AdoptsWithoutLocks)] = new DirectBlockTests().The_home_has_the_table_locks_of_a_block_that_it_has_adopted,

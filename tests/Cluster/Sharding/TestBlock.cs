@@ -61,7 +61,9 @@ internal sealed class TestBlock(SpreadBank bank) : IDisposable
     {
         foreach ((string owner, int statements) in parts)
         {
-            await home.AdoptAsync(owner, id, statements, CancellationToken.None);
+            IAdoptedPart part = await home.AdoptAsync(owner, id, statements, [], CancellationToken.None);
+            part.Advance();
+            await part.ConfirmAsync();
         }
     }
 

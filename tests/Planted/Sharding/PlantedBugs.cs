@@ -68,6 +68,12 @@ internal static class PlantedBugs
     /// <summary>An owner commits a row of another bucket than the one that it has admitted.</summary>
     public static bool WritesOtherBucket { get; set; }
 
+    /// <summary>A direct statement reads the copy of a global table although a change of its rows is announced.</summary>
+    public static bool ReadsAnnouncedRows { get; set; }
+
+    /// <summary>A direct statement ignores an announcement of global rows that arrives after its beginning.</summary>
+    public static bool MissesLateAnnouncement { get; set; }
+
     /// <summary>A rollback to a savepoint frees the locks of an earlier FOR UPDATE at the owner.</summary>
     public static bool FreesKeptLocks { get; set; }
 

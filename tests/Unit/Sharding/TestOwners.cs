@@ -206,7 +206,8 @@ internal sealed class TestBranch(TestOwners owners, string owner, Branch branch)
 
     public ValueTask<LogProgress> ProgressAsync() => CallAsync("progress", branch.ProgressAsync);
 
-    public ValueTask<AdoptedBlock> AdoptAsync(Guid block, int statements) => CallAsync("adopt", () => branch.AdoptAsync(block, statements));
+    public ValueTask<IReadOnlyList<AdoptedStage>> AdoptAsync(Guid block, int statements, IReadOnlyList<int> savepoints) =>
+        CallAsync("adopt", () => branch.AdoptAsync(block, statements, savepoints));
 
     public ValueTask ConfirmAdoptionAsync() => CallAsync("adopt", branch.ConfirmAdoptionAsync);
 

@@ -34,7 +34,7 @@ public sealed class TableClaimTests : IAsyncLifetime, ITableClaimer
     [Theory]
     [InlineData(TableLockMode.ShareWrite)]
     [InlineData(TableLockMode.Exclusive)]
-    [InlineData(TableLockMode.Prepared)]
+    [InlineData(TableLockMode.LocalRows)]
     public async Task A_strong_lock_is_granted_when_its_claim_is_confirmed_and_ends_it(TableLockMode mode)
     {
         using Transaction locker = Begin();
@@ -53,7 +53,7 @@ public sealed class TableClaimTests : IAsyncLifetime, ITableClaimer
 
     [Theory]
     [InlineData(TableLockMode.ShareWrite, TableLockMode.Write, TableLockMode.Exclusive)]
-    [InlineData(TableLockMode.Write, TableLockMode.Exclusive, TableLockMode.Prepared)]
+    [InlineData(TableLockMode.Write, TableLockMode.Exclusive, TableLockMode.LocalRows)]
     public async Task A_holder_that_needs_a_new_claim_stays_ahead_of_those_who_wait_for_it(
         TableLockMode held, TableLockMode wanted, TableLockMode stronger)
     {

@@ -13,11 +13,8 @@ internal enum DirectFrame : byte
     /// <summary>A <see cref="PgWire.DirectRequest"/>.</summary>
     Run = 1,
 
-    /// <summary>The messages for the client.</summary>
-    Answer = 2,
-
-    /// <summary>Nothing has happened: the home has to run it.</summary>
-    Left = 3,
+    /// <summary>A <see cref="PgWire.DirectReply"/>.</summary>
+    Reply = 2,
 
     /// <summary>Asks whether the owner is there; the owner sends it back.</summary>
     Ping = 4,
@@ -27,7 +24,7 @@ internal enum DirectFrame : byte
 internal sealed class DirectFrames(Stream stream)
 {
     /// <summary>A MessagePack array with the version.</summary>
-    public static readonly byte[] Opening = [0x91, 3];
+    public static readonly byte[] Opening = [0x91, 4];
 
     /// <summary>Far more than a request or an answer may have.</summary>
     private const int MostBytes = 1 << 20;
@@ -67,8 +64,8 @@ internal sealed class DirectFrames(Stream stream)
         }
     }
 
-    /// <inheritdoc cref="Write{T}"/>
-    public void Write(DirectFrame kind, long number, byte[]? body = null) => Write(kind, number, body, static (bytes, writer) => writer.WriteRaw(bytes));
+    /// <summary>Adds a <see cref="DirectFrame.Ping"/> in the same way.</summary>
+    public void WritePing() => Write(DirectFrame.Ping, 0, 0, static (_, _) => { });
 
     /// <summary>Never waits. When the stream has broken, its reader hears of it.</summary>
     public void Send()

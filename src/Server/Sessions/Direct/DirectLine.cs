@@ -35,7 +35,7 @@ internal sealed class DirectLine
     public bool IsOpen => end is null;
 
     /// <inheritdoc cref="IDirectPlaces.SendAsync"/>
-    public ValueTask<byte[]?> SendAsync(DirectRequest request, bool writes)
+    public ValueTask<DirectReply> SendAsync(DirectRequest request, bool writes)
     {
         var statement = new Waiting(writes);
         long number;
@@ -52,7 +52,7 @@ internal sealed class DirectLine
 
         frames.Write(DirectFrame.Run, number, request, DirectRequests.Write);
         frames.Send();
-        return new ValueTask<byte[]?>(statement.Task);
+        return new ValueTask<DirectReply>(statement.Task);
     }
 
     public void Close(string reason)
@@ -80,6 +80,7 @@ internal sealed class DirectLine
         {
             while (await frames.ReadAsync(CancellationToken.None).ConfigureAwait(false))
             {
+                DirectReply reply = frames.Kind == DirectFrame.Reply ? DirectReplies.Read(frames.Body) : default;
                 Waiting? statement;
                 lock (gate)
                 {
@@ -88,7 +89,7 @@ internal sealed class DirectLine
                 }
 
                 // the client is answered on this thread
-                statement?.SetResult(frames.Kind == DirectFrame.Answer ? frames.Body.ToArray() : null);
+                statement?.SetResult(reply);
             }
         }
         catch (Exception lost) when (DirectFrames.IsLoss(lost))
@@ -123,12 +124,12 @@ internal sealed class DirectLine
         }
         else if (asks)
         {
-            frames.Write(DirectFrame.Ping, 0);
+            frames.WritePing();
             frames.Send();
         }
     }
 
-    private sealed class Waiting(bool writes) : TaskCompletionSource<byte[]?>
+    private sealed class Waiting(bool writes) : TaskCompletionSource<DirectReply>
     {
         public void Lose(string reason)
         {
@@ -139,7 +140,7 @@ internal sealed class DirectLine
             }
             else
             {
-                SetResult(null);
+                SetResult(default);
             }
         }
     }

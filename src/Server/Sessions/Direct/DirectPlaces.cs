@@ -21,6 +21,8 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public bool IsSpread => Now?.Buckets.Count > 0;
 
+    public DirectOwner? Nearest => Now!.Nearest;
+
     public TimeSpan BlockTime => SpreadRows.FailoverTimeOf(member) / 10;
 
     public TimeProvider Time => here.Time;
@@ -34,7 +36,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
 
     public DirectOwner? OwnerOf(string tier, int bucket) => Now!.Buckets.GetValueOrDefault(tier) is { } all && bucket <= all.Length ? all[bucket - 1] : null;
 
-    public ValueTask<byte[]?> SendAsync(string owner, DirectRequest request, bool writes) =>
+    public ValueTask<DirectReply> SendAsync(string owner, DirectRequest request, bool writes) =>
         lines.GetValueOrDefault(owner).Line is { IsCompletedSuccessfully: true, Result: { IsOpen: true } line }
             ? line.SendAsync(request, writes)
             : DialAndSendAsync(owner, request, writes);
@@ -43,20 +45,30 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
     {
         ClusterModel model = ClusterModel.From(image);
         var buckets = new Dictionary<string, DirectOwner?[]>(StringComparer.Ordinal);
-        foreach (BucketRow row in model.Buckets.Where(row => row.TargetReplicaset is null && row.CurrentReplicaset != model.DataReplicaset))
+
+        // A home of 0.2.0 could not take a block's savepoints and settings over.
+        bool isUpgraded = member.AllKnow(ClusterFeature.ClusterRestores, model);
+        foreach (BucketRow row in model.Buckets.Where(row => isUpgraded && row.TargetReplicaset is null))
         {
-            if (model.ReignOf(row.CurrentReplicaset) is { } reign && model.Instances.TryGetValue(reign.Primary, out InstanceRow? primary) && model.Tiers.TryGetValue(row.Tier, out TierRow? tier)
-                && (primary.Name == member.SelfIfKnown?.Name ? "" : model.AddressOf(primary)) is { } address)
+            if (PrimaryOf(row.CurrentReplicaset) is { } owner && model.Tiers.TryGetValue(row.Tier, out TierRow? tier))
             {
                 DirectOwner?[] all = buckets.GetValueOrDefault(row.Tier) ?? (buckets[row.Tier] = new DirectOwner?[tier.BucketCount]);
-                all.AsSpan((int)row.Start - 1, (int)row.Count).Fill(new DirectOwner(row.CurrentReplicaset, address));
+                all.AsSpan((int)row.Start - 1, (int)row.Count).Fill(owner);
             }
         }
 
-        return new Owners(image, model.Instances.Values.Any(row => !row.IsExpelled && row.ReplicasetName != model.DataReplicaset), buckets);
+        bool maySpread = model.Instances.Values.Any(row => !row.IsExpelled && row.ReplicasetName != model.DataReplicaset);
+        return new Owners(image, maySpread, buckets, member.SelfIfKnown is { } self ? PrimaryOf(self.ReplicasetName) : null);
+
+        DirectOwner? PrimaryOf(string replicaset) =>
+            replicaset != model.DataReplicaset && model.ReignOf(replicaset) is { } reign
+            && model.Instances.TryGetValue(reign.Primary, out InstanceRow? primary)
+            && (primary.Name == member.SelfIfKnown?.Name ? "" : model.AddressOf(primary)) is { } address
+                ? new DirectOwner(replicaset, address)
+                : null;
     }
 
-    private async ValueTask<byte[]?> DialAndSendAsync(string owner, DirectRequest request, bool writes)
+    private async ValueTask<DirectReply> DialAndSendAsync(string owner, DirectRequest request, bool writes)
     {
         Task<DirectLine?>? dialled;
         long dialledAt;
@@ -74,7 +86,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
             await ((Task)dialled.WaitAsync(left, here.Time)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        return dialled is { IsCompleted: true, Result: { } line } ? await line.SendAsync(request, writes) : null;
+        return dialled is { IsCompleted: true, Result: { } line } ? await line.SendAsync(request, writes) : default;
     }
 
     /// <summary>Null when the owner cannot be reached, or is of an older version.</summary>
@@ -85,7 +97,7 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
         {
             using var limit = new CancellationTokenSource(here.Network.Patience, here.Time);
             Stream stream = await here.Network.OpenAsync(owner, StreamServices.Direct, DirectFrames.Opening, limit.Token);
-            return new DirectLine(stream, () => !here.Ending.IsCancellationRequested && Now!.Buckets.Values.Any(all => Array.Exists(all, known => known?.Address == owner)), here.Time);
+            return new DirectLine(stream, () => !here.Ending.IsCancellationRequested && Now!.Include(owner), here.Time);
         }
         catch (Exception failed) when (failed is PeerException or OperationCanceledException)
         {
@@ -95,5 +107,9 @@ internal sealed class DirectPlaces(InstanceContext here, Membership member, SqlI
     }
 
     /// <param name="Buckets">For each tier with buckets elsewhere, what <see cref="OwnerOf"/> gives.</param>
-    private sealed record Owners(CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner?[]> Buckets);
+    private sealed record Owners(CatalogImage Image, bool MaySpread, Dictionary<string, DirectOwner?[]> Buckets, DirectOwner? Nearest)
+    {
+        public bool Include(string address) =>
+            Nearest?.Address == address || Buckets.Values.Any(all => Array.Exists(all, known => known?.Address == address));
+    }
 }

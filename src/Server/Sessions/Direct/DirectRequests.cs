@@ -20,7 +20,7 @@ internal static class DirectRequests
 
         return new DirectRequest(profile, new DirectText(sql, oids, shape), reader.ReadBinary().ToArray(), reader.ReadBoolean(), reader.ReadBoolean())
         {
-            Draws = reader.TryReadNil() ? null : ReadDrawn(ref reader),
+            Drawn = reader.TryReadNil() ? null : DirectValues.ReadDrawn(ref reader),
             Block = reader.AtEnd ? null : ReadBlock(ref reader),
             Statements = reader.AtEnd ? 0 : (int)reader.ReadInt64(),
             Commits = reader.AtEnd ? null : reader.ReadBoolean(),
@@ -30,8 +30,8 @@ internal static class DirectRequests
 
     /// <summary>
     /// Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the two flags;
-    /// nil, or the version, the oid and the value of the sequence that it draws from.
-    /// In a block also its UUID, its start in ticks, whether it is read-only or nil, and its statements; at its end whether it commits,
+    /// the value that was drawn for its key, or nil.
+    /// In a block also its UUID, start in ticks, whether it is read-only or nil, settings and statements; at its end whether it commits,
     /// and the replicaset and the statements of each other part.
     /// </summary>
     public static void Write(DirectRequest request, MsgPackWriter writer)
@@ -55,11 +55,9 @@ internal static class DirectRequests
         writer.WriteBinary(request.Binding.Span);
         writer.WriteBoolean(request.Describes);
         writer.WriteBoolean(request.IsLimited);
-        if (request.Draws?.Pending is { } drawn)
+        if (request.Drawn is { } drawn)
         {
-            writer.WriteInt64(drawn.LeaseVersion);
-            writer.WriteUInt64(drawn.SequenceOid);
-            writer.WriteInt64(drawn.Value);
+            writer.Write(drawn);
         }
         else
         {
@@ -69,6 +67,7 @@ internal static class DirectRequests
         if (request.Block is { } block)
         {
             WriteBlock(block, writer);
+            writer.Write(block.Settings);
             writer.WriteInt64(request.Statements);
         }
 
@@ -83,14 +82,11 @@ internal static class DirectRequests
         }
     }
 
-    private static DirectDraws ReadDrawn(ref MsgPackReader reader)
+    private static BlockState ReadBlock(ref MsgPackReader reader)
     {
-        (long version, uint oid, long value) = (reader.ReadInt64(), reader.ReadUInt32(), reader.ReadInt64());
-        return new DirectDraws { Pending = new DrawnValue(oid, value, version) };
+        (Guid id, DateTimeOffset startedAt) = (new Guid(reader.ReadBinary()), new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero));
+        return new(id, startedAt, reader.TryReadNil() ? null : reader.ReadBoolean()) { Settings = DirectValues.ReadSettings(ref reader) };
     }
-
-    private static BlockState ReadBlock(ref MsgPackReader reader) =>
-        new(new Guid(reader.ReadBinary()), new DateTimeOffset(reader.ReadInt64(), TimeSpan.Zero), reader.TryReadNil() ? null : reader.ReadBoolean());
 
     private static List<BlockPart> ReadOthers(ref MsgPackReader reader)
     {

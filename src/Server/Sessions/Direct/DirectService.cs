@@ -46,9 +46,10 @@ internal sealed class DirectService(DirectStatements statements)
         }
     }
 
-    private static void Write(DirectFrames frames, long number, byte[]? answer) => frames.Write(answer is null ? DirectFrame.Left : DirectFrame.Answer, number, answer);
+    private static void Write(DirectFrames frames, long number, DirectReply reply) =>
+        frames.Write(DirectFrame.Reply, number, reply, DirectReplies.Write);
 
-    private static async Task AnswerLaterAsync(DirectFrames frames, long number, ValueTask<byte[]?> running)
+    private static async Task AnswerLaterAsync(DirectFrames frames, long number, ValueTask<DirectReply> running)
     {
         Write(frames, number, await running.ConfigureAwait(false));
         frames.Send();
@@ -58,11 +59,11 @@ internal sealed class DirectService(DirectStatements statements)
     {
         if (frames.Kind != DirectFrame.Run)
         {
-            frames.Write(DirectFrame.Ping, 0);
+            frames.WritePing();
             return;
         }
 
-        ValueTask<byte[]?> running = statements.ServeAsync(DirectRequests.Read(frames.Body), lost);
+        ValueTask<DirectReply> running = statements.ServeAsync(DirectRequests.Read(frames.Body), lost);
         if (running.IsCompletedSuccessfully)
         {
             Write(frames, frames.Number, running.Result);

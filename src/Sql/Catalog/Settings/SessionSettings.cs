@@ -32,6 +32,12 @@ internal sealed class SessionSettings
     /// <summary><c>pico_stmt_invalidation</c>, kept in the same way.</summary>
     public bool InvalidatesStatements { get; private set; }
 
+    /// <summary>Called before a change that outlasts the transaction, or needs the session's start-up values.</summary>
+    public Action? BeforeSessionChange { get; set; }
+
+    /// <summary>True when <see cref="TakeReports"/> has something.</summary>
+    public bool HasReports => toReport.Count > 0;
+
     /// <summary>Position to come back to with <see cref="RollbackTo"/>.</summary>
     public int Mark => changes.Count;
 
@@ -140,6 +146,11 @@ internal sealed class SessionSettings
             throw new DbException(SqlStates.CantChangeRuntimeParameter, $"parameter \"{fixedAtStart.Name}\" cannot be set after connection start", hint: "PGOPTIONS=\"-c name=value\" sets it for a new connection");
         }
 
+        if (BeforeSessionChange is { } before && (!isLocal || value is null || TryGet(name) is null))
+        {
+            before();
+        }
+
         (string key, string? normalized) = value is null ? (Known(name), null) : Checked(name, value);
         memory?.Add(SettingsMemory.SizeOf(key, normalized) + (2 * SettingsMemory.SizeOf(key, null)));
         if (key.Contains('.'))
@@ -155,6 +166,18 @@ internal sealed class SessionSettings
             // whose rights the role had been taken from is not there any more
             Store(SessionIdentity.Role, value is null ? null : SessionIdentity.NoRole, isLocal);
         }
+    }
+
+    /// <summary>The present values of the settings that have changed since a <see cref="Mark"/>.</summary>
+    public LocalSetting[] ChangedSince(int mark) => mark == changes.Count
+        ? []
+        : [.. changes.Skip(mark).Select(change => change.Name).Distinct().Select(name => new LocalSetting(name, Get(name)))];
+
+    /// <summary>Repeats a SET LOCAL that another session has checked.</summary>
+    public void Repeat(LocalSetting setting)
+    {
+        memory?.Add(SettingsMemory.SizeOf(setting.Name, setting.Value) + (2 * SettingsMemory.SizeOf(setting.Name, null)));
+        Store(setting.Name, setting.Value, isLocal: true);
     }
 
     /// <summary>RESET ALL.</summary>

@@ -66,6 +66,9 @@ internal sealed class NamedEnd : IDisposable
     {
         record.Delete(home);
         home.EndStatement();
+        using IDisposable? announced = engine.Shards is { } shards && home.WrittenGlobalTables() is { } written
+            ? await shards.AnnounceRowsAsync(written).ConfigureAwait(false)
+            : null;
         long number = elsewhere is null ? home.Commit() : await elsewhere.CommitAsync().ConfigureAwait(false);
         await engine.Database.WaitDurableAsync(number, CancellationToken.None).ConfigureAwait(false);
     }

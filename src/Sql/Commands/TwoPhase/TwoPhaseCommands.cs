@@ -63,7 +63,7 @@ internal sealed class TwoPhaseCommands(
         foreach ((uint spaceId, _, _) in current.TableLocks().Where(held => held is { Mode: TableLockMode.Write, IsGranted: true }))
         {
             // The other replicasets will forget their locks.
-            Task? claim = instance.Shards?.IsSpread(spaceId) == true ? current.LockTable(spaceId, TableLockMode.Prepared).Wait : null;
+            Task? claim = instance.Shards?.IsSpread(spaceId) == true ? current.LockTable(spaceId, TableLockMode.LocalRows).Wait : null;
             await runner.WaitLockAsync(claim ?? Task.CompletedTask);
         }
 

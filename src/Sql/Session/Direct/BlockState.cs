@@ -6,9 +6,20 @@ namespace Picodata.Sql;
 /// <param name="IsReadOnly">What BEGIN has said; null for the session's default.</param>
 public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadOnly)
 {
-    /// <summary>One for each replicaset that has answered a statement. For the hand-over only, as is <see cref="LastText"/>.</summary>
+    /// <summary>Its SET LOCAL values, oldest first.</summary>
+    public IReadOnlyList<LocalSetting> Settings { get; init; } = [];
+
+    /// <summary>One for each replicaset that has answered a statement. Only the hand-over has these and the following.</summary>
     public IReadOnlyList<BlockPart> Parts { get; init; } = [];
+
+    /// <summary>Oldest first.</summary>
+    public IReadOnlyList<BlockSavepoint> Savepoints { get; init; } = [];
 
     /// <summary>For pg_stat_activity.</summary>
     public string LastText { get; init; } = "";
 }
+
+/// <summary>A savepoint of a direct block. No owner knows of it before the hand-over.</summary>
+/// <param name="Settings">The number of the block's settings before it.</param>
+/// <param name="Statements">The number of statements before it, for each part that the block had then.</param>
+public sealed record BlockSavepoint(string Name, int Settings, IReadOnlyList<int> Statements);

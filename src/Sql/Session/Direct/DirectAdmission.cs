@@ -5,40 +5,85 @@ using Picodata.Sql.Functions;
 namespace Picodata.Sql;
 
 /// <summary>
-/// Decides which statements of functions, triggers and foreign keys may run inside of a direct statement (docs/internals/direct.md).
-/// A refusal leaves the whole statement to the home. A client's own session has no such object.
+/// Gives a direct statement, and the statements of its functions and foreign keys, the rows and sequence values that its ticket allows
+/// (docs/internals/direct.md). A client's own session has no such object.
 /// </summary>
 internal sealed class DirectAdmission
 {
-    /// <summary>The direct statement that runs.</summary>
-    public (DirectStatement Statement, IDirectTicket Ticket)? Running { get; set; }
+    /// <summary>Each value may cost a round trip, so a statement that needs more runs at the home.</summary>
+    private const int MostDraws = 16;
 
-    /// <summary>
-    /// Admits a statement of a trigger or a function if the ticket admits its bucket too. It may write only inside of a statement that
-    /// writes.
-    /// </summary>
-    public void Admit(PlannedStatement planned, CachedPlan plan, Datum[] parameters, EvaluationContext evaluation)
+    private (DirectStatement Statement, IDirectTicket Ticket)? running;
+    private DrawnValue? given;
+
+    /// <summary>The values that the last statement has drawn here, whatever its outcome.</summary>
+    public List<DrawnValue> Drawn { get; } = [];
+
+    /// <summary>Returns false when the ticket does not admit the statement itself.</summary>
+    public bool TryBegin(DirectStatement statement, IDirectTicket ticket, Datum[] parameters, EvaluationContext evaluation)
     {
-        if (ReferenceEquals(planned, Running?.Statement.Planned) || plan.IsPortable)
-        {
-            return;
-        }
+        (running, given) = ((statement, ticket), statement.Drawn);
 
-        Refuse(when: Running is not var (outer, ticket) || plan.Keyed is not { SequenceOid: 0 } keyed || (keyed.Writes && !outer.Writes)
-            || !Array.TrueForAll(keyed.Spaces, space => ticket.Has(space, keyed.Writes))
-            || keyed.BucketOf(parameters, evaluation) is not { } bucket
-            || !Array.TrueForAll(keyed.Tables, table => ticket.Admits(table, bucket)));
+        // After a change the sequence may have been restarted.
+        return ticket.Version is { } version && (statement.SequenceOid == 0 || given?.LeaseVersion == version)
+            && Admits(statement.Plan.Keyed!, ticket, parameters, evaluation);
     }
 
-    /// <summary>Refuses a table in which the ticket allows no row locks.</summary>
-    public void RequireSpace(uint spaceId) => Refuse(when: Running?.Ticket.Has(spaceId, writes: true) != true);
+    public void End() => running = null;
 
-    /// <summary>Leaves the running direct statement to the home.</summary>
-    public void Refuse(bool when = true)
+    /// <summary>True when this replicaset has the rows that a plan reads. Its writes are checked when the direct statement ends.</summary>
+    public bool Admits(PlannedStatement planned, CachedPlan plan, Datum[] parameters, EvaluationContext evaluation) =>
+        running is var (outer, ticket) && plan.Keyed is { } keyed
+        && ((ReferenceEquals(planned, outer.Planned) && ReferenceEquals(plan, outer.Plan))
+            || ((outer.MayWrite || !keyed.Writes) && Admits(keyed, ticket, parameters, evaluation)));
+
+    /// <summary>True when a foreign key's check may lock rows of a table. A parent that is not here is left to the home.</summary>
+    public bool AdmitsKeyLocks(TableDef table, bool isParent) => running is var (_, ticket) && (table.Spread is { } spread
+        ? ticket.Has(spread, writes: true)
+        : isParent && KeyedPlan.IsCopied(table) && ticket.HasCopy(table.SpaceId, locksKeys: true));
+
+    /// <summary>Runs nextval. It may block for a round trip to the home.</summary>
+    public long Draw(SequenceDef sequence, EvaluationContext evaluation)
     {
-        if (when)
+        if (given is { } key && key.SequenceOid == sequence.Oid)
         {
-            throw new DbException(SqlStates.FeatureNotSupported, "a function in a direct statement can run only on the home replicaset");
+            given = null;
+            return key.Value;
         }
+
+        DrawnValue? value = running is var (_, ticket) && Drawn.Count < MostDraws
+            ? DrawAsync(ticket.Rows, sequence).AsTask().GetAwaiter().GetResult()
+            : null;
+        evaluation.RequireHome(when: value is null);
+        Drawn.Add(value!.Value);
+        return value.Value.Value;
+    }
+
+    /// <summary>Returns null when the home gives no value.</summary>
+    public static async ValueTask<DrawnValue?> DrawAsync(IDirectRows rows, SequenceDef sequence) =>
+        await rows.DrawAsync(sequence.SequenceId).ConfigureAwait(false) is var (value, version)
+            ? new DrawnValue(sequence.Oid, value.Next, version, value.Version)
+            : null;
+
+    private static bool Admits(KeyedPlan keyed, IDirectTicket ticket, Datum[] parameters, EvaluationContext evaluation)
+    {
+        bool admits = true;
+        foreach (SpreadTable table in keyed.WrittenTables)
+        {
+            admits &= ticket.Has(table, writes: true);
+        }
+
+        foreach (uint table in keyed.GlobalTables)
+        {
+            admits &= ticket.HasCopy(table, locksKeys: false);
+        }
+
+        foreach (KeyedUse use in keyed.Uses)
+        {
+            admits &= use.IsNewRow
+                || (KeyedPlan.BucketOf(use, parameters, evaluation) is { } bucket && ticket.Admits(use.Table.Spread!, bucket));
+        }
+
+        return admits;
     }
 }

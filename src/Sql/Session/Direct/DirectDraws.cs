@@ -1,6 +1,6 @@
 namespace Picodata.Sql;
 
-/// <summary>A value of a sequence that was drawn for one statement, before the statement's bucket was known.</summary>
+/// <summary>A value of a sequence that was drawn for a direct statement.</summary>
 /// <param name="LeaseVersion">An owner uses it only under this <see cref="IDirectTicket.Version"/>.</param>
 /// <param name="RangeVersion">The home uses it only while the sequence has this <see cref="Storage.SequenceRange.Version"/>.</param>
 public readonly record struct DrawnValue(uint SequenceOid, long Value, long LeaseVersion = 0, long RangeVersion = 0);
@@ -11,15 +11,17 @@ public readonly record struct DrawnValue(uint SequenceOid, long Value, long Leas
 /// </summary>
 public sealed class DirectDraws
 {
-    /// <summary>Statements that draw from further sequences run at the home.</summary>
+    /// <summary>With so many sequences, the next statement runs at the home.</summary>
     private const int Most = 1024;
 
     private readonly List<(uint SequenceOid, long Value)> taken = [];
 
-    /// <summary>The value for the present statement. If the home runs the statement, the session gets it, so that no gap arises.</summary>
-    public DrawnValue? Pending { get; set; }
+    /// <summary>The values of the present statement. If the home runs it after all, the session gets them, so that no gap arises.</summary>
+    public List<DrawnValue> Pending { get; } = [];
 
     public bool HasRoom => taken.Count < Most;
+
+    public bool IsEmpty => taken.Count + Pending.Count == 0;
 
     /// <summary>The last value of each sequence, in the order of their last use.</summary>
     public IReadOnlyList<(uint SequenceOid, long Value)> Taken => taken;
@@ -27,18 +29,19 @@ public sealed class DirectDraws
     /// <summary>Call this when a statement was answered without the home.</summary>
     public void TakePending()
     {
-        if (Pending is { } used)
+        foreach (DrawnValue used in Pending)
         {
             taken.RemoveAll(earlier => earlier.SequenceOid == used.SequenceOid);
             taken.Add((used.SequenceOid, used.Value));
-            Pending = null;
         }
+
+        Pending.Clear();
     }
 
     /// <summary>Call this when the session was told.</summary>
     public void Clear()
     {
         taken.Clear();
-        Pending = null;
+        Pending.Clear();
     }
 }

@@ -1,6 +1,7 @@
 using Picodata.Core;
 using Picodata.Sql.Commands;
 using Picodata.Sql.Execution;
+using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
 using Picodata.Storage;
@@ -10,13 +11,12 @@ namespace Picodata.Sql;
 
 /// <summary>
 /// Exchanges the state of a client's session with other instances (docs/internals/direct.md). It describes the session for those that
-/// run its direct statements, takes their blocks over, and resumes the session on the home's next primary.
-/// <see cref="ISqlSession"/> documents the members.
+/// run its direct statements, and resumes the session on the home's next primary. <see cref="ISqlSession"/> documents the members.
 /// </summary>
 internal sealed class DirectHandover(
-    SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, SessionSequences sequences,
-    SessionWork work, SqlStripe counts, PendingNotices notices, SessionPlans plans, Portals portals, KeptStatements statements,
-    PreparedStatements preparer, TransactionUndo undo)
+    SqlEngine engine, SessionLogin login, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation,
+    SessionSequences sequences, SessionWork work, PendingNotices notices, SessionPlans plans, Portals portals, KeptStatements statements,
+    PreparedStatements preparer)
 {
     /// <summary>Bytes. Each direct statement carries the profile.</summary>
     private const int LongestProfile = 4096;
@@ -28,7 +28,7 @@ internal sealed class DirectHandover(
     {
         get
         {
-            if (transaction.HasBegun)
+            if (transaction.HasBegun || evaluation.IsSeeded)
             {
                 return null;
             }
@@ -65,7 +65,8 @@ internal sealed class DirectHandover(
         return prepared.Told;
     }
 
-    public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, DrawnValue pending) => sequences.NoteDraws(taken, pending);
+    public void NoteDraws(IEnumerable<(uint SequenceOid, long Value)> taken, IReadOnlyList<DrawnValue> pending) =>
+        sequences.NoteDraws(taken, pending);
 
     public void WatchStatements(HashSet<string> changed) => statements.Changed = changed;
 
@@ -116,34 +117,6 @@ internal sealed class DirectHandover(
         }
     }
 
-    public async ValueTask TakeOverAsync(BlockState block)
-    {
-        work.Begin(block.LastText);
-        try
-        {
-            transaction.OpenBlock(block);
-            counts.Count(SqlEvent.BlockTakenOver, Math.Min(block.Parts.Count, 1));
-
-            // All parts are adopted, even after a failure: an abandoned part would keep its locks for seconds.
-            DbException? loss = null;
-            foreach (BlockPart part in block.Parts)
-            {
-                DbException? failure = await AdoptAsync(block.Id, part).ConfigureAwait(false);
-                loss ??= part.HasWritten ? failure : null;
-            }
-
-            if (loss is not null)
-            {
-                undo.GiveUp();
-                transaction.Lose(loss);
-            }
-        }
-        finally
-        {
-            work.End();
-        }
-    }
-
     private byte[]? MakeProfile()
     {
         // The home would consider a session idle that sends it nothing.
@@ -154,8 +127,7 @@ internal sealed class DirectHandover(
         }
 
         IEnumerable<(string Name, string Value)> travelling = settings.Stored()
-            .Where(setting => setting.Name != "application_name" && SettingDef.TryFind(setting.Name) is var known
-                && known?.IsReadOnly != true && known?.Default != setting.Value);
+            .Where(setting => DirectSessions.Travels(setting.Name) && SettingDef.TryFind(setting.Name)?.Default != setting.Value);
         return DirectSessions.ProfileOf(
             login.UserId, login.DatabaseOid, login.Options.Database, travelling) is { Length: <= LongestProfile } bytes ? bytes : null;
     }
@@ -182,22 +154,6 @@ internal sealed class DirectHandover(
         {
             // The unnamed statement would have failed at its next use, and usually has none.
             statements.Remove(name);
-        }
-    }
-
-    /// <summary>Returns the reason when the part is lost. A block can continue without a part that has only read.</summary>
-    private async ValueTask<DbException?> AdoptAsync(Guid block, BlockPart part)
-    {
-        try
-        {
-            await transaction.EnsureElsewhere(engine.Options.Shards!)
-                .AdoptAsync(part.Owner, block, part.Statements, work.Token).ConfigureAwait(false);
-            return null;
-        }
-        catch (Exception failure) when (failure is DbException or OperationCanceledException)
-        {
-            return work.Told(failure, null) as DbException
-                ?? new DbException(SqlStates.ConnectionFailure, $"replicaset {part.Owner} cannot be reached");
         }
     }
 }

@@ -4,7 +4,6 @@ using Picodata.Sql.Execution;
 using Picodata.Sql.Functions;
 using Picodata.Sql.Parsing;
 using Picodata.Sql.Types;
-using Picodata.Storage;
 
 namespace Picodata.Sql;
 
@@ -16,15 +15,12 @@ namespace Picodata.Sql;
 internal sealed class DirectSession(
     SqlEngine engine, SessionLogin login, SessionTransaction transaction, EvaluationContext evaluation, SessionSequences sequences,
     MemoryShare share, SessionWork work, StatementClock clock, SqlStripe counts, PendingNotices notices, StatementLimits limits,
-    SessionPlans plans, StatementRunner runner, TransactionUndo undo, StatementRights rights, DirectAdmission admission, byte[] profile)
-    : IDirectSession
+    SessionPlans plans, StatementRunner runner, TransactionControl control, TransactionUndo undo, StatementRights rights,
+    DirectAdmission admission, DirectSettings settings, byte[] profile) : IDirectSession
 {
-    /// <summary>Milliseconds. Another direct statement releases a row much sooner.</summary>
-    private const string DirectLockPatience = "10";
-
     private const int DirectRunsSkipped = 32;
 
-    private static readonly string[] DirectBeginnings = ["select", "insert", "update", "delete", "with", "/*", "--"];
+    private static readonly string[] DirectBeginnings = ["select", "insert", "update", "delete", "merge", "with", "/*", "--"];
 
     /// <summary>A block has to reach the home before the lease can run out.</summary>
     private static readonly TimeSpan LongestDirectRun = TimeSpan.FromMilliseconds(500), LongestRunInBlock = TimeSpan.FromMilliseconds(100);
@@ -33,6 +29,10 @@ internal sealed class DirectSession(
 
     public MemoryShare Memory => share;
 
+    public IReadOnlyList<DrawnValue> Drawn => admission.Drawn;
+
+    public LocalSetting[] Changed => settings.Changed;
+
     /// <summary>Opens a session with the user and the settings of a client's profile.</summary>
     public static DirectSession Open(
         SqlEngine engine, UserEntry user, uint databaseOid, string database, byte[] profile, List<(string Name, string Value)> adopted)
@@ -40,13 +40,25 @@ internal sealed class DirectSession(
         var core = new SessionCore(engine, new SessionOptions(user.Name, database), user, databaseOid, new DirectAdmission());
         var parts = new SessionParts(core);
         adopted.ForEach(setting => core.Settings.Adopt(setting.Name, setting.Value));
-        core.Settings.Adopt("lock_timeout", DirectLockPatience);
+        var settings = new DirectSettings(core.Settings, core.Evaluation, core.Transaction, core.Notices, parts.SettingCommands);
+        settings.Reset();
         return new DirectSession(core.Engine, core.Login, core.Transaction, core.Evaluation, core.Sequences, core.Share, core.Work,
-            core.Clock, core.Counts, core.Notices, parts.Limits, parts.Plans, parts.Runner, parts.Undo, parts.Rights, core.Direct!,
-            profile);
+            core.Clock, core.Counts, core.Notices, parts.Limits, parts.Plans, parts.Runner, parts.Control, parts.Undo, parts.Rights,
+            core.Direct!, settings, profile);
     }
 
-    public void GiveBack() => engine.Direct.GiveBack(profile, this);
+    /// <inheritdoc cref="DirectSettings.TryRepeat"/>
+    public bool TryRepeat(IReadOnlyList<LocalSetting> local) => settings.TryRepeat(local);
+
+    public bool TrySet(BlockCommand command, BlockState state) => settings.TrySet(command, state);
+
+    public void GiveBack()
+    {
+        settings.Reset();
+        sequences.Forget();
+        admission.Drawn.Clear();
+        engine.Direct.GiveBack(profile, this);
+    }
 
     public async ValueTask<DirectStatement?> PlanAsync(DirectText text)
     {
@@ -92,13 +104,11 @@ internal sealed class DirectSession(
         }
 
         // With CACHE 1 a value must be drawn after the statement's table locks: a session that locks the table may rely on that.
-        return sequence.Cache > 1 && await rows.DrawAsync(sequence.SequenceId).ConfigureAwait(false) is var (value, version)
-            ? new DrawnValue(statement.SequenceOid, value.Next, version, value.Version)
-            : null;
+        return sequence.Cache > 1 ? await DirectAdmission.DrawAsync(rows, sequence).ConfigureAwait(false) : null;
     }
 
     public int? BucketOf(DirectStatement statement, Datum[] parameters) =>
-        statement.Plan.Keyed!.BucketOf(parameters, evaluation, statement.Drawn);
+        statement.Plan.Keyed!.BucketOf(parameters, evaluation, statement.Drawn?.Value);
 
     public async ValueTask<bool> RunAsync(DirectStatement statement, Datum[] parameters, IDirectTicket ticket, ISessionOutput output)
     {
@@ -125,7 +135,7 @@ internal sealed class DirectSession(
         {
             await (isDone ? transaction.WaitDurableLastAsync() : default).ConfigureAwait(false);
         }
-        catch (DbException) when (!statement.Writes)
+        catch (DbException) when (!statement.MayWrite)
         {
             isDone = false;
         }
@@ -139,12 +149,12 @@ internal sealed class DirectSession(
     }
 
     public async ValueTask<bool> RunAsync(
-        DirectStatement statement, Datum[] parameters, IDirectBlock block, BlockState state, ISessionOutput output)
+        DirectStatement statement, Datum[] parameters, IDirectTicket ticket, IDirectBlock block, BlockState state, ISessionOutput output)
     {
         clock.Begin();
         try
         {
-            bool isKept = await TryKeepAsync(statement, parameters, block, state, output).ConfigureAwait(false);
+            bool isKept = await TryKeepAsync(statement, parameters, ticket, block, state, output).ConfigureAwait(false);
             await (isKept ? transaction.WaitDurableLastAsync() : default).ConfigureAwait(false);
             return CountDirect(isKept);
         }
@@ -218,20 +228,20 @@ internal sealed class DirectSession(
     }
 
     private async ValueTask<bool> TryKeepAsync(
-        DirectStatement statement, Datum[] parameters, IDirectBlock block, BlockState state, ISessionOutput output)
+        DirectStatement statement, Datum[] parameters, IDirectTicket ticket, IDirectBlock block, BlockState state, ISessionOutput output)
     {
-        TransactionMark before = block.Transaction.Mark();
         transaction.OpenBlock(state, block.Transaction);
         try
         {
-            if (await TryRunDirectAsync(statement, parameters, block.Ticket, output, LongestRunInBlock).ConfigureAwait(false)
-                && block.TryKeep())
+            if (await TryRunDirectAsync(statement, parameters, ticket, output, LongestRunInBlock).ConfigureAwait(false)
+                && block.TryKeep(ticket))
             {
                 return true;
             }
 
             transaction.RollbackStatement();
-            block.Transaction.RollbackTo(before, keepsLocks: false);
+            block.TakeBack();
+            undo.Leave();
             return false;
         }
         finally
@@ -251,7 +261,7 @@ internal sealed class DirectSession(
             return false;
         }
 
-        (admission.Running, sequences.Given) = ((statement, ticket), statement.Drawn);
+        evaluation.NeedsHome = false;
         work.Begin(null);
         using ITimer? limit = plan.IsBrief
             ? null
@@ -259,7 +269,8 @@ internal sealed class DirectSession(
         try
         {
             login.Recognize();
-            if ((statement.Writes && transaction.Users.AreWritesAudited(login.UserId))
+            if (!admission.TryBegin(statement, ticket, parameters, evaluation)
+                || (statement.MayWrite && transaction.Users.AreWritesAudited(login.UserId))
                 || limits.MotionLimitOf(plan.Statement, parameters).IsWished)
             {
                 return false;
@@ -269,8 +280,8 @@ internal sealed class DirectSession(
             notices.SendTo(output);
             output.CommandComplete(tag);
 
-            // A value may have widened its column.
-            return !transaction.HasDdl;
+            // A value may have widened its column, which is DDL.
+            return !evaluation.NeedsHome && !transaction.HasDdl && !control.HasDeferredWork && settings.TryKeep();
         }
         catch (Exception error) when (IsLeftToHome(error))
         {
@@ -283,7 +294,7 @@ internal sealed class DirectSession(
         }
         finally
         {
-            admission.Running = null;
+            admission.End();
             notices.Clear();
             work.End();
         }

@@ -25,36 +25,22 @@ public sealed class DirectSessions
 
     /// <summary>A session for one statement; null when the engine ends, or does not know the user or a setting.</summary>
     /// <param name="profile">What <see cref="ISqlSession.DirectProfile"/> has given; not changed any more.</param>
-    public IDirectSession? Rent(byte[] profile)
+    /// <param name="block">Null when the statement is a transaction by itself.</param>
+    public IDirectSession? Rent(byte[] profile, BlockState? block)
     {
-        lock (gate)
+        DirectSession? session = Take(profile);
+        if (session?.TryRepeat(block?.Settings ?? []) == false)
         {
-            if (isClosing)
-            {
-                return null;
-            }
-
-            rented++;
-            if (idle.TryGetValue(profile, out Stack<DirectSession>? same) && same.TryPop(out DirectSession? kept))
-            {
-                idleCount--;
-                return kept;
-            }
+            session.GiveBack();
+            return null;
         }
 
-        DirectSession? made = null;
-        try
-        {
-            return made = Open(profile);
-        }
-        finally
-        {
-            if (made is null)
-            {
-                Leave();
-            }
-        }
+        return session;
     }
+
+    /// <summary>False for the settings that a profile leaves out: they describe an instance, or differ for each client.</summary>
+    internal static bool Travels(string setting) =>
+        SettingDef.TryFind(setting) is not ({ IsReadOnly: true } or { Name: "application_name" });
 
     /// <summary>
     /// True when the session must answer each Parse itself. A profile names only settings that differ from their defaults.
@@ -110,6 +96,37 @@ public sealed class DirectSessions
         lock (gate)
         {
             EndIdle();
+        }
+    }
+
+    private DirectSession? Take(byte[] profile)
+    {
+        lock (gate)
+        {
+            if (isClosing)
+            {
+                return null;
+            }
+
+            rented++;
+            if (idle.TryGetValue(profile, out Stack<DirectSession>? same) && same.TryPop(out DirectSession? kept))
+            {
+                idleCount--;
+                return kept;
+            }
+        }
+
+        DirectSession? made = null;
+        try
+        {
+            return made = Open(profile);
+        }
+        finally
+        {
+            if (made is null)
+            {
+                Leave();
+            }
         }
     }
 

@@ -16,10 +16,10 @@ public sealed record DirectText(string Sql, uint[]? ParameterOids, ulong Shape =
     internal uint Definitions => Shape % 2 == 0 ? (uint)(Shape >> 32) : 0;
 }
 
-/// <summary>A statement that concerns one bucket, planned by one <see cref="IDirectSession"/>.</summary>
+/// <summary>A statement that may run at another replicaset than the home, planned by one <see cref="IDirectSession"/>.</summary>
 public sealed class DirectStatement : IPreparedStatement
 {
-    private const int RoutesSkipped = 16;
+    private const int MostRoutesSkipped = 15;
 
     internal DirectStatement(PlannedStatement planned, Datum[]? literals) => (Planned, Plan, Literals) = (planned, planned.Plan!, literals);
 
@@ -35,20 +35,23 @@ public sealed class DirectStatement : IPreparedStatement
     /// <summary>The parameters of a statement of the simple protocol; null for others.</summary>
     public Datum[]? Literals { get; }
 
-    /// <summary>All are in one tier.</summary>
+    /// <inheritdoc cref="KeyedPlan.Tables"/>
     public SpreadTable[] Tables => Plan.Keyed!.Tables;
+
+    /// <summary>False when it neither reads a table nor calls a stored function.</summary>
+    public bool MayUseRows => Spaces.Length > 0 || Plan.CallsRoutines;
 
     /// <inheritdoc cref="KeyedPlan.Spaces"/>
     public uint[] Spaces => Plan.Keyed!.Spaces;
 
-    /// <summary>It writes or locks rows.</summary>
-    public bool Writes => Plan.Keyed!.Writes;
+    /// <summary>It may write or lock rows, also through its functions.</summary>
+    public bool MayWrite => Plan.Keyed!.Writes || Plan.CallsWriters;
 
-    /// <summary>The sequence that it draws one value from; 0 for none.</summary>
+    /// <inheritdoc cref="KeyedPlan.SequenceOid"/>
     public uint SequenceOid => Plan.Keyed!.SequenceOid;
 
-    /// <summary>That value. To be set before its bucket is asked for.</summary>
-    public long? Drawn { get; set; }
+    /// <summary>The value of that sequence. Set it before asking for the bucket.</summary>
+    public DrawnValue? Drawn { get; set; }
 
     internal PlannedStatement Planned { get; }
 
@@ -61,17 +64,23 @@ public sealed class DirectStatement : IPreparedStatement
     /// <summary>False when it is not worth sending to its owner this time.</summary>
     public bool TryRoute()
     {
-        int left = Plan.RoutesToSkip;
+        (int left, int next) = Plan.RoutesToSkip;
         if (left > 0)
         {
-            Plan.RoutesToSkip = left - 1;
+            Plan.RoutesToSkip = (left - 1, next);
         }
 
-        return left == 0;
+        return left == 0 && Plan.Keyed!.IsWorthTrying;
     }
 
-    /// <summary>Its owner has left it to the home. When it calls functions it is likely to do so again.</summary>
-    public void NoteLeft() => Plan.RoutesToSkip = Plan.CallsRoutines ? RoutesSkipped : 0;
+    /// <summary>Each run in a row that its owner leaves to the home doubles the number of runs that go there at once.</summary>
+    public void NoteRun(bool isAnswered)
+    {
+        if (Plan.RoutesToSkip.Next is var next && (next > 0 || !isAnswered))
+        {
+            Plan.RoutesToSkip = isAnswered ? default : (next, Math.Min((next * 2) + 1, MostRoutesSkipped));
+        }
+    }
 
     /// <summary>FNV-1a of the types of parameters, and of the names and types of columns. The same in every process; never 0.</summary>
     /// <param name="definitions">The <see cref="DefinitionStamp"/> to include; 0 for none.</param>
@@ -108,26 +117,34 @@ public interface IDirectSession
 
     MemoryShare Memory { get; }
 
+    /// <summary>The values that its run has drawn from sequences, whatever the outcome.</summary>
+    IReadOnlyList<DrawnValue> Drawn { get; }
+
+    /// <summary>The settings that its statement has changed for the rest of its block.</summary>
+    LocalSetting[] Changed { get; }
+
+    /// <summary>Runs a block's SET LOCAL, which needs neither rows nor a lease. Returns false when the home has to run it.</summary>
+    bool TrySet(BlockCommand command, BlockState state);
+
     /// <summary>Null when the text is no direct statement by the definitions that are here, or is wrong.</summary>
     ValueTask<DirectStatement?> PlanAsync(DirectText text);
 
-    /// <summary>Draws the value for a statement's sequence. Null when the home has to do that, or would refuse the statement.</summary>
+    /// <summary>Draws the value that a statement's key needs. Null when the home has to do that, or would refuse the statement.</summary>
     ValueTask<DrawnValue?> DrawAsync(DirectStatement statement, IDirectRows rows);
 
     /// <summary>Null when the parameters do not name a bucket.</summary>
     int? BucketOf(DirectStatement statement, Datum[] parameters);
 
     /// <summary>
-    /// Runs and commits a statement that the ticket admits. True: the output may be shown. False: nothing has happened, and the home has to run it.
+    /// Runs and commits a statement. True: the output may be shown. False: nothing has happened, and the home has to run it.
     /// A <see cref="DbException"/> is the end of a commit, which the client has to be told.
     /// </summary>
     /// <param name="output">Its flush throws when the result is too large to be held.</param>
     ValueTask<bool> RunAsync(DirectStatement statement, Datum[] parameters, IDirectTicket ticket, ISessionOutput output);
 
-    /// <summary>
-    /// Runs a statement that the block's last ticket admits. True: the output may be shown. False: the home has to take the block over, and run the statement.
-    /// </summary>
-    ValueTask<bool> RunAsync(DirectStatement statement, Datum[] parameters, IDirectBlock block, BlockState state, ISessionOutput output);
+    /// <summary>Runs a statement of a block. True: the output may be shown. False: the home has to take the block over.</summary>
+    ValueTask<bool> RunAsync(
+        DirectStatement statement, Datum[] parameters, IDirectTicket ticket, IDirectBlock block, BlockState state, ISessionOutput output);
 
     /// <summary>Commits a block. False: it is as it was, and the home has to take it over. A <see cref="DbException"/> is its end, which the client has to be told.</summary>
     /// <param name="others">Its parts that have written at other replicasets.</param>

@@ -27,7 +27,8 @@ public sealed record StatementRoute(string? Tier, IReadOnlyList<KeyParameter> Ke
 
     private static KeyParameter[] KeyOf(CachedPlan plan)
     {
-        if (plan.Keyed is not { Uses: var uses } || (plan.Bound is BoundInsert && uses.Any(use => MayAlterNewKey(use.Table))))
+        if (plan.Keyed is not { KeepsKeys: true, Uses: var uses }
+            || (plan.Bound is BoundInsert && uses.Any(use => MayAlterNewKey(use.Table))))
         {
             return [];
         }

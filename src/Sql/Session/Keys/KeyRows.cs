@@ -27,7 +27,7 @@ internal sealed class KeyRows(
         }
 
         WaitingTables.RequireRows(link.Parent);
-        await KeepPlacesAsync(link.Parent).ConfigureAwait(false);
+        await KeepPlacesAsync(link.Parent, isParent: true).ConfigureAwait(false);
         ExecutionContext context = await runner.BeginByKeyAsync(link.Parent, areMany);
         List<Datum[]>? missing = null;
         foreach (Datum[] values in all)
@@ -187,10 +187,9 @@ internal sealed class KeyRows(
     /// <summary>
     /// Keeps a table's buckets in place with a writer's lock, because the newest version of a row is read where the newest map has it.
     /// </summary>
-    private async ValueTask KeepPlacesAsync(TableDef table)
+    private async ValueTask KeepPlacesAsync(TableDef table, bool isParent = false)
     {
-        // A trigger may have changed a foreign key.
-        direct?.RequireSpace(table.SpaceId);
+        evaluation.RequireHome(when: direct?.AdmitsKeyLocks(table, isParent) == false);
         while ((spread.IsSpread(table) || transaction.IsDirect)
             && transaction.Storage!.LockTable(table.SpaceId, TableLockMode.Write).Wait is { } wait)
         {

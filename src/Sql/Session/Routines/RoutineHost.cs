@@ -19,7 +19,7 @@ internal sealed class RoutineHost(
     SqlEngine engine, SessionTransaction transaction, SessionSettings settings, EvaluationContext evaluation, OwnerRights ownerRights,
     MemoryShare share, PendingNotices notices, StatementFrame frame, StatementRights rights, SpreadStatements spread,
     SessionPlans plans, StatementRunner runner, Portals portals, TransactionUndo undo, TransactionControl control,
-    Lazy<SessionCommands> commands, DirectAdmission? direct) : IRoutineSession
+    Lazy<SessionCommands> commands) : IRoutineSession
 {
     private int subtransactions;
 
@@ -27,16 +27,11 @@ internal sealed class RoutineHost(
 
     public CatalogState Catalog => transaction.Catalog;
 
-    public CachedPlan PlanOf(PlannedStatement statement)
-    {
-        CachedPlan plan = plans.PlanOf(statement);
-        direct?.Refuse(when: plan is { Keyed: null, IsPortable: false });
-        return plan;
-    }
+    public CachedPlan PlanOf(PlannedStatement statement) => plans.PlanOf(statement);
 
     public bool HasCursor(string name)
     {
-        direct?.Refuse();
+        evaluation.RequireHome();
         return portals.Contains(name);
     }
 
@@ -71,7 +66,7 @@ internal sealed class RoutineHost(
 
     public void OpenCursor(string name, PlannedStatement declare, Datum[] parameters)
     {
-        direct?.Refuse();
+        evaluation.RequireHome();
         Wait(commands.Value.Cursors.DeclareAsync(
             (DeclareCursorStatement)declare.Statement with { Name = name }, declare.Variables!.Source, [], parameters, declare));
     }
@@ -80,8 +75,6 @@ internal sealed class RoutineHost(
 
     public string BeginSubtransaction()
     {
-        // An exception handler would catch the error that sends the statement to the home.
-        direct?.Refuse();
         string name = $"\0{++subtransactions}";
         transaction.SetSavepoint(name);
         return name;
@@ -96,6 +89,9 @@ internal sealed class RoutineHost(
         }
 
         transaction.Release(savepoint);
+
+        // The home might not have raised the error that a handler is about to catch.
+        evaluation.RequireHome(when: takesBack);
     }
 
     public void EndTransaction(bool commits, bool chains)
@@ -151,7 +147,7 @@ internal sealed class RoutineHost(
     private async ValueTask<UtilityResult> RunInsideAsync(PlannedStatement planned, Datum[] parameters, long mostRows)
     {
         StackGuard.Check();
-        direct?.Refuse(when: !StatementKinds.IsData(planned.Statement));
+        evaluation.RequireHome(when: !StatementKinds.IsData(planned.Statement) && planned.Statement is not SetStatement);
         if (planned.Statement is PrepareStatement or DeallocateStatement or DiscardStatement or ListenStatement or UnlistenStatement
             or DeclareCursorStatement { IsHold: true })
         {

@@ -197,6 +197,17 @@ internal sealed class SessionPlans(
         }
     }
 
+    private static bool OnlyInserts(RelationAccess access) =>
+        access.Changes.Count > 0 && access.Changes.TrueForAll(change => change.Command == AccessCommand.Insert);
+
+    private static uint[] LockedParentsOf(BoundStatement bound, CatalogSnapshot catalog) =>
+    [
+        .. bound.Accesses
+            .Where(access => access.Locks || (access.Writes && !OnlyInserts(access)))
+            .Select(access => access.Relation).Where(KeyedPlan.IsCopied).Select(table => ((TableDef)table).SpaceId).Distinct()
+            .Where(space => catalog.FindTableBySpace(space)?.ReferringKeys.Count > 0),
+    ];
+
     private CachedPlan MakePlan(
         Statement statement, IReadOnlyList<SqlType?> declared, CatalogState catalog, bool isOfKey, VariableBindings? variables)
     {
@@ -247,7 +258,9 @@ internal sealed class SessionPlans(
             WritesGlobalTable = bound.Accesses.Any(
                 access => access is { Writes: true, Relation: TableDef { IsSystem: false, Distribution.Kind: DistributionKind.Global } }),
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
-            Keyed = isOfKey || (variables is not null && !transaction.IsDirect) ? null : KeyedPlan.Of(bound, whole, catalog.Catalog),
+            CallsWriters = binder.Uses.Called.Exists(function => function.Volatility == Volatility.Volatile),
+            LockedParents = engine.Options.Shards is null ? [] : LockedParentsOf(bound, catalog.Catalog),
+            Keyed = engine.IsStandby || (!isOfKey && variables is null) ? KeyedPlan.Of(bound, whole, catalog.Catalog) : null,
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
             Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>()

@@ -217,7 +217,7 @@ internal sealed class SpreadStatements(
     /// True when the statement concerns one bucket and the home has it. It then needs no coordinator and no thread that may block.
     /// </summary>
     private bool IsAtHome(CachedPlan plan, Datum[] parameters) =>
-        plan is { Keyed: { Tables: [var table] } keyed, CallsRoutines: false }
+        plan is { Keyed: { KeepsKeys: true, Tables: [var table] } keyed, CallsRoutines: false }
             && transaction is { Isolation: IsolationLevel.ReadCommitted, HasDdl: false }
         && keyed.BucketOf(parameters, evaluation) is { } bucket
         && engine.Options.Shards!.IsAtHome(transaction.Storage!, table, bucket, keyed.Writes);

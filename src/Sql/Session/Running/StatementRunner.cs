@@ -285,7 +285,14 @@ internal sealed class StatementRunner(
             }
 
             CachedPlan plan = plans.PlanOf(planned);
-            direct?.Admit(planned, plan, parameters, evaluation);
+            if (direct is not null)
+            {
+                evaluation.RequireHome(when: !direct.Admits(planned, plan, parameters, evaluation));
+
+                // A draw may wait for the home.
+                transaction.WaitsForOwners |= plan.Keyed!.Draws;
+            }
+
             if (!plan.IsBrief)
             {
                 await threads.Reach;
@@ -395,6 +402,15 @@ internal sealed class StatementRunner(
             if (result.Outcome == WriteOutcome.MustWait)
             {
                 return result.Wait;
+            }
+        }
+
+        // Other replicasets lock parents in their own copies, where the row locks of this transaction would not stop them.
+        foreach (uint parent in plan.LockedParents)
+        {
+            if (current.LockTable(parent, TableLockMode.LocalRows).Wait is { } wait)
+            {
+                return wait;
             }
         }
 

@@ -19,7 +19,11 @@ internal sealed class SettingCommands(
     public static ResultColumn[] ColumnsOf(ShowStatement show) =>
         show.Name == "all" ? ShowAllColumns : [new ResultColumn(SettingDef.TryFind(show.Name)?.Name ?? show.Name, SqlType.Text)];
 
-    string? ISettingsAccess.Get(string name) => settings.TryGet(name) is null ? null : ShowValue(name);
+    string? ISettingsAccess.Get(string name)
+    {
+        evaluation.RequireHome(when: evaluation.IsAway && !DirectSessions.Travels(name));
+        return settings.TryGet(name) is null ? null : ShowValue(name);
+    }
 
     void ISettingsAccess.Set(string name, string? value, bool isLocal) => ChangeSetting(name, value, isLocal);
 
@@ -94,6 +98,7 @@ internal sealed class SettingCommands(
     {
         if (ModeOf(name, value) is { } mode)
         {
+            evaluation.RequireHome();
             control.SetModes(mode, false);
             return;
         }
@@ -122,7 +127,7 @@ internal sealed class SettingCommands(
         }
         else if (setting.Name == "seed")
         {
-            evaluation.Random = Functions.MathFunctions.Seeded(double.Parse(now, CultureInfo.InvariantCulture));
+            evaluation.Seed(Functions.MathFunctions.Seeded(double.Parse(now, CultureInfo.InvariantCulture)));
         }
     }
 

@@ -42,7 +42,7 @@ internal sealed class NamedLocks
 
         foreach ((uint spaceId, TableLockMode mode, bool isGranted) in holder?.TableLocks() ?? [])
         {
-            if (mode != TableLockMode.Prepared && catalog.FindTableBySpace(spaceId) is { } table
+            if (mode != TableLockMode.LocalRows && catalog.FindTableBySpace(spaceId) is { } table
                 && !named.Exists(entry => entry.Oid == table.Oid && LockModeOf(entry.Mode) == mode))
             {
                 string name = mode switch

@@ -4,9 +4,10 @@ namespace Picodata.Sql;
 
 /// <summary>Tells functions who runs a statement, and where.</summary>
 internal sealed class SessionFacts(
-    SessionLogin login, SessionTransaction transaction, SessionIdentity identity, StatementRights rights) : ISessionFacts
+    SessionLogin login, SessionTransaction transaction, EvaluationContext evaluation, SessionIdentity identity, StatementRights rights)
+    : ISessionFacts
 {
-    public int ProcessId => login.ProcessId;
+    public int ProcessId => Connection.ProcessId;
 
     public string User => rights.Actor.Name;
 
@@ -14,7 +15,17 @@ internal sealed class SessionFacts(
 
     public string Database => login.Options.Database;
 
-    public long TransactionId => (login.ProcessId * 1_000_000L) + transaction.Number;
+    public long TransactionId => (Connection.ProcessId * 1_000_000L) + transaction.Number;
 
-    public string? RemoteAddress => login.Options.RemoteAddress;
+    public string? RemoteAddress => Connection.Options.RemoteAddress;
+
+    /// <summary>A direct session knows its client's user and database, but not its connection.</summary>
+    private SessionLogin Connection
+    {
+        get
+        {
+            evaluation.RequireHome();
+            return login;
+        }
+    }
 }

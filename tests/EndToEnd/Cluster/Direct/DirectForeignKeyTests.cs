@@ -27,6 +27,38 @@ public sealed class DirectForeignKeyTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task A_parent_takes_its_children_along_without_the_home()
+    {
+        string t = await TablesAsync("ON DELETE CASCADE");
+        await using NpgsqlConnection client = await cluster.Processes["i3"].OpenAsync();
+
+        await cluster.Processes.UntilAsync("the delete is direct", async () =>
+        {
+            await RunAsync(client, $"INSERT INTO {t} VALUES ({Key}) ON CONFLICT DO NOTHING; {NewChild(t, Key)}");
+            return (await cluster.TellAsync(client, $"DELETE FROM {t} WHERE id = {Key}")).IsDirect;
+        });
+
+        Assert.Equal(0L, await cluster.AtHomeAsync($"SELECT count(*) FROM child_{t}"));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("DISTRIBUTED GLOBALLY")]
+    public async Task A_parent_is_kept_by_children_on_other_replicasets(string distribution)
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE TABLE far_{t} (id bigint PRIMARY KEY, parent bigint REFERENCES {t}) {distribution};
+            INSERT INTO far_{t} VALUES ({cluster.OtherKeys[0]}, {Key})
+            """);
+        await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+        await cluster.UntilDirectAsync(client, $"SELECT parent FROM far_{t} WHERE id = {cluster.OtherKeys[0]}");
+
+        Assert.Equal("23503", await StateOfAsync(client, $"DELETE FROM {t} WHERE id = {Key}"));
+    }
+
+    [Fact]
     public async Task A_deferred_key_lets_the_parent_come_later()
     {
         string t = await TablesAsync("DEFERRABLE INITIALLY DEFERRED");

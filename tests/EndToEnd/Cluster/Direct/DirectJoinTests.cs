@@ -22,6 +22,12 @@ public sealed class DirectJoinTests(DirectCluster cluster)
         "WITH own AS MATERIALIZED (SELECT total FROM {o} WHERE customer = {key}) SELECT max(total) - (SELECT min(total) FROM own) FROM own",
         "UPDATE {c} SET n = (SELECT count(*) FROM {o} WHERE customer = {key}) WHERE id = {key} RETURNING n",
         "UPDATE {o} o SET total = line * 10 FROM {c} c WHERE c.id = o.customer AND c.id = {key} AND line = 2 RETURNING total",
+        "WITH own AS (UPDATE {o} SET total = total WHERE customer = {key} RETURNING 1) SELECT count(*) FROM own",
+        "SELECT sum(g) FROM {o}, generate_series(1, line) g WHERE customer = {key}",
+        "SELECT max(total) FROM (SELECT total FROM {o} WHERE customer = {key} FOR UPDATE) locked",
+        "WITH RECURSIVE r AS (SELECT 1 AS n UNION SELECT line FROM {o}, r WHERE customer = {key} AND line = n + 1) SELECT max(n) FROM r",
+        "INSERT INTO {o} VALUES ({key}, 1, 10), ({key}, 2, 20) ON CONFLICT (customer, line) DO UPDATE SET total = excluded.total "
+            + "RETURNING total",
     ];
 
     private static readonly string[] OfSeveral =
@@ -34,7 +40,12 @@ public sealed class DirectJoinTests(DirectCluster cluster)
         "SELECT (SELECT count(*) FROM {o} o WHERE o.customer >= c.id) FROM {c} c WHERE id = {key}",
         "SELECT (SELECT count(*) FROM {o} o WHERE o.customer = c.id OR line = 1) FROM {c} c WHERE id = {key}",
         "SELECT count(*) FROM {c} c JOIN _pico_tier t ON true WHERE c.id = {key}",
-        "WITH own AS (UPDATE {o} SET total = total WHERE customer = {key} RETURNING 1) SELECT count(*) FROM own",
+        "WITH own AS (UPDATE {o} SET total = total WHERE customer >= {key} RETURNING 1) SELECT count(*) FROM own",
+        "SELECT max(g) FROM {c}, generate_series(1, (SELECT count(*) FROM {o})) g WHERE id = {key}",
+        "SELECT generate_series((SELECT count(*) FROM {o}), 2000) FROM {c} WHERE id = {key} LIMIT 1",
+        "WITH RECURSIVE r AS (SELECT id FROM {c} WHERE id = {key} UNION SELECT customer FROM {o}, r WHERE customer = id + 1) "
+            + "SELECT max(id) FROM r",
+        "MERGE INTO {c} USING (SELECT {key} AS k) s ON id = {key} WHEN MATCHED AND (SELECT count(*) FROM {o}) < 9 THEN DELETE",
     ];
 
     [Theory]

@@ -4,7 +4,7 @@ using static Picodata.EndToEnd.Cluster.DirectCluster;
 
 namespace Picodata.EndToEnd.Cluster;
 
-/// <summary>Direct statements draw from sequences at their client's instance, and their session knows of it.</summary>
+/// <summary>Direct statements draw from sequences, and their session knows of it.</summary>
 [Collection(nameof(DirectCluster))]
 [Trait("speed", "slow")]
 public sealed class DirectSequenceTests(DirectCluster cluster)
@@ -64,6 +64,56 @@ public sealed class DirectSequenceTests(DirectCluster cluster)
         }
     }
 
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i2")]
+    [InlineData("i3")]
+    public async Task A_serial_column_loses_one_value_for_each_error_and_no_other(string instance)
+    {
+        (string t, NpgsqlConnection client) = await TableAsync(instance, $"id serial, n int CHECK (n > 0), {ByK}");
+        await using (client)
+        {
+            await cluster.UntilDirectAsync(client, InsertInto(t));
+            long last = (long)(await RunAsync(client, "SELECT lastval()"))!;
+
+            Assert.Equal("23514", await StateOfAsync(client, $"INSERT INTO {t} (k, n) VALUES ({cluster.Keys[0]}, 0)"));
+            Assert.NotNull(await RunAsync(client, $"{InsertInto(t)} + pg_backend_pid()"));
+
+            Assert.Equal(last + 3, await InsertAsync(client, t));
+            Assert.Equal(last + 3, await RunAsync(client, $"SELECT currval('{t}_id_seq') FROM {t} WHERE k = {cluster.Keys[0]}"));
+        }
+    }
+
+    [Fact]
+    public async Task A_row_never_gets_a_lower_value_after_a_higher_one()
+    {
+        string t = await cluster.TableAsync(", home int");
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE SEQUENCE s_{t};
+            CREATE FUNCTION f_{t}() RETURNS trigger LANGUAGE plpgsql AS $$
+            BEGIN
+                NEW.n := nextval('s_{t}');
+                IF NEW.n < OLD.n THEN RAISE '% after %', NEW.n, OLD.n; END IF;
+                IF NEW.home = 0 THEN PERFORM pg_backend_pid(); END IF;
+                RETURN NEW;
+            END $$;
+            CREATE TRIGGER version BEFORE UPDATE ON {t} FOR EACH ROW EXECUTE FUNCTION f_{t}()
+            """);
+        double before = await cluster.CountAsync();
+
+        await Task.WhenAll(((string[])["i1", "i2", "i2", "i3"]).Select(async instance =>
+        {
+            await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+            for (int i = 1; i <= 100; i++)
+            {
+                await RunAsync(client, $"UPDATE {t} SET home = {i % 4} WHERE id = {cluster.Keys[0]}");
+            }
+        }));
+
+        Assert.NotEqual(before, await cluster.CountAsync());
+    }
+
     [Fact]
     public async Task A_statement_that_is_refused_uses_up_no_value()
     {
@@ -71,16 +121,17 @@ public sealed class DirectSequenceTests(DirectCluster cluster)
         await using (client)
         {
             await cluster.AtHomeAsync($"CREATE ROLE reader_{t}; GRANT SELECT ON {t} TO reader_{t}");
-            await cluster.Processes.UntilAsync("two direct inserts around the refused ones have consecutive ids", async () =>
+            await cluster.Processes.UntilAsync("direct inserts around the refused ones have consecutive ids", async () =>
             {
                 (object? before, bool isDirect) = await cluster.TellAsync(client, InsertInto(t));
                 await RunAsync(client, "BEGIN READ ONLY");
                 Assert.Equal("25006", await StateOfAsync(client, InsertInto(t)));
                 await RunAsync(client, "ROLLBACK");
+                isDirect &= await InsertAsync(client, t) == (long)before! + 1;
                 await RunAsync(client, $"SET ROLE reader_{t}");
                 Assert.Equal("42501", await StateOfAsync(client, InsertInto(t)));
                 await RunAsync(client, "RESET ROLE");
-                return isDirect && await InsertAsync(client, t) == (long)before! + 1;
+                return isDirect && await InsertAsync(client, t) == (long)before! + 2;
             });
         }
     }

@@ -39,17 +39,84 @@ public sealed class DirectStatementTests(DirectCluster cluster)
 
     [Theory]
     [InlineData("SELECT pg_backend_pid() FROM {t} WHERE id = {key}")]
-    [InlineData("SELECT current_setting('lock_timeout') FROM {t} WHERE id = {key}")]
+    [InlineData("SELECT current_setting('application_name') FROM {t} WHERE id = {key}")]
+    [InlineData("SELECT set_config('work_mem', '8MB', false) FROM {t} WHERE id = {key}")]
+    [InlineData("SELECT pg_sleep(0) FROM {t} WHERE id = {key}")]
+    [InlineData("SELECT setseed(0.5) FROM {t} WHERE id = {key}")]
+    [InlineData("SELECT pg_notify('channel', '') FROM {t} WHERE id = {key}")]
+    [InlineData("SELECT pg_advisory_xact_lock(1) FROM {t} WHERE id = {key}")]
     [InlineData("SELECT (SELECT count(*) FROM {t}) FROM {t} WHERE id = {key}")]
     [InlineData("SELECT n FROM {t} WHERE id = {key} OR id = 1")]
     [InlineData("SELECT repeat('x', 100000) FROM {t} WHERE id = {key}")]
-    [InlineData("UPDATE {t} SET id = id WHERE id = {key}")]
+    [InlineData("UPDATE {t} SET id = {other} WHERE id = {key}")]
     public async Task What_needs_more_than_one_bucket_runs_at_the_home(string sql)
     {
         string t = await cluster.TableAsync();
         await using NpgsqlConnection client = await ConnectAsync(t);
 
-        Assert.False((await cluster.TellAsync(client, sql.Replace("{t}", t).Replace("{key}", $"{Key}"))).IsDirect);
+        sql = sql.Replace("{t}", t).Replace("{key}", $"{Key}").Replace("{other}", $"{cluster.OtherKeys[0]}");
+        Assert.False((await cluster.TellAsync(client, sql)).IsDirect);
+    }
+
+    [Fact]
+    public async Task No_function_without_arguments_gives_another_value_than_at_the_home()
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await ConnectAsync(t);
+        var functions = (string[])(await cluster.AtHomeAsync(
+            """
+            SELECT array_agg(DISTINCT proname::text) FROM pg_proc
+            WHERE pronargs = 0 AND prokind = 'f' AND pronamespace = 'pg_catalog'::regnamespace AND proname NOT LIKE '%time%'
+            """))!;
+        int compared = 0;
+        foreach (string function in functions)
+        {
+            Task<string> AskAsync(string id) => Outcome.OfAsync(client, $"SELECT \"{function}\"()::text FROM {t} WHERE {id} = {Key}");
+            (string before, string direct, string after) = (await AskAsync("id + 0"), await AskAsync("id"), await AskAsync("id + 0"));
+            Assert.Equal((function, before), (function, before == after ? direct : before));
+            compared += before == after ? 1 : 0;
+        }
+
+        Assert.InRange(compared, 30, functions.Length);
+    }
+
+    [Fact]
+    public async Task Random_numbers_follow_the_seed_of_the_session()
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await ConnectAsync(t);
+        await cluster.UntilDirectAsync(client, $"SELECT random() FROM {t} WHERE id = {Key}");
+        object? first = await cluster.AtHomeAsync("SELECT random() FROM setseed(0.25)");
+
+        await RunAsync(client, "SELECT setseed(0.25)");
+
+        Assert.Equal(first, await RunAsync(client, $"SELECT random() FROM {t} WHERE id = {Key}"));
+    }
+
+    [Theory]
+    [InlineData("i1", "SELECT 1")]
+    [InlineData("i3", "SELECT 1")]
+    [InlineData("i3", "BEGIN")]
+    public async Task A_cancel_reaches_a_statement_that_begins_at_its_owner(string instance, string begin)
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync($"CREATE SEQUENCE s_{t}");
+        string Count(int most) => $"SELECT count(*) FROM {t}, generate_series(1, 1000) a, generate_series(1, {most}) b "
+            + $"WHERE id = {Key} AND (SELECT nextval('s_{t}')) > 0";
+        await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+        await cluster.UntilDirectAsync(client, Count(1));
+        object? drawn = await RunAsync(client, "SELECT lastval()");
+        await RunAsync(client, begin);
+        using var cancel = new CancellationTokenSource();
+        await using var endless = new NpgsqlCommand(Count(1_000_000), client);
+
+        Task running = endless.ExecuteScalarAsync(cancel.Token);
+        await cluster.Processes.UntilAsync(
+            "it runs", async () => await cluster.AtHomeAsync($"SELECT last_value > {drawn} FROM s_{t}") is true);
+        await cancel.CancelAsync();
+
+        Exception? end = await Record.ExceptionAsync(() => running);
+        Assert.Equal("57014", Assert.IsType<PostgresException>(end?.InnerException).SqlState);
     }
 
     [Theory]

@@ -51,8 +51,8 @@ public sealed class DirectTriggerTests(DirectCluster cluster)
     [InlineData("BEGIN UPDATE {t} SET seen = seen + 1 WHERE id = {other}; EXCEPTION WHEN OTHERS THEN NULL; END;")]
     [InlineData("EXECUTE 'UPDATE {t} SET seen = seen + 1 WHERE id = {other}';")]
     [InlineData("NEW.seen := NEW.seen + (SELECT count(*) FROM {t} WHERE id > 0) - 10;")]
-    [InlineData("NEW.seen := nextval('s_{t}');")]
-    [InlineData("NEW.seen := NEW.seen + (current_setting('lock_timeout') = '0')::int;")]
+    [InlineData("NEW.seen := nextval('s_{t}'); PERFORM pg_backend_pid();")]
+    [InlineData("BEGIN PERFORM txid_current(); NEW.seen := NEW.seen + 1; EXCEPTION WHEN OTHERS THEN NULL; END;")]
     [InlineData("FOR NEW.seen IN SELECT sum(n) + 1 FROM {t} LOOP END LOOP;")]
     public async Task One_that_needs_more_runs_at_the_home(string body)
     {
@@ -73,6 +73,29 @@ public sealed class DirectTriggerTests(DirectCluster cluster)
         }
 
         Assert.Equal($"{Runs} {Runs}", await cluster.AtHomeAsync($"SELECT sum(n) || ' ' || sum(seen) FROM {t}"));
+    }
+
+    [Fact]
+    public async Task A_function_that_writes_runs_at_the_clients_instance_if_that_has_its_rows()
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync(
+            $"""
+            INSERT INTO {t} VALUES ({cluster.OtherKeys[0]});
+            CREATE FUNCTION add_{t}(key bigint) RETURNS int LANGUAGE plpgsql AS $$
+            DECLARE total int;
+            BEGIN
+                UPDATE {t} SET n = n + 1 WHERE id = key RETURNING n INTO STRICT total;
+                RETURN total;
+            EXCEPTION WHEN no_data_found THEN RETURN -1;
+            END $$
+            """);
+        await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+
+        await cluster.UntilDirectAsync(client, $"SELECT add_{t}({Key})");
+
+        Assert.Equal((1, false), await cluster.TellAsync(client, $"SELECT add_{t}({cluster.OtherKeys[0]})"));
+        Assert.Equal((-1, false), await cluster.TellAsync(client, $"SELECT add_{t}({cluster.Keys[20]})"));
     }
 
     [Fact]

@@ -41,4 +41,36 @@ public sealed class AnnouncementTests
 
         Assert.Equal(announcements, shards.Announcements - before);
     }
+
+    [Theory]
+    [InlineData("INSERT INTO copied VALUES (2, 1)", 1)]
+    [InlineData("BEGIN; UPDATE copied SET id = 3; INSERT INTO copied_too VALUES (1); COMMIT", 2)]
+    [InlineData("DELETE FROM kept", 1)]
+    [InlineData("BEGIN; DELETE FROM copied; PREPARE TRANSACTION 'p'", 0)]
+    [InlineData("BEGIN; DELETE FROM copied; PREPARE TRANSACTION 'p'|COMMIT PREPARED 'p'", 1)]
+    [InlineData("BEGIN; SAVEPOINT s; DELETE FROM copied; ROLLBACK TO s; INSERT INTO kept VALUES (2); COMMIT", 0)]
+    [InlineData("SELECT FROM copied FOR UPDATE", 0)]
+    public async Task A_commit_announces_the_global_tables_that_it_writes(string sql, int tables)
+    {
+        HomeShards? shards = null;
+        await using SqlBench bench = await SqlBench.OpenAsync(makeShards: database => shards = new HomeShards(database));
+        await using SqlClient client = new(bench.Session());
+        await client.RunAsync("ALTER SYSTEM SET max_prepared_transactions = 3");
+        await client.RunAsync(
+            """
+            CREATE TABLE kept (id int PRIMARY KEY);
+            CREATE TABLE copied (id int PRIMARY KEY, kept int REFERENCES kept ON DELETE CASCADE) DISTRIBUTED GLOBALLY;
+            CREATE TABLE copied_too (id int PRIMARY KEY) DISTRIBUTED GLOBALLY;
+            INSERT INTO kept VALUES (1);
+            INSERT INTO copied VALUES (1, 1)
+            """);
+        shards!.AnnouncedRows.Clear();
+
+        foreach (string message in sql.Split('|'))
+        {
+            await client.RunAsync(message);
+        }
+
+        Assert.Equal(tables == 0 ? [] : [tables], shards.AnnouncedRows.Select(announced => announced.Count));
+    }
 }

@@ -49,6 +49,15 @@ internal sealed class HomeShards(Database database) : IShards
         return new(Stream.Null);
     }
 
+    /// <summary>The global tables of each announcement of rows.</summary>
+    public List<IReadOnlyList<uint>> AnnouncedRows { get; } = [];
+
+    public ValueTask<IDisposable> AnnounceRowsAsync(IReadOnlyList<uint> globalTables)
+    {
+        AnnouncedRows.Add(globalTables);
+        return new(Stream.Null);
+    }
+
     public IShardedTransaction Begin(Transaction home, IsolationLevel isolation) => new Part(this, home);
 
     /// <summary>Makes tables spread ones. Leaves out those that somebody has locked.</summary>
@@ -159,7 +168,9 @@ internal sealed class HomeShards(Database database) : IShards
         public Task? ShareKeys(SpreadTable table, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
             keys.Select(key => ShareKey(table, key.Span, out _)).FirstOrDefault(wait => wait is not null);
 
-        public Task AdoptAsync(string owner, Guid block, int statements, CancellationToken cancel) => throw new NotSupportedException();
+        public Task<IAdoptedPart> AdoptAsync(
+            string owner, Guid block, int statements, IReadOnlyList<int> savepoints, CancellationToken cancel) =>
+            throw new NotSupportedException();
 
         public Task GiveUpWritesAsync(Action<ReadOnlyMemory<byte>> take, CancellationToken cancel) => Task.CompletedTask;
 

@@ -146,7 +146,7 @@ internal static class AggregateDdl
         }
 
         // an aggregate may run at any replicaset
-        return PortableExpressions.IsPortable(chosen) ? new SupportFunction(0, name.Name) : throw new DbException(
+        return PortableFunctions.Include(chosen) ? new SupportFunction(0, name.Name) : throw new DbException(
             SqlStates.FeatureNotSupported, $"function {written} depends on the session, and is not supported in an aggregate",
             hint: "call it from a function in SQL or PL/pgSQL");
     }

@@ -1,0 +1,20 @@
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>An owner's reply to a <see cref="DirectRequest"/>. The default leaves the request to the home.</summary>
+/// <param name="Answer">
+/// The client's messages from BindComplete or RowDescription to CommandComplete, or the ErrorResponse of a commit. Null when nothing has
+/// happened.
+/// </param>
+public readonly record struct DirectReply(byte[]? Answer)
+{
+    /// <inheritdoc cref="IDirectSession.Drawn"/>
+    public DrawnValue[] Drawn { get => field ?? []; init; }
+
+    /// <inheritdoc cref="IDirectSession.Changed"/>
+    public LocalSetting[] Changed { get => field ?? []; init; }
+
+    /// <summary>The block has written or locked rows at this owner.</summary>
+    public bool HasWritten { get; init; }
+}

@@ -1,0 +1,58 @@
+namespace Picodata.Sql.Plans;
+
+/// <summary>Lists the expressions that one node of a plan computes, without those of its children.</summary>
+internal static class NodeExpressions
+{
+    /// <summary>Returns null for the nodes that stand for work at other replicasets. The planner makes none of these.</summary>
+    public static IEnumerable<BoundExpression?>? Of(PlanNode node) => node switch
+    {
+        OneRowNode or EmptyNode or DistinctNode or LockRowsNode or MaterialiseNode => [],
+        AppendNode or SetOperationNode or WithNode or CteScanNode or RecursiveUnionNode => [],
+        ValuesNode values => values.Rows.SelectMany(row => row),
+        FunctionScanNode scan => scan.Functions.SelectMany(function => function.Arguments.Append(function.Scalar)),
+        FilterNode filter => [filter.Condition],
+        ProjectNode project => Of(project.Outputs),
+        ProjectSetNode sets => sets.Items.SelectMany(item => item.Arguments.Append(item.Expression)),
+        DistinctOnNode distinct => distinct.Keys,
+        SortNode sort => Of(sort.Keys),
+        TopNNode top => [.. Of(top.Keys), top.Count, top.Offset],
+        LimitNode limit => [limit.Count, limit.Offset, .. Of(limit.TieKeys ?? [])],
+        AggregateNode groups => [.. Of(groups.Keys), .. groups.Aggregates.SelectMany(Of)],
+        WindowNode window => [.. window.PartitionBy, .. Of(window.OrderBy), .. window.Calls.SelectMany(Of)],
+        HashJoinNode join => [.. join.LeftKeys, .. join.RightKeys, join.Residual],
+        NestedLoopJoinNode join => [join.Condition, .. join.Bindings.Select(binding => binding.Value)],
+        IndexLookupJoinNode join => [.. join.Key, join.Condition],
+        PointGetNode get => [.. get.Key, get.Filter],
+        IndexScanNode { Range: var range } scan =>
+            [.. range.Equal, .. range.In ?? [], range.InArray, .. Of(range.Lower), .. Of(range.Upper), scan.Filter],
+        FullScanNode scan => [scan.Filter],
+        VirtualScanNode scan => [scan.Filter],
+        InsertNode insert => [.. insert.Values, .. Of(insert.Conflict.Assignments), insert.Conflict.Where, .. OfWrite(insert)],
+        UpdateNode update => [.. Of(update.Assignments), .. OfWrite(update)],
+        DeleteNode delete => OfWrite(delete),
+        PointUpdateNode update => [.. update.Key, update.Filter, .. Of(update.Assignments), .. OfWrite(update)],
+        PointDeleteNode delete => [.. delete.Key, delete.Filter, .. OfWrite(delete)],
+        MergeNode merge => [.. merge.Clauses.SelectMany(Of), .. OfWrite(merge)],
+        _ => null,
+    };
+
+    private static IEnumerable<BoundExpression?> Of(IEnumerable<PlanOutput> outputs) => outputs.Select(output => output.Expression);
+
+    private static IEnumerable<BoundExpression?> Of(IEnumerable<BoundSortKey> keys) => keys.Select(key => key.Expression);
+
+    private static IEnumerable<BoundExpression?> Of(IEnumerable<BoundAssignment> all) => all.Select(assignment => assignment.Value);
+
+    private static IEnumerable<BoundExpression?> Of(IEnumerable<BoundCheck> checks) => checks.Select(check => check.Condition);
+
+    private static IEnumerable<BoundExpression?> Of(ScanBound? bound) => bound is null ? [] : [bound.Value, .. bound.Further];
+
+    private static IEnumerable<BoundExpression?> Of(AggregateCall call) => [.. call.Arguments, call.Filter, .. Of(call.OrderBy)];
+
+    private static IEnumerable<BoundExpression?> Of(WindowCall call) =>
+        [.. call.Arguments, call.Filter, call.Frame.Start.Offset, call.Frame.End.Offset];
+
+    private static IEnumerable<BoundExpression?> Of(BoundMergeClause clause) =>
+        [clause.Condition, .. Of(clause.Assignments), .. Of(clause.Checks)];
+
+    private static IEnumerable<BoundExpression?> OfWrite(WriteNode write) => [.. Of(write.Checks), .. Of(write.Returning)];
+}

@@ -1,0 +1,91 @@
+using Picodata.Core;
+
+namespace Picodata.Sql;
+
+/// <summary>Makes a direct block the transaction of its client's session (docs/internals/direct.md).</summary>
+internal sealed class BlockTakeover(
+    SqlEngine engine, SessionTransaction transaction, SessionSettings settings, SessionWork work, SqlStripe counts, TransactionUndo undo)
+{
+    /// <summary>The first error that has cost the block some of its work.</summary>
+    private DbException? loss;
+
+    /// <inheritdoc cref="ISqlSession.TakeOverAsync"/>
+    public async ValueTask RunAsync(BlockState block)
+    {
+        work.Begin(block.LastText, precedesStatement: true);
+        try
+        {
+            transaction.OpenBlock(block);
+            counts.Count(SqlEvent.BlockTakenOver, Math.Min(block.Parts.Count, 1));
+
+            // All parts are adopted, even after a failure: an abandoned part would keep its locks for seconds.
+            List<(BlockPart Part, IAdoptedPart Adopted)> parts = [];
+            foreach ((int index, BlockPart part) in block.Parts.Index())
+            {
+                int[] savepoints = [.. block.Savepoints.Select(savepoint => savepoint.Statements.ElementAtOrDefault(index))];
+                await TryAsync(part, async () => parts.Add((part, await AdoptAsync(part, savepoints).ConfigureAwait(false))))
+                    .ConfigureAwait(false);
+            }
+
+            Replay(block, parts.ConvertAll(part => part.Adopted));
+            foreach ((BlockPart part, IAdoptedPart adopted) in parts)
+            {
+                await TryAsync(part, adopted.ConfirmAsync).ConfigureAwait(false);
+            }
+
+            if (loss is not null)
+            {
+                undo.GiveUp();
+                transaction.Lose(loss);
+            }
+        }
+        finally
+        {
+            work.End();
+        }
+
+        Task<IAdoptedPart> AdoptAsync(BlockPart part, int[] savepoints) =>
+            transaction.EnsureElsewhere(engine.Options.Shards!).AdoptAsync(part.Owner, block.Id, part.Statements, savepoints, work.Token);
+    }
+
+    /// <summary>Takes the locks and the settings in the order of the savepoints, so that each rollback undoes the right ones.</summary>
+    private void Replay(BlockState block, List<IAdoptedPart> parts)
+    {
+        try
+        {
+            int repeated = 0;
+            foreach (BlockSavepoint? savepoint in block.Savepoints.Append(null))
+            {
+                parts.ForEach(part => part.Advance());
+                for (; repeated < (savepoint?.Settings ?? block.Settings.Count); repeated++)
+                {
+                    settings.Repeat(block.Settings[repeated]);
+                }
+
+                if (savepoint is not null)
+                {
+                    transaction.SetSavepoint(savepoint.Name);
+                }
+            }
+        }
+        catch (DbException full)
+        {
+            loss ??= full;
+        }
+    }
+
+    /// <summary>A block can continue without a part that has only read.</summary>
+    private async Task TryAsync(BlockPart part, Func<Task> step)
+    {
+        try
+        {
+            await step().ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is DbException or OperationCanceledException)
+        {
+            loss ??= !part.HasWritten ? null
+                : work.Told(failure, null) as DbException
+                    ?? new DbException(SqlStates.ConnectionFailure, $"replicaset {part.Owner} cannot be reached");
+        }
+    }
+}

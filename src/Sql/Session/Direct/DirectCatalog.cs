@@ -1,0 +1,23 @@
+using Picodata.Core;
+using Picodata.Sql.Functions;
+
+namespace Picodata.Sql;
+
+/// <summary>
+/// What a direct session offers functions in place of <see cref="SystemAccess"/>: the definitions and users, which its lease keeps current.
+/// A function that asks for more sends its statement to the home.
+/// </summary>
+internal sealed class DirectCatalog(SessionTransaction transaction, EvaluationContext evaluation) : ISessionCatalog
+{
+    public CatalogSnapshot Catalog => transaction.Catalog.Catalog;
+
+    public EvaluationContext Evaluation => evaluation;
+
+    UserCatalog ISessionCatalog.Users => transaction.Users;
+
+    public Datum CursorKey(string cursor, TableDef table, int part)
+    {
+        evaluation.RequireHome();
+        throw new InvalidOperationException("a client's session has no direct catalog");
+    }
+}
