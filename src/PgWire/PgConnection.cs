@@ -206,9 +206,12 @@ internal sealed partial class PgConnection(PgConnectionService service, Connecti
         service.LoggedIn(this, _session!.ProcessId);
         using CancellationTokenRegistration closing = connection.ConnectionClosed.UnsafeRegister(static self => ((PgConnection)self!).ClientClosed(), this);
         await _writer.FlushAsync().ConfigureAwait(false);
+
+        // An instance that gets notes has tried the direct way itself.
+        using HomeClient? own = direct is null || _notes is not null ? null : new HomeClient(_session, direct);
         var loop = new SessionLoop(this, _session, _writer, _reader, service.Logger)
         {
-            Direct = direct,
+            Direct = own,
             Notes = _notes,
         };
         await loop.RunAsync().ConfigureAwait(false);

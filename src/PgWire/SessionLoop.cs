@@ -19,7 +19,7 @@
 //    own (PoolThread).
 // 5. A malformed but framed message is an error as any other (the session is told by Fail); a broken frame is fatal.
 // 6. Notifications go out between transactions only: in front of ReadyForQuery, and while the client is waited for.
-// 7. Between transactions a round of one statement may be answered by the replicaset that has its rows (DirectStatements).
+// 7. While the session is at rest, a round of one statement may be answered by the replicaset that has its rows (HomeClient).
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Picodata.Core;
@@ -51,12 +51,12 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     private bool _isAtRest;
 
     /// <summary>Null where all statements run in the session.</summary>
-    public DirectStatements? Direct { get; init; }
+    public HomeClient? Direct { get; init; }
 
     /// <summary>Not null: the client is another instance, which has asked for them.</summary>
     public SessionNotes? Notes { get; init; }
 
-    private bool MayBeDirect => _isAtRest && reader.NextType is (byte)'Q' or (byte)'B' && Direct is { Places.IsSpread: true };
+    private bool MayBeDirect => _isAtRest && reader.NextType is (byte)'Q' or (byte)'B' && Direct is { IsSpread: true };
 
     /// <summary>Until Terminate or the end of the stream. Fatal conditions are thrown.</summary>
     public async Task RunAsync()
@@ -90,7 +90,8 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             }
 
             _sessionKnows = false;
-            _isAtRest &= type == (byte)'P';
+            await (_isAtRest && Direct is not null ? Direct.PrepareForAsync(type) : default).ConfigureAwait(false);
+            _isAtRest &= type == (byte)'P' && session.Status == TransactionStatus.Idle;
             wasWaiting &= type == (byte)'S'; // a Sync stays on the thread on which its Execute ended (4)
             try
             {
@@ -110,6 +111,9 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
             }
             catch (Exception error) when (error is not (FatalException or ClientLostException))
             {
+                // An error of Parse fails a direct block too.
+                _sessionKnows &= Direct is not { InBlock: true };
+                await (Direct is { InBlock: true } ? Direct.TellAsync(HomeReason.Error) : default).ConfigureAwait(false);
                 Report(error, type);
             }
 
@@ -137,12 +141,35 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
         }
 
         bool clock = connection.StartIdleClock(session);
-        ValueTask filling = session.NotificationsArrive is null ? connection.FillAsync() : ListenAsync();
+        ValueTask filling = Direct is { InBlock: true } ? WaitInBlockAsync(Direct)
+            : session.NotificationsArrive is null ? connection.FillAsync()
+            : ListenAsync();
         if (isGuest)
         {
             await SharedThread.LeaveDuring(filling);
         }
         else
+        {
+            await filling.ConfigureAwait(false);
+        }
+
+        if (clock)
+        {
+            connection.StopIdleClock();
+        }
+    }
+
+    /// <summary>Waits for bytes of the client in a direct block. The session takes the block over if they do not come soon.</summary>
+    private async ValueTask WaitInBlockAsync(HomeClient direct)
+    {
+        Task filling = connection.FillAsync().AsTask();
+        bool clock = false;
+        try
+        {
+            _isAtRest &= !await direct.HandOverBeforeAsync(filling).ConfigureAwait(false);
+            clock = !_isAtRest && connection.StartIdleClock(session);
+        }
+        finally
         {
             await filling.ConfigureAwait(false);
         }
@@ -196,7 +223,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     private ValueTask ReadyAsync()
     {
         _skipping = false;
-        writer.ReadyForQuery(session.Status);
+        writer.ReadyForQuery(Direct is { InBlock: true } ? TransactionStatus.InTransaction : session.Status);
         BeginRest();
         return _output.FlushAsync(default);
     }
@@ -238,9 +265,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
     /// <summary>False when the next messages are still to be carried out.</summary>
     private async ValueTask<bool> TryDirectAsync()
     {
-        if (session.DirectProfile is not { } profile || DirectRound.Read(reader.Unread, _names) is not { HasEnd: true } round
-            || (round.Text ?? session.TextOf(round.StatementName)?.Direct) is not { } text
-            || await Direct!.RunAsync(round.RequestOf(profile, text), session).ConfigureAwait(false) is not { } answer)
+        if (await Direct!.TryRunAsync(DirectRound.Read(reader.Unread, _names)).ConfigureAwait(false) is not var (round, answer))
         {
             return false;
         }
@@ -252,7 +277,7 @@ internal sealed class SessionLoop(PgConnection connection, ISqlSession session, 
 
         reader.Skip(round.Length);
         writer.Bytes(answer);
-        await ReadyAsync().ConfigureAwait(false);
+        await (round.HasEnd ? ReadyAsync() : default).ConfigureAwait(false);
         connection.ThrowIfEnding();
         return true;
     }

@@ -16,7 +16,7 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
     private readonly List<(DirectOwner Owner, BlockPart Part)> parts = [];
     private readonly List<BlockSavepoint> savepoints = [];
     private readonly long begunAt = direct.Places.Time.GetTimestamp();
-    private long? steppedAt;
+    private long steppedAt = direct.Places.Time.GetTimestamp();
 
     /// <summary>With its settings.</summary>
     private BlockState state = begun;
@@ -28,20 +28,23 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
     /// <summary>The owner of its newest part; null when it has none.</summary>
     public DirectOwner? LastOwner => parts.Count == 0 ? null : parts[^1].Owner;
 
-    /// <summary>The time until it has to be handed over, unless another statement comes.</summary>
+    /// <summary>The time until it has to be handed over, unless another statement comes. Any thread may ask.</summary>
     public TimeSpan TimeLeft
     {
         get
         {
             (TimeProvider time, TimeSpan idle) = (direct.Places.Time, direct.Places.BlockTime);
-            TimeSpan[] left = [idle - time.GetElapsedTime(steppedAt ?? begunAt), (idle * LongestLife) - time.GetElapsedTime(begunAt)];
-            return left.Min();
+            TimeSpan ofStep = idle - time.GetElapsedTime(steppedAt), ofLife = (idle * LongestLife) - time.GetElapsedTime(begunAt);
+            return ofStep < ofLife ? ofStep : ofLife;
         }
     }
 
-    /// <summary>Gives the statement's answer; null when the home has to take the block over, and run it.</summary>
-    public async ValueTask<byte[]?> RunAsync(DirectRequest request, DirectDraws draws) =>
-        (await direct.RunAsync(request with { Block = state }, draws, this).ConfigureAwait(false)).Answer;
+    /// <summary>True when the session would look names up differently than the block does.</summary>
+    public bool HasOwnPath => state.Settings.Any(setting => setting.Name == "search_path");
+
+    /// <summary>After a reply without an answer, the home has to take the block over, and run the statement.</summary>
+    public ValueTask<DirectReply> RunAsync(DirectRequest request, DirectDraws draws) =>
+        direct.RunAsync(request with { Block = state }, draws, this);
 
     /// <summary>Runs SAVEPOINT, RELEASE or SET LOCAL. Returns false when the home has to take the block over, and run it.</summary>
     public bool TryRun(BlockCommand command, string text)

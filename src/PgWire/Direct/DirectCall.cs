@@ -65,6 +65,7 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
             : session.RunAsync(bound.Statement, bound.Parameters, ticket, block, request.Block!, output);
         return new DirectReply(await running.ConfigureAwait(false) ? writer.Written.ToArray() : null)
         {
+            Reason = session.Reason,
             Drawn = [.. session.Drawn],
             Changed = block is null ? [] : session.Changed,
             HasWritten = block?.HasWritten == true,

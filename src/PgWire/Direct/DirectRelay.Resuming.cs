@@ -32,11 +32,6 @@ internal sealed partial class DirectRelay
         }
 
         (home, resuming) = (next, null);
-        if (block is not null)
-        {
-            blockLimit!.Change(direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
-        }
-
         stepping.Release();
         resumed.SetResult();
         return true;
@@ -54,7 +49,7 @@ internal sealed partial class DirectRelay
             }
 
             resuming = resumed;
-            return new Resumption(rest.CancelKey, rest.State, home.Messages.Statements, [.. draws.Taken]).Write();
+            return new Resumption(rest.CancelKey, rest.State, home.Messages.Statements, [.. client.Draws.Taken]).Write();
         }
         finally
         {

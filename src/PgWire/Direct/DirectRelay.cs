@@ -16,9 +16,6 @@ namespace Picodata.PgWire;
 /// </summary>
 internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toClient, Stream upstream, DirectStatements direct)
 {
-    /// <summary>A block that is handed over costs more than one that begins at the home. So the next ones do, up to so many.</summary>
-    private const int MostSkipped = 63;
-
     private static readonly byte[] CloseUnnamed = [(byte)'C', 0, 0, 0, 6, (byte)'S', 0];
     private static readonly byte[] Sync = [(byte)'S', 0, 0, 0, 4];
     private static readonly byte[] ParseComplete = [(byte)'1', 0, 0, 0, 4];
@@ -27,16 +24,8 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
 
     private readonly SemaphoreSlim turn = new(1), stepping = new(1);
     private readonly NameCache names = new(TypeContext.Default);
-    private readonly DirectDraws draws = new();
+    private readonly DirectClient client = new(direct);
     private volatile HomeLine home = new(upstream, toClient);
-    private ClientBlock? block;
-    private ITimer? blockLimit;
-
-    /// <summary>Blocks that are still to begin at the home, and how many will behind the next one that is handed over.</summary>
-    private (int Left, int Next) skipped;
-
-    /// <summary>A timestamp of when the next round for the home was tried as a direct one; null when it was not.</summary>
-    private long? triedAt;
 
     /// <summary>The round that the home is owed, or null.</summary>
     private byte[]? owed;
@@ -50,6 +39,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
     /// <summary>The client's bytes; true when it ended.</summary>
     public async Task<bool> ForwardAsync(CancellationToken cancel)
     {
+        client.BlockIsDue = () => _ = HandOverOldAsync();
         for (bool isGuest = false; ;)
         {
             ValueTask<ReadResult> reading = fromClient.ReadAsync(cancel);
@@ -112,9 +102,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
     public async Task EndAsync()
     {
         await stepping.WaitAsync().ConfigureAwait(false);
-        blockLimit?.Dispose();
-        block?.Leave(commits: false);
-        block = null;
+        client.Dispose();
         stepping.Release();
         await Upstream.DisposeAsync().ConfigureAwait(false);
     }
@@ -131,8 +119,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
                 && (read.Parse.IsEmpty || !DirectSessions.SendsMetadata(rest.Profile))
                 && (read.Text ?? home.Messages.Statements.GetValueOrDefault(read.StatementName)?.Direct) is { } text)
             {
-                (round, triedAt) = (read, direct.Places.Time.GetTimestamp());
-                answer = await (block is null ? RunAtRestAsync(read, rest, text) : RunInBlockAsync(read, rest, text)).ConfigureAwait(false);
+                (round, answer) = (read, await client.RunAsync(read, text, rest.Profile, rest.HasBlocks).ConfigureAwait(false));
             }
 
             if (answer is null)
@@ -140,15 +127,13 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
                 return 0;
             }
 
-            triedAt = null;
-            draws.TakePending();
             if (round.Text is not null)
             {
                 home.Messages.Statements.Remove("");
                 owed = [.. CloseUnnamed, .. round.Parse.Span, .. Sync];
             }
 
-            ready = !round.HasEnd ? [] : block is null ? Ready : ReadyInBlock;
+            ready = !round.HasEnd ? [] : client.InBlock ? ReadyInBlock : Ready;
         }
         finally
         {
@@ -164,69 +149,14 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
         return round.Length;
     }
 
-    private async ValueTask<byte[]?> RunAtRestAsync(DirectRound round, SessionRest rest, DirectText text)
-    {
-        if (round.CommandOf(text) is not { } command)
-        {
-            DirectRequest request = round.RequestOf(rest.Profile!, text);
-            return round.HasEnd ? (await direct.RunAsync(request, draws, block: null).ConfigureAwait(false)).Answer : null;
-        }
-
-        if (command.Verb != BlockVerb.Begin || !rest.HasBlocks || skipped.Left > 0)
-        {
-            skipped.Left -= command.Verb == BlockVerb.Begin && skipped.Left > 0 ? 1 : 0;
-            return null;
-        }
-
-        TimeProvider time = direct.Places.Time;
-        block = new ClientBlock(direct, rest.Profile!, new BlockState(Guid.NewGuid(), time.GetUtcNow(), command.IsReadOnly) { LastText = text.Sql });
-        blockLimit ??= time.CreateTimer(_ => _ = HandOverOldAsync(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        blockLimit.Change(direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
-        return round.AnswerOf(command);
-    }
-
-    private async ValueTask<byte[]?> RunInBlockAsync(DirectRound round, SessionRest rest, DirectText text)
-    {
-        BlockCommand? command = round.CommandOf(text);
-        if (command is { Verb: not (BlockVerb.Commit or BlockVerb.Rollback) })
-        {
-            return block!.TryRun(command, text.Sql) ? round.AnswerOf(command) : null;
-        }
-
-        if (!round.HasEnd)
-        {
-            return null;
-        }
-
-        if (command is null)
-        {
-            return await block!.RunAsync(round.RequestOf(rest.Profile!, text), draws).ConfigureAwait(false);
-        }
-
-        if ((command == BlockCommand.Commit ? await block!.CommitAsync().ConfigureAwait(false) : block!.Leave(commits: false)) is not { } error)
-        {
-            return null;
-        }
-
-        blockLimit!.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        (block, skipped.Next) = (null, skipped.Next / 2);
-        return round.AnswerOf(command, error);
-    }
-
     private async Task HandOverOldAsync()
     {
         await stepping.WaitAsync().ConfigureAwait(false);
         try
         {
-            if (block?.TimeLeft is { Ticks: > 0 } left)
-            {
-                blockLimit!.Change(left + TimeSpan.FromMilliseconds(1), Timeout.InfiniteTimeSpan);
-            }
-            else if (resuming is null)
-            {
-                // Without a session the block stays where it is.
-                await HandOverAsync(CancellationToken.None).ConfigureAwait(false);
-            }
+            // Without a session the block stays where it is.
+            await (client.IsDue && resuming is null ? SendAsync(default, HomeReason.Idle, CancellationToken.None) : default)
+                .ConfigureAwait(false);
         }
         catch (Exception ended) when (PgConnection.IsLoss(ended))
         {
@@ -236,22 +166,6 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
         {
             stepping.Release();
         }
-    }
-
-    /// <summary>Nothing when no block is open.</summary>
-    private async ValueTask HandOverAsync(CancellationToken cancel)
-    {
-        if (block is not { State: var state })
-        {
-            return;
-        }
-
-        blockLimit!.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        skipped = state.Parts.Count == 0 ? skipped : (skipped.Next, Math.Min((skipped.Next * 2) + 1, MostSkipped));
-
-        // in front of the block: an error that nobody is told of must not fail it
-        await SendAsync(default, paysOwed: true, cancel).ConfigureAwait(false);
-        block = null;
     }
 
     private async ValueTask PassOnAsync(ReadOnlySequence<byte> buffer, CancellationToken cancel)
@@ -266,10 +180,12 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
 
         try
         {
-            await HandOverAsync(cancel).ConfigureAwait(false);
+            HomeReason? reason = !direct.Places.IsSpread || buffer.FirstSpan is not [(byte)'Q' or (byte)'P' or (byte)'B', ..] ? null
+                : home.Rest?.Profile is null ? HomeReason.Session
+                : HomeReason.Command;
             foreach (ReadOnlyMemory<byte> piece in buffer)
             {
-                await SendAsync(piece, paysOwed: !EndsUnnamed(piece.Span), cancel).ConfigureAwait(false);
+                await SendAsync(piece, reason, cancel).ConfigureAwait(false);
             }
         }
         finally
@@ -279,18 +195,19 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
     }
 
     /// <summary>The first bytes that end a rest tell the session what it has missed.</summary>
-    private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, bool paysOwed, CancellationToken cancel)
+    /// <param name="reason">As for <see cref="DirectClient.TakeNews"/>.</param>
+    private async ValueTask SendAsync(ReadOnlyMemory<byte> bytes, HomeReason? reason, CancellationToken cancel)
     {
-        TimeSpan attempt = triedAt is { } began ? direct.Places.Time.GetElapsedTime(began) : default;
-        byte[] round = paysOwed ? owed ?? [] : [], note = home.Rest is { } rest ? RelayNotes.Write(rest, draws, attempt, block?.State) : [];
+        // The owed round goes in front of a block: an error that nobody is told of must not fail it.
+        byte[] round = client.InBlock || !EndsUnnamed(bytes.Span) ? owed ?? [] : [];
+        byte[] note = home.Rest is { } rest && client.TakeNews(reason) is { } news ? RelayNotes.Write(rest, news) : [];
         if (round.Length > 0)
         {
             home.Messages.DropAnswer();
         }
 
         bytes = round.Length + note.Length == 0 ? bytes : (byte[])[.. round, .. note, .. bytes.Span];
-        (owed, triedAt) = (null, null);
-        draws.Clear();
+        owed = null;
         await home.SendAsync(bytes, cancel).ConfigureAwait(false);
     }
 

@@ -9,6 +9,9 @@ namespace Picodata.PgWire;
 /// </param>
 public readonly record struct DirectReply(byte[]? Answer)
 {
+    /// <summary>Why there is no answer.</summary>
+    public HomeReason Reason { get; init; }
+
     /// <inheritdoc cref="IDirectSession.Drawn"/>
     public DrawnValue[] Drawn { get => field ?? []; init; }
 
@@ -17,4 +20,6 @@ public readonly record struct DirectReply(byte[]? Answer)
 
     /// <summary>The block has written or locked rows at this owner.</summary>
     public bool HasWritten { get; init; }
+
+    public static DirectReply Left(HomeReason reason) => new(null) { Reason = reason };
 }

@@ -8,9 +8,11 @@ namespace Picodata.PgWire;
 /// Runs statements where their rows are, without the home (docs/internals/direct.md). Thread-safe.
 /// A call that does not end at once may end on a thread that serves many.
 /// </summary>
-public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
+public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters, ILogger logger)
 {
     internal IDirectPlaces Places => places;
+
+    internal SqlCounters Counters => counters;
 
     /// <summary>Runs a request here, for any instance.</summary>
     /// <param name="lost">Cancelled when nothing more can come from there.</param>
@@ -21,29 +23,9 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
     /// <param name="draws">Gets the values that the statement draws, as pending ones.</param>
     /// <param name="block">Null when the statement is a transaction by itself.</param>
     internal ValueTask<DirectReply> RunAsync(DirectRequest request, DirectDraws draws, ClientBlock? block) =>
-        draws.HasRoom ? ReplyAsync(request, RunAsync(request, draws, block, CancellationToken.None)) : default;
-
-    /// <summary>Runs a statement for a session of this instance that is at rest. Returns null when the session has to run it.</summary>
-    internal async ValueTask<byte[]?> RunAsync(DirectRequest request, ISqlSession session)
-    {
-        (var draws, long began) = (new DirectDraws(), places.Time.GetTimestamp());
-        byte[]? answer = (await RunAsync(request, draws, block: null).ConfigureAwait(false)).Answer;
-        if (answer is not null)
-        {
-            draws.TakePending();
-        }
-        else if (places.Time.GetElapsedTime(began) is var attempt && attempt >= RelayNotes.ShortestAttempt)
-        {
-            session.NoteAttempt(attempt);
-        }
-
-        if (!draws.IsEmpty)
-        {
-            session.NoteDraws(draws.Taken, draws.Pending);
-        }
-
-        return answer;
-    }
+        draws.HasRoom
+            ? ReplyAsync(request, RunAsync(request, draws, block, CancellationToken.None))
+            : new(DirectReply.Left(HomeReason.Session));
 
     /// <summary>Ends one part of a block, for a client of this instance.</summary>
     /// <param name="writes">The request commits writes.</param>
@@ -108,7 +90,7 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
             IDirectTicket? ticket = places.OwnRows?.Begin();
             if (await new DirectCall(session, request).BindAsync().ConfigureAwait(false) is not { } bound)
             {
-                return default;
+                return DirectReply.Left(session.Reason);
             }
 
             statement = bound.Statement;
@@ -117,7 +99,9 @@ public sealed class DirectStatements(IDirectPlaces places, ILogger logger)
                 bound = await DrawKeyAsync(new DirectCall(session, request), bound, draws).ConfigureAwait(false);
                 if ((owner = OwnerOf(bound, block)) is null || (statement.Drawn is null && !statement.TryRoute()))
                 {
-                    return default;
+                    return DirectReply.Left(owner is not null ? statement.ReasonToSkip
+                        : bound.Bucket is null && statement.Tables.Length > 0 ? HomeReason.NoKey
+                        : HomeReason.HomeBucket);
                 }
 
                 request = request with { Drawn = statement.Drawn, Statements = block?.StatementsAt(owner) ?? 0 };

@@ -3,7 +3,7 @@ using Picodata.Sql;
 namespace Picodata.PgWire;
 
 /// <summary>
-/// What the instance that passes a session's bytes on tells the session, in front of the client's next bytes. There is no answer.
+/// The <see cref="SessionNews"/> of an instance that passes a session's bytes on, in front of the client's next bytes. There is no answer.
 ///
 /// The message has type <see cref="SessionNotes.Type"/>. Its body begins with the session's key (int64), which shows that it is not the
 /// client's, and a version (int16). Version 1 continues with the attempt in microseconds, and the lists of taken values, pending values,
@@ -12,33 +12,25 @@ namespace Picodata.PgWire;
 /// </summary>
 internal static class RelayNotes
 {
-    /// <summary>A cancel could as well have arrived before a shorter attempt, so that one is not worth a note.</summary>
-    public static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(2);
-
     private const short Version = 1;
 
     private delegate T Reader<T>(ref MessageParser message);
 
-    /// <summary>The whole message; empty when there is nothing to tell.</summary>
-    /// <param name="attempt">As for <see cref="ISqlSession.NoteAttempt"/>.</param>
-    public static byte[] Write(SessionRest rest, DirectDraws draws, TimeSpan attempt, BlockState? block)
+    /// <summary>The whole message.</summary>
+    public static byte[] Write(SessionRest rest, SessionNews news)
     {
-        if (draws.IsEmpty && attempt < ShortestAttempt && block is null)
-        {
-            return [];
-        }
-
+        BlockState? block = news.Block;
         using var writer = new FrameWriter();
         writer.Begin(SessionNotes.Type);
         writer.Int64(rest.Key);
         writer.Int16(Version);
-        writer.Int64((long)attempt.TotalMicroseconds);
-        WriteList(writer, draws.Taken, taken =>
+        writer.Int64((long)news.Attempt.TotalMicroseconds);
+        WriteList(writer, news.Taken, taken =>
         {
             writer.Int32((int)taken.SequenceOid);
             writer.Int64(taken.Value);
         });
-        WriteList(writer, draws.Pending, pending =>
+        WriteList(writer, news.Pending, pending =>
         {
             writer.Int32((int)pending.SequenceOid);
             writer.Int64(pending.Value);
@@ -84,16 +76,8 @@ internal static class RelayNotes
         LocalSetting[] settings = ReadList(ref message, (ref from) => new LocalSetting(from.CString(), from.CString()));
         BlockSavepoint[] savepoints = ReadList(
             ref message, (ref from) => new BlockSavepoint(from.CString(), from.Int32(), ReadList(ref from, (ref one) => one.Int32())));
-        return TellAsync(message.IsAtEnd ? null : ReadBlock(ref message) with { Settings = settings, Savepoints = savepoints });
-
-        async ValueTask TellAsync(BlockState? block)
-        {
-            session.NoteAttempt(attempt);
-            await (block is null ? default : session.TakeOverAsync(block)).ConfigureAwait(false);
-
-            // The pending values belong to the block's newest savepoint.
-            session.NoteDraws(taken, pending);
-        }
+        BlockState? block = message.IsAtEnd ? null : ReadBlock(ref message) with { Settings = settings, Savepoints = savepoints };
+        return new SessionNews(taken, pending, attempt, block).TellAsync(session);
     }
 
     private static void WriteList<T>(FrameWriter writer, IReadOnlyList<T> items, Action<T> write)

@@ -134,7 +134,7 @@ internal sealed class ClusterInstance : IAsyncDisposable
         var beginning = new NewBeginning(here, member, peers, news);
         entry = new InstanceEntry(here, member, rows, discovery, beginning, peers);
         moved = new MovedStart(here, member, peers, beginning, recovery);
-        Direct = new DirectStatements(new DirectPlaces(here, member, sql), here.Loggers.CreateLogger("Sharding"));
+        Direct = new DirectStatements(new DirectPlaces(here, member, sql), here.Files.Metrics.Sql, here.Loggers.CreateLogger("Sharding"));
         Router = new SessionRouter(here.Network, member.HomePrimaryAddress, () => sql.IsOpen && member.IsHome, sessions.StayAsync, () => here.Changes.Next, here.Time)
         {
             WhyNobody = sessions.WhyNobody,

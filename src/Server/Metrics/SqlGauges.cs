@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Picodata.Core;
 using Picodata.Sharding;
 using Picodata.Sql;
@@ -36,6 +37,11 @@ internal static class SqlGauges
         foreach ((string name, SqlEvent what, string[] labels) in Events)
         {
             scrape.Set(name, sql[what], labels);
+        }
+
+        foreach (HomeReason reason in Enum.GetValues<HomeReason>())
+        {
+            scrape.Set("pico_sql_home_transactions_total", sql[reason], JsonNamingPolicy.SnakeCaseLower.ConvertName(reason.ToString()));
         }
 
         DurationHistogram failed = MeasureResult(scrape, sql, branches, hasFailed: true);

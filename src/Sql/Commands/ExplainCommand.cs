@@ -53,7 +53,7 @@ internal sealed class ExplainCommand(
             running = instance.Time.GetElapsedTime(start).TotalMilliseconds;
         }
 
-        TellOfUnspreadTables(plan);
+        TellWhatNeedsHome(plan);
         Statement target = explain.Target;
         int from = Math.Clamp(target.Position - 1, 0, sql.Length);
         bool isTimed = explain.Facets.All(facet => facet.Name != "timing" || explain.Has("timing"));
@@ -99,7 +99,7 @@ internal sealed class ExplainCommand(
     }
 
     /// <summary>Uses notices, so that the plan keeps the form that programs parse.</summary>
-    private void TellOfUnspreadTables(CachedPlan plan)
+    private void TellWhatNeedsHome(CachedPlan plan)
     {
         if (instance.Shards is not { } shards)
         {
@@ -107,9 +107,18 @@ internal sealed class ExplainCommand(
         }
 
         IEnumerable<Relation> used = plan.Bound.Accesses.Select(access => access.Relation);
-        foreach (SpreadObstacle obstacle in SpreadObstacle.Among(used, transaction.Catalog.Catalog, shards.SpreadsTier))
+        SpreadObstacle[] unspread = [.. SpreadObstacle.Among(used, transaction.Catalog.Catalog, shards.SpreadsTier)];
+        foreach (SpreadObstacle obstacle in unspread)
         {
             notices.Add(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, obstacle.Message, obstacle.Remedy);
+        }
+
+        // Nobody expects a query of the catalog alone to run elsewhere.
+        if (unspread.Length == 0 && plan.Obstacle is { } home
+            && used.Any(relation => relation is TableDef table && (table.Spread is not null || KeyedPlan.IsCopied(table))
+                && shards.SpreadsTier(table.Tier)))
+        {
+            notices.Add(NoticeSeverity.Notice, SqlStates.SuccessfulCompletion, home.Message, home.Remedy);
         }
     }
 

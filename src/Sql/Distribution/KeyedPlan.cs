@@ -42,23 +42,24 @@ internal sealed class KeyedPlan
     /// <summary>It writes or locks rows.</summary>
     public bool Writes => WrittenTables.Length > 0;
 
-    /// <summary>Null for any other plan.</summary>
+    /// <summary>Returns null for any other plan, with the obstacle.</summary>
     /// <param name="root">As the planner has made it, without fragments.</param>
-    public static KeyedPlan? Of(BoundStatement bound, PlanNode root, CatalogSnapshot catalog)
+    public static KeyedPlan? Of(BoundStatement bound, PlanNode root, CatalogSnapshot catalog, out HomeObstacle? obstacle)
     {
         RelationAccess[] accesses = [.. bound.Accesses.Where(access => access.Relation is not ViewDef)];
-        if (!Array.TrueForAll(accesses, access => HasKeys(access.Relation) || (IsCopied(access.Relation) && !IsWrite(access))))
+        if ((obstacle = HomeObstacle.Among(accesses)) is not null)
         {
             return null;
         }
 
-        TableDef[] tables = [.. accesses.Select(access => (TableDef)access.Relation)];
-        SpreadTable[] spread = [.. tables.Select(table => table.Spread).OfType<SpreadTable>().Distinct()];
-        BoundExpression? drawn = DrawnKeyOf(root);
-        if (Array.Exists(spread, table => table.Tier != spread[0].Tier) || KeyedUses.Of(root, drawn) is not { } found
-            || !Array.TrueForAll(accesses, access => !access.Reads || IsCopied(access.Relation)
-                || found.Uses.Exists(use => use.Table.Oid == access.Relation.Oid)))
+        (BoundExpression? drawn, TableDef[] tables) = (DrawnKeyOf(root), [.. accesses.Select(access => (TableDef)access.Relation)]);
+        var found = new KeyedUses(drawn);
+        bool isKeyed = found.Add(root);
+        Relation? unkeyed = found.Unkeyed ?? Array.Find(accesses, access =>
+            access.Reads && !IsCopied(access.Relation) && !found.Uses.Exists(use => use.Table.Oid == access.Relation.Oid))?.Relation;
+        if (!isKeyed || unkeyed is not null)
         {
+            obstacle = unkeyed is null ? null : new HomeObstacle(HomeReason.NoKey, unkeyed);
             return null;
         }
 
@@ -66,7 +67,7 @@ internal sealed class KeyedPlan
         return new KeyedPlan
         {
             Uses = [.. found.Uses],
-            Tables = spread,
+            Tables = [.. tables.Select(table => table.Spread).OfType<SpreadTable>().Distinct()],
             WrittenTables = [.. accesses.Where(IsWrite).Select(access => ((TableDef)access.Relation).Spread!).Distinct()],
             GlobalTables = [.. tables.Where(IsCopied).Select(table => table.SpaceId).Distinct()],
             Spaces = [.. tables.Select(table => table.SpaceId).Union(parents)],
@@ -126,12 +127,6 @@ internal sealed class KeyedPlan
     }
 
     private static bool IsWrite(RelationAccess access) => access.Writes || access.Locks;
-
-    /// <summary>The columns of the distribution key must neither round nor pad.</summary>
-    private static bool HasKeys(Relation relation) =>
-        relation is TableDef { Spread: not null, IsInTree: false, Partition: null, View: null } table
-        && table.Distribution.Columns.Select(ordinal => table.Columns[ordinal])
-            .All(column => column.TypeModifier < 0 || column.Type == SqlType.Varchar);
 
     private static BoundExpression? DrawnKeyOf(PlanNode root) => root is InsertNode { Source: OneRowNode } insert
         ? insert.Table.Distribution.Columns.Select(ordinal => insert.Values[ordinal]).FirstOrDefault(value => SequenceOf(value) != 0)

@@ -23,8 +23,8 @@ internal sealed class KeyedUses(BoundExpression? drawn)
     /// <summary>True when the plan has further calls of nextval.</summary>
     public bool Draws { get; private set; }
 
-    /// <summary>Null when the plan reads a spread table without its key.</summary>
-    public static KeyedUses? Of(PlanNode root, BoundExpression? drawn) => new KeyedUses(drawn) is var all && all.Add(root) ? all : null;
+    /// <summary>The table that is read without its key.</summary>
+    public TableDef? Unkeyed { get; private set; }
 
     /// <summary>Of a value of a key.</summary>
     public static Datum ValueOf(BoundExpression value, Datum[] parameters, EvaluationContext evaluation)
@@ -53,7 +53,8 @@ internal sealed class KeyedUses(BoundExpression? drawn)
         };
     }
 
-    private bool Add(PlanNode node)
+    /// <summary>Finds the uses of a node and all below it. Returns false when one has no key.</summary>
+    public bool Add(PlanNode node)
     {
         StackGuard.Check();
         (node as NestedLoopJoinNode)?.Bindings.ToList().ForEach(binding => cells[binding.Cell] = Known(binding.Value, node.Children[0]));
@@ -97,7 +98,8 @@ internal sealed class KeyedUses(BoundExpression? drawn)
             PointUpdateNode or PointDeleteNode => ((WriteNode)node).Table,
             _ => null,
         };
-        return table?.Spread is null || TryAdd(table, ordinal => ColumnOf(node, ordinal), isNewRow: false);
+        Unkeyed = table?.Spread is null || TryAdd(table, ordinal => ColumnOf(node, ordinal), isNewRow: false) ? Unkeyed : table;
+        return Unkeyed is null;
     }
 
     private void AddNewRows(InsertNode insert)

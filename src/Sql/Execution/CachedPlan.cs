@@ -45,6 +45,9 @@ internal sealed class CachedPlan
     /// <summary>Null when it needs the home's rows, or those of several replicasets.</summary>
     public KeyedPlan? Keyed { get; init; }
 
+    /// <summary>Why it has no <see cref="Keyed"/>.</summary>
+    public HomeObstacle? Obstacle { get; init; }
+
     /// <summary>So many of its next runs are not sent to their owners, and so many after the next run that fails there.</summary>
     public (int Left, int Next) RoutesToSkip { get; set; }
 

@@ -124,7 +124,7 @@ internal sealed class SessionTransaction(
     {
         block.Modes = Modes with { IsReadOnly = begun.IsReadOnly ?? IsReadOnly };
         OpenBlock();
-        Storage = storage;
+        Storage = storage ?? Storage;
         if (storage is not null || begun.Parts.Count > 0)
         {
             evaluation.TransactionTimestamp = (begun.StartedAt.UtcTicks - EvaluationContext.Epoch.Ticks) / TimeSpan.TicksPerMicrosecond;

@@ -43,10 +43,10 @@ public sealed class UnspreadTableTests : IDisposable
         Assert.StartsWith(
             "table \"users\" stays on the home replicaset: key \"users_email_key\" does not contain the distribution key (id) / replace",
             Assert.Single(await NoticesAsync(client, "EXPLAIN (FORMAT JSON) SELECT * FROM buyers")));
-        Assert.Empty(await NoticesAsync(client, "EXPLAIN SELECT * FROM orders"));
+        Assert.Empty(await NoticesAsync(client, "EXPLAIN SELECT * FROM orders WHERE id = 1"));
 
         await DirectCluster.RunAsync(client, "ALTER TABLE users DROP CONSTRAINT users_email_key, ADD UNIQUE (email, id)");
-        Assert.Empty(await NoticesAsync(client, "EXPLAIN SELECT * FROM buyers"));
+        Assert.Empty(await NoticesAsync(client, "EXPLAIN SELECT * FROM buyers WHERE id = 1"));
         Assert.Equal(1, (await Scraped.FromAsync(door)).Sum(Metric));
     }
 

@@ -17,7 +17,12 @@ internal static class DirectReplies
             drawn[i] = DirectValues.ReadDrawn(ref reader);
         }
 
-        return reader.AtEnd ? new DirectReply(null) { Drawn = drawn } : new DirectReply(reader.ReadBinary().ToArray())
+        if (reader.TryReadInt64(out long reason))
+        {
+            return DirectReply.Left((HomeReason)reason) with { Drawn = drawn };
+        }
+
+        return new DirectReply(reader.ReadBinary().ToArray())
         {
             Drawn = drawn,
             Changed = DirectValues.ReadSettings(ref reader),
@@ -25,7 +30,7 @@ internal static class DirectReplies
         };
     }
 
-    /// <summary>Appends the drawn values with their number. An answer follows with the settings and whether the block has written.</summary>
+    /// <summary>Appends the drawn values, and then the reason, or the answer, the settings and whether the block has written.</summary>
     public static void Write(DirectReply reply, MsgPackWriter writer)
     {
         writer.WriteInt64(reply.Drawn.Length);
@@ -39,6 +44,10 @@ internal static class DirectReplies
             writer.WriteBinary(answer);
             writer.Write(reply.Changed);
             writer.WriteBoolean(reply.HasWritten);
+        }
+        else
+        {
+            writer.WriteInt64((long)reply.Reason);
         }
     }
 }

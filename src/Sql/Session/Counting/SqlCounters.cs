@@ -45,8 +45,14 @@ public enum StatementSort
 public sealed class SqlCounters
 {
     private readonly SqlStripe?[] stripes = new SqlStripe?[16];
+    private readonly long[] atHome = new long[Enum.GetValues<HomeReason>().Length];
 
     public long this[SqlEvent what] => stripes.Sum(stripe => stripe?[what] ?? 0);
+
+    /// <summary>The transactions of this instance's clients that have needed the home of a sharded cluster.</summary>
+    public long this[HomeReason reason] => Volatile.Read(ref atHome[(int)reason]);
+
+    public void Count(HomeReason reason) => Interlocked.Increment(ref atHome[(int)reason]);
 
     /// <summary>Durations of the statements of one sort that have failed, or have not.</summary>
     public DurationHistogram Durations(StatementSort sort, bool hasFailed) =>

@@ -19,28 +19,36 @@ internal sealed class DirectAdmission
     /// <summary>The values that the last statement has drawn here, whatever its outcome.</summary>
     public List<DrawnValue> Drawn { get; } = [];
 
+    /// <summary>Why it has refused something to the last statement; null when it has not.</summary>
+    public HomeReason? Refusal { get; private set; }
+
     /// <summary>Returns false when the ticket does not admit the statement itself.</summary>
     public bool TryBegin(DirectStatement statement, IDirectTicket ticket, Datum[] parameters, EvaluationContext evaluation)
     {
-        (running, given) = ((statement, ticket), statement.Drawn);
+        (running, given, Refusal) = ((statement, ticket), statement.Drawn, null);
 
         // After a change the sequence may have been restarted.
-        return ticket.Version is { } version && (statement.SequenceOid == 0 || given?.LeaseVersion == version)
-            && Admits(statement.Plan.Keyed!, ticket, parameters, evaluation);
+        return Note(
+            HomeReason.Unavailable,
+            ticket.Version is { } version && (statement.SequenceOid == 0 || given?.LeaseVersion == version)
+                && Admits(statement.Plan.Keyed!, ticket, parameters, evaluation));
     }
 
     public void End() => running = null;
 
     /// <summary>True when this replicaset has the rows that a plan reads. Its writes are checked when the direct statement ends.</summary>
-    public bool Admits(PlannedStatement planned, CachedPlan plan, Datum[] parameters, EvaluationContext evaluation) =>
+    public bool Admits(PlannedStatement planned, CachedPlan plan, Datum[] parameters, EvaluationContext evaluation) => Note(
+        plan.Obstacle?.Reason ?? HomeReason.OtherRows,
         running is var (outer, ticket) && plan.Keyed is { } keyed
-        && ((ReferenceEquals(planned, outer.Planned) && ReferenceEquals(plan, outer.Plan))
-            || ((outer.MayWrite || !keyed.Writes) && Admits(keyed, ticket, parameters, evaluation)));
+            && ((ReferenceEquals(planned, outer.Planned) && ReferenceEquals(plan, outer.Plan))
+                || ((outer.MayWrite || !keyed.Writes) && Admits(keyed, ticket, parameters, evaluation))));
 
     /// <summary>True when a foreign key's check may lock rows of a table. A parent that is not here is left to the home.</summary>
-    public bool AdmitsKeyLocks(TableDef table, bool isParent) => running is var (_, ticket) && (table.Spread is { } spread
-        ? ticket.Has(spread, writes: true)
-        : isParent && KeyedPlan.IsCopied(table) && ticket.HasCopy(table.SpaceId, locksKeys: true));
+    public bool AdmitsKeyLocks(TableDef table, bool isParent) => Note(
+        HomeReason.OtherRows,
+        running is var (_, ticket) && (table.Spread is { } spread
+            ? ticket.Has(spread, writes: true)
+            : isParent && KeyedPlan.IsCopied(table) && ticket.HasCopy(table.SpaceId, locksKeys: true)));
 
     /// <summary>Runs nextval. It may block for a round trip to the home.</summary>
     public long Draw(SequenceDef sequence, EvaluationContext evaluation)
@@ -64,6 +72,12 @@ internal sealed class DirectAdmission
         await rows.DrawAsync(sequence.SequenceId).ConfigureAwait(false) is var (value, version)
             ? new DrawnValue(sequence.Oid, value.Next, version, value.Version)
             : null;
+
+    private bool Note(HomeReason refusal, bool admits)
+    {
+        Refusal ??= admits ? null : refusal;
+        return admits;
+    }
 
     private static bool Admits(KeyedPlan keyed, IDirectTicket ticket, Datum[] parameters, EvaluationContext evaluation)
     {

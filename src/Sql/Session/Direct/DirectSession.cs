@@ -29,6 +29,8 @@ internal sealed class DirectSession(
 
     public MemoryShare Memory => share;
 
+    public HomeReason Reason { get; private set; }
+
     public IReadOnlyList<DrawnValue> Drawn => admission.Drawn;
 
     public LocalSetting[] Changed => settings.Changed;
@@ -62,6 +64,7 @@ internal sealed class DirectSession(
 
     public async ValueTask<DirectStatement?> PlanAsync(DirectText text)
     {
+        Reason = HomeReason.Command;
         if (text.Sql.Length > DirectText.Longest || !MayBeDirect(text.Sql) || (text.ParameterOids is null && !plans.TryNormalize(text.Sql)))
         {
             return null;
@@ -77,6 +80,7 @@ internal sealed class DirectSession(
             }
 
             Datum[]? literals = null;
+            Reason = planned?.Plan?.Obstacle?.Reason ?? Reason;
             return planned?.Plan is { Keyed: not null } plan
                 && (text.ParameterOids is not null || (!plan.WantsConstants && plans.TryTakeLiterals(plan, out literals)))
                 ? new DirectStatement(planned, literals)
@@ -84,6 +88,7 @@ internal sealed class DirectSession(
         }
         catch (Exception wrong) when (IsLeftToHome(wrong))
         {
+            Reason = HomeReason.Error;
             return null;
         }
     }
@@ -185,6 +190,14 @@ internal sealed class DirectSession(
     private static bool IsLeftToHome(Exception error) =>
         error is DbException or OperationCanceledException or InsufficientExecutionStackException or OutOfMemoryException;
 
+    private HomeReason ReasonOf(Exception error) => error switch
+    {
+        OperationCanceledException or DbException { SqlState: SqlStates.QueryCanceled or SqlStates.ProgramLimitExceeded } =>
+            HomeReason.TooLong,
+        DbException { SqlState: SqlStates.LockNotAvailable or SqlStates.DeadlockDetected } => HomeReason.LockWait,
+        _ => evaluation.NeedsHome ? HomeReason.Function : HomeReason.Error,
+    };
+
     private bool MayBeDirect(string sql)
     {
         ReadOnlySpan<char> start = sql.AsSpan().TrimStart();
@@ -219,7 +232,8 @@ internal sealed class DirectSession(
 
             Statement statement = SqlParser.ParseStatement(text.Sql);
             var planned = new PlannedStatement(statement, plans.Declared(oids, statement), SessionPlans.PlanKeyOf(text.Sql, oids));
-            return StatementKinds.IsData(statement) && plans.PlanOf(planned).Keyed is not null ? planned : null;
+            _ = StatementKinds.IsData(statement) ? plans.PlanOf(planned) : null;
+            return planned;
         }
         finally
         {
@@ -257,7 +271,7 @@ internal sealed class DirectSession(
         CachedPlan plan = statement.Plan;
         if (plan.DirectRunsToSkip > 0)
         {
-            plan.DirectRunsToSkip--;
+            (plan.DirectRunsToSkip, Reason) = (plan.DirectRunsToSkip - 1, HomeReason.TooLong);
             return false;
         }
 
@@ -273,6 +287,7 @@ internal sealed class DirectSession(
                 || (statement.MayWrite && transaction.Users.AreWritesAudited(login.UserId))
                 || limits.MotionLimitOf(plan.Statement, parameters).IsWished)
             {
+                Reason = admission.Refusal ?? HomeReason.Session;
                 return false;
             }
 
@@ -280,16 +295,15 @@ internal sealed class DirectSession(
             notices.SendTo(output);
             output.CommandComplete(tag);
 
-            // A value may have widened its column, which is DDL.
-            return !evaluation.NeedsHome && !transaction.HasDdl && !control.HasDeferredWork && settings.TryKeep();
+            // A value may have widened its column, which is DDL. The ticket is asked last.
+            bool isDone = !evaluation.NeedsHome && !transaction.HasDdl && !control.HasDeferredWork && settings.TryKeep();
+            Reason = isDone ? HomeReason.OtherRows : HomeReason.Function;
+            return isDone;
         }
         catch (Exception error) when (IsLeftToHome(error))
         {
-            if (error is OperationCanceledException or DbException { SqlState: SqlStates.QueryCanceled or SqlStates.ProgramLimitExceeded })
-            {
-                plan.DirectRunsToSkip = DirectRunsSkipped;
-            }
-
+            Reason = admission.Refusal ?? ReasonOf(error);
+            plan.DirectRunsToSkip = Reason == HomeReason.TooLong ? DirectRunsSkipped : 0;
             return false;
         }
         finally

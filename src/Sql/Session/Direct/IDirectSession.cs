@@ -73,6 +73,9 @@ public sealed class DirectStatement : IPreparedStatement
         return left == 0 && Plan.Keyed!.IsWorthTrying;
     }
 
+    /// <summary>Why <see cref="TryRoute"/> has returned false.</summary>
+    public HomeReason ReasonToSkip => Plan.Keyed!.IsWorthTrying ? HomeReason.Repeated : HomeReason.OtherRows;
+
     /// <summary>Each run in a row that its owner leaves to the home doubles the number of runs that go there at once.</summary>
     public void NoteRun(bool isAnswered)
     {
@@ -116,6 +119,9 @@ public interface IDirectSession
     TypeContext Types { get; }
 
     MemoryShare Memory { get; }
+
+    /// <summary>Why it has left its statement to the home.</summary>
+    HomeReason Reason { get; }
 
     /// <summary>The values that its run has drawn from sequences, whatever the outcome.</summary>
     IReadOnlyList<DrawnValue> Drawn { get; }

@@ -240,6 +240,7 @@ internal sealed class SessionPlans(
         bool callsRoutines = binder.Uses.Called.Count > 0
             || bound.Accesses.Any(access => access is { Writes: true, Relation: TableDef { Triggers.Count: > 0 } });
         ExecutablePlan compiled = ExecutablePlan.Compile(root, engine.Options.BatchCost);
+        HomeObstacle? obstacle = null;
         return new CachedPlan
         {
             Bound = bound,
@@ -260,7 +261,8 @@ internal sealed class SessionPlans(
             SpreadAccesses = engine.Options.Shards is null ? null : SpreadAccesses.Of(bound, root, engine.Options.Shards),
             CallsWriters = binder.Uses.Called.Exists(function => function.Volatility == Volatility.Volatile),
             LockedParents = engine.Options.Shards is null ? [] : LockedParentsOf(bound, catalog.Catalog),
-            Keyed = engine.IsStandby || (!isOfKey && variables is null) ? KeyedPlan.Of(bound, whole, catalog.Catalog) : null,
+            Keyed = engine.IsStandby || (!isOfKey && variables is null) ? KeyedPlan.Of(bound, whole, catalog.Catalog, out obstacle) : null,
+            Obstacle = obstacle,
             Statistics = planner.UsedStatistics,
             WantsConstants = planner.WantsConstants,
             Sizes = [.. bound.Accesses.Select(access => access.Relation).OfType<TableDef>()

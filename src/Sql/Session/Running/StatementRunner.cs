@@ -285,14 +285,7 @@ internal sealed class StatementRunner(
             }
 
             CachedPlan plan = plans.PlanOf(planned);
-            if (direct is not null)
-            {
-                evaluation.RequireHome(when: !direct.Admits(planned, plan, parameters, evaluation));
-
-                // A draw may wait for the home.
-                transaction.WaitsForOwners |= plan.Keyed!.Draws;
-            }
-
+            RequireAdmitted(planned, plan, parameters);
             if (!plan.IsBrief)
             {
                 await threads.Reach;
@@ -341,6 +334,18 @@ internal sealed class StatementRunner(
 
             TakeBackRun(plan, told);
             await work.WaitLockAsync(outcome.Wait).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>In a direct session, leaves the statement to the home unless this replicaset has its rows.</summary>
+    private void RequireAdmitted(PlannedStatement planned, CachedPlan plan, Datum[] parameters)
+    {
+        if (direct is not null)
+        {
+            evaluation.RequireHome(when: !direct.Admits(planned, plan, parameters, evaluation));
+
+            // A draw from a sequence may wait for the home.
+            transaction.WaitsForOwners |= plan.Keyed!.Draws;
         }
     }
 

@@ -79,7 +79,7 @@ public sealed class BlockStateTests(DirectCluster cluster)
             Assert.Equal(await RunAllAsync(client, script, t), await RunAllAsync(atHome, script, twin));
         }
 
-        Assert.InRange(await cluster.CountAsync() - before, 5, 1000);
+        Assert.InRange(await cluster.CountAsync() - before, 10, 1000);
     }
 
     private static async Task<List<string>> RunAllAsync(NpgsqlConnection client, string[] script, string t)

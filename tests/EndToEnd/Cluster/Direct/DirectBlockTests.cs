@@ -14,6 +14,7 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     private long Second => cluster.Keys[1];
 
     [Theory]
+    [InlineData("i1")]
     [InlineData("i2")]
     [InlineData("i3")]
     public async Task A_block_of_one_replicaset_runs_without_the_home(string instance)
@@ -23,14 +24,14 @@ public sealed class DirectBlockTests(DirectCluster cluster)
         await cluster.Processes.UntilAsync("the home does not hear of a block", async () =>
         {
             await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
-            await RunAsync(client, "SELECT 'mark'");
+            double blocks = await cluster.CountAsync("direct_blocks");
             await using NpgsqlTransaction block = await client.BeginTransactionAsync();
             await RunAsync(client, $"UPDATE {t} SET n = n + 1 WHERE id = {Key}");
             object? now = await RunAsync(client, $"UPDATE {other} SET n = n - 1, at = now() WHERE id = {Second} RETURNING at");
             Assert.Equal(++runs, await RunAsync(client, $"SELECT n FROM {t} WHERE id = {Key}"));
             Assert.Equal(now, await RunAsync(client, $"SELECT now() FROM {t} WHERE id = {Key}"));
             await block.CommitAsync();
-            return await cluster.AtHomeAsync($"SELECT query FROM pg_stat_activity WHERE pid = {client.ProcessID}") is "SELECT 'mark'";
+            return await cluster.CountAsync("direct_blocks") > blocks;
         });
 
         Assert.Equal($"{runs} {-runs}", await cluster.AtHomeAsync($"SELECT (SELECT sum(n) FROM {t}) || ' ' || (SELECT sum(n) FROM {other})"));
@@ -75,11 +76,58 @@ public sealed class DirectBlockTests(DirectCluster cluster)
         Assert.Equal(0L, await cluster.AtHomeAsync($"SELECT count(at) FROM {t}"));
     }
 
-    [Fact]
-    public async Task A_block_that_is_left_open_shows_at_the_home_and_can_be_ended_there()
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i3")]
+    public async Task An_error_of_Parse_fails_it(string instance)
     {
         string t = await cluster.TableAsync();
-        await using NpgsqlConnection client = await cluster.BeginAsync(t), waiter = await cluster.Processes["i1"].OpenAsync();
+        await using NpgsqlConnection client = await cluster.BeginAsync(t, at: instance);
+
+        Assert.Equal("42703", await StateOfAsync(client, $"SELECT absent FROM {t} WHERE id = {Key}"));
+        Assert.Equal("25P02", await StateOfAsync(client, $"SELECT n FROM {t} WHERE id = {Key}"));
+        await RunAsync(client, "COMMIT");
+
+        Assert.Equal(0L, await RunAsync(client, $"SELECT sum(n) FROM {t}"));
+    }
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i3")]
+    public async Task Its_search_path_finds_its_tables(string instance)
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync($"CREATE SCHEMA s_{t}; CREATE VIEW s_{t}.own AS SELECT id, n + 10 AS n FROM {t}");
+        await using NpgsqlConnection client = await cluster.BeginAsync(t, at: instance);
+
+        await RunAsync(client, $"SET LOCAL search_path = s_{t}");
+        Assert.Equal(11L, Convert.ToInt64(await RunAsync(client, $"SELECT n FROM own WHERE id = {Key}")));
+        await RunAsync(client, "COMMIT");
+
+        Assert.Equal("42P01", await StateOfAsync(client, $"SELECT n FROM own WHERE id = {Key}"));
+    }
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i3")]
+    public async Task An_idle_block_meets_the_limit_of_its_session(string instance)
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await cluster.BeginAsync(t, at: instance);
+
+        await RunAsync(client, "SET LOCAL idle_in_transaction_session_timeout = 200");
+
+        Assert.Equal(10, await cluster.AtHomeAsync($"UPDATE {t} SET n = n + 10 WHERE id = {Key} RETURNING n"));
+    }
+
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i3")]
+    public async Task A_block_that_is_left_open_shows_at_the_home_and_can_be_ended_there(string instance)
+    {
+        string t = await cluster.TableAsync();
+        await using NpgsqlConnection client = await cluster.BeginAsync(t, at: instance);
+        await using NpgsqlConnection waiter = await cluster.Processes["i1"].OpenAsync();
         Task<object?> waiting = RunAsync(waiter, $"UPDATE {t} SET n = n + 10 WHERE id + 0 = {Key} RETURNING n");
 
         await cluster.Processes.UntilAsync("the waiter is seen", async () =>

@@ -58,6 +58,10 @@ public sealed class DirectCluster : IAsyncLifetime
     /// <summary>Direct statements that i2 has run, or direct blocks that it has committed.</summary>
     public async Task<double> CountAsync(string what = "direct_statements") => (await Scraped.FromAsync(door)).Sum($"pico_sql_{what}_total");
 
+    /// <summary>Transactions of i2's clients that have needed the home for a reason.</summary>
+    public async Task<double> CountAtHomeAsync(string reason) =>
+        (await Scraped.FromAsync(door)).Sum("pico_sql_home_transactions_total", $"reason=\"{reason}\"");
+
     /// <summary>A new table whose distribution key is its column id, with a row for each of the first ten <see cref="Keys"/>: n is 0.</summary>
     public async Task<string> TableAsync(string more = "")
     {
@@ -88,15 +92,15 @@ public sealed class DirectCluster : IAsyncLifetime
         }
     }
 
-    /// <summary>A client of i3 in a block whose one statement has run at the owner.</summary>
+    /// <summary>A client in a block whose one statement has run at the owner.</summary>
     /// <param name="statement">By default it adds 1 to the first row.</param>
-    public async Task<NpgsqlConnection> BeginAsync(string table, string begin = "BEGIN", string? statement = null)
+    public async Task<NpgsqlConnection> BeginAsync(string table, string begin = "BEGIN", string? statement = null, string at = "i3")
     {
         NpgsqlConnection? client = null;
         await Processes.UntilAsync("a block begins at the owner", async () =>
         {
             await (client?.DisposeAsync() ?? default);
-            client = await Processes["i3"].OpenAsync();
+            client = await Processes[at].OpenAsync();
             await UntilDirectAsync(client, $"SELECT n FROM {table} WHERE id = {Keys[0]}");
             double before = await CountAsync();
             await RunAsync(client, begin);

@@ -1,0 +1,142 @@
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>
+/// Answers one client's rounds without its session, as long as they are direct (docs/internals/direct.md). The session must be at rest.
+/// Used by one thread at a time.
+/// </summary>
+internal sealed class DirectClient(DirectStatements direct) : IDisposable
+{
+    /// <summary>A block that is handed over costs more than one that begins at the home. So the next ones do, up to so many.</summary>
+    private const int MostSkipped = 63;
+
+    /// <summary>A cancel could as well have arrived before a shorter attempt, so the session is not told of that.</summary>
+    private static readonly TimeSpan ShortestAttempt = TimeSpan.FromMilliseconds(2);
+
+    private volatile ClientBlock? block;
+    private ITimer? blockLimit;
+
+    /// <summary>Blocks that are still to begin at the home, and how many will after the next one that is handed over.</summary>
+    private (int Left, int Next) skipped;
+
+    /// <summary>The last round that was tried in vain: why it has failed, and a timestamp of its beginning.</summary>
+    private (HomeReason Reason, long At)? failed;
+
+    /// <summary>Called on a timer's thread when the open block has been idle or open for too long.</summary>
+    public Action? BlockIsDue { get; set; }
+
+    public DirectDraws Draws { get; } = new();
+
+    public bool InBlock => block is not null;
+
+    /// <summary>True when the open block has to be handed over.</summary>
+    public bool IsDue => block?.TimeLeft is { Ticks: <= 0 };
+
+    /// <inheritdoc cref="ClientBlock.HasOwnPath"/>
+    public bool HasOwnPath => block?.HasOwnPath == true;
+
+    private TimeProvider Time => direct.Places.Time;
+
+    /// <summary>Returns the answer without ReadyForQuery. After null the caller takes the news, and the session runs the round.</summary>
+    /// <param name="hasBlocks">False when the session's blocks must begin at the home.</param>
+    public async ValueTask<byte[]?> RunAsync(DirectRound round, DirectText text, byte[] profile, bool hasBlocks)
+    {
+        long began = Time.GetTimestamp();
+        DirectReply reply = await ((round.CommandOf(text), block) switch
+        {
+            ({ } command, null) => new(Begin(round, command, text, profile, hasBlocks)),
+            ({ } command, _) => RunInBlockAsync(round, command, text),
+            _ when !round.HasEnd => new(DirectReply.Left(HomeReason.Command)),
+            (_, { } open) => open.RunAsync(round.RequestOf(profile, text), Draws),
+            _ => direct.RunAsync(round.RequestOf(profile, text), Draws, block: null),
+        }).ConfigureAwait(false);
+        failed = reply.Answer is null ? (reply.Reason, began) : null;
+        if (failed is null)
+        {
+            Draws.TakePending();
+        }
+
+        return reply.Answer;
+    }
+
+    /// <summary>Gives up the open block, and returns what the session has missed. Null when it has missed nothing.</summary>
+    /// <param name="reason">Why the session continues, unless a round has failed. Null when that is no transaction.</param>
+    public SessionNews? TakeNews(HomeReason? reason)
+    {
+        (BlockState? state, TimeSpan attempt) = (block?.State, failed is var (_, at) ? Time.GetElapsedTime(at) : default);
+        if ((failed?.Reason ?? reason) is { } counted)
+        {
+            direct.Counters.Count(counted);
+        }
+
+        skipped = state is { Parts.Count: > 0 } ? (skipped.Next, Math.Min((skipped.Next * 2) + 1, MostSkipped)) : skipped;
+        SessionNews? news = state is null && Draws.IsEmpty && attempt < ShortestAttempt
+            ? null
+            : new SessionNews([.. Draws.Taken], [.. Draws.Pending], attempt, state);
+        Draws.Clear();
+        (block, failed) = (null, null);
+        return news;
+    }
+
+    /// <summary>Rolls the open block back.</summary>
+    public void Dispose()
+    {
+        blockLimit?.Dispose();
+        block?.Leave(commits: false);
+        block = null;
+    }
+
+    private DirectReply Begin(DirectRound round, BlockCommand command, DirectText text, byte[] profile, bool hasBlocks)
+    {
+        if (command.Verb != BlockVerb.Begin || !hasBlocks)
+        {
+            return DirectReply.Left(hasBlocks ? HomeReason.Command : HomeReason.Session);
+        }
+
+        if (skipped.Left > 0)
+        {
+            skipped.Left--;
+            return DirectReply.Left(HomeReason.Repeated);
+        }
+
+        var state = new BlockState(Guid.NewGuid(), Time.GetUtcNow(), command.IsReadOnly) { LastText = text.Sql };
+        block = new ClientBlock(direct, profile, state);
+        blockLimit ??= Time.CreateTimer(_ => CheckBlock(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        blockLimit.Change(direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
+        return new DirectReply(round.AnswerOf(command));
+    }
+
+    private async ValueTask<DirectReply> RunInBlockAsync(DirectRound round, BlockCommand command, DirectText text)
+    {
+        if (command.Verb is not (BlockVerb.Commit or BlockVerb.Rollback) || !round.HasEnd)
+        {
+            return block!.TryRun(command, text.Sql) ? new DirectReply(round.AnswerOf(command)) : DirectReply.Left(HomeReason.Command);
+        }
+
+        byte[]? error = command == BlockCommand.Commit ? await block!.CommitAsync().ConfigureAwait(false) : block!.Leave(commits: false);
+        if (error is null)
+        {
+            return DirectReply.Left(HomeReason.Unavailable);
+        }
+
+        (block, skipped.Next) = (null, skipped.Next / 2);
+        return new DirectReply(round.AnswerOf(command, error));
+    }
+
+    /// <summary>The timer is not stopped at the end of a block. A client that keeps beginning blocks keeps putting it off.</summary>
+    private void CheckBlock()
+    {
+        if (block?.TimeLeft is not { } left)
+        {
+            return;
+        }
+
+        // A block that is due is looked at again: a statement may have come, or its session may be away.
+        blockLimit!.Change(left > TimeSpan.Zero ? left + TimeSpan.FromMilliseconds(1) : direct.Places.BlockTime, Timeout.InfiniteTimeSpan);
+        if (left <= TimeSpan.Zero)
+        {
+            BlockIsDue?.Invoke();
+        }
+    }
+}

@@ -1,0 +1,21 @@
+using Picodata.Sql;
+
+namespace Picodata.PgWire;
+
+/// <summary>What a session must learn of its client's direct statements before it runs the next one itself.</summary>
+/// <param name="Taken">As <see cref="DirectDraws.Taken"/>.</param>
+/// <param name="Pending">As <see cref="DirectDraws.Pending"/>.</param>
+/// <param name="Attempt">As for <see cref="ISqlSession.NoteAttempt"/>.</param>
+/// <param name="Block">Null unless a block is handed over.</param>
+internal sealed record SessionNews(
+    IReadOnlyList<(uint SequenceOid, long Value)> Taken, IReadOnlyList<DrawnValue> Pending, TimeSpan Attempt, BlockState? Block)
+{
+    public async ValueTask TellAsync(ISqlSession session)
+    {
+        session.NoteAttempt(Attempt);
+        await (Block is null ? default : session.TakeOverAsync(Block)).ConfigureAwait(false);
+
+        // The pending values belong to the block's newest savepoint.
+        session.NoteDraws(Taken, Pending);
+    }
+}

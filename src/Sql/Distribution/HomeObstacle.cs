@@ -1,0 +1,49 @@
+namespace Picodata.Sql;
+
+/// <summary>Why a plan can run only at the home, whatever its parameters are.</summary>
+/// <param name="Relation">The relation that is the cause.</param>
+internal sealed record HomeObstacle(HomeReason Reason, Relation Relation)
+{
+    public string Message => "the statement runs on the home replicaset: " + Reason switch
+    {
+        HomeReason.GlobalWrite => $"it writes or locks rows of global table \"{Relation.Name}\"",
+        HomeReason.HomeTable => $"only the home has \"{Relation.Name}\"",
+        HomeReason.OtherRows => $"table \"{Relation.Name}\" is in another tier than its other tables",
+        _ when !HasKeys(Relation) => $"table \"{Relation.Name}\" is partitioned, or its distribution key rounds or pads values",
+        _ => $"it reads table \"{Relation.Name}\" without a single value of the distribution key ({Key})",
+    };
+
+    /// <summary>Null when no change of the statement helps.</summary>
+    public string? Remedy =>
+        Reason == HomeReason.NoKey && HasKeys(Relation) ? $"compare ({Key}) with a parameter or a constant, also through a join" : null;
+
+    private string Key =>
+        Relation is TableDef table ? string.Join(", ", table.Distribution.Columns.Select(ordinal => table.Columns[ordinal].Name)) : "";
+
+    /// <summary>Returns the first obstacle among a statement's relations, or null.</summary>
+    /// <param name="accesses">Without views.</param>
+    public static HomeObstacle? Among(RelationAccess[] accesses)
+    {
+        string? tier = null;
+        foreach ((Relation relation, bool writes) in accesses.Select(access => (access.Relation, access.Writes || access.Locks)))
+        {
+            HomeReason? reason = KeyedPlan.IsCopied(relation) ? (writes ? HomeReason.GlobalWrite : null)
+                : relation is not TableDef { Spread: { } spread } ? HomeReason.HomeTable
+                : !HasKeys(relation) ? HomeReason.NoKey
+                : (tier ??= spread.Tier) != spread.Tier ? HomeReason.OtherRows
+                : null;
+            if (reason is { } found)
+            {
+                return new HomeObstacle(found, relation);
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>True when a statement's values tell the bucket. The key's columns must neither round nor pad.</summary>
+    private static bool HasKeys(Relation relation) =>
+        relation is TableDef { IsInTree: false, Partition: null, View: null } table
+        && table.Distribution.Columns.Select(ordinal => table.Columns[ordinal])
+            .All(column => column.TypeModifier < 0 || column.Type == Core.SqlType.Varchar);
+}

@@ -1,0 +1,77 @@
+using Npgsql;
+using Picodata.Peers;
+using Xunit;
+using static Picodata.EndToEnd.Cluster.DirectCluster;
+
+namespace Picodata.EndToEnd.Cluster;
+
+/// <summary>A metric and EXPLAIN say why a transaction needs the home (docs/operate/sharding.md).</summary>
+[Collection(nameof(DirectCluster))]
+[Trait("speed", "slow")]
+public sealed class HomeReasonTests(DirectCluster cluster)
+{
+    private static readonly (string Reason, string Messages)[] Transactions =
+    [
+        ("session", "SET direct_statements = off|SELECT n FROM {t} WHERE id = {key}"),
+        ("command", "BEGIN|SELECT n FROM {t} WHERE id = {key}|LOCK TABLE {t}"),
+        ("home_table", "SELECT count(*) FROM pg_class"),
+        ("global_write", "DELETE FROM g_{t}"),
+        ("no_key", "SELECT sum(n) FROM {t}"),
+        ("home_bucket", "SELECT n FROM {t} WHERE id = {home}"),
+        ("other_rows", "BEGIN|UPDATE {t} SET id = {other} WHERE id = {key}"),
+        ("function", "SELECT pg_backend_pid() FROM {t} WHERE id = {key}"),
+        ("error", "SELECT 1 / n FROM {t} WHERE id = {key}"),
+        ("too_long", "SELECT repeat('x', 100000) FROM {t} WHERE id = {key}"),
+        ("idle", "BEGIN|SELECT n FROM {t} WHERE id = {key}"),
+        ("repeated", "SELECT txid_current() FROM {t} WHERE id = {key}"),
+    ];
+
+    [Fact]
+    public async Task The_metric_counts_each_reason()
+    {
+        string t = await TablesAsync();
+        foreach ((string reason, string messages) in Transactions)
+        {
+            double before = await cluster.CountAtHomeAsync(reason);
+            await cluster.Processes.UntilAsync($"{reason} is counted", async () =>
+            {
+                await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+                foreach (string sql in messages.Split('|'))
+                {
+                    await Outcome.OfAsync(client, Text(sql, t));
+                }
+
+                return await Poll.TryUntilAsync(async () => await cluster.CountAtHomeAsync(reason) > before, 0.5, pauseMs: 20);
+            });
+        }
+    }
+
+    [Theory]
+    [InlineData("SELECT n FROM {t} JOIN g_{t} USING (id) WHERE id = {key}", null)]
+    [InlineData("SELECT count(*) FROM pg_class", null)]
+    [InlineData("SELECT sum(n) FROM {t}", "it reads table \"{t}\" without a single value of the distribution key (id)")]
+    [InlineData("SELECT FROM g_{t} FOR SHARE", "it writes or locks rows of global table \"g_{t}\"")]
+    [InlineData("SELECT FROM {t}, pg_class WHERE id = {key}", "only the home has \"pg_class\"")]
+    public async Task EXPLAIN_names_the_table_that_needs_the_home(string sql, string? cause)
+    {
+        string t = await TablesAsync();
+        await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+        List<string> notices = [];
+        client.Notice += (_, told) => notices.Add(told.Notice.MessageText);
+
+        await RunAsync(client, $"EXPLAIN {Text(sql, t)}");
+
+        Assert.Equal(cause is null ? [] : [$"the statement runs on the home replicaset: {Text(cause, t)}"], notices);
+    }
+
+    private string Text(string sql, string t) => sql.Replace("{t}", t).Replace("{key}", $"{cluster.Keys[0]}")
+        .Replace("{other}", $"{cluster.OtherKeys[0]}")
+        .Replace("{home}", $"{Enumerable.Range(1, 300).First(id => !cluster.Keys.Contains(id) && !cluster.OtherKeys.Contains(id))}");
+
+    private async Task<string> TablesAsync()
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync($"CREATE TABLE g_{t} (id bigint PRIMARY KEY) DISTRIBUTED GLOBALLY");
+        return t;
+    }
+}
