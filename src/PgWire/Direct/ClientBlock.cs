@@ -39,7 +39,7 @@ internal sealed class ClientBlock(DirectStatements direct, byte[] profile, Block
         }
     }
 
-    /// <summary>True when the session would look names up differently than the block does.</summary>
+    /// <summary>True when the session would resolve the names of a Parse differently before the hand-over than after it.</summary>
     public bool HasOwnPath => state.Settings.Any(setting => setting.Name == "search_path");
 
     /// <summary>After a reply without an answer, the home has to take the block over, and run the statement.</summary>

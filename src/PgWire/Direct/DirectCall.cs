@@ -38,8 +38,9 @@ internal readonly struct DirectCall(IDirectSession session, DirectRequest reques
             (bound, statement) = (anew, anew.Statement);
         }
 
-        // An insert into another replicaset's bucket would be refused only at its end.
-        if (statement.Tables is [var first, ..] && !(bound.Bucket is { } bucket && ticket.Admits(first, bucket)))
+        // The client's instance may have other definitions. An insert into another replicaset's bucket would fail only at its end.
+        if ((statement.MayWrite && !request.MayWrite)
+            || (statement.Tables is [var first, ..] && !(bound.Bucket is { } bucket && ticket.Admits(first, bucket))))
         {
             return default;
         }

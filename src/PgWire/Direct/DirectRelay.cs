@@ -116,7 +116,7 @@ internal sealed partial class DirectRelay(PipeReader fromClient, PipeWriter toCl
         try
         {
             if (home.Rest is { Profile: not null } rest && direct.Places.IsSpread && DirectRound.Read(buffer, names) is { } read
-                && (read.Parse.IsEmpty || !DirectSessions.SendsMetadata(rest.Profile))
+                && (read.Parse.IsEmpty || !(DirectSessions.SendsMetadata(rest.Profile) || client.HasOwnPath))
                 && (read.Text ?? home.Messages.Statements.GetValueOrDefault(read.StatementName)?.Direct) is { } text)
             {
                 (round, answer) = (read, await client.RunAsync(read, text, rest.Profile, rest.HasBlocks).ConfigureAwait(false));

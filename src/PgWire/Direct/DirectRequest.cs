@@ -13,6 +13,9 @@ public sealed record DirectRequest(byte[] Profile, DirectText Text, ReadOnlyMemo
     /// <inheritdoc cref="DirectStatement.Drawn"/>
     public DrawnValue? Drawn { get; init; }
 
+    /// <summary>False when the client's instance would have the statement repeated after a lost answer, so it must not write.</summary>
+    public bool MayWrite { get; init; }
+
     /// <summary>Null when the statement is a transaction by itself.</summary>
     public BlockState? Block { get; init; }
 

@@ -100,11 +100,13 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
                 if ((owner = OwnerOf(bound, block)) is null || (statement.Drawn is null && !statement.TryRoute()))
                 {
                     return DirectReply.Left(owner is not null ? statement.ReasonToSkip
-                        : bound.Bucket is null && statement.Tables.Length > 0 ? HomeReason.NoKey
+                        : statement.Tables.Length == 0 ? HomeReason.NoTable
+                        : bound.Bucket is null ? HomeReason.NoKey
                         : HomeReason.HomeBucket);
                 }
 
-                request = request with { Drawn = statement.Drawn, Statements = block?.StatementsAt(owner) ?? 0 };
+                int before = block?.StatementsAt(owner) ?? 0;
+                request = request with { Drawn = statement.Drawn, MayWrite = statement.MayWrite, Statements = before };
             }
 
             if (owner?.IsHere != false && ticket is not null)
@@ -122,7 +124,7 @@ public sealed class DirectStatements(IDirectPlaces places, SqlCounters counters,
             return reply;
         }
 
-        bool commits = block is null && statement.MayWrite;
+        bool commits = block is null && request.MayWrite;
         reply = owner.IsHere ? reply : await places.SendAsync(owner.Address, request, commits).ConfigureAwait(false);
         statement.NoteRun(isAnswered: reply.Answer is not null);
         draws!.Pending.AddRange(reply.Drawn);

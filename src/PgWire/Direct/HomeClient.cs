@@ -23,7 +23,8 @@ internal sealed class HomeClient : IDisposable
 
     /// <summary>Returns the next round with its answer; null when the session has to run it.</summary>
     public async ValueTask<(DirectRound Round, byte[] Answer)?> TryRunAsync(DirectRound? next) =>
-        next is { } round && session.DirectProfile is { } profile && (round.Text ?? session.TextOf(round.StatementName)?.Direct) is { } text
+        next is { } round && !client.IsDue && session.DirectProfile is { } profile
+        && (round.Text ?? session.TextOf(round.StatementName)?.Direct) is { } text
         && await client.RunAsync(round, text, profile, hasBlocks: session.NotificationsArrive is null).ConfigureAwait(false) is { } answer
             ? (round, answer)
             : null;
@@ -31,6 +32,7 @@ internal sealed class HomeClient : IDisposable
     /// <summary>Call this before the resting session gets a message. A Parse needs no news, unless the block has its own path.</summary>
     public ValueTask PrepareForAsync(byte type) => type == (byte)'P' && !client.HasOwnPath ? default : TellAsync(
         type is not ((byte)'Q' or (byte)'B') || !IsSpread ? null
+        : client.IsDue ? HomeReason.Idle
         : session.DirectProfile is null ? HomeReason.Session
         : HomeReason.Command);
 

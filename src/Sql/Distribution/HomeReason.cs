@@ -10,6 +10,7 @@ public enum HomeReason
     HomeTable,
     GlobalWrite,
     NoKey,
+    NoTable,
     HomeBucket,
     OtherRows,
     Function,

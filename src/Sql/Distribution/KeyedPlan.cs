@@ -10,6 +10,9 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class KeyedPlan
 {
+    /// <summary>Each value of a sequence may cost a round trip, so a statement that needs more runs at the home.</summary>
+    public const int MostDraws = 16;
+
     private KeyedPlan()
     {
     }
@@ -36,8 +39,8 @@ internal sealed class KeyedPlan
     /// <summary>True when it has a key, and writes no row that has another one. Triggers and foreign keys do not count.</summary>
     public required bool KeepsKeys { get; init; }
 
-    /// <summary>False when its owner would probably leave it to the home, after it has drawn from a sequence.</summary>
-    public required bool IsWorthTrying { get; init; }
+    /// <summary>Why its owner would probably leave it to the home, perhaps after drawing from a sequence. Null when it would not.</summary>
+    public required HomeReason? LikelyRefusal { get; init; }
 
     /// <summary>It writes or locks rows.</summary>
     public bool Writes => WrittenTables.Length > 0;
@@ -74,8 +77,10 @@ internal sealed class KeyedPlan
             SequenceOid = SequenceOf(drawn),
             Draws = found.Draws,
             KeepsKeys = found.Uses.Count > 0 && found.Writes.TrueForAll(write => ReferenceEquals(write, root) && KeepsKey(write, found)),
-            IsWorthTrying = root is not InsertNode insert || ((insert.Source is OneRowNode || !found.Draws)
-                && insert.Table.ForeignKeys.All(key => IsNear(insert.Table, key, catalog))),
+            LikelyRefusal = root is not InsertNode insert ? null
+                : found.Draws && insert.Source is not (OneRowNode or ValuesNode { Rows.Count: <= MostDraws }) ? HomeReason.Function
+                : !insert.Table.ForeignKeys.All(key => IsNear(insert.Table, key, catalog)) ? HomeReason.OtherRows
+                : null,
         };
     }
 

@@ -85,7 +85,8 @@ internal sealed class KeyedUses(BoundExpression? drawn)
 
     private bool AddTable(PlanNode node)
     {
-        if (node is InsertNode insert)
+        // A view with an INSTEAD OF trigger has a table without rows.
+        if (node is InsertNode { Table.Spread: not null } insert)
         {
             AddNewRows(insert);
             return true;
@@ -169,6 +170,7 @@ internal sealed class KeyedUses(BoundExpression? drawn)
         return node switch
         {
             TableScanNode scan => KeyColumnOf(scan, scan.Table, scan.Ordinals[slot]),
+            ValuesNode { Rows: [var only] } => Known(only[slot], null),
             ProjectNode project => Known(project.Outputs[slot].Expression, project.Input),
             FilterNode or SortNode or TopNNode or LimitNode or MaterialiseNode => SlotOf(node.Children[0], slot),
             JoinNode or IndexLookupJoinNode when slot < node.Children[0].Columns.Count => SlotOf(node.Children[0], slot),

@@ -358,7 +358,8 @@ internal sealed class SessionTransaction(
     private int Find(string name)
     {
         int at = savepoints.FindLastIndex(entry => entry.Name == name);
-        return at >= 0 ? at : throw new DbException(SqlStates.InvalidSavepointSpecification, $"savepoint \"{name}\" does not exist");
+        return at >= 0 ? at
+            : throw block.LostBy ?? new DbException(SqlStates.InvalidSavepointSpecification, $"savepoint \"{name}\" does not exist");
     }
 
     // ---- ends

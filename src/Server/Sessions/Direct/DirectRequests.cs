@@ -20,6 +20,7 @@ internal static class DirectRequests
 
         return new DirectRequest(profile, new DirectText(sql, oids, shape), reader.ReadBinary().ToArray(), reader.ReadBoolean(), reader.ReadBoolean())
         {
+            MayWrite = reader.ReadBoolean(),
             Drawn = reader.TryReadNil() ? null : DirectValues.ReadDrawn(ref reader),
             Block = reader.AtEnd ? null : ReadBlock(ref reader),
             Statements = reader.AtEnd ? 0 : (int)reader.ReadInt64(),
@@ -29,7 +30,7 @@ internal static class DirectRequests
     }
 
     /// <summary>
-    /// Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the two flags;
+    /// Appends MessagePack values: profile, text, shape, oids of parameters or nil, binding, the three flags;
     /// the value that was drawn for its key, or nil.
     /// In a block also its UUID, start in ticks, whether it is read-only or nil, settings and statements; at its end whether it commits,
     /// and the replicaset and the statements of each other part.
@@ -55,6 +56,7 @@ internal static class DirectRequests
         writer.WriteBinary(request.Binding.Span);
         writer.WriteBoolean(request.Describes);
         writer.WriteBoolean(request.IsLimited);
+        writer.WriteBoolean(request.MayWrite);
         if (request.Drawn is { } drawn)
         {
             writer.Write(drawn);

@@ -10,9 +10,6 @@ namespace Picodata.Sql;
 /// </summary>
 internal sealed class DirectAdmission
 {
-    /// <summary>Each value may cost a round trip, so a statement that needs more runs at the home.</summary>
-    private const int MostDraws = 16;
-
     private (DirectStatement Statement, IDirectTicket Ticket)? running;
     private DrawnValue? given;
 
@@ -59,7 +56,7 @@ internal sealed class DirectAdmission
             return key.Value;
         }
 
-        DrawnValue? value = running is var (_, ticket) && Drawn.Count < MostDraws
+        DrawnValue? value = running is var (_, ticket) && Drawn.Count < KeyedPlan.MostDraws
             ? DrawAsync(ticket.Rows, sequence).AsTask().GetAwaiter().GetResult()
             : null;
         evaluation.RequireHome(when: value is null);

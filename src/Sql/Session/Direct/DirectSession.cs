@@ -65,25 +65,25 @@ internal sealed class DirectSession(
     public async ValueTask<DirectStatement?> PlanAsync(DirectText text)
     {
         Reason = HomeReason.Command;
-        if (text.Sql.Length > DirectText.Longest || !MayBeDirect(text.Sql) || (text.ParameterOids is null && !plans.TryNormalize(text.Sql)))
+        if (text.Sql.Length > DirectText.Longest || !MayBeDirect(text.Sql))
         {
             return null;
         }
 
         try
         {
-            PlannedStatement? planned = text.ParameterOids is null ? plans.KeptPlan() : KeptPlanOf(text);
-            if (planned is null)
+            if (text.ParameterOids is null && plans.TryNormalize(text.Sql)
+                && (plans.KeptPlan() ?? await PlanAnewAsync(null).ConfigureAwait(false)) is { Plan: { } plan } normalized
+                && !plan.WantsConstants && plans.TryTakeLiterals(plan, out Datum[] literals))
             {
-                await PoolThread.Anew;
-                planned = PlanAnew(text);
+                return StatementOf(normalized, literals);
             }
 
-            Datum[]? literals = null;
-            Reason = planned?.Plan?.Obstacle?.Reason ?? Reason;
-            return planned?.Plan is { Keyed: not null } plan
-                && (text.ParameterOids is not null || (!plan.WantsConstants && plans.TryTakeLiterals(plan, out literals)))
-                ? new DirectStatement(planned, literals)
+            PlannedStatement? planned = KeptPlanOf(text) ?? await PlanAnewAsync(text).ConfigureAwait(false);
+
+            // The session would add notices to a simple query with unused clauses, and refuse one with parameters.
+            return text.ParameterOids is not null ? StatementOf(planned, literals: null)
+                : planned?.Statement is { ParameterCount: 0, Unused.Count: 0 } ? StatementOf(planned, [])
                 : null;
         }
         catch (Exception wrong) when (IsLeftToHome(wrong))
@@ -212,33 +212,46 @@ internal sealed class DirectSession(
         return false;
     }
 
+    private DirectStatement? StatementOf(PlannedStatement? planned, Datum[]? literals)
+    {
+        Reason = planned?.Plan?.Obstacle?.Reason ?? Reason;
+        return planned?.Plan is { Keyed: not null } ? new DirectStatement(planned, literals) : null;
+    }
+
     private PlannedStatement? KeptPlanOf(DirectText text)
     {
-        string key = SessionPlans.PlanKeyOf(text.Sql, text.ParameterOids!);
+        string key = SessionPlans.PlanKeyOf(text.Sql, text.ParameterOids ?? []);
         return plans.Find(key) is { HasOldStatistics: false } kept
-            ? new PlannedStatement(kept.Statement, plans.Declared(text.ParameterOids!, kept.Statement), key) { Plan = kept }
+            ? new PlannedStatement(kept.Statement, plans.Declared(text.ParameterOids ?? [], kept.Statement), key) { Plan = kept }
             : null;
     }
 
-    private PlannedStatement? PlanAnew(DirectText text)
+    /// <param name="text">Null for the text that was normalized last.</param>
+    private async ValueTask<PlannedStatement?> PlanAnewAsync(DirectText? text)
     {
+        await PoolThread.Anew;
         work.Begin(null);
         try
         {
-            if (text.ParameterOids is not { } oids)
-            {
-                return plans.NormalizedPlan();
-            }
-
-            Statement statement = SqlParser.ParseStatement(text.Sql);
-            var planned = new PlannedStatement(statement, plans.Declared(oids, statement), SessionPlans.PlanKeyOf(text.Sql, oids));
-            _ = StatementKinds.IsData(statement) ? plans.PlanOf(planned) : null;
-            return planned;
+            return text is null ? plans.NormalizedPlan() : PlanAsWritten(text);
         }
         finally
         {
             work.End();
         }
+    }
+
+    private PlannedStatement? PlanAsWritten(DirectText text)
+    {
+        if (SqlParser.ParseScript(text.Sql) is not [var statement] || !StatementKinds.IsData(statement))
+        {
+            return null;
+        }
+
+        uint[] oids = text.ParameterOids ?? [];
+        var planned = new PlannedStatement(statement, plans.Declared(oids, statement), SessionPlans.PlanKeyOf(text.Sql, oids));
+        plans.PlanOf(planned);
+        return planned;
     }
 
     private async ValueTask<bool> TryKeepAsync(

@@ -70,11 +70,11 @@ public sealed class DirectStatement : IPreparedStatement
             Plan.RoutesToSkip = (left - 1, next);
         }
 
-        return left == 0 && Plan.Keyed!.IsWorthTrying;
+        return left == 0 && Plan.Keyed!.LikelyRefusal is null;
     }
 
     /// <summary>Why <see cref="TryRoute"/> has returned false.</summary>
-    public HomeReason ReasonToSkip => Plan.Keyed!.IsWorthTrying ? HomeReason.Repeated : HomeReason.OtherRows;
+    public HomeReason ReasonToSkip => Plan.Keyed!.LikelyRefusal ?? HomeReason.Repeated;
 
     /// <summary>Each run in a row that its owner leaves to the home doubles the number of runs that go there at once.</summary>
     public void NoteRun(bool isAnswered)

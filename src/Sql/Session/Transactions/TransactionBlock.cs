@@ -30,13 +30,16 @@ internal sealed class TransactionBlock(SessionSettings settings, bool onlyReads)
     public bool HasBegun => modes is not null;
 
     /// <summary>Keeps the error of a block that has failed between two statements, for the client's next one.</summary>
-    public void KeepLoss(DbException reason) => loss = reason;
+    public void KeepLoss(DbException reason) => (loss, LostBy) = (reason, reason);
+
+    /// <summary>The error of <see cref="KeepLoss"/>, until the block ends.</summary>
+    public DbException? LostBy { get; private set; }
 
     /// <summary>Returns the error of <see cref="KeepLoss"/> once, and null afterwards.</summary>
     public DbException? TakeLoss() => Interlocked.Exchange(ref loss, null);
 
     /// <summary>Starts over for the next transaction.</summary>
-    public void Clear() => (modes, loss, IsOpen, IsFailed) = (null, null, false, false);
+    public void Clear() => (modes, loss, LostBy, IsOpen, IsFailed) = (null, null, null, false, false);
 
     private TransactionCharacteristics DefaultModes()
     {

@@ -208,6 +208,7 @@ public sealed class DirectBlockTests(DirectCluster cluster)
     [InlineData("COMMIT", "SELECT 1")]
     [InlineData("PREPARE TRANSACTION 'lost'", "SELECT 1")]
     [InlineData("SELECT 1", "ROLLBACK")]
+    [InlineData("ROLLBACK TO s", "ROLLBACK")]
     public async Task A_block_whose_instance_stands_still_loses_its_locks_and_is_told_so(string told, string next)
     {
         // the instance may have handed it over before it stands still; then the home keeps it
@@ -215,6 +216,7 @@ public sealed class DirectBlockTests(DirectCluster cluster)
         {
             string t = await cluster.TableAsync();
             await using NpgsqlConnection client = await cluster.BeginAsync(t);
+            await RunAsync(client, "SAVEPOINT s");
             await cluster.Processes["i3"].PauseAsync();
             Exception? kept = await Record.ExceptionAsync(
                 () => cluster.AtHomeAsync($"SET lock_timeout = '4s'; UPDATE {t} SET n = n + 10 WHERE id = {Key}"));

@@ -25,6 +25,8 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
         [
             (true, simple),
             (true, Query($"UPDATE {t} SET note = 'ü' WHERE id = {key}")),
+            (true, Query($"WITH own AS (SELECT n::float8 FROM {t} WHERE id = {key}::bigint FOR UPDATE) SELECT * FROM own ORDER BY 1")),
+            (true, Query($"MERGE INTO {t} USING (VALUES ({key})) s (k) ON id = k WHEN MATCHED THEN UPDATE SET n = 0")),
             (true, [.. Parse("", read), .. Bind("", key), .. Describe, .. Execute, .. Sync]),
             (false, [.. Message('D', Text("S")), .. Bind("", key, isBinary: true), .. Execute, .. Sync]),
             (true, [.. Parse("", $"UPDATE {t} SET n = 3 WHERE id = $1"), .. Bind("", key), .. Describe, .. Message('E', Text(""), Int32(1)), .. Sync]),
@@ -37,6 +39,8 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
             (false, [.. Bind("s", key), .. Message('E', Text(""), Int32(1)), .. Sync]),
             (false, [.. Bind("s", "no number"), .. Execute, .. Sync]),
             (false, [.. Query($"COPY {t} (id) FROM STDIN"), .. Message('d', "x\n"u8.ToArray()), .. Message('c')]),
+            (false, Query($"SELECT n::float8 FROM {t} WHERE id = $1")),
+            (false, Query($"SELECT n::float8 FROM {t} WHERE id = {key}; SELECT 2")),
             (false, Query("SELECT 1")),
             (true, [.. Bind("s", key), .. Execute, .. Sync]),
             (false, Query($"ALTER TABLE {t} RENAME note TO remark")),
@@ -58,6 +62,7 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
     }
 
     [Theory]
+    [InlineData("i1")]
     [InlineData("i2")]
     [InlineData("i3")]
     public async Task And_so_are_those_of_blocks(string instance)
@@ -71,6 +76,12 @@ public sealed class DirectProtocolTests(DirectCluster cluster)
             (true, [.. Query("begin;"), .. simple, .. unnamed, .. Query("COMMIT WORK")]),
             (true, [.. Bind("b"), .. Describe, .. Execute, .. Sync, .. Bind("s", key), .. Execute, .. Sync, .. Bind("c"), .. Describe, .. Execute, .. Sync]),
             (true, [.. Parse("", "BEGIN"), .. Bind(""), .. Execute, .. unnamed, .. Bind("c"), .. Execute, .. Sync]),
+            (true, [
+                .. Query("BEGIN"), .. Parse("", "SET LOCAL lock_timeout = 900"), .. Bind(""), .. Describe, .. Execute, .. Sync,
+                .. Parse("", "SAVEPOINT p"), .. Bind(""), .. Execute, .. unnamed, .. Query("RELEASE p"), .. Query("COMMIT")]),
+            (false, [.. Query("BEGIN"), .. Query("SET LOCAL work_mem = 'much'"), .. simple, .. Query("COMMIT")]),
+            (false, [.. Query("BEGIN"), .. Query("RELEASE p"), .. Query("COMMIT"), .. Query("SET LOCAL work_mem = '8MB'")]),
+            (false, [.. Query("BEGIN"), .. Query("SET LOCAL search_path = ''"), .. unnamed, .. Query("COMMIT")]),
             (false, [.. Query("START TRANSACTION"), .. simple, .. Query("ROLLBACK"), .. simple, .. Query("BEGIN"), .. Query("COMMIT"), .. Query("COMMIT")]),
             (false, [.. Query("BEGIN"), .. unnamed, .. Bind("", key), .. Execute, .. Sync, .. Query("BEGIN"), .. Query("COMMIT")]),
             (false, [.. Parse("", "BEGIN"), .. Bind(""), .. Execute, .. Bind("none", key), .. Execute, .. Sync, .. simple, .. Query("COMMIT")]),

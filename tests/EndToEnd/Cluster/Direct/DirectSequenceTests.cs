@@ -73,7 +73,7 @@ public sealed class DirectSequenceTests(DirectCluster cluster)
         (string t, NpgsqlConnection client) = await TableAsync(instance, $"id serial, n int CHECK (n > 0), {ByK}");
         await using (client)
         {
-            await cluster.UntilDirectAsync(client, InsertInto(t));
+            await cluster.UntilDirectAsync(client, $"INSERT INTO {t} (k) VALUES ({cluster.Keys[0]}), ({cluster.Keys[0]})");
             long last = (long)(await RunAsync(client, "SELECT lastval()"))!;
 
             Assert.Equal("23514", await StateOfAsync(client, $"INSERT INTO {t} (k, n) VALUES ({cluster.Keys[0]}, 0)"));

@@ -98,6 +98,34 @@ public sealed class DirectTriggerTests(DirectCluster cluster)
         Assert.Equal((-1, false), await cluster.TellAsync(client, $"SELECT add_{t}({cluster.Keys[20]})"));
     }
 
+    [Theory]
+    [InlineData("i1")]
+    [InlineData("i2")]
+    public async Task A_view_is_written_through_its_triggers(string instance)
+    {
+        string t = await cluster.TableAsync();
+        await cluster.AtHomeAsync(
+            $"""
+            CREATE VIEW v_{t} AS SELECT * FROM {t};
+            CREATE FUNCTION f_{t}() RETURNS trigger LANGUAGE plpgsql AS $$
+            BEGIN
+                INSERT INTO {t} VALUES (NEW.id, NEW.n) ON CONFLICT (id) DO UPDATE SET n = {t}.n + NEW.n;
+                RETURN NEW;
+            END $$;
+            CREATE TRIGGER own INSTEAD OF INSERT OR UPDATE ON v_{t} FOR EACH ROW EXECUTE FUNCTION f_{t}()
+            """);
+        await using NpgsqlConnection client = await cluster.Processes[instance].OpenAsync();
+        await cluster.UntilDirectAsync(client, $"SELECT n FROM v_{t} WHERE id = {Key}");
+
+        foreach (long key in (long[])[Key, cluster.OtherKeys[0]])
+        {
+            await RunAsync(client, $"INSERT INTO v_{t} VALUES ({key}, 1)");
+            await RunAsync(client, $"UPDATE v_{t} SET n = 10 WHERE id = {key}");
+        }
+
+        Assert.Equal(22L, await cluster.AtHomeAsync($"SELECT sum(n) FROM {t}"));
+    }
+
     [Fact]
     public async Task A_row_whose_key_a_trigger_changes_comes_to_its_place_and_needs_its_parent()
     {

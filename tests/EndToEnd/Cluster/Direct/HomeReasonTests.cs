@@ -17,6 +17,7 @@ public sealed class HomeReasonTests(DirectCluster cluster)
         ("home_table", "SELECT count(*) FROM pg_class"),
         ("global_write", "DELETE FROM g_{t}"),
         ("no_key", "SELECT sum(n) FROM {t}"),
+        ("no_table", "SELECT 1"),
         ("home_bucket", "SELECT n FROM {t} WHERE id = {home}"),
         ("other_rows", "BEGIN|UPDATE {t} SET id = {other} WHERE id = {key}"),
         ("function", "SELECT pg_backend_pid() FROM {t} WHERE id = {key}"),
