@@ -57,6 +57,9 @@ internal sealed class CachedPlan
     /// <summary>For whom it was made, where policies of tables were asked for; null when it is everybody's.</summary>
     public RowPolicies? Reader { get; init; }
 
+    /// <summary>It has a literal such as <c>'now'</c>, so no later statement may use it.</summary>
+    public bool IsOfMoment { get; init; }
+
     /// <summary>Another user needs another one.</summary>
     public bool IsPersonal { get; init; }
 

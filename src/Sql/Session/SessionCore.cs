@@ -32,6 +32,7 @@ internal sealed class SessionCore
         Settings.BeforeSessionChange = direct is null ? null : () => Evaluation.RequireHome();
         var memory = new StatementMemory(0, Share);
         Work = new SessionWork(engine, Settings, Evaluation, memory, new ValueMemory(Share));
+        Settings.Types.Clock = () => Work.IsRunning ? Evaluation.StatementTimestamp : Evaluation.ClockTimestamp();
         Login = new SessionLogin(engine, Work, options, user.Id, processId, database);
         var path = new SessionPath(Settings, database, engine.IsStandby ? 0 : Login.OwnSchema.Oid);
         Transaction = new SessionTransaction(engine, Settings, Evaluation, path, direct)

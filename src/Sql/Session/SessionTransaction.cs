@@ -127,7 +127,7 @@ internal sealed class SessionTransaction(
         Storage = storage ?? Storage;
         if (storage is not null || begun.Parts.Count > 0)
         {
-            evaluation.TransactionTimestamp = (begun.StartedAt.UtcTicks - EvaluationContext.Epoch.Ticks) / TimeSpan.TicksPerMicrosecond;
+            evaluation.TransactionTimestamp = begun.Timestamp;
         }
     }
 
@@ -504,6 +504,7 @@ internal sealed class SessionTransaction(
         savepoints.Clear();
         changes.Clear();
         block.Clear();
+        evaluation.Types.EndTransaction();
         Channels.RollbackTo(0);
         (isStatementOpen, WaitsForOwners) = (false, false);
     }

@@ -30,6 +30,8 @@ public enum IntervalStyle { Postgres, PostgresVerbose, SqlStandard, Iso8601 }
 /// <summary>Session settings that text forms of values depend on. Changed by SET; read on every value.</summary>
 public sealed class TypeContext
 {
+    private long? transactionStart;
+
     /// <summary>Settings of a new session in UTC, for tests and for work outside of sessions.</summary>
     public static readonly TypeContext Default = new();
 
@@ -53,7 +55,23 @@ public sealed class TypeContext
     public IObjectNames? Names { get; set; }
 
     /// <summary>Start of the transaction, microseconds since 2000-01-01 UTC: what 'now', 'today' and years of two digits refer to.</summary>
-    public long TransactionTimestamp { get; set; }
+    public long TransactionTimestamp
+    {
+        get
+        {
+            WasTimeRead = true;
+            return transactionStart ?? Clock?.Invoke() ?? 0;
+        }
+        set => transactionStart = value;
+    }
+
+    /// <summary>Gives the time between transactions. Literals and parameters are read before their transaction begins.</summary>
+    internal Func<long>? Clock { get; set; }
+
+    /// <summary>Set by each read of <see cref="TransactionTimestamp"/>.</summary>
+    internal bool WasTimeRead { get; set; }
+
+    internal void EndTransaction() => transactionStart = null;
 
     /// <summary>Local day of the transaction's start, in days since 2000-01-01.</summary>
     internal int Today => Calendar.Split(TimeZone.ToLocal(TransactionTimestamp)).Days;

@@ -6,6 +6,9 @@ namespace Picodata.Sql;
 /// <param name="IsReadOnly">What BEGIN has said; null for the session's default.</param>
 public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadOnly)
 {
+    /// <summary><see cref="StartedAt"/> in microseconds since 2000.</summary>
+    internal long Timestamp => (StartedAt.UtcTicks - Functions.EvaluationContext.Epoch.Ticks) / TimeSpan.TicksPerMicrosecond;
+
     /// <summary>Its SET LOCAL values, oldest first.</summary>
     public IReadOnlyList<LocalSetting> Settings { get; init; } = [];
 

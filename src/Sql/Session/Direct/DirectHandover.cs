@@ -54,7 +54,7 @@ internal sealed class DirectHandover(
         }
 
         bool isDirect = BlockCommand.Of(prepared.Planned.Statement) is not null
-            || (prepared.Planned.Plan is not null && ReferenceEquals(prepared.ReadUnder, plans.Cache));
+            || (prepared.Planned.Plan is { IsOfMoment: false } && ReferenceEquals(prepared.ReadUnder, plans.Cache));
         if (prepared.Told?.IsDirect != isDirect)
         {
             uint[] oids = [.. prepared.Planned.Declared.Select(type => type?.Oid ?? 0)];

@@ -49,8 +49,13 @@ internal sealed class DirectSession(
             core.Direct!, settings, profile);
     }
 
-    /// <inheritdoc cref="DirectSettings.TryRepeat"/>
-    public bool TryRepeat(IReadOnlyList<LocalSetting> local) => settings.TryRepeat(local);
+    /// <summary>Takes the time and the settings of a statement's transaction. Returns false when the memory for them is lacking.</summary>
+    /// <param name="block">Null when the statement is a transaction by itself.</param>
+    public bool TryEnter(BlockState? block)
+    {
+        evaluation.TransactionTimestamp = block?.Timestamp ?? evaluation.ClockTimestamp();
+        return settings.TryRepeat(block?.Settings ?? []);
+    }
 
     public bool TrySet(BlockCommand command, BlockState state) => settings.TrySet(command, state);
 
@@ -290,6 +295,7 @@ internal sealed class DirectSession(
 
         evaluation.NeedsHome = false;
         work.Begin(null);
+        evaluation.StatementTimestamp = transaction.InBlock ? evaluation.StatementTimestamp : evaluation.TransactionTimestamp;
         using ITimer? limit = plan.IsBrief
             ? null
             : engine.Time.CreateTimer(_ => work.Cancel(CancelReason.StatementTimeout), null, longest, Timeout.InfiniteTimeSpan);

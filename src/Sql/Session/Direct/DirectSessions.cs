@@ -29,7 +29,7 @@ public sealed class DirectSessions
     public IDirectSession? Rent(byte[] profile, BlockState? block)
     {
         DirectSession? session = Take(profile);
-        if (session?.TryRepeat(block?.Settings ?? []) == false)
+        if (session?.TryEnter(block) == false)
         {
             session.GiveBack();
             return null;

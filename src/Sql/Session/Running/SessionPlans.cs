@@ -73,7 +73,7 @@ internal sealed class SessionPlans(
             ? MakePlan(planned.Statement, planned.Declared, catalog, planned.IsOfKey, planned.Variables)
             : MakePlanWithWideParameters(planned.Statement, planned.Declared, catalog);
         planned.Plan = plan;
-        if (isShared)
+        if (isShared && !plan.IsOfMoment)
         {
             Cache.Add(planned.CacheKey!, plan);
         }
@@ -133,7 +133,11 @@ internal sealed class SessionPlans(
         {
             Statement statement = SqlParser.ParseStatement(normalizer.Text.ToString());
             CachedPlan plan = MakePlan(statement, types, catalog);
-            Cache.Add(key, plan);
+            if (!plan.IsOfMoment)
+            {
+                Cache.Add(key, plan);
+            }
+
             return new PlannedStatement(statement, [.. plan.ParameterTypes], null) { Plan = plan };
         }
         catch (DbException)
@@ -224,7 +228,9 @@ internal sealed class SessionPlans(
         };
         var binder = new Binder(isOfKey || variables?.IsKeptText == true ? catalog.Catalog.OfTexts : catalog.Catalog, FunctionTable.BuiltIn,
             evaluation, declared, options);
+        settings.Types.WasTimeRead = false;
         BoundStatement bound = binder.Bind(statement);
+        bool isOfMoment = settings.Types.WasTimeRead;
         foreach (RelationAccess access in bound.Accesses)
         {
             WaitingTables.RequireRows(access.Relation);
@@ -249,6 +255,7 @@ internal sealed class SessionPlans(
             Statement = statement,
             Literals = LiteralSettings.Of(settings.Types),
             Reader = binder.Uses.HasAskedPolicies ? options.Policies : null,
+            IsOfMoment = isOfMoment,
             IsPersonal = binder.Uses.IsPersonal,
             Guarded = binder.Uses.Guarded,
             Columns = bound.ResultColumns,

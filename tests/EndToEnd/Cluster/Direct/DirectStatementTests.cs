@@ -81,6 +81,19 @@ public sealed class DirectStatementTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task The_literal_now_is_the_start_of_its_transaction()
+    {
+        string t = await cluster.TableAsync(), same = $"SELECT now() = 'now' FROM {t} WHERE id = {Key}";
+        await using NpgsqlConnection client = await ConnectAsync(t);
+        (object? Value, bool IsDirect) told = default;
+        await cluster.Processes.UntilAsync("it is direct", async () => (told = await cluster.TellAsync(client, same)).IsDirect);
+
+        Assert.Equal(true, told.Value);
+        await RunAsync(client, "BEGIN");
+        Assert.Equal((true, true), (await RunAsync(client, same), await RunAsync(client, same)));
+    }
+
+    [Fact]
     public async Task Random_numbers_follow_the_seed_of_the_session()
     {
         string t = await cluster.TableAsync();
