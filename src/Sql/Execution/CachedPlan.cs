@@ -48,11 +48,7 @@ internal sealed class CachedPlan
     /// <summary>Why it has no <see cref="Keyed"/>.</summary>
     public HomeObstacle? Obstacle { get; init; }
 
-    /// <summary>So many of its next runs are not sent to their owners, and so many after the next run that fails there.</summary>
-    public (int Left, int Next) RoutesToSkip { get; set; }
-
-    /// <summary>So many direct runs are left to the home at once: the last one was too long or too large. Races cost a run.</summary>
-    public int DirectRunsToSkip { get; set; }
+    public DirectBackoff Backoff => field ??= new DirectBackoff();
 
     /// <summary>For whom it was made, where policies of tables were asked for; null when it is everybody's.</summary>
     public RowPolicies? Reader { get; init; }

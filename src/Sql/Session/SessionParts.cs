@@ -96,6 +96,7 @@ internal sealed class SessionParts
         core.Statements.Clear();
         core.Transaction.Channels.Close();
         core.Work.Dispose();
+        core.Settings.End();
         core.Engine.AdvisoryLocks.ReleaseSession(core.Login.ProcessId);
         if (Ddl.HasRun)
         {

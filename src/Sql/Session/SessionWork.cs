@@ -23,16 +23,12 @@ internal sealed class SessionWork(
 {
     private static readonly TimeSpan TellPreparedAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>Another direct statement releases a row much sooner.</summary>
-    private static readonly TimeSpan DirectLockPatience = TimeSpan.FromMilliseconds(10);
-
     private readonly Lock gate = new();
     private readonly RunningStatement.Ending ending = new() { Slice = engine.NewSlice(), Values = values };
+    private readonly SessionTimeouts timeouts = new(settings);
     private CancellationTokenSource source = new();
     private CancelReason reason;
     private ITimer? limit;
-    private (int OfSettings, TimeSpan Limit) statement = (-1, default);
-    private (int OfSettings, TimeSpan Outside, TimeSpan InBlock) idle = (-1, default, default);
     private bool isAbandoned;
 
     /// <summary>The timestamp of the last cancel between calls, and whether it was meant for the next call.</summary>
@@ -60,15 +56,7 @@ internal sealed class SessionWork(
     public long StateChange { get; private set; } = evaluation.ClockTimestamp();
 
     /// <summary>How long the session may stay idle between calls; zero for no limit.</summary>
-    public TimeSpan IdleLimit(bool inBlock)
-    {
-        if (idle.OfSettings != settings.Version)
-        {
-            idle = (settings.Version, settings.GetTime("idle_session_timeout"), settings.GetTime("idle_in_transaction_session_timeout"));
-        }
-
-        return inBlock ? idle.InBlock : idle.Outside;
-    }
+    public TimeSpan IdleLimit(bool inBlock) => timeouts.Idle(inBlock);
 
     public void Cancel(CancelReason why)
     {
@@ -141,12 +129,7 @@ internal sealed class SessionWork(
 
         memory.Limit = engine.Parameters.StatementMemoryLimit;
         values.Begin(memory.Limit);
-        if (statement.OfSettings != settings.Version)
-        {
-            statement = (settings.Version, settings.GetTime("statement_timeout"));
-        }
-
-        TimeSpan most = statement.Limit > TimeSpan.Zero ? statement.Limit : engine.Parameters.StatementTimeout;
+        TimeSpan most = timeouts.Statement is { Ticks: > 0 } own ? own : engine.Parameters.StatementTimeout;
         if (most > TimeSpan.Zero)
         {
             limit = engine.Time.CreateTimer(_ => Cancel(CancelReason.StatementTimeout), null, most, Timeout.InfiniteTimeSpan);
@@ -188,7 +171,7 @@ internal sealed class SessionWork(
     /// <summary>Waits until a lock may be free; 55P03 after lock_timeout, 57014 when cancelled, 40P01 on a deadlock.</summary>
     public async ValueTask WaitLockAsync(Task wait)
     {
-        TimeSpan most = evaluation.IsAway ? DirectLockPatience : settings.GetTime("lock_timeout");
+        TimeSpan most = evaluation.IsAway ? DirectSession.LockPatience : timeouts.Lock;
         IsWaitingForLock = true;
 
         // a prepared transaction may have been forgotten, and no session shows for it
@@ -237,12 +220,11 @@ internal sealed class SessionWork(
         }
     }
 
-    /// <summary>Releases the memory of the session's statements, functions and settings.</summary>
+    /// <summary>Releases the memory of the session's statements and functions.</summary>
     public void Dispose()
     {
         memory.End();
         evaluation.Feature<Routines.RoutineCalls>().Plans.Clear();
-        settings.End();
         source.Dispose();
     }
 

@@ -18,7 +18,8 @@ internal sealed class DirectSession(
     SessionPlans plans, StatementRunner runner, TransactionControl control, TransactionUndo undo, StatementRights rights,
     DirectAdmission admission, DirectSettings settings, byte[] profile) : IDirectSession
 {
-    private const int DirectRunsSkipped = 32;
+    /// <summary>Another direct statement releases a row much sooner.</summary>
+    public static readonly TimeSpan LockPatience = TimeSpan.FromMilliseconds(10);
 
     private static readonly string[] DirectBeginnings = ["select", "insert", "update", "delete", "merge", "with", "/*", "--"];
 
@@ -190,7 +191,11 @@ internal sealed class DirectSession(
     }
 
     /// <summary>Closes the session. It has no transaction, statements or locks to end.</summary>
-    public void Close() => work.Dispose();
+    public void Close()
+    {
+        work.Dispose();
+        settings.End();
+    }
 
     private static bool IsLeftToHome(Exception error) =>
         error is DbException or OperationCanceledException or InsufficientExecutionStackException or OutOfMemoryException;
@@ -287,9 +292,9 @@ internal sealed class DirectSession(
         DirectStatement statement, Datum[] parameters, IDirectTicket ticket, ISessionOutput output, TimeSpan longest)
     {
         CachedPlan plan = statement.Plan;
-        if (plan.DirectRunsToSkip > 0)
+        if (!plan.Backoff.TryRun())
         {
-            (plan.DirectRunsToSkip, Reason) = (plan.DirectRunsToSkip - 1, HomeReason.TooLong);
+            Reason = HomeReason.TooLong;
             return false;
         }
 
@@ -322,7 +327,11 @@ internal sealed class DirectSession(
         catch (Exception error) when (IsLeftToHome(error))
         {
             Reason = admission.Refusal ?? ReasonOf(error);
-            plan.DirectRunsToSkip = Reason == HomeReason.TooLong ? DirectRunsSkipped : 0;
+            if (Reason == HomeReason.TooLong)
+            {
+                plan.Backoff.NoteTooLong();
+            }
+
             return false;
         }
         finally

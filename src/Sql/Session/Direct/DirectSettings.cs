@@ -75,6 +75,9 @@ internal sealed class DirectSettings(
         (repeated, Changed, evaluation.NeedsHome) = (0, [], false);
     }
 
+    /// <inheritdoc cref="SessionSettings.End"/>
+    public void End() => settings.End();
+
     /// <summary>Each statement of a block opens it anew, so the defaults for its modes must stay.</summary>
     private static bool MayTravel(LocalSetting setting) => setting.Name.Length + setting.Value.Length <= LongestSetting
         && setting.Name != "direct_statements" && !setting.Name.StartsWith("default_transaction_", StringComparison.Ordinal);

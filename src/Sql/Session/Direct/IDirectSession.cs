@@ -19,8 +19,6 @@ public sealed record DirectText(string Sql, uint[]? ParameterOids, ulong Shape =
 /// <summary>A statement that may run at another replicaset than the home, planned by one <see cref="IDirectSession"/>.</summary>
 public sealed class DirectStatement : IPreparedStatement
 {
-    private const int MostRoutesSkipped = 15;
-
     internal DirectStatement(PlannedStatement planned, Datum[]? literals) => (Planned, Plan, Literals) = (planned, planned.Plan!, literals);
 
     /// <inheritdoc/>
@@ -62,28 +60,13 @@ public sealed class DirectStatement : IPreparedStatement
         text.Shape == 0 || text.Shape == ShapeOf(this, text.Definitions == 0 ? 0 : DefinitionStamp.Of(Plan));
 
     /// <summary>False when it is not worth sending to its owner this time.</summary>
-    public bool TryRoute()
-    {
-        (int left, int next) = Plan.RoutesToSkip;
-        if (left > 0)
-        {
-            Plan.RoutesToSkip = (left - 1, next);
-        }
-
-        return left == 0 && Plan.Keyed!.LikelyRefusal is null;
-    }
+    public bool TryRoute() => Plan.Keyed!.LikelyRefusal is null && Plan.Backoff.TryRoute();
 
     /// <summary>Why <see cref="TryRoute"/> has returned false.</summary>
     public HomeReason ReasonToSkip => Plan.Keyed!.LikelyRefusal ?? HomeReason.Repeated;
 
-    /// <summary>Each run in a row that its owner leaves to the home doubles the number of runs that go there at once.</summary>
-    public void NoteRun(bool isAnswered)
-    {
-        if (Plan.RoutesToSkip.Next is var next && (next > 0 || !isAnswered))
-        {
-            Plan.RoutesToSkip = isAnswered ? default : (next, Math.Min((next * 2) + 1, MostRoutesSkipped));
-        }
-    }
+    /// <inheritdoc cref="DirectBackoff.NoteReply"/>
+    public void NoteReply(bool isAnswered) => Plan.Backoff.NoteReply(isAnswered);
 
     /// <summary>FNV-1a of the types of parameters, and of the names and types of columns. The same in every process; never 0.</summary>
     /// <param name="definitions">The <see cref="DefinitionStamp"/> to include; 0 for none.</param>
