@@ -23,7 +23,7 @@ internal sealed class DirectSession(
 
     private static readonly string[] DirectBeginnings = ["select", "insert", "update", "delete", "merge", "with", "/*", "--"];
 
-    /// <summary>A block has to reach the home before the lease can run out.</summary>
+    /// <summary>No cancel reaches a direct statement. A block also has to reach the home before the lease can run out.</summary>
     private static readonly TimeSpan LongestDirectRun = TimeSpan.FromMilliseconds(500), LongestRunInBlock = TimeSpan.FromMilliseconds(100);
 
     public TypeContext Types => evaluation.Types;
@@ -94,7 +94,7 @@ internal sealed class DirectSession(
         }
         catch (Exception wrong) when (IsLeftToHome(wrong))
         {
-            Reason = HomeReason.Error;
+            Reason = ReasonOf(wrong);
             return null;
         }
     }
@@ -114,7 +114,7 @@ internal sealed class DirectSession(
             return null;
         }
 
-        // With CACHE 1 a value must be drawn after the statement's table locks: a session that locks the table may rely on that.
+        // With CACHE 1 the home could often not use the value for a row of its own buckets, which would leave a gap.
         return sequence.Cache > 1 ? await DirectAdmission.DrawAsync(rows, sequence).ConfigureAwait(false) : null;
     }
 
@@ -200,6 +200,9 @@ internal sealed class DirectSession(
     private static bool IsLeftToHome(Exception error) =>
         error is DbException or OperationCanceledException or InsufficientExecutionStackException or OutOfMemoryException;
 
+    private ITimer CancelAfter(TimeSpan limit) =>
+        engine.Time.CreateTimer(_ => work.Cancel(CancelReason.StatementTimeout), null, limit, Timeout.InfiniteTimeSpan);
+
     private HomeReason ReasonOf(Exception error) => error switch
     {
         OperationCanceledException or DbException { SqlState: SqlStates.QueryCanceled or SqlStates.ProgramLimitExceeded } =>
@@ -241,6 +244,7 @@ internal sealed class DirectSession(
     {
         await PoolThread.Anew;
         work.Begin(null);
+        using ITimer limit = CancelAfter(LongestDirectRun);
         try
         {
             return text is null ? plans.NormalizedPlan() : PlanAsWritten(text);
@@ -301,9 +305,7 @@ internal sealed class DirectSession(
         evaluation.NeedsHome = false;
         work.Begin(null);
         evaluation.StatementTimestamp = transaction.InBlock ? evaluation.StatementTimestamp : evaluation.TransactionTimestamp;
-        using ITimer? limit = plan.IsBrief
-            ? null
-            : engine.Time.CreateTimer(_ => work.Cancel(CancelReason.StatementTimeout), null, longest, Timeout.InfiniteTimeSpan);
+        using ITimer? limit = plan.IsBrief ? null : CancelAfter(longest);
         try
         {
             login.Recognize();

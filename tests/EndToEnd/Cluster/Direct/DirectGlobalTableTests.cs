@@ -89,6 +89,24 @@ public sealed class DirectGlobalTableTests(DirectCluster cluster)
     }
 
     [Fact]
+    public async Task A_prepared_transaction_keeps_its_parent_locked_through_a_restart_of_the_home()
+    {
+        string t = await TablesAsync();
+        await cluster.AtHomeAsync($"BEGIN; DELETE FROM g_{t} WHERE id = 1; PREPARE TRANSACTION '{t}'");
+
+        cluster.Processes.Kill("i1");
+        await cluster.Processes.StartAgainAsync("i1");
+        await ScenarioCluster.PatientlyAsync(cluster.Processes["i1"], $"SELECT count(*) FROM {t}");
+
+        await using NpgsqlConnection client = await cluster.Processes["i2"].OpenAsync();
+        await RunAsync(client, "SET lock_timeout = 100");
+        await cluster.UntilDirectAsync(client, $"SELECT v FROM g_{t} WHERE id = 1");
+        Assert.Equal("55P03", await StateOfAsync(client, Refer(t, Key, 1)));
+        await cluster.AtHomeAsync($"COMMIT PREPARED '{t}'");
+        Assert.Equal("23503", await StateOfAsync(client, Refer(t, Key, 1)));
+    }
+
+    [Fact]
     public async Task A_block_that_is_handed_over_keeps_exactly_its_own_parents()
     {
         string t = await TablesAsync();
