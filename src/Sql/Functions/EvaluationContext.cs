@@ -143,7 +143,10 @@ public sealed class EvaluationContext
     internal T? FindFeature<T>() where T : class => (T?)features?.GetValueOrDefault(typeof(T));
 
     /// <summary>Now as microseconds since 2000-01-01 UTC.</summary>
-    public long ClockTimestamp() => (Time.GetUtcNow().UtcTicks - Epoch.Ticks) / 10;
+    public long ClockTimestamp() => TimestampOf(Time.GetUtcNow());
+
+    /// <summary>Returns a moment in microseconds since <see cref="Epoch"/>.</summary>
+    internal static long TimestampOf(DateTimeOffset moment) => (moment.UtcTicks - Epoch.Ticks) / TimeSpan.TicksPerMicrosecond;
 
     internal static readonly DateTime Epoch = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
 }

@@ -83,7 +83,7 @@ internal static class RecoveryRows
 
     private static Datum Seconds(double? number) => number is { } known ? Datum.Double(known) : Datum.Null;
 
-    public static Datum Moment(DateTimeOffset? time) => time is { } known ? Datum.Timestamp((known.UtcTicks - EvaluationContext.Epoch.Ticks) / 10) : Datum.Null;
+    public static Datum Moment(DateTimeOffset? time) => time is { } known ? Datum.Timestamp(EvaluationContext.TimestampOf(known)) : Datum.Null;
 
     private static Datum Number(long? number) => number is { } known ? Datum.Int(known) : Datum.Null;
 }

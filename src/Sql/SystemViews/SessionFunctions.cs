@@ -42,7 +42,7 @@ internal static class SessionFunctions
     {
         context.RequireHome();
         using var process = System.Diagnostics.Process.GetCurrentProcess();
-        return (process.StartTime.ToUniversalTime().Ticks - EvaluationContext.Epoch.Ticks) / 10;
+        return EvaluationContext.TimestampOf(process.StartTime.ToUniversalTime());
     }
 
     private static IPEndPoint? Remote(EvaluationContext context) =>

@@ -124,9 +124,7 @@ public static class RemoteLocking
         {
             foreach ((int index, int modes) in mark.TableModes.Index().Where(held => held.Item != 0))
             {
-                target.WriteArrayHead(2);
-                target.WriteUInt64(transaction.HeldTables[index].Space.Id);
-                target.WriteInt64(modes);
+                WriteTableLock(target, transaction.HeldTables[index].Space.Id, modes);
             }
 
             for (int i = earlier.RowLocks; i < mark.RowLocks; i++)
@@ -142,6 +140,14 @@ public static class RemoteLocking
 
     /// <summary>The number of writes and row locks at a mark.</summary>
     public static int Changes(this TransactionMark mark) => mark.Writes + mark.RowLocks;
+
+    /// <summary>Appends one table lock in the form that <see cref="Transaction.TakeLocks"/> reads.</summary>
+    internal static void WriteTableLock(MsgPackWriter target, uint spaceId, int modes)
+    {
+        target.WriteArrayHead(2);
+        target.WriteUInt64(spaceId);
+        target.WriteInt64(modes);
+    }
 
     private static void WriteRowLock(MsgPackWriter target, LockKey key, RowLockMode mode)
     {

@@ -51,9 +51,7 @@ public sealed unsafe partial class Transaction
         StopWaiting();
         foreach ((SpaceState space, int modes) in HeldTables.Where(held => held.Modes != 0))
         {
-            target.WriteArrayHead(2);
-            target.WriteUInt64(space.Id);
-            target.WriteInt64(modes);
+            RemoteLocking.WriteTableLock(target, space.Id, modes);
         }
     }
 

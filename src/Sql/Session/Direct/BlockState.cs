@@ -7,7 +7,7 @@ namespace Picodata.Sql;
 public sealed record BlockState(Guid Id, DateTimeOffset StartedAt, bool? IsReadOnly)
 {
     /// <summary><see cref="StartedAt"/> in microseconds since 2000.</summary>
-    internal long Timestamp => (StartedAt.UtcTicks - Functions.EvaluationContext.Epoch.Ticks) / TimeSpan.TicksPerMicrosecond;
+    internal long Timestamp => Functions.EvaluationContext.TimestampOf(StartedAt);
 
     /// <summary>Its SET LOCAL values, oldest first.</summary>
     public IReadOnlyList<LocalSetting> Settings { get; init; } = [];

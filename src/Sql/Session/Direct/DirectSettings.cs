@@ -78,7 +78,7 @@ internal sealed class DirectSettings(
     /// <inheritdoc cref="SessionSettings.End"/>
     public void End() => settings.End();
 
-    /// <summary>Each statement of a block opens it anew, so the defaults for its modes must stay.</summary>
+    /// <summary>The owner reopens a block for each statement, so the default transaction modes must not change.</summary>
     private static bool MayTravel(LocalSetting setting) => setting.Name.Length + setting.Value.Length <= LongestSetting
         && setting.Name != "direct_statements" && !setting.Name.StartsWith("default_transaction_", StringComparison.Ordinal);
 }

@@ -26,7 +26,7 @@ internal sealed class SessionRegistry(CommittedCatalog committed, MemoryShare cl
     public int Count => sessions.Count;
 
     /// <summary>Microseconds since 2000-01-01 UTC.</summary>
-    private long Now => (time.GetUtcNow().UtcTicks - EvaluationContext.Epoch.Ticks) / 10;
+    private long Now => EvaluationContext.TimestampOf(time.GetUtcNow());
 
     public int NextProcessId() => Interlocked.Increment(ref lastProcessId);
 
