@@ -139,6 +139,11 @@ int Test(string[] options)
 
     Outcome sum = new(outcomes.Sum(one => one.Total), outcomes.Sum(one => one.Failed), outcomes.Sum(one => one.Skipped));
     Console.WriteLine($"finished in {watch.Elapsed.TotalSeconds:F0} s");
+    foreach (string failure in outcomes.SelectMany(one => one.Failures))
+    {
+        Console.WriteLine($"failed: {failure}");
+    }
+
     Console.WriteLine($"{sum.Total - sum.Failed - sum.Skipped} passed, {sum.Failed} failed, {sum.Skipped} skipped");
     return sum.Failed == 0 && sum.Total > 0 ? 0 : 1;
 }
@@ -243,9 +248,19 @@ Outcome TestRun(string project, string assembly, List<string> filter)
     Console.WriteLine($"== {assembly}");
     using Process process = Process.Start(start)!;
     Outcome? outcome = null;
-    while (process.StandardOutput.ReadLine() is { } line)
+    var failures = new List<string>();
+    for (string before = ""; process.StandardOutput.ReadLine() is { } line; before = line)
     {
-        Console.WriteLine(line);
+        if (!Regex.IsMatch(line, "^(xUnit.net v3 |  (Discovering|Discovered|Starting|Finished): |=== TEST EXECUTION SUMMARY)"))
+        {
+            Console.WriteLine(line);
+        }
+
+        if (before.EndsWith(" [FAIL]", StringComparison.Ordinal))
+        {
+            failures.Add($"{before[..^" [FAIL]".Length].Trim()}: {line.Trim()}");
+        }
+
         Match match = Regex.Match(line, @"Total: (\d+),.*Errors: (\d+), Failed: (\d+), Skipped: (\d+), Not Run: (\d+)");
         if (match.Success)
         {
@@ -262,10 +277,13 @@ Outcome TestRun(string project, string assembly, List<string> filter)
     if (outcome is null || (process.ExitCode != 0 && outcome.Failed == 0))
     {
         Console.WriteLine($"{assembly}: the test program ended with exit code {process.ExitCode} and without a verdict");
-        return new Outcome((outcome?.Total ?? 0) + 1, (outcome?.Failed ?? 0) + 1, outcome?.Skipped ?? 0);
+        return new Outcome((outcome?.Total ?? 0) + 1, (outcome?.Failed ?? 0) + 1, outcome?.Skipped ?? 0)
+        {
+            Failures = [.. failures, $"{assembly} ended without a verdict"],
+        };
     }
 
-    return outcome;
+    return outcome with { Failures = failures };
 }
 
 int Run(string program, params string[] arguments)
@@ -294,7 +312,11 @@ static string FindRoot()
     throw new InvalidOperationException("start dev.cs inside of the repository (no Picodata.slnx found upwards)");
 }
 
-internal sealed record Outcome(int Total, int Failed, int Skipped);
+internal sealed record Outcome(int Total, int Failed, int Skipped)
+{
+    /// <summary>Each failed test with the first line of its message. They are repeated at the end, which even a cut log has.</summary>
+    public IReadOnlyList<string> Failures { get; init; } = [];
+}
 
 internal sealed record TestCase(string Project, string Assembly, string Method, string Name, string Id);
 

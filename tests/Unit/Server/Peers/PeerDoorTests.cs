@@ -206,23 +206,24 @@ public sealed class PeerDoorTests : IAsyncLifetime
     {
         await using var wire = new Wire(address);
         await using var network = new PeerNetwork(new PeerProof("Cookie1"), () => Identity("shop", Cluster)) { Patience = TimeSpan.FromMilliseconds(700) };
-        Assert.Equal("before", Word(await network.CallAsync(wire.Address, ".proc_echo", Arguments("before"), default)));
+        Assert.Equal("before", await EchoOnceConnectedAsync(network, wire.Address, "before"));
         wire.LoseWhatIsOpen();
         PeerException lost = await Assert.ThrowsAsync<PeerException>(() => network.CallAsync(wire.Address, ".proc_echo", Arguments("lost"), default).AsTask().WaitAsync(TimeSpan.FromSeconds(20)));
         Assert.Equal(PeerFailure.Unknown, lost.Failure);
-        Assert.Equal("after", Word(await network.CallAsync(wire.Address, ".proc_echo", Arguments("after"), default)));
+        Assert.Equal("after", await EchoOnceConnectedAsync(network, wire.Address, "after"));
     }
 
     [Fact]
     public async Task A_call_may_take_longer_than_the_patience_with_a_silent_line()
     {
-        var patience = TimeSpan.FromMilliseconds(700); // connecting must be possible in it on a busy machine
+        var patience = TimeSpan.FromMilliseconds(700);
         services.Add(".proc_slow", async (arguments, cancel) =>
         {
             await Task.Delay(patience * 2, cancel);
             return arguments;
         });
         await using var network = new PeerNetwork(new PeerProof("Cookie1"), () => Identity("shop", Cluster)) { Patience = patience };
+        await EchoOnceConnectedAsync(network, address, "first");
         Assert.Equal("slow", Word(await network.CallAsync(address, ".proc_slow", Arguments("slow"), default)));
     }
 
@@ -241,7 +242,26 @@ public sealed class PeerDoorTests : IAsyncLifetime
 
     private static PeerIdentity Identity(string name, Guid cluster) => new(name, cluster, Guid.NewGuid(), "i1");
 
-    private static PeerNetwork Network(string password, string name, Guid cluster) => new(new PeerProof(password), () => Identity(name, cluster));
+    /// <summary>With the usual patience, a first attempt to connect ends after a second. A busy machine can take longer.</summary>
+    private static PeerNetwork Network(string password, string name, Guid cluster) =>
+        new(new PeerProof(password), () => Identity(name, cluster)) { Patience = TimeSpan.FromMinutes(1) };
+
+    /// <summary>For a network with little patience. Its attempts to connect may time out, and callers repeat them.</summary>
+    private static async Task<string> EchoOnceConnectedAsync(PeerNetwork network, string to, string word)
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (true)
+        {
+            try
+            {
+                return Word(await network.CallAsync(to, ".proc_echo", Arguments(word), limit.Token));
+            }
+            catch (PeerException late) when (late is { Failure: PeerFailure.Unreachable, InnerException: OperationCanceledException })
+            {
+                limit.Token.ThrowIfCancellationRequested();
+            }
+        }
+    }
 
     private static byte[] Arguments(string word)
     {

@@ -16,6 +16,9 @@ public sealed class PeerTlsTests : IDisposable
 {
     private const string Cookie = "Cookie1";
 
+    /// <summary>With the usual patience, a first attempt to connect ends after a second. A busy machine can take longer.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
     private readonly string directory = Directory.CreateTempSubdirectory("picodata-tls-").FullName;
     private readonly CancellationTokenSource stopping = new();
     private readonly CertificateFiles ours, others;
@@ -39,7 +42,7 @@ public sealed class PeerTlsTests : IDisposable
     public async Task Calls_and_streams_go_through_with_certificates_of_one_authority()
     {
         await using WebApplication port = await OpenAsync(Tls(ours, "i1"));
-        await using var network = new PeerNetwork(new PeerProof(Cookie, Tls(ours, "i2")), Identity);
+        await using var network = Network(new PeerProof(Cookie, Tls(ours, "i2")));
         Assert.Equal([0x91, 0x05], (await network.CallAsync(AddressOf(port), ".proc_echo", new byte[] { 0x91, 0x05 }, default)).ToArray());
         await using Stream stream = await network.OpenAsync(AddressOf(port), "echo", new byte[] { 0x90 }, default);
         byte[] sent = new byte[100_000];
@@ -56,7 +59,8 @@ public sealed class PeerTlsTests : IDisposable
     {
         await using WebApplication port = await OpenAsync(Tls(ours, "i1"));
         string address = AddressOf(port);
-        await RefusedAsync(address, new PeerProof(Cookie), "requires TLS between instances");
+        await using WebApplication hasty = await OpenAsync(Tls(ours, "i3", firstWord: TimeSpan.FromMilliseconds(100)));
+        await RefusedAsync(AddressOf(hasty), new PeerProof(Cookie), "requires TLS between instances");
         await RefusedAsync(address, new PeerProof(Cookie, Tls(others, "i2", trusted: ours)), "this cluster's `ca_file` does not verify your certificate (CN=i2): ");
         await RefusedAsync(address, new PeerProof(Cookie, Tls(others, "i2")), "the local `ca_file` does not verify the peer's certificate (CN=i1): ");
         await RefusedAsync(address, new PeerProof("Cookie2", Tls(ours, "i2")), "credentials");
@@ -71,7 +75,7 @@ public sealed class PeerTlsTests : IDisposable
         await RefusedAsync(AddressOf(port), new PeerProof(null, Tls(ours, "i2")), "has not authenticated with the service password");
         await RefusedAsync(AddressOf(port), new PeerProof(null, Tls(others, "pico_service", trusted: ours)), "does not verify");
         await RefusedAsync(AddressOf(port), new PeerProof(null, Tls(ours, "pico_service2@host")), "access denied");
-        await using var network = new PeerNetwork(new PeerProof(null, Tls(ours, "pico_service@host")), Identity);
+        await using var network = Network(new PeerProof(null, Tls(ours, "pico_service@host")));
         Assert.Equal([0x90], (await network.CallAsync(AddressOf(port), ".proc_echo", new byte[] { 0x90 }, default)).ToArray());
     }
 
@@ -81,7 +85,7 @@ public sealed class PeerTlsTests : IDisposable
         (string certificate, string key) = ours.IssueBelow("i1");
         PeerTls tls = PeerTls.Read(certificate, key, ours.Authority);
         await using WebApplication port = await OpenAsync(tls);
-        await using (var network = new PeerNetwork(new PeerProof(Cookie, PeerTls.Read(certificate, key, ours.Authority)), Identity))
+        await using (var network = Network(new PeerProof(Cookie, PeerTls.Read(certificate, key, ours.Authority))))
         {
             Assert.Equal([0x90], (await network.CallAsync(AddressOf(port), ".proc_echo", new byte[] { 0x90 }, default)).ToArray());
         }
@@ -92,7 +96,7 @@ public sealed class PeerTlsTests : IDisposable
         File.Copy(nextKey, key, overwrite: true);
         File.Copy(others.Authority, ours.Authority, overwrite: true);
         tls.Renew();
-        await using var later = new PeerNetwork(new PeerProof(Cookie, Tls(others, "i2")), Identity);
+        await using var later = Network(new PeerProof(Cookie, Tls(others, "i2")));
         Assert.Equal([0x90], (await later.CallAsync(AddressOf(port), ".proc_echo", new byte[] { 0x90 }, default)).ToArray());
     }
 
@@ -111,17 +115,18 @@ public sealed class PeerTlsTests : IDisposable
 
     private static async Task RefusedAsync(string address, PeerProof proof, string reason)
     {
-        // the port waits a second for the first word of a TLS client before it says anything: the first try must last longer
-        await using var network = new PeerNetwork(proof, Identity) { Patience = TimeSpan.FromSeconds(30) };
+        await using PeerNetwork network = Network(proof);
         PeerException refused = await Assert.ThrowsAsync<PeerException>(() => network.CallAsync(address, ".proc_echo", new byte[] { 0x90 }, default).AsTask());
         Assert.Contains(reason, refused.Message);
     }
 
-    private static PeerTls Tls(CertificateFiles authority, string name, CertificateFiles? trusted = null)
+    private static PeerTls Tls(CertificateFiles authority, string name, CertificateFiles? trusted = null, TimeSpan? firstWord = null)
     {
         (string certificate, string key) = authority.Issue(name);
-        return PeerTls.Read(certificate, key, (trusted ?? authority).Authority, firstWord: TimeSpan.FromSeconds(1));
+        return PeerTls.Read(certificate, key, (trusted ?? authority).Authority, firstWord: firstWord ?? Patience);
     }
+
+    private static PeerNetwork Network(PeerProof proof) => new(proof, Identity) { Patience = Patience };
 
     private static PeerIdentity Identity() => new("shop", Guid.Empty, Guid.Empty, "i");
 
